@@ -1,9 +1,12 @@
-"""Statements over Bolt against one or several servers in turn: operations per second and the server's processor time for each.
+"""Statements over Bolt against one or several servers in turn: operations per second and the server's processor time
+for each.
 
-  bench/bolt.py 127.0.0.1:7687=PID[,USER,PASSWORD] ... [--clients 1,8,64] [--seconds 2] [--only point_read,create] [--persons 20000]
+  bench/bolt.py 127.0.0.1:7687=PID[,USER,PASSWORD] ... [--clients 1,8,64] [--seconds 2] [--only point_read,create]
+                [--persons 20000]
 
-Each server gets the same graph (persons, knows; every answer is known beforehand), with labels used only by this program and deleted at the end. Without a PID
-no processor time is shown. All servers run a workload before the next one begins, twice; the better round counts.
+Each server gets the same graph (persons, knows; every answer is known beforehand), with labels used only by this
+program and deleted at the end. Without a PID no processor time is shown. All servers run a workload before the next one
+begins, twice; the better round counts.
 One process, one connection per client; a client sends its next statement once the last answer is complete and correct.
 """
 
@@ -65,7 +68,8 @@ class Workloads:
     def hop_3_distinct(self):
         i = self.person()
         return (
-            "MATCH (n:BoltBench {id:$id})-[:BOLT_KNOWS]->()-[:BOLT_KNOWS]->()-[:BOLT_KNOWS]->(m) RETURN count(DISTINCT m)",
+            "MATCH (n:BoltBench {id:$id})-[:BOLT_KNOWS]->()-[:BOLT_KNOWS]->()-[:BOLT_KNOWS]->(m) "
+            "RETURN count(DISTINCT m)",
             {"id": i},
             None,
         )
@@ -76,7 +80,10 @@ class Workloads:
     def shortest_path(self):
         a = self.person()
         b = (a + 1 + self.rng.randrange(self.graph.persons - 1)) % self.graph.persons
-        text = "MATCH (a:BoltBench {id:$a}), (b:BoltBench {id:$b}) MATCH p = shortestPath((a)-[:BOLT_KNOWS*..15]->(b)) RETURN length(p)"
+        text = (
+            "MATCH (a:BoltBench {id:$a}), (b:BoltBench {id:$b}) MATCH p = shortestPath((a)-[:BOLT_KNOWS*..15]->(b)) "
+            "RETURN length(p)"
+        )
         return text, {"a": a, "b": b}, None
 
     def update(self):
@@ -176,7 +183,8 @@ class Server:
             rows = [[a, b] for a, targets in enumerate(graph.out) for b in targets]
             for first in range(0, len(rows), 1000):
                 c.run(
-                    "UNWIND $rows AS r MATCH (a:BoltBench {id:r[0]}), (b:BoltBench {id:r[1]}) CREATE (a)-[:BOLT_KNOWS]->(b)",
+                    "UNWIND $rows AS r MATCH (a:BoltBench {id:r[0]}), (b:BoltBench {id:r[1]}) "
+                    "CREATE (a)-[:BOLT_KNOWS]->(b)",
                     {"rows": rows[first : first + 1000]},
                 )
 

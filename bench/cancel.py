@@ -1,4 +1,5 @@
-"""Prints a table of the milliseconds from RESET to its answer, for statements that would run for minutes. `.venv/bin/python bench/cancel.py [words of kinds]`"""
+"""Prints a table of the milliseconds from RESET to its answer, for statements that would run for minutes.
+`.venv/bin/python bench/cancel.py [words of kinds]`"""
 
 import pathlib
 import select
@@ -35,7 +36,8 @@ def statement(bolt, text):
 
 
 def commit(bolt):
-    """RESET while a transaction of some 60 MB is being committed: the commit cannot be cancelled, so the answer shows how long it took."""
+    """RESET while a transaction of some 60 MB is being committed: the commit cannot be cancelled, so the answer shows
+    how long it took."""
     bolt.ask(BEGIN, {})
     bolt.run_in("UNWIND range(1, 1000000) AS i CREATE (:Big {i: i, t: 'some text of it'})")
     bolt.send(COMMIT)

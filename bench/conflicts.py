@@ -2,9 +2,10 @@
 
   bench/conflicts.py 127.0.0.1:7687,admin,PASSWORD [127.0.0.1:17687] [--rounds 5] [--transactions 100] [--accounts 10]
 
-First, for each statement, twenty managed transactions at once: the median time until all are done, compared with the last server named. Then eight writers
-that read and write accounts in one transaction after another: how long a transaction takes including its retries, and how many attempts ended in an error
-that the driver retries. The labels are used only by this program; their nodes and indexes are deleted at the end.
+First, for each statement, twenty managed transactions at once: the median time until all are done, compared with the
+last server named. Then eight writers that read and write accounts in one transaction after another: how long a
+transaction takes including its retries, and how many attempts ended in an error that the driver retries. The labels are
+used only by this program; their nodes and indexes are deleted at the end.
 """
 
 import argparse
@@ -25,7 +26,9 @@ CASES = {
     "new labels": "CREATE (:{new}_{i} {{p: $i}})",
     "new property keys": "CREATE (:ConflictBench {{{new}_{i}: $i}})",
     "CREATE INDEX, different labels": "CREATE INDEX {new}_{i} FOR (n:{new}_{i}) ON (n.p)",
-    "MERGE relationships of one node": "MATCH (a:ConflictBench {{p: 0}}), (b:ConflictBench {{p: $i + 1}}) MERGE (a)-[:{new}]->(b)",
+    "MERGE relationships of one node": (
+        "MATCH (a:ConflictBench {{p: 0}}), (b:ConflictBench {{p: $i + 1}}) MERGE (a)-[:{new}]->(b)"
+    ),
     "a counter": "MATCH (n:ConflictBench {{p: 0}}) SET n.q = n.q + 1",
     "a counter, returned": "MATCH (n:ConflictBench {{p: 0}}) SET n.q = n.q + 1 RETURN n.q",
 }
@@ -57,7 +60,8 @@ class Server:
         ):
             await self.run(f"DROP INDEX `{row['name']}`")
         await self.run(
-            "MATCH (n) WHERE n:ConflictBench OR n:ConflictAccount OR any(l IN labels(n) WHERE l STARTS WITH 'New') DETACH DELETE n"
+            "MATCH (n) WHERE n:ConflictBench OR n:ConflictAccount OR any(l IN labels(n) "
+            "WHERE l STARTS WITH 'New') DETACH DELETE n"
         )
         await self.driver.close()
 
@@ -118,7 +122,8 @@ async def writers(server, work, arguments):
     p50, p95, p99 = (times[int(len(times) * p)] * 1000 for p in (0.5, 0.95, 0.99))
     retried = server.attempts - len(times)
     print(
-        f"{work.__name__:10}{server.name:>24}{p50:9.1f}{p95:9.1f}{p99:9.1f}{times[-1] * 1000:9.1f}{100 * retried / server.attempts:10.2f} %{lost:10}",
+        f"{work.__name__:10}{server.name:>24}{p50:9.1f}{p95:9.1f}{p99:9.1f}{times[-1] * 1000:9.1f}"
+        f"{100 * retried / server.attempts:10.2f} %{lost:10}",
         flush=True,
     )
 

@@ -1,4 +1,5 @@
-"""`make cluster`: three nodes on this machine, a client that survives the leader's death; then the cluster stays up until Ctrl-C."""
+"""`make cluster`: three nodes on this machine, a client that survives the leader's death; then the cluster stays up
+until Ctrl-C."""
 
 import contextlib
 import logging
@@ -50,7 +51,8 @@ def client_example(cluster, driver):
     for server in cluster.servers.values():
         with server.driver() as member, member.session(bookmarks=bookmarks, default_access_mode="READ") as session:
             say(
-                f"  node {server.node_id} reads: {session.run('MATCH (n:person) RETURN n.id AS id, n.count AS count').data()}"
+                f"  node {server.node_id} reads: "
+                f"{session.run('MATCH (n:person) RETURN n.id AS id, n.count AS count').data()}"
             )
 
 
@@ -113,9 +115,10 @@ def kill_the_leader(cluster, driver):
         stop.set()
         client.join()
     count = cluster.leader().query("MATCH (n:person {id:1}) RETURN n.count AS count")[0]["count"]
+    in_commit = ", one was in COMMIT at that moment (IncompleteCommit: it took effect as a whole or not at all)"
     say(
         f"  the client continued: {len(done)} writes acknowledged, {count} found"
-        f"{', one was in COMMIT at that moment (IncompleteCommit: it took effect as a whole or not at all)' if unknown else ', no error'}; "
+        f"{in_commit if unknown else ', no error'}; "
         f"longest pause {max(gaps) * 1000:.0f} ms"
     )
     say(f"  node {leader.node_id} starts again and catches up:")
@@ -127,7 +130,8 @@ def kill_the_leader(cluster, driver):
 def show_kept(cluster):
     count = cluster.leader().query("MATCH (n) RETURN count(n) AS n")[0]["n"]
     say(
-        f"\nThe data of the last run is still here: {count} nodes. `make clean-cluster` deletes it; the example then runs again."
+        f"\nThe data of the last run is still here: {count} nodes. `make clean-cluster` deletes it; "
+        "the example then runs again."
     )
 
 
@@ -140,7 +144,8 @@ def say_how_to_go_on(cluster):
             f"user {AUTH[0]}   password {AUTH[1]}"
         )
     say(
-        "\nA query to try: MATCH (:user)-[:voted_for]->(u) RETURN u.id AS user, count(*) AS votes ORDER BY votes DESC LIMIT 5;"
+        "\nA query to try: MATCH (:user)-[:voted_for]->(u) RETURN u.id AS user, count(*) AS votes "
+        "ORDER BY votes DESC LIMIT 5;"
     )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
     say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")

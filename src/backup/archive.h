@@ -18,7 +18,7 @@ raft::LogIndex reach_of(const std::vector<LogRange>& segments, const replication
 Result<raft::LogIndex> archive_end(Repository& repository, const std::string& cluster);
 
 // Archives the entries after `end`, up to the source's version. Returns those that are lost because the member has
-// removed them: only a new backup leads past them. Needs no lease.
+// removed them: only a new backup can bridge the gap. Needs no lease.
 Result<std::optional<LogRange>> archive_log(const Source& source, Repository& repository, raft::LogIndex end);
 
 // The entries that are missing between segments, or between a cluster's first segment and the backup before it.

@@ -6,7 +6,7 @@
 namespace graft::backup {
 namespace {
 
-// A slice is written anew beyond these limits. They bound the work of a restore and the space of outdated pages.
+// A slice is rewritten beyond these limits. They bound the work of a restore and the space of outdated pages.
 constexpr size_t kMostPacks = 32;
 constexpr uint64_t kMostPackedFactor = 2;
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Keeps pruning from removing blobs that a backup in progress counts on. S3 has no locks, so each party writes a file
+// Keeps pruning from removing blobs that a backup in progress depends on. S3 has no locks, so each party writes a file
 // and then looks for the others' files: of two that begin together, at least one sees the other. The lease of a killed
 // process expires. The machines' clocks may differ by less than half the lifetime.
 
@@ -22,8 +22,8 @@ class Lease {
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
 
-  Status acquire();  // kConflict: another process is in the way
-  // Call before each step that needs the lease. kTimeout: others may have taken it for expired.
+  Status acquire();  // kConflict: another process holds a conflicting lease
+  // Call before each step that needs the lease. kTimeout: others may have treated it as expired.
   Status renew();
 
  private:

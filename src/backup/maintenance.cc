@@ -92,7 +92,7 @@ Result<size_t> prune(Repository& repository, const std::string& cluster, size_t 
     }
     return {};
   };
-  GRAFT_TRY(remove_all(expired, &Repository::remove_backup));  // first: a backup that is listed is whole
+  GRAFT_TRY(remove_all(expired, &Repository::remove_backup));  // first, so that any listed backup is complete
   GRAFT_TRY(remove_all(blobs, &Repository::remove_blob));
   GRAFT_TRY(remove_all(segments, &Repository::remove_segment));
   return expired.size();

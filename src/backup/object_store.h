@@ -11,7 +11,7 @@
 
 namespace graft::backup {
 
-// Where a repository's files are. Names have the form "folder/file". Calls block; one thread at a time.
+// Storage for a repository's files. Names have the form "folder/file". Calls block; one thread at a time.
 class ObjectStore {
  public:
   virtual ~ObjectStore() = default;

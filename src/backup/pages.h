@@ -42,8 +42,8 @@ Result<std::vector<storage::PageView>> decode_pack(std::string_view pack);
 
 using PageVisitor = std::function<Status(const PageKey&, storage::PageView)>;
 
-// Long work calls this after each step with the bytes of that step and an estimate of the total (0: unknown). An error
-// ends the work.
+// Long operations call this after each step with the bytes of that step and an estimate of the total (0: unknown). An
+// error aborts the operation.
 using OnProgress = std::function<Status(uint64_t bytes, uint64_t total)>;
 
 }  // namespace graft::backup

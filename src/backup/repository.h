@@ -24,8 +24,8 @@ std::string encode_entries(const std::vector<raft::LogEntry>& entries);
 // kCorruption unless they are consecutive from `first` on.
 Result<std::vector<raft::LogEntry>> decode_entries(std::string_view bytes, raft::LogIndex first);
 
-// Everything that is read is checked; errors name the file. Files with foreign names are neither listed nor removed.
-// Calls block; one thread at a time.
+// All reads are verified; errors name the file. Files with unrecognized names are neither listed nor removed. Calls
+// block; one thread at a time.
 class Repository {
  public:
   explicit Repository(ObjectStore& store) : store_(store) {}

@@ -70,7 +70,7 @@ Status Schedule::read_repository(const std::string& cluster) {
   known_ = {};
   GRAFT_TRY_ASSIGN(const std::vector<Moment> backups, repository_->backups());
   for (const Moment& backup : backups) {
-    // One from the future was taken with a wrong clock.
+    // A backup dated in the future was taken with a wrong clock.
     if (backup.position.cluster != cluster || backup.time > clock_.wall()) continue;
     known_.due = backup.time + options_.interval;
     last_success_.Set(in_seconds(backup.time));

@@ -21,7 +21,7 @@ class Schedule {
     bool archive = false;
   };
 
-  // role: for this alone, as it waits for disk and network. Stop it before this object is destroyed.
+  // role: a dedicated runner, since it blocks on I/O. Stop it before this object is destroyed.
   Schedule(Options options, const replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
            env::Random& random, prometheus::Registry& metrics);
 
@@ -29,7 +29,7 @@ class Schedule {
   void cancel() { cancelled_ = true; }  // any thread: the work in progress ends soon
 
  private:
-  // What the leader knows of the repository.
+  // The leader's cached view of the repository.
   struct Known {
     env::Duration due{0};         // of the next backup, by the wall clock
     raft::LogIndex archived = 0;  // 0: the archive can only begin with a backup

@@ -15,7 +15,7 @@ class Sessions {
  public:
   // A client that was killed does not end its session.
   static constexpr std::chrono::minutes kIdleTime{5};
-  static constexpr size_t kMost = 16;  // another one replaces the one that has been idle longest
+  static constexpr size_t kMost = 16;  // beyond this, the longest-idle session is evicted
 
   Sessions(const replication::Replica& replica, const env::Clock& clock, env::Random& random)
       : replica_(replica), clock_(clock), random_(random) {}

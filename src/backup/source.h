@@ -1,7 +1,7 @@
 #pragma once
 
 // Both ends of the backup protocol (docs/file-formats.md). The backup asks and the member answers, a few megabytes at a
-// time, so a slow backup makes the member buffer nothing.
+// time, so the member buffers nothing for a slow backup.
 
 #include <functional>
 #include <string>
@@ -20,7 +20,7 @@ class PinnedVersion {
   // kUnavailable: the member does not serve.
   static Result<PinnedVersion> pin(const replication::Replica& replica, const env::Clock& clock);
 
-  // Takes any bytes; the work for one request is bounded.
+  // Safe on arbitrary input; the work for one request is bounded.
   Result<std::string> answer(std::string_view request) const;
 
  private:

@@ -2,7 +2,7 @@
 
 // std::mutex with the annotations by which clang checks that a lock is held (-Wthread-safety): fields say
 // ABSL_GUARDED_BY(mutex_), methods ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_). Not absl::Mutex: ThreadSanitizer cannot see
-// into the system's build of that library, and takes everything that it guards for a data race.
+// into the system's build of that library, and reports everything that it guards as a data race.
 
 #include <mutex>
 

@@ -13,15 +13,15 @@
 
 namespace graft {
 
-// Overwrites what is there, even if nobody reads it afterwards.
+// Zeroes the bytes; the compiler cannot optimize this away.
 inline void wipe(char* bytes, size_t size) { ::explicit_bzero(bytes, size); }
 inline void wipe(std::string* text) {
-  text->resize(text->capacity());  // an earlier, longer content too
+  text->resize(text->capacity());  // also covers earlier, longer content
   wipe(text->data(), text->size());
   text->clear();
 }
 
-// A text that is wiped when it is no longer needed. Unlike in std::string, moving it leaves nothing behind.
+// A string that is wiped when it is no longer needed. Unlike std::string, moving it leaves nothing behind.
 class Secret {
  public:
   Secret() = default;

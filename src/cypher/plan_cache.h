@@ -1,7 +1,7 @@
 #pragma once
 
-// Prepared statements by text, catalog, procedures, and what the user may see: notifications and the indexes in a plan
-// must not tell others of more. The least recently used ones are dropped first. Thread-safe.
+// Prepared statements, keyed by text, catalog, procedures and the user's read access: notifications and the indexes in
+// a plan must not reveal hidden data to other users. Evicts the least recently used first. Thread-safe.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -17,7 +17,7 @@
 
 namespace graft::cypher {
 
-// What a plan depends on besides its text.
+// A plan's dependencies other than its text.
 struct PlanBasis {
   uint64_t catalog = 0;     // Catalog::version()
   uint64_t procedures = 0;  // ProcedureRegistry::version()

@@ -54,7 +54,7 @@ bool asks_server_only(const Plan& plan) {
   return has_server_show(plan.root) || (calls_server(plan.root) && count_nodes(plan.root) == plan.node_count);
 }
 
-// What a statement does about users and roles. SHOW is no more than a look at them, and is told by its first word.
+// How a statement affects users and roles. SHOW only reads them, and is recognized by its first word.
 enum class Administration : uint8_t { kNone, kAny, kOwnPassword };
 
 Administration administration_of(const PlanNode* node) {

@@ -87,7 +87,7 @@ class QueryEngine {
     uint64_t cached = 0, made = 0;
   };
   virtual PlanUse plan_use() const { return {}; }
-  // view: what it reads; transaction: null for a read, else the one whose view() it is.
+  // view: the graph to read; transaction: null for a read, else the one whose view() it is.
   virtual std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                            graph::GraphTransaction* transaction, ExecutionOptions options) = 0;
   // The call with its arguments evaluated. Only for a query whose is_cluster_procedure() is true.

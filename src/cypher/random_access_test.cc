@@ -1,5 +1,5 @@
-// Random queries by users with random rights give what they give on a copy of the graph from which everything that the
-// user may not see was deleted.
+// Random queries by users with random rights must return the same results as on a copy of the graph with all hidden
+// data deleted.
 
 #include <gtest/gtest.h>
 

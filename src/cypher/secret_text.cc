@@ -107,7 +107,7 @@ class PasswordFinder {
        found_ = false;
 };
 
-// The beginning of a text that has no tokens, up to its first string, and what is wrong with it.
+// For a text that cannot be tokenized: its prefix up to the first string, and the error.
 std::string malformed_beginning(const std::string& text, const Position& wrong) {
   const size_t quote = text.find_first_of("'\"");
   if (quote == std::string::npos) return text;

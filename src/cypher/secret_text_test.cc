@@ -5,7 +5,7 @@
 namespace graft::cypher {
 namespace {
 
-// The text after take_secrets, and what was taken, each after a |. "-": the statement gives no password.
+// The text after take_secrets, and the extracted secrets, each after a |. "-": the statement gives no password.
 std::string taken(std::string text) {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   if (!take_secrets(&text, &parameters)) return "-";

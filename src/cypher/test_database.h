@@ -98,7 +98,7 @@ class InProcessDatabase {
     options_.timeout = timeout, options_.memory_budget_bytes = memory_bytes;
   }
 
-  // What all further statements may see; null: everything. Reads of their own then read a version, as in the server.
+  // Read access for all later statements; null: unrestricted. Standalone reads then use a version, as in the server.
   void restrict(std::shared_ptr<const graph::ReadAccess> access) { access_ = std::move(access); }
 
   // Called with each committed change set, in order, as replication would send them to followers.

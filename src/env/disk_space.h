@@ -1,7 +1,6 @@
 #pragma once
 
-// What the system knows of a disk: how much of it is free, and which file is which; and how the file door reports that
-// it is full.
+// Free disk space, file identity, and the error that the file door returns for a full disk.
 
 #include <cstdint>
 #include <string>
@@ -24,8 +23,8 @@ class DiskMeter {
  public:
   virtual ~DiskMeter() = default;
   virtual Result<DiskSpace> space(const std::string& path) = 0;  // of the disk that holds path, which must exist
-  // Tells a file from its copies: a file keeps it when it is renamed, and when its disk is attached to another machine.
-  // Empty: this file system cannot tell.
+  // An id that distinguishes a file from its copies. It survives renaming the file and attaching its disk to another
+  // machine. Empty: not supported by this file system.
   virtual Result<std::string> file_identity(const std::string& /*path*/) { return std::string(); }
 };
 

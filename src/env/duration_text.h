@@ -8,7 +8,7 @@
 
 namespace graft::env {
 
-// For people: "4 ms", "1.8 s", "2 min 5 s", "26 h 3 min".
+// Human-readable: "4 ms", "1.8 s", "2 min 5 s", "26 h 3 min".
 inline std::string duration_text(Duration duration) {
   const int64_t ms = duration / std::chrono::milliseconds(1), seconds = ms / 1000;
   if (seconds < 1) return fmt::format("{} ms", ms);

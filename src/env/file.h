@@ -20,7 +20,7 @@ class File {
   // Durable when it returns (fdatasync). Never retry a failed sync: what was written since the last success is lost.
   virtual Status sync() = 0;
   // Waits until everything written so far has been handed to the disk. Not durable yet, but little is left for the next
-  // sync of this file, or of another one on the same disk. An error counts as one of sync(): it is reported only once.
+  // sync of this file, or of another one on the same disk. An error counts as a sync() error: it is reported only once.
   virtual Status write_back() { return {}; }
   virtual Status truncate(uint64_t size) = 0;
   virtual Result<uint64_t> size() = 0;

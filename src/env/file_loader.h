@@ -11,10 +11,10 @@
 
 namespace graft::env {
 
-// Runs on one thread that nobody waits for: a step blocks on the disk.
+// Runs on a single background thread: each step blocks on disk I/O.
 class FileLoader {
  public:
-  static constexpr uint64_t kPieceBytes = 2 << 20;  // the longest that other reads have to wait for
+  static constexpr uint64_t kPieceBytes = 2 << 20;  // bounds the delay for other reads
 
   // available: bytes of memory that the page cache could use now, including what this loader has already read.
   FileLoader(std::unique_ptr<File> file, std::function<uint64_t()> available)

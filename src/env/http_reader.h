@@ -6,8 +6,8 @@
 
 namespace graft::env {
 
-// Reads one connection's HTTP requests (RFC 9112), using Boost.Beast: first the head, then the body if somebody wants
-// it. A connection whose request has a body that nobody reads must be closed after the answer.
+// Reads one connection's HTTP requests (RFC 9112), using Boost.Beast: first the head, then the body on demand. A
+// connection whose request has an unread body must be closed after the answer.
 class HttpReader {
  public:
   static constexpr uint32_t kMostHeadBytes = 16 << 10;
@@ -30,7 +30,7 @@ class HttpReader {
   std::string_view header(std::string_view name) const;  // empty when there is none
   std::string host() const;                              // from the Host header, without the port; empty if invalid
   bool is_whole() const;                                 // false: a body is still to be read
-  bool keeps_alive() const;                              // false when the client asks to close, or is not whole
+  bool keeps_alive() const;                              // false if the client asks to close, or the body is unread
   bool takes_chunks() const;                             // the answer's length need not be known: HTTP/1.1
   bool awaits_consent() const;                           // the client sends its body after "100 Continue"
   int refusal() const { return refusal_; }               // kRefused: the status, 400, 413 or 431

@@ -5,8 +5,8 @@
 
 namespace graft::env {
 
-// A secret that the process has to know for long. No core file contains it (posix/key_memory.h), and it is wiped when
-// nobody holds it any more. Copies share it.
+// A long-lived secret, shared between copies. It is excluded from core files (posix/key_memory.h) and wiped when the
+// last copy is destroyed.
 class KeptSecret {
  public:
   KeptSecret() = default;

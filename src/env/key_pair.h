@@ -35,7 +35,7 @@ std::string fingerprint_of(evp_pkey_st* key);
 
 // HMAC-SHA-256 (RFC 2104), 32 bytes.
 std::string keyed_hash(std::string_view secret, std::string_view text);
-// For such hashes: takes as long wherever they differ.
+// Compares two such hashes in constant time.
 bool same_hash(std::string_view a, std::string_view b);
 
 }  // namespace graft::env

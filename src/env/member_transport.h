@@ -8,12 +8,12 @@ namespace graft::env {
 // A connection between two members of a cluster.
 class MemberConnection : public Connection {
  public:
-  // The fingerprint of the key that the other side has proved. Not before the first on_data, or `connected`.
+  // The fingerprint of the peer's authenticated key. Valid from the first on_data, or `connected`.
   virtual std::string peer_key() const = 0;
 };
 
-// Door 5 between the members of a cluster: TLS 1.3 on which both sides prove a key. Any key passes the handshake: the
-// caller judges it. The rest is as in Transport.
+// Door 5 between the members of a cluster: TLS 1.3 in which both sides prove possession of a key. Any key passes the
+// handshake: the caller must authorize it. The rest is as in Transport.
 class MemberTransport {
  public:
   virtual ~MemberTransport() = default;

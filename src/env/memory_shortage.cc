@@ -34,7 +34,7 @@ void pause() {
   last_pause = SteadyClock::now();
 }
 
-// Operator new calls this as long as it finds no memory.
+// Operator new calls this until the allocation succeeds.
 void on_shortage() {
   if (is_expendable) throw std::bad_alloc();
   pause();

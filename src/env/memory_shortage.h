@@ -1,8 +1,8 @@
 #pragma once
 
-// What happens when the system has no memory left. A client's work ends: inside expendable() an allocation fails with
-// std::bad_alloc, and the caller makes an error of it. Everything else, above all the roles that hold the cluster
-// together, waits for the memory that this gives back.
+// Out-of-memory handling. Client work is aborted: inside expendable(), an allocation throws std::bad_alloc and the
+// caller turns that into an error. All other work, notably the roles that keep the cluster running, waits for the
+// memory this frees.
 
 #include <cstddef>
 #include <new>
@@ -10,21 +10,21 @@
 
 namespace graft::env {
 
-// For main(): from now on allocations outside expendable() wait. A process that finds no memory for 30 s ends.
+// For main(): from now on allocations outside expendable() wait. A process that cannot allocate for 30 s exits.
 void wait_for_memory_when_short();
 
-// Work outside expendable() waits for memory, or has just done so: whoever holds much should give way. Any thread.
+// True if work outside expendable() is waiting for memory, or just was. Large consumers should back off. Any thread.
 bool memory_is_short();
 
 // malloc and realloc that treat a shortage as operator new does.
 void* allocate(size_t bytes);
 void* reallocate(void* memory, size_t bytes);
 
-// For allocators of other languages, which may not see an exception: waits a moment. False: allocations fail here.
+// For allocators of other languages, which must not see an exception: waits a moment. False: allocations fail here.
 bool wait_for_memory() noexcept;
 
-// Marks this thread's work as expendable while it lives. A fiber inside may continue on another thread, if that one's
-// work is expendable too.
+// Marks this thread's work as expendable for this object's lifetime. A fiber inside may continue on another thread, if
+// that one's work is expendable too.
 class Expendable {
  public:
   Expendable();

@@ -9,7 +9,7 @@
 namespace graft::env {
 
 // Runs tasks on a pool of threads and hands back their results in the order of add(). It blocks, so it is for programs
-// and not for a server's roles. One thread, which is not of the pool.
+// and not for a server's roles. Use from one thread outside the pool.
 template <class T>
 class OrderedTasks {
  public:
@@ -26,7 +26,7 @@ class OrderedTasks {
     pool_.post(std::move(task));
   }
   bool empty() const { return results_.empty(); }
-  // Enough is under way to keep the pool busy: take a result before adding more.
+  // Enough tasks are in flight to keep the pool busy: take a result before adding more.
   bool full() const { return results_.size() >= kWindow; }
   // Waits for the oldest task.
   T take() {

@@ -5,7 +5,7 @@
 
 namespace graft::env {
 
-// What came from outside, fit for a trace or an error: at most `most` bytes of printable ASCII.
+// Sanitizes untrusted text for a trace or an error: at most `most` bytes of printable ASCII.
 std::string printable(std::string_view text, size_t most = 500);
 
 }  // namespace graft::env

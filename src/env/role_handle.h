@@ -23,7 +23,7 @@ class RoleHandle {
   }
   bool cancel(TimerId timer) const { return runner_->cancel(timer); }
   bool is_current() const { return runner_->is_current(); }
-  TaskRunner& runner() const { return *runner_; }  // for objects that look after their own lives
+  TaskRunner& runner() const { return *runner_; }  // for objects that manage their own lifetime
 
  private:
   template <class F>

@@ -7,11 +7,11 @@
 
 namespace graft::env {
 
-// kind: lines with the same one share a limit.
+// Lines of the same `kind` share a limit.
 void trace_line_limited(TraceLevel level, std::string_view component, std::string_view kind, std::string_view text);
 
-// As trace, for what a client or a fault can cause again and again: at most ten lines a minute for each format. The
-// rest is counted, and summed up in one line.
+// A rate-limited trace, for events that a client or a fault can cause repeatedly: at most ten lines a minute per
+// format. The rest are counted and summarized in one line.
 template <class... A>
 void trace_limited(TraceLevel level, std::string_view component, fmt::format_string<A...> format, A&&... args) {
   if (!trace_enabled(level)) return;

@@ -19,8 +19,8 @@ struct Address {
   std::string to_string() const;  // host:port, [v6]:port
 };
 
-// Door 5: byte streams. The calls of Connection are safe from any thread; the handler's are made one after another on
-// the io role, never from inside a call of Connection.
+// Door 5: byte streams. Connection's methods are thread-safe. Handler callbacks run serially on the io role, never from
+// inside a Connection method.
 class Connection {
  public:
   virtual ~Connection() = default;
@@ -41,7 +41,7 @@ class ConnectionHandler {
   virtual void on_closed(const Error& reason) = 0;  // the last call
 };
 
-// What a listener's TLS needs: PEM files, and how strict it is.
+// A listener's TLS settings: PEM files and policy.
 struct TlsFiles {
   std::string certificate;  // with its chain
   std::string key;

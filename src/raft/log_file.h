@@ -11,7 +11,7 @@
 namespace graft::raft {
 
 // The segmented Raft log on disk: entries and hard states, a checksum per record, segments of about 64 MB. append and
-// sync are the log role's; the readers may be called from any thread. Layout: docs/file-formats.md. Invariants:
+// sync run on the log role; the readers may be called from any thread. Layout: docs/file-formats.md. Invariants:
 // log_file.cc.
 class LogFile {
  public:
@@ -22,7 +22,7 @@ class LogFile {
 
   virtual LogIndex first_index() const = 0;  // first entry present, or the next one to be appended
   virtual LogIndex last_index() const = 0;   // first_index() - 1 when empty
-  // Of a present entry, or of first_index() - 1; else kNotFound.
+  // The term of a present entry, or of first_index() - 1; else kNotFound.
   virtual Result<Term> term(LogIndex index) const = 0;
   // Entries from [low, high), at least one, no more than max_bytes unless the first is larger. kNotFound: not present;
   // kCorruption, kIo.

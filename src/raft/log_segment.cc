@@ -132,7 +132,7 @@ Status Segment::take_record(const Record& record, uint64_t offset) {
   return {};
 }
 
-// Any part of unsynced data may be missing, with whole records behind the gap. Synced data may not: a record behind the
+// Any part of unsynced data may be missing, with whole records after the gap. Synced data may not: a record beyond the
 // gap that was written after the gap had been synced proves damage.
 Status Segment::cut_tail(std::string_view bytes, uint64_t offset) {
   for (uint64_t at = offset + 8; at < bytes.size(); at += 8) {

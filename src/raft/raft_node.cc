@@ -201,7 +201,7 @@ Status RaftNodeImpl::propose(Term term, const std::vector<std::string>& entries)
   return status_of(graft_raft_propose(raft_, term, slices.data(), slices.size(), &error_));
 }
 
-// The crate matches answers to questions by context alone and drops a question whose context is already queued, so a
+// The crate matches responses to requests by context alone and drops a request whose context is already queued, so a
 // context must be unique across all members and restarts.
 constexpr size_t kReadPrefixBytes = 24;
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// The Raft core: TiKV's `raft` crate behind a C border; this is its C++ side. Pure: input in, Ready out; no threads, no
-// clock, no files. Used by the raft role only, unless stated otherwise. A process may have any number of nodes.
-// docs/adr/0004-raft-library-and-border.md lists the crate's behaviour that this border prevents. Source: Ongaro,
+// The Raft core: TiKV's `raft` crate behind a C interface; this is its C++ side. Pure: input in, Ready out; no threads,
+// no clock, no files. Used by the raft role only, unless stated otherwise. A process may have any number of nodes.
+// docs/adr/0004-raft-library-and-border.md lists the crate's behaviour that this wrapper prevents. Source: Ongaro,
 // "Consensus: Bridging Theory and Practice"; the crate's documentation.
 
 #include <cstdint>
@@ -64,7 +64,7 @@ struct SnapshotDescriptor {
   std::string data;  // ours: the source to stream it from
 };
 
-// Facts that a message carries, readable without a node.
+// Message metadata, readable without a node.
 struct MessageInfo {
   MemberId from = 0;
   MemberId to = 0;
@@ -111,7 +111,7 @@ struct RaftStatus {
   LogIndex applied = 0;
   MemberId leader = 0;
   Role role = Role::kFollower;
-  MemberId transferee = 0;      // the target of a leadership transfer under way
+  MemberId transferee = 0;      // the target of a leadership transfer in progress
   bool pending_change = false;  // a configuration change may be proposed only when this is false
   LogIndex first_index = 0;
   LogIndex last_index = 0;         // including entries that are not durable yet
@@ -163,11 +163,11 @@ class RaftNode {
   // kInvalidArgument: malformed, meant for another member, or of a kind that only a member itself may create (including
   // proposals from the network: nothing is ever forwarded). Dropped, never fatal.
   virtual Status step(std::string_view message) = 0;
-  // Appends all entries or none. kNotLeader / kLeadershipLost: not the leader of `term`, or a transfer is under way;
+  // Appends all entries or none. kNotLeader / kLeadershipLost: not the leader of `term`, or a transfer is in progress;
   // kOverloaded: too much is uncommitted.
   virtual Status propose(Term term, const std::vector<std::string>& entries) = 0;
-  // As propose; kUnavailable: another change is in flight; kInvalidArgument: it would remove the last voter, change
-  // nothing, or take the leader's own vote (transfer first). kAddLearner of a voter takes its vote.
+  // Like propose; kUnavailable: another change is in flight; kInvalidArgument: it would remove the last voter, change
+  // nothing, or demote the leader (transfer first). kAddLearner demotes a voter.
   virtual Status propose_change(Term term, ChangeKind kind, MemberId member, std::string context) = 0;
   // Answered by Ready::read_states, or never (use a timeout and ask again). kUnavailable: no leader is known, or the
   // leader has not committed in its term yet.

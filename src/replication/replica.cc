@@ -9,7 +9,7 @@ namespace {
 constexpr env::Duration kKeepReplaced = std::chrono::seconds(60);
 constexpr env::Duration kReopenAgain = std::chrono::milliseconds(100);
 constexpr int kReopenAttempts = 50;  // the port may not be free at once
-// A member whose state differs again within this time after it has healed is not filled again.
+// A member that diverges again within this time after healing is not rebuilt again.
 constexpr env::Duration kDivergedLately = std::chrono::minutes(10);
 
 // Holds the current core. Damage that is found at run time ends a core; the next one opens the same directory and finds
@@ -53,7 +53,7 @@ class ReplicaLife : public std::enable_shared_from_this<ReplicaLife> {
                                          ReplicaCore::Inheritance{reopen, lately, std::move(stores)});
   }
   env::RoleHandle raft_role() { return env::RoleHandle(roles_.raft, weak_from_this()); }
-  // Raft role, called from inside the core that ends: a task of its own replaces that core.
+  // Raft role, called from inside the outgoing core: a separate task replaces that core.
   void reopen(bool diverged) {
     if (diverged) diverged_at_ = clock_.monotonic();
     raft_role().post([this] { replace(1); });
@@ -78,7 +78,7 @@ class ReplicaLife : public std::enable_shared_from_this<ReplicaLife> {
       replaced_.push_back(std::move(old));
     }
     raft_role().post_after(kKeepReplaced, [this] {
-      std::shared_ptr<ReplicaCore> oldest;  // ends outside the lock
+      std::shared_ptr<ReplicaCore> oldest;  // destroyed outside the lock
       MutexLock lock(mutex_);
       oldest = std::move(replaced_.front());
       replaced_.erase(replaced_.begin());
@@ -98,7 +98,7 @@ class ReplicaLife : public std::enable_shared_from_this<ReplicaLife> {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-// Passes each call to the part that answers it.
+// Forwards each call to the component that handles it.
 class ReplicaHandle final : public Replica {
  public:
   explicit ReplicaHandle(std::shared_ptr<ReplicaLife> life) : life_(std::move(life)) {}

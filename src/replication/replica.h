@@ -38,7 +38,7 @@ struct ReplicaOptions {
   uint64_t part_bytes = 1 << 20;  // change sets over twice this size are committed in parts: see large_commit.h
   uint64_t checkpoint_log_bytes = 64 << 20;
   uint64_t log_segment_bytes = 64 << 20;
-  uint64_t kept_log_bytes = 0;  // stay after checkpoints, to be archived
+  uint64_t kept_log_bytes = 0;  // retained after checkpoints, for archiving
   uint64_t checkpoint_dirty_bytes = 256 << 20;
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t snapshot_bytes_per_second = 200 << 20;
@@ -50,8 +50,8 @@ struct ReplicaOptions {
   env::Duration scrub_interval = std::chrono::hours(12);         // how often all pages are checked
   FormatVersion newest_format = kNewestFormat;                   // lower in tests of older programs
   std::string default_password_record;                           // value of kDefaultUserKey, written at genesis
-  std::string cluster_secret;                                    // that every member has to know; empty: none
-  env::Transport::Accept accept_client;  // takes a client's connection that another member carries on; none: refused
+  std::string cluster_secret;                                    // shared by all members; empty: none
+  env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
 };
 
@@ -107,21 +107,21 @@ class Replica {
   virtual void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) = 0;
   virtual void begin(std::vector<std::string> bookmarks,
                      std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) = 0;
-  // As begin, at once and without proof that this member still leads: the commit will show. For a client that has just
-  // begun or committed another transaction.
+  // Like begin, but immediate and without proof that this member still leads: the commit verifies that. For a client
+  // that has just begun or committed another transaction.
   virtual Result<std::unique_ptr<ExplicitTransaction>> begin_at_applied() = 0;
   // After take_turn has refused: a new transaction on the newest version, in place of `transaction`. Calls back when
   // the others are done, or after a second.
   virtual void renew(const ExplicitTransaction& transaction,
                      std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) = 0;
   // again: the whole transaction, to be repeated when others have changed what it read; or null. It must fail if its
-  // client would be told anything different this time.
+  // client would get a different result this time.
   virtual void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
                       CommitCallback done) = 0;
 
   // Calls back when this member has applied the end of background work that schema changes began (graph::schema_tasks).
   // kConstraintCreationFailed, kProcedureCallFailed: the work failed. kProcedureTimedOut. Not needed after a commit
-  // that adds a constraint or a typed schema: that one is answered only then.
+  // that adds a constraint or a typed schema: such a commit returns only when the work is done.
   virtual void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout,
                             std::function<void(Status)> done) = 0;
 
@@ -131,17 +131,17 @@ class Replica {
                             std::function<void(Result<std::shared_ptr<env::Connection>>)> done) = 0;
 
   // Leader only; call back when applied.
-  virtual void add_member(Member member, std::function<void(Status)> done) = 0;  // member.learner: it stays one
+  virtual void add_member(Member member, std::function<void(Status)> done) = 0;  // member.learner: never promoted
   // Refused, except with force, when too few of the remaining voters answer.
   virtual void remove_member(raft::MemberId id, bool force, std::function<void(Status)> done) = 0;
   // Records a member's new address: ip and ports.
   virtual void change_address(Member member, std::function<void(Status)> done) = 0;
-  // Keeps the cluster's format from rising (members/format.h), or lets it rise again.
+  // Blocks or unblocks upgrades of the cluster's format (members/format.h).
   virtual void hold_format(bool held, std::function<void(Status)> done) = 0;
   // to: 0 for the best successor. Refused when `to` does not answer.
   virtual void transfer_leadership(raft::MemberId to, std::function<void(Status)> done) = 0;
-  // This member cannot do a leader's work well, for this reason: it hands over to a member that answers, at most once a
-  // minute. Does nothing when it does not lead. Any thread; never blocks.
+  // Reports that this leader is impaired. It hands over to a responsive member, at most once a minute. Does nothing on
+  // a non-leader. Any thread; never blocks.
   virtual void hand_over_because(std::string reason) = 0;
 
   // Stops cleanly: hands over leadership, makes a last checkpoint if that is quick, and writes the clean-stop marker.

@@ -11,7 +11,7 @@
 namespace graft::replication {
 namespace {
 
-constexpr env::Duration kNoteAgain = std::chrono::seconds(1);  // where the disk has no room for it
+constexpr env::Duration kNoteAgain = std::chrono::seconds(1);  // retry interval when the disk is full
 
 }  // namespace
 
@@ -31,8 +31,8 @@ ReplicaCore::~ReplicaCore() = default;
 
 // ---- start
 
-// The Raft port is taken before log and store are opened, so that nothing is written when it is not free; who connects
-// meanwhile is told to come again.
+// Bind the Raft port before opening the log and store, so that nothing is written if the port is in use. Peers that
+// connect meanwhile are asked to retry.
 Status ReplicaCore::start() {
   GRAFT_CHECK(files_ == nullptr);
   GRAFT_TRY(open_files());
@@ -110,7 +110,7 @@ Status ReplicaCore::begin() {
   forget_formers(files_->identity(), &known);
   std::vector<Member> listed = options_.initial_peers;
   complete(&listed, files_->identity().founders);
-  directory_->join(known);  // who may ask this member the same
+  directory_->join(known);  // they may need reinstatement by this member too
   Reinstatement reinstatement(options_.self.id, std::move(known), applied, listed);
   if (!reinstatement.alone()) {
     ask_promises(std::move(reinstatement));
@@ -135,7 +135,7 @@ void ReplicaCore::on_reinstated(const Promises& forgotten) {
   if (!begun.ok()) fail(std::move(begun).error());
 }
 
-// With the state that is there; else it is made anew: by the leader, by founding, or by joining.
+// Starts from the existing state, or obtains one: from the leader, by founding, or by joining.
 Status ReplicaCore::begin_with_promises() {
   if (files_->healing()) {
     begin_healing();
@@ -174,7 +174,7 @@ void ReplicaCore::begin_healing() {
   expire_while_starting();
 }
 
-// Until Raft's ticks do it.
+// Expires waiters until Raft's ticks take over.
 void ReplicaCore::expire_while_starting() {
   role(roles_.raft).post_after(options_.tick_interval, [this] {
     board_.expire_waiters();
@@ -193,7 +193,7 @@ void ReplicaCore::on_healed() {
   if (Status running = run(); !running.ok()) fail(std::move(running).error());
 }
 
-// Log and store are open, and they fit. Without any state the leader fills this member.
+// Log and store are open and consistent. Without any state the leader fills this member.
 Status ReplicaCore::run() {
   GRAFT_CHECK(running_ == nullptr);
   GRAFT_TRY_ASSIGN(const AppliedPoint point, files_->recover());
@@ -260,11 +260,11 @@ void ReplicaCore::reach_member(raft::MemberId id, std::string client, std::share
   });
 }
 
-// ---- what other members say
+// ---- peer events
 
 std::optional<Refusal> ReplicaCore::judge(const Hello& hello) {
   if (!started_) return Refusal{RefusalCode::kNotReady, fmt::format("node {} is starting", options_.self.id)};
-  if (hello.purpose == Purpose::kCall) return std::nullopt;  // whoever answers judges
+  if (hello.purpose == Purpose::kCall) return std::nullopt;  // the call's handler checks the sender
   if (files_->healing())
     return Refusal{RefusalCode::kNotYet, fmt::format("node {} is being filled anew", options_.self.id)};
   if (reinstater_ && !running_)
@@ -306,14 +306,14 @@ void ReplicaCore::on_peer_refused(raft::MemberId id, const Refusal& refusal) {
   }
 }
 
-// It may just have ended: that shows soon.
+// The other process may have just exited; that will soon be clear.
 void ReplicaCore::on_second_process(raft::MemberId heard_by, const std::string& text) {
   const env::Duration now = clock_.monotonic();
   if (now - contested_since_.try_emplace(heard_by, now).first->second > Reinstater::kSecondProcessTime)
     leave_to_other(ReplicaState::kFailed, text);
 }
 
-// The port is given up too: others may reach the other process under the same name.
+// The port is released too: others may reach the other process under the same name.
 void ReplicaCore::leave_to_other(ReplicaState state, const std::string& reason) {
   halt(state, reason);
   role(roles_.raft).post([this] { peers_->stop(); });
@@ -371,7 +371,7 @@ void ReplicaCore::on_cluster_changed() {
   monitor_->on_members_changed();
 }
 
-// ---- damage and other ends
+// ---- damage and shutdown
 
 storage::StoreOptions ReplicaCore::store_options() {
   storage::StoreOptions options = options_.store;
@@ -381,10 +381,10 @@ storage::StoreOptions ReplicaCore::store_options() {
   return options;
 }
 
-// The store may be the one in use, or one that is given up or being received: whoever opened or receives that one hears
-// of it otherwise.
+// The damaged store may be the current one, or one being discarded or received. In the latter cases, the code that
+// opened or receives it gets the error another way.
 void ReplicaCore::on_store_damage(const Error& error) {
-  if (!started_) {  // start() looks for itself; what it has overlooked counts afterwards
+  if (!started_) {  // start() does its own check; damage it misses is handled afterwards
     role(roles_.raft).post_after(options_.tick_interval, [this, error] { on_store_damage(error); });
   } else if (!files_->healing() && (!running_ || !running_->store()->health().ok())) {
     fail(error);
@@ -404,7 +404,7 @@ void ReplicaCore::halt(ReplicaState state, const std::string& reason) {
 // Everything stops; once no role works on the files any more, another core takes over, which finds the note.
 bool ReplicaCore::heal(const Error& error, bool diverged) {
   if (!inheritance_.reopen || !running_ || board_.halted()) return false;
-  const std::vector<Member> members = directory_->members();  // those in the store may be what is damaged
+  const std::vector<Member> members = directory_->members();  // the store's list may be damaged
   const bool has_help = std::ranges::any_of(
       members, [this](const Member& member) { return member.id != options_.self.id && !member.learner; });
   if (!has_help) return false;

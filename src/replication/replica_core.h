@@ -1,7 +1,7 @@
 #pragma once
 
-// The life of a member in this process: it opens its files, founds or joins a cluster or has itself filled anew, and
-// then runs (running_member.h) until it stops, fails, or has to heal.
+// The lifecycle of a member in this process: it opens its files, founds or joins a cluster or is rebuilt, and then runs
+// (running_member.h) until it stops, fails, or has to heal.
 
 #include <atomic>
 #include <functional>
@@ -26,9 +26,9 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
                           public ReinstaterHost,
                           public MemberHost {
  public:
-  // What the core of before leaves to the next one.
+  // State passed from one core to its successor.
   struct Inheritance {
-    // Opens another core after damage (replica.cc). diverged: the disk is well, but what was applied is wrong.
+    // Opens another core after damage (replica.cc). diverged: the disk is fine, but the applied state is wrong.
     std::function<void(bool diverged)> reopen;
     bool diverged_lately = false;
     std::vector<std::shared_ptr<storage::Store>> stores;  // readers may still hold versions of them
@@ -49,7 +49,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void reach_member(raft::MemberId id, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done);
 
-  void give_up(const Error& error);  // it could not be replaced; raft role
+  void give_up(const Error& error);  // the core could not be replaced; raft role
 
  private:
   // ---- PeerHandler
@@ -91,15 +91,15 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void begin_healing();
   void expire_while_starting();
   Status run();
-  // Nothing is served any more.
+  // Stops serving.
   void halt(ReplicaState state, const std::string& reason);
   bool heal(const Error& error, bool diverged);
-  // The others know more of this member than its files do.
+  // Other members know a newer state of this member than its files hold.
   void doubt(const std::string& reason);
   // Another process speaks for this member, or it was removed.
   void leave_to_other(ReplicaState state, const std::string& reason);
   void on_second_process(raft::MemberId heard_by, const std::string& text);
-  // Once nothing is served: another core goes on after this note.
+  // After serving has stopped: writes the note, then lets a new core take over.
   void hand_over(std::function<Status()> note, bool diverged);
 
   const ReplicaOptions options_;
@@ -121,9 +121,9 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   std::unique_ptr<SnapshotExchange> snapshots_;
   std::unique_ptr<PeerStarts> starts_;
   std::unique_ptr<ReinstatementAnswers> reinstatement_answers_;
-  std::atomic<bool> started_{false};  // start() is done: until then peers are told to come again
+  std::atomic<bool> started_{false};  // start() is done; until then peers must retry
 
-  // Of start(), then the raft role's.
+  // Owned by start(), then by the raft role.
   std::unique_ptr<Startup> startup_;
   std::unique_ptr<Healer> healer_;
   std::unique_ptr<Reinstater> reinstater_;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint32_t kPollTicks = 25;
 constexpr uint64_t kKeptLogFactor = 4;
-// Larger Raft messages carry entries; they are not looked into.
+// Larger Raft messages carry entries; they are not inspected.
 constexpr size_t kMaxSmallMessage = 64 << 10;
 constexpr uint64_t kLastCheckpointBytes = 64 << 20;
 
@@ -34,7 +34,7 @@ ClusterWatch::Options cluster_options(const MemberContext& context) {
   const Identity& identity = context.files.identity();
   Founders founders = identity.founders;
   founders[identity.id] = identity.incarnation;
-  // One that listens on all addresses and is in no list does not know its own.
+  // A node that listens on all addresses and is in no list does not know its own address.
   const bool knows_ip = options.initial_peers.size() > 1 || options.self.ip == options.raft_listen.host;
   return {options.self, knows_ip, std::move(founders), options.default_password_record};
 }
@@ -101,14 +101,14 @@ void RunningMember::start() {
   });
 }
 
-// ---- what is applied
+// ---- applied state
 
 // Apply role, or before it runs.
 void RunningMember::show(const AppliedPoint& point) {
   if (cluster_watch_.refresh(point)) {
     context_.raft.post([this] {
       host_.on_cluster_changed();
-      // An older program was put back, and the format has risen since the last checkpoint.
+      // The program was downgraded, and the format has been raised since the last checkpoint.
       if (const FormatVersion format = context_.board.format(); format > context_.options.newest_format)
         host_.fail(newer_format("the cluster's data", format, context_.options.newest_format));
     });
@@ -186,7 +186,7 @@ void RunningMember::on_raft_state(const RaftState& state) {
   if (state.role == raft::Role::kLeader) {
     context_.apply.post([this] { applier_.poke(); });
   } else {
-    lane_.kick();  // its jobs are told that they wait in vain
+    lane_.kick();  // fails its waiting jobs
   }
 }
 
@@ -267,7 +267,7 @@ void RunningMember::on_message(raft::MemberId from, const std::string& message) 
   driver_.step(message);
 }
 
-// True: the message offers a snapshot, which is taken care of here. Raft learns of it when it starts anew on top.
+// True: the message offers a snapshot, which is handled here. Raft learns of it when it restarts from the snapshot.
 bool RunningMember::take_snapshot_offer(raft::MemberId from, const raft::MessageInfo& info) {
   if (!info.snapshot || info.snapshot->index <= chain_.applied().index) return false;
   const std::optional<Member> sender = context_.directory.find(from);
@@ -288,9 +288,9 @@ void RunningMember::on_room_report(raft::MemberId from, const std::string& bytes
   }
 }
 
-// ---- a snapshot takes the store's place
+// ---- snapshot installation
 
-// While it came, another leader may have brought this member further by the log. From here on nothing more is
+// During the transfer, another leader may have advanced this member through the log. From here on nothing more is
 // committed, so what is applied cannot pass the snapshot.
 bool RunningMember::make_way(const storage::CheckpointMeta& snapshot) {
   if (driver_.status().commit >= snapshot.applied_index) return false;
@@ -316,7 +316,7 @@ void RunningMember::go_on_with(std::shared_ptr<storage::Store> store, std::funct
   });
 }
 
-// ---- ending
+// ---- shutdown
 
 void RunningMember::halt(const std::string& reason) {
   GRAFT_CHECK(context_.raft.is_current());
@@ -328,7 +328,7 @@ void RunningMember::halt(const std::string& reason) {
             "the node stopped while the commit was being replicated; it may or may not have taken effect: " + reason});
   lane_.abandon(stopped);
   waiters_.abandon(stopped);
-  // Their commits took effect, but not yet all that they begin.
+  // The waiters' commits took effect, but the background work they started is unfinished.
   schema_builder_.abandon(
       Error{ErrorCode::kUnknownOutcome,
             "the node stopped while existing data was being checked; that goes on under the next leader: " + reason});
@@ -355,7 +355,7 @@ void RunningMember::stop(std::function<void()> done) {
     context_.raft.post([this, write_marker] {
       halt("it is shutting down");
       context_.snapshots.stop();
-      // Through the log role: what it still writes is on disk before the marker says so.
+      // Go through the log role, so that its pending writes are on disk before the marker.
       context_.log.post([this, write_marker] { checkpointer_.stop(kLastCheckpointBytes, write_marker); });
     });
   });

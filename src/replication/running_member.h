@@ -1,7 +1,7 @@
 #pragma once
 
-// A member whose files are open: all that reads, writes, replicates and applies, put together. The parts call one
-// another; here they are built, and told of what concerns several of them.
+// A member whose files are open: the components that read, write, replicate and apply. They call one another directly.
+// This class constructs them and dispatches events that concern several of them.
 
 #include <functional>
 #include <memory>
@@ -24,7 +24,7 @@
 
 namespace graft::replication {
 
-// What a member has from the start; it outlives the parts.
+// Services available from startup. They outlive the components.
 struct MemberContext {
   const ReplicaOptions& options;
   env::RoleHandle raft, log, lane, apply, background, worker;
@@ -43,8 +43,8 @@ struct MemberContext {
 class MemberHost {  // called on the raft role
  public:
   virtual ~MemberHost() = default;
-  virtual void on_cluster_changed() = 0;  // the board shows other records of the cluster
-  virtual void fail(Error error) = 0;     // the member heals, or stops serving for good
+  virtual void on_cluster_changed() = 0;  // the cluster records on the board changed
+  virtual void fail(Error error) = 0;     // the member heals, or stops serving permanently
   // The state is not the leader's, or an entry cannot be applied. False: the member cannot heal.
   virtual bool heal_state(const Error& error) = 0;
 };
@@ -72,12 +72,12 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   std::optional<Promises> promises() const { return driver_.promises(); }
   void answer_heal(const Member& from, Respond respond) { heal_offers_.answer(from, std::move(respond)); }
 
-  // ---- ending
-  // Nothing is served any more, and everybody who waits is told why. Raft role.
+  // ---- shutdown
+  // Stops serving and fails all waiters with the reason. Raft role.
   void halt(const std::string& reason);
   // After halt: calls back on the raft role when no role works on the files any more.
   void leave_files(std::function<void()> done);
-  // What was accepted is finished, leadership goes to another member, the disk is left tidy. Any role.
+  // Finishes accepted work, hands over leadership and leaves the files in a clean state. Any role.
   void stop(std::function<void()> done);
 
  private:
@@ -135,7 +135,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   std::shared_ptr<Leadership> last_leadership_;  // apply role
   // raft role
   uint64_t ticks_ = 0;
-  raft::Term last_election_ = 0;  // that a leader came from
+  raft::Term last_election_ = 0;  // last term that produced a leader
   env::Duration last_sums_at_{0};
 };
 

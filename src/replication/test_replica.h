@@ -62,7 +62,7 @@ inline bool eventually(const std::function<bool()>& condition, std::chrono::seco
   return true;
 }
 
-// A lane work from a lambda.
+// A ClientWrite built from a lambda.
 class TestWork final : public ClientWrite {
  public:
   using Body = std::function<Result<Outcome>(graph::GraphTransaction&, bool with_budget)>;
@@ -117,7 +117,7 @@ class TestNode {
                      Replica::start(options, roles, doors_->clock, doors_->random, doors_->files, doors_->transport));
     return {};
   }
-  // As a crash of the process, but for what the kernel holds.
+  // Simulates a process crash; data already handed to the kernel survives.
   void kill() {
     if (!doors_) return;
     doors_->stop();
@@ -131,7 +131,7 @@ class TestNode {
     kill();
   }
 
-  // Its disk takes nothing of the log until `released` is true.
+  // Blocks log writes until `released` is true.
   void hang_log(std::shared_ptr<std::atomic<bool>> released) {
     doors_->log.post([released] { released->wait(false); });
   }
@@ -156,7 +156,7 @@ class TestNode {
     return version.get();
   }
   Result<std::unique_ptr<ExplicitTransaction>> begin() {
-    // std::function wants what can be copied; the result is moved through a shared place.
+    // std::function must be copyable, so the result is moved through a shared slot.
     auto place = std::make_shared<std::optional<Result<std::unique_ptr<ExplicitTransaction>>>>();
     Awaited<bool> ready;
     replica_->begin({}, [place, done = ready.callback()](Result<std::unique_ptr<ExplicitTransaction>> t) {
@@ -181,7 +181,7 @@ class TestNode {
   env::Duration state_sums_interval = std::chrono::seconds(10);
   uint64_t log_segment_bytes = 64 << 20;
   FormatVersion newest_format = kNewestFormat;
-  env::DiskMeter* disk = nullptr;  // null: the true one
+  env::DiskMeter* disk = nullptr;  // null: the real disk
 
  private:
   std::string directory_;
@@ -222,7 +222,7 @@ class ReplicaTest : public ::testing::Test {
   }
   TestNode& node(size_t i) { return *nodes_[i]; }
 
-  // The one that leads and says so; the test fails when there is none in time.
+  // The node that reports itself as leader. Fails the test on timeout.
   TestNode& leader() {
     TestNode* found = nullptr;
     bool ok = eventually([&] {

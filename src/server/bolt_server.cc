@@ -21,11 +21,11 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
 
   SessionServices services;
   std::unique_ptr<env::Listener> listener;
-  // The io role's.
+  // Io role only.
   std::unordered_map<uint64_t, std::weak_ptr<Session>> sessions;
   std::deque<std::weak_ptr<Session>> strangers;  // oldest first; some have logged in or ended since
   uint64_t next_number = 1;
-  uint64_t refusals = 0;  // of memory, at the last sweep
+  uint64_t refusals = 0;  // refused memory requests as of the last sweep
   bool stopped = false;
 
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool carried_on = false) {

@@ -75,7 +75,7 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
       return bad(fmt::format("'{}' is not a known flag; see --help.", name));
     }
   }
-  if (check) line.command = Command::kCheck;  // whatever -d says
+  if (check) line.command = Command::kCheck;  // overrides -d
   return line;
 }
 

@@ -16,7 +16,7 @@ struct CommandLine {
   std::vector<std::pair<std::string, std::string>> flags;  // configuration keys
 };
 
-// kInvalidArgument: what is wrong with the command line.
+// kInvalidArgument: the message explains the usage error.
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments);
 
 std::string help_text();

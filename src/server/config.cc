@@ -17,7 +17,7 @@ using Json = nlohmann::json;
 
 constexpr size_t kLeastSecretBytes = 16;
 
-// Known to TuGraph, without a meaning here. Source: TuGraph's documentation of its configuration.
+// TuGraph keys that have no effect here. Source: TuGraph's documentation of its configuration.
 constexpr std::string_view kTuGraphKeys[] = {"durable",
                                              "optimistic_txn",
                                              "enable_rpc",
@@ -82,7 +82,7 @@ bool is_tugraph_key(std::string_view name) {
   return std::find(std::begin(kTuGraphKeys), std::end(kTuGraphKeys), name) != std::end(kTuGraphKeys);
 }
 
-// Levenshtein's distance.
+// Levenshtein distance.
 size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<size_t> row(b.size() + 1);
   for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
@@ -342,7 +342,7 @@ Status check_config(const Config& c) {
   return check_own_peer(c);
 }
 
-// Where in the text an offset is, from 1.
+// Converts an offset to a 1-based line and column.
 std::string line_and_column(std::string_view text, size_t byte) {
   const std::string_view before = text.substr(0, std::min(byte > 0 ? byte - 1 : 0, text.size()));
   const size_t line = 1 + static_cast<size_t>(std::count(before.begin(), before.end(), '\n'));

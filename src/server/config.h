@@ -55,7 +55,7 @@ struct Config {
   uint32_t backup_keep = 24;
   bool backup_archive = false;
   uint32_t backup_log_keep_mb = 0;
-  std::vector<std::string> given;  // keys that the file or a flag names
+  std::vector<std::string> given;  // keys set by the file or a flag
 };
 
 enum class KeyType : uint8_t { kText, kBoolean, kInteger, kSwitch /* true, false or another word */, kPeers };
@@ -66,9 +66,9 @@ struct ConfigKey {
   KeyType type;
   int64_t low = 0, high = 0;  // kInteger
   const char* word = "";      // kSwitch: the third value
-  const char* fallback;       // as --help shows it
+  const char* fallback;       // the default, as shown by --help
   const char* help;
-  bool secret = false;                   // its value is shown to nobody
+  bool secret = false;                   // the value is never displayed
   std::string Config::* text = nullptr;  // kSwitch: "true", "false" or the word
   bool Config::* boolean = nullptr;
   uint16_t Config::* small = nullptr;
@@ -79,11 +79,11 @@ const std::vector<ConfigKey>& config_keys();
 
 struct ParsedConfig {
   Config config;
-  std::vector<std::string> ignored;  // keys of TuGraph's that mean nothing here, in order of appearance
+  std::vector<std::string> ignored;  // TuGraph keys with no effect here, in order of appearance
 };
 
-// text: the file's content; file: its name, for messages; flags: (key, value as written) and win over the file.
-// Checks each value, and that they agree; touches no file, port or directory. kInvalidArgument: one line that names
+// text: the file's content; file: its name, for messages; flags: (key, value as written) pairs that override the file.
+// Checks each value and their consistency; touches no file, port or directory. kInvalidArgument: one line that names
 // key, value and remedy, or the line and column of a JSON error.
 Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
                                   const std::vector<std::pair<std::string, std::string>>& flags);
@@ -97,7 +97,7 @@ std::string ignored_keys_warning(const std::vector<std::string>& ignored);
 // This node as a member: from bolt_raft_init_peers, or from the node's own keys.
 replication::Member own_member(const Config& config);
 
-// A key's value for people.
+// A key's value in human-readable form.
 std::string value_text(const ConfigKey& key, const Config& config);
 
 std::string config_help();      // the keys' part of --help

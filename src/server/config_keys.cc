@@ -1,4 +1,4 @@
-// The table of configuration keys, and what is made of it for people.
+// The table of configuration keys, and the help and documentation generated from it.
 
 #include <fmt/format.h>
 

@@ -18,7 +18,7 @@ using graph::Value;
 
 Value shown_text(std::string_view s) { return Value::string(s); }
 
-// Everybody may see and end transactions of their own.
+// Every user may see and terminate their own transactions.
 bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const std::string& owner) {
   return caller.rights == nullptr || owner == caller.user || caller.rights->allows(action, owner);
 }

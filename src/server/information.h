@@ -16,7 +16,7 @@ class Information final : public cypher::ServerInformation {
   Information(const Config& config, const env::Clock& clock, std::shared_ptr<TransactionRegistry> transactions)
       : config_(config), clock_(clock), transactions_(std::move(transactions)) {}
 
-  // Those of others only with SHOW or TERMINATE TRANSACTION on them.
+  // Other users' transactions require the SHOW or TERMINATE TRANSACTION privilege on those users.
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> terminate(const std::vector<std::string>& names,
                                     const cypher::ProcedureContext& caller) override;

@@ -46,8 +46,8 @@ std::vector<Metric> metrics_of(const graph::GraphView& view, const replication::
           {"transaction.last_committed_tx_id", [&] { return replica.status().raft.applied; }}};
 }
 
-// The bean's name that the query means; empty: none. Clients call the database by either name, and Neo4j 4's names may
-// lack ".database".
+// The bean name that the query refers to; empty: none. Clients call the database by either name, and Neo4j 4's names
+// may lack ".database".
 std::string name_meant(const std::string& query, std::string_view metric) {
   for (const char* prefix : {"database.default.", "database.neo4j.", "default.", "neo4j."}) {
     std::string name = std::string("neo4j.metrics:name=neo4j.").append(prefix).append(metric);

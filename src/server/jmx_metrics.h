@@ -6,8 +6,8 @@
 
 namespace graft::server {
 
-// dbms.queryJmx: what :sysinfo of cypher-shell and Neo4j Browser ask for, under the names of Neo4j's metrics. What has
-// no counterpart here, such as the page cache, has no rows. `directory` is the server's. What is passed in outlives the
+// dbms.queryJmx: the metrics for :sysinfo in cypher-shell and Neo4j Browser, under Neo4j's names. Metrics with no
+// counterpart here, such as the page cache, have no rows. `directory` is the server's. The arguments outlive the
 // registry.
 void add_jmx_procedure(cypher::ProcedureRegistry& registry, const replication::Replica& replica, env::FileSystem& files,
                        std::string directory);

@@ -46,7 +46,7 @@ namespace graft::server {
 namespace {
 
 constexpr env::Duration kStopTime = std::chrono::seconds(60);
-// The longest that the replica may take to stop. Its files are consistent in any case.
+// Timeout for stopping the replica. Its files are consistent in any case.
 constexpr env::Duration kReplicaStopTime = std::chrono::seconds(20);
 constexpr env::Duration kDrainTime = std::chrono::seconds(5);  // for open transactions
 
@@ -54,8 +54,8 @@ constexpr uint64_t kLogKeptForArchive = 256 << 20;
 
 constexpr env::Duration kCertificateInterval = std::chrono::seconds(1);
 
-// Of the files that may be open, clients leave an eighth to the other members and the server's own files. Members leave
-// half of that.
+// Client connections leave an eighth of the descriptor limit for other members and the server's own files. Member
+// connections leave half of that.
 uint64_t descriptors_of_clients(uint64_t limit) { return limit - limit / 8; }
 uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
 
@@ -64,10 +64,10 @@ int complain(const std::string& message) {
   return 1;
 }
 
-// More than there are processors: long statements must not hold up short ones, and the system divides its time fairly.
+// More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
 size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
 
-// Hashing a password takes 20 ms of a processor: never all of them.
+// Hashing a password takes 20 ms of CPU time, so logins must never occupy all processors.
 size_t login_threads() { return std::clamp<size_t>(env::processor_count() / 4, 1, 4); }
 
 std::string_view from_environment(const char* name, std::string_view fallback = {}) {
@@ -117,7 +117,7 @@ class Server {
   Server(const Config& config, uint64_t descriptors) : config_(config), descriptors_(descriptors) {}
   ~Server() { end(); }
 
-  // Finds out what would fail later, before anything is written. running: this server has its ports already.
+  // Preflight checks, made before anything is written. running: this server already holds its ports.
   Status probe(bool running = false) {
     for (const auto& [key, path] : {std::pair("directory", config_.directory), std::pair("log_dir", config_.log_dir)}) {
       if (Status status = path.empty() ? Status() : env::check_directory_writable(path); !status.ok()) {
@@ -139,7 +139,7 @@ class Server {
   }
 
   Status start() {
-    // Their tasks are short, and everybody waits for them: heartbeats, for example.
+    // Their tasks are short and latency-critical: heartbeats, for example.
     for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&raft_, &log_, &raft_transport_.runner()})
       role->post(env::raise_thread_priority);
     const replication::Roles roles{raft_, log_, lane_, apply_, background_, bolt_transport_.runner(), worker_};
@@ -313,14 +313,14 @@ class Server {
     };
   }
 
-  // Watch role. Clients get no answer from here, though members do.
+  // Watch role. This member has stopped responding to clients, but still responds to other members.
   void on_silence() {
     env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
                std::chrono::duration_cast<std::chrono::seconds>(IoWatch::kLimit).count());
     replica_->hand_over_because("this member does not answer its clients");
   }
 
-  // Load role. Reads the page file into memory while clients are served already.
+  // Load role. Reads the page file into memory while clients are already being served.
   void load_pages() {
     Result<std::unique_ptr<env::File>> pages = replication::open_page_file_in_use(files_, config_.directory);
     if (!pages.ok()) return;  // the replica reports it
@@ -358,7 +358,7 @@ class Server {
                     key, port, config_.host, listener.error().message)};
   }
 
-  // No handler and no task runs any more when the parts are destroyed.
+  // Ensures that no handler or task is running when the components are destroyed.
   void end() {
     if (backup_schedule_) backup_schedule_->cancel();
     watch_.stop();
@@ -397,9 +397,9 @@ class Server {
   std::optional<Authenticator> authenticator_;
   std::optional<IoWatch> io_watch_;
   StallWatch stalls_{watch_, clock_};
-  std::optional<env::FileLoader> loader_;  // the load role's
+  std::optional<env::FileLoader> loader_;  // load role only
   std::unique_ptr<BoltServer> bolt_;
-  std::atomic<BoltServer*> clients_{nullptr};  // bolt_, once it serves, for those of other members
+  std::atomic<BoltServer*> clients_{nullptr};  // bolt_ once it is serving, for forwarded clients
   std::optional<Site> site_;
   std::optional<QueryApi> query_api_;
   std::unique_ptr<HttpServer> http_;
@@ -417,7 +417,7 @@ Status leave_root(const Config& config) {
                            left.error().message)};
 }
 
-// From here on in the process that serves.
+// Runs in the serving process.
 Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   Config config = parsed.config;
   fill_memory_limits(env::memory_bytes(), &config);
@@ -425,8 +425,7 @@ Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   const bool keys_are_safe = env::protect_key_memory();
   env::take_signals();
   env::wait_for_memory_when_short();
-  std::unique_ptr<env::PidFile>
-      pid_file;  // goes after the server: -d restart and -d stop wait until the ports are free
+  std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free
   Server server(config, env::raise_descriptor_limit());
   GRAFT_TRY(server.probe());
   if (config.log_format == "json") env::trace_as_json();

@@ -95,7 +95,7 @@ std::vector<std::vector<Value>> system_rows(env::Duration up) {
           {Value::string("cpp_compiler_version"), Value::string(__VERSION__)}};
 }
 
-// What Neo4j Browser asks for when it connects.
+// The settings that Neo4j Browser requests on connecting.
 std::vector<std::vector<Value>> client_rows(bool has_login) {
   const auto row = [](const char* name, const char* help, const char* value) -> std::vector<Value> {
     return {Value::string(name),  Value::string(help),  Value::string(value),  Value::boolean(false),
@@ -161,7 +161,7 @@ void add_export_procedure(cypher::ProcedureRegistry& registry) {
   registry.add(std::move(info));
 }
 
-// What clients of Bolt 4.0 to 4.2 call in place of ROUTE. The only member is called as the client calls it.
+// Bolt 4.0 to 4.2 clients call this instead of ROUTE. A sole member is listed under the address the client used.
 void add_routing_procedure(cypher::ProcedureRegistry& registry, const replication::Replica& replica) {
   ProcedureInfo routing;
   routing.name = "dbms.routing.getRoutingTable";

@@ -8,9 +8,9 @@
 
 namespace graft::server {
 
-// db.bolt.listRaftNodes, getRaftStatus (any member, its own view of things), and, run by the session that asks for
-// them, db.bolt.addRaftNode, addRaftLearnerNode, removeRaftNode, transferRaftLeader.
-// dbms.system.info and dbms.config.list (administrators) are TuGraph's. What is passed in outlives the registry.
+// db.bolt.listRaftNodes, getRaftStatus (any member, local view), and, run by the calling session, db.bolt.addRaftNode,
+// addRaftLearnerNode, removeRaftNode, transferRaftLeader. dbms.system.info and dbms.config.list (administrators) are
+// TuGraph's. The arguments outlive the registry.
 void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Replica& replica, const Config& config,
                            const env::Clock& clock);
 

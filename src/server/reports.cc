@@ -28,7 +28,7 @@ std::string cluster_lines(const replication::ReplicaStatus& status) {
          report_line("format", fmt::format("{}{}", status.format, status.format_held ? ", held" : ""));
 }
 
-// What the next start makes of the directory.
+// Describes what the next start would do with the directory.
 Result<std::string> start_plan(const Config& config, env::FileSystem& fs) {
   const size_t listed = config.bolt_raft_init_peers.size();
   GRAFT_TRY_ASSIGN(const auto seed, replication::read_seed_note(fs, config.directory));

@@ -1,6 +1,6 @@
 #pragma once
 
-// What `lgraph_server -d status` and `--check` print.
+// The output of `lgraph_server -d status` and `--check`.
 
 #include <string>
 #include <string_view>
@@ -18,8 +18,8 @@ Status check_ready(const replication::Replica& replica);
 std::string status_report(const replication::Replica& replica);
 bool reports_ready(std::string_view report);
 
-// What a server would do with this configuration, and what is risky about it. Writes nothing. An error: it would refuse
-// its directory.
+// Reports what a server would do with this configuration, and any risks. Writes nothing. Fails if the server would
+// reject its data directory.
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs);
 
 }  // namespace graft::server

@@ -9,15 +9,15 @@
 
 namespace graft::server {
 
-// Traces that a role takes no tasks, and when it does again; and that the whole process has stood still. Must outlive
-// what it posted: stop the runners first.
+// Traces when a role stalls or recovers, and when the whole process was paused. Must outlive its posted tasks: stop the
+// runners first.
 class StallWatch {
  public:
   static constexpr env::Duration kLimit = std::chrono::seconds(2);
 
   StallWatch(env::TaskRunner& watch, const env::Clock& clock) : watch_(watch), clock_(clock) {}
 
-  // Before start. effect: what a stall of this role means, for people.
+  // Call before start. effect: describes the impact of a stall of this role, for operators.
   void add(std::string name, env::TaskRunner& role, std::string effect);
   void start();
 
@@ -25,7 +25,7 @@ class StallWatch {
   struct Probe {
     std::string name, effect;
     env::TaskRunner* role = nullptr;
-    std::optional<env::Duration> sent;  // nothing: it has come back
+    std::optional<env::Duration> sent;  // nullopt: the probe has returned
     bool reported = false;
   };
   void look(env::Duration due);

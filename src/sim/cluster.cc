@@ -108,7 +108,7 @@ void SimCluster::start(int i) {
 }
 
 void SimCluster::start_failed(Machine& m, const Error& error) {
-  if (!m.process->alive()) return;  // died on the way: an injected crash
+  if (!m.process->alive()) return;  // an injected crash during startup
   if (m.faults.failed_syncs + m.faults.full_errors == 0) {
     report_.violation(m.host + " cannot start again: " + error.message);
   }

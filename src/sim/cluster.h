@@ -30,21 +30,21 @@ struct Machine {
   Duration stays_down{0};     // until then it is not started again
   bool for_copies = false;    // free for a copy of a member's disk, under the member's name
   bool retired = false;       // its disk was given up, and its name belongs to another machine
-  bool outdated = false;      // its files were replaced by older ones, and others have not told what it had promised
+  bool outdated = false;      // its files were rolled back, and it is not yet reinstated
   bool damaged = false;       // its files were damaged, and it has not healed since
   std::string healed_before;  // its newest damaged-<n> when they were damaged
 
-  // One life. Empty while the machine is down.
+  // State of the current process. Empty while the machine is down.
   std::shared_ptr<SimProcess> process;
   std::unique_ptr<SimFileSystem> files;
   std::unique_ptr<SimTransport> transport;
   std::unique_ptr<replication::Replica> replica;
-  std::map<uint64_t, std::function<void()>> calls;  // under way; called when the process dies
+  std::map<uint64_t, std::function<void()>> calls;  // in progress; called when the process dies
 
   bool up() const { return process != nullptr && process->alive() && replica != nullptr; }
 };
 
-// What a read does with its version, while the process lives.
+// The body of a read; runs on its version while the process is alive.
 using ReadWork = std::function<void(const replication::ReadVersion&)>;
 // One step of an explicit transaction; an error rolls it back.
 using TransactionStep = std::function<Status(graph::GraphTransaction&)>;
@@ -66,7 +66,7 @@ class SimCluster {
   Machine& machine(int i) { return *machines_[static_cast<size_t>(i)]; }
 
   void start(int i);
-  // silent: the machine loses power and its peers are not told. Unsynced writes may be lost either way.
+  // silent: the machine loses power and its peers are not notified. Unsynced writes may be lost either way.
   void kill(int i, bool silent);
   // Stops it cleanly, or kills it if that takes too long.
   void stop(int i);
@@ -76,23 +76,23 @@ class SimCluster {
   // Damages the files of a machine. False: there is nothing to damage, or too many voters are damaged already.
   bool rot(int i);  // some byte of some page (of a machine that is down) or of an older log segment
   bool lose_files(int i, bool log, bool store);  // of a machine that is down
-  // How many voters there are beyond a majority that have all their files, on one machine only.
+  // The number of voters beyond a majority that have all their files, on one machine only.
   int voters_to_spare(raft::MemberId without = 0);
 
-  // Puts older files of a machine back, as from a backup. False: see above.
+  // Restores a machine's older files, as from a backup. False: see above.
   bool put_back(int i, const Disk& files);
   // Copies a member's disk to the machine kept for that. Its next start runs beside the member, or in its place. -1:
-  // that machine is in use, or too few voters are whole.
+  // that machine is in use, or too few voters are intact.
   int copy_member(int i);
 
-  // The machine that leads according to itself, or -1. With several, the one of the highest term.
+  // The machine that considers itself leader, or -1. If several do, the one with the highest term.
   int leader();
   std::vector<int> up();
 
-  // Calls of clients. `done` is called once, as an event of its own: with the answer, or with kUnknownOutcome if the
+  // Client calls. `done` is called once, as an event of its own: with the answer, or with kUnknownOutcome if the
   // process dies first. After any other error the call had no effect.
   void autocommit(int i, std::shared_ptr<replication::ClientWrite> work, replication::CommitCallback done);
-  // repeatable: the steps may run again, from the first, and fail with kConflict if they see anything else than before.
+  // repeatable: the steps may run again, from the first, and fail with kConflict if they see anything different.
   void transact(int i, std::vector<TransactionStep> steps, bool repeatable,
                 std::function<void(Result<TransactionResult>)> done);
   void read(int i, replication::ReadRequest request, ReadWork work, std::function<void(Status)> done);

@@ -1,4 +1,4 @@
-// The calls of clients. Each is entered in the machine's list, so that the machine's death answers it.
+// Client calls. Each is registered with its machine, so that it is completed if the machine dies.
 #include "sim/cluster.h"
 
 namespace graft::sim {
@@ -45,7 +45,7 @@ namespace {
 // One explicit transaction, held by the tasks of its server's worker role: it dies with them.
 struct Running {
   std::unique_ptr<ExplicitTransaction> transaction;
-  std::unique_ptr<ExplicitTransaction> renewed;  // on its way to take the other's place
+  std::unique_ptr<ExplicitTransaction> renewed;  // the pending replacement transaction
   std::vector<TransactionStep> steps;
   size_t next = 0;
   bool repeatable = false;
@@ -56,7 +56,7 @@ struct Running {
   SimRandom* random = nullptr;
 };
 
-// All steps again, when the commit met a conflict; some are too long for the lane.
+// Repeats all steps after a commit conflict; some are too long for the lane.
 class StepsAgain final : public replication::ClientWrite {
  public:
   StepsAgain(std::vector<TransactionStep> steps, bool large) : steps_(std::move(steps)), large_(large) {}
@@ -72,7 +72,7 @@ class StepsAgain final : public replication::ClientWrite {
 
 void go_on(std::shared_ptr<Running> r);
 
-// Waits for others, then goes on from the newest version if the steps so far see the same there.
+// Waits for others, then continues from the newest version if the steps so far see the same data there.
 void renew(std::shared_ptr<Running> r) {
   const ExplicitTransaction& old = *r->transaction;
   r->machine->replica->renew(old, [r](Result<std::unique_ptr<ExplicitTransaction>> fresh) {
@@ -155,7 +155,7 @@ void SimCluster::read(int i, replication::ReadRequest request, ReadWork work, st
       process->worker.post([this, answer, work, version = std::move(result).value()] {
         const size_t known = report_.violations().size();
         work(version);
-        if (version.version.cancelled()) {  // by damage: as a session does
+        if (version.version.cancelled()) {  // by damage; handled as in a session
           report_.forget_since(known);
           return answer(Error{ErrorCode::kTransactionTerminated, "the read met damage"});
         }

@@ -8,8 +8,7 @@ namespace graft::sim {
 namespace {
 
 constexpr const char* kData = "/data/";
-constexpr uint64_t kFirstPage =
-    1 << 20;  // before it stand the superblocks: the newest one's rot cannot be told from a torn write
+constexpr uint64_t kFirstPage = 1 << 20;  // skips the superblocks: rot in the newest one looks like a torn write
 
 std::string newest_damaged(const Disk& disk) {
   std::string newest;
@@ -46,7 +45,7 @@ void SimCluster::note_damage(Machine& m) {
   m.healed_before = newest_damaged(m.disk);
 }
 
-// It has healed when it serves and the damaged files have been set aside.
+// A member has healed when it serves and the damaged files have been set aside.
 void SimCluster::note_healed(Machine& m) {
   if (newest_damaged(m.disk) == m.healed_before || m.disk.find(std::string(kData) + "healing")) return;
   m.damaged = false;
@@ -101,7 +100,7 @@ bool SimCluster::put_back(int i, const Disk& files) {
   return true;
 }
 
-// The others have told what it had promised when its file of starts says no more that it may have forgotten some.
+// A member is reinstated once its start file no longer records a doubt.
 void SimCluster::note_reinstated(Machine& m) {
   const Disk::FilePtr file = m.disk.find(std::string(kData) + "start");
   if (std::string_view(file->bytes.data(), file->bytes.size()).find("\ndoubt ") != std::string_view::npos) return;
@@ -124,7 +123,7 @@ int SimCluster::copy_member(int i) {
   return to;
 }
 
-// One of two machines that run on copies of one directory has given way: somebody takes it away.
+// Retires a machine that has yielded to another running on a copy of the same directory.
 void SimCluster::retire(int i) {
   Machine& m = machine(i);
   report_.count(m.for_copies ? "copies that gave way" : "members replaced by their copies");

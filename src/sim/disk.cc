@@ -87,7 +87,7 @@ void DiskFile::redo(const Pending& p, size_t from, size_t to) {
 void DiskFile::crash(SimRandom& random) {
   bytes.unmap();
   for (auto p = pending_.rbegin(); p != pending_.rend(); ++p) undo(*p);
-  // Most crashes keep all or nothing, or the first ones; the rest keep each write by chance.
+  // Most crashes keep all or nothing, or a prefix; the rest keep each write at random.
   const uint64_t kind = sync_failed ? 0 : random.below(4);
   const size_t prefix = random.below(pending_.size() + 1);
   for (size_t i = 0; i < pending_.size(); i++) {
@@ -153,7 +153,7 @@ void Disk::rename(const std::string& from, const std::string& to) {
     }
     return;
   }
-  // A directory: all below it moves, durably at once.
+  // A directory: its whole subtree moves, and the move is immediately durable.
   const std::string prefix = from + "/";
   auto move_all = [&](std::map<std::string, FilePtr>& names) {
     std::map<std::string, FilePtr> moved;
@@ -264,7 +264,7 @@ void Disk::crash(SimRandom& random) {
   pending_.clear();
   names_ = durable_names_;
   for (const auto& [path, file] : names_) {
-    create_directories(parent_directory(path));  // a removed directory whose removal of files was lost is back
+    create_directories(parent_directory(path));  // a removed directory reappears if the removal of its files was lost
     file->crash(random);
   }
 }

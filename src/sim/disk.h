@@ -1,6 +1,6 @@
 #pragma once
 
-// A machine's disk: what was written, what of it is durable, and what a crash leaves.
+// A simulated disk. Tracks written data, durable data, and what survives a crash.
 //
 // Between two syncs of a file its writes may reach the platter in any order and each of them whole, in part or not at
 // all; names (creates, renames, removals) reach it in order per directory, when the directory is synced or before.
@@ -45,11 +45,11 @@ class DiskFile {
   void write(uint64_t offset, std::string_view bytes);
   void truncate(uint64_t size);
   void sync() { pending_.clear(); }
-  // What a crash leaves: the durable bytes and what chance kept of the rest.
+  // Simulates a crash: keeps the durable bytes and a random part of the rest.
   void crash(SimRandom& random);
 
   Bytes bytes;
-  bool sync_failed = false;  // what was pending then is lost, whatever later syncs say
+  bool sync_failed = false;  // writes pending then are lost, even if later syncs succeed
   uint64_t number = 0;       // differs from that of the file that it was copied from
 
  private:
@@ -81,7 +81,7 @@ class Disk {
 
   void crash(SimRandom& random);
   void erase_all();                         // a new disk
-  void lose(const std::string& directory);  // with all below it, durably: what an operator's mistake does
+  void lose(const std::string& directory);  // recursively and durably, like an operator's mistake
   void copy_from(const Disk& other);        // its files as they are at this moment, durable here
 
  private:

@@ -122,7 +122,7 @@ void FaultInjector::nurse() {
       Machine& m = cluster_.machine(i);
       if (m.process != nullptr || !m.member || m.lives == 0 || m.stays_down > cluster_.scheduler().now()) continue;
       if (running_ && random_.chance(0.4)) continue;
-      // Now and then it dies again while it recovers.
+      // Occasionally crash again during recovery.
       if (running_ && random_.chance(0.15)) m.faults.crash_at_operation = random_.between(1, 30);
       cluster_.start(i);
     }
@@ -185,7 +185,7 @@ void FaultInjector::inject_disk(Kind kind, int i) {
                                  [&faults] { faults.sync_time_max = DiskFaults().sync_time_max; });
       return;
     case Kind::kSyncFailure:
-      faults.sync_failure = 0.5;  // until it dies: burial takes it away
+      faults.sync_failure = 0.5;  // until the process dies; bury() resets it
       return;
     default:
       faults.full = true;
@@ -222,7 +222,7 @@ void FaultInjector::change_members(Kind kind) {
   });
 }
 
-// Mostly of a machine that has just gone down.
+// Usually targets a machine that has just gone down.
 void FaultInjector::damage_files(Kind kind, int i) {
   if (kind == Kind::kBitRot && random_.chance(0.3)) {
     cluster_.rot(i);
@@ -237,7 +237,7 @@ void FaultInjector::damage_files(Kind kind, int i) {
   });
 }
 
-// As an operator who restores a backup of one member, or a machine from its image.
+// Simulates an operator who restores a backup of one member, or a machine from its image.
 void FaultInjector::put_old_files_back(int i) {
   auto backup = std::make_shared<Disk>();
   backup->copy_from(cluster_.machine(i).disk);
@@ -251,7 +251,7 @@ void FaultInjector::put_old_files_back(int i) {
   });
 }
 
-// The copy runs beside the member, or while it is down; which of the two comes first is chance.
+// The copy runs beside the member, or while it is down; which of the two comes first is random.
 void FaultInjector::copy_member(int i) {
   if (cluster_.voters_to_spare() <= 0) return;
   const int copy = cluster_.copy_member(i);
@@ -271,7 +271,7 @@ void FaultInjector::add_member(int leader, int i) {
   m.member = true;
   const int source = static_cast<int>(random_.below(static_cast<uint64_t>(cluster_.size())));
   if (random_.chance(0.3) && source != i && cluster_.machine(source).lives > 0 && !cluster_.machine(source).damaged) {
-    // By hand, from a member that runs, was stopped or died.
+    // A manual copy from a running, stopped or crashed member.
     m.disk.copy_from(cluster_.machine(source).disk);
     cluster_.report().count("directories copied");
   }

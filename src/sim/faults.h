@@ -4,13 +4,14 @@
 
 namespace graft::sim {
 
-// What goes wrong, and when, drawn from the seed. Some runs see every kind, others a few kinds only and more often.
+// Injects faults, with kinds and times drawn from the seed. Some runs see every kind, others a few kinds only and more
+// often.
 class FaultInjector {
  public:
   FaultInjector(SimCluster& cluster, uint64_t seed);
 
   void start();
-  // Ends all faults: the network is whole, disks work, machines that are members run (again).
+  // Ends all faults: heals the network, repairs the disks and restarts member machines.
   void stop();
 
  private:

@@ -98,7 +98,7 @@ class SimFile final : public env::File {
     });
   }
 
-  // Fails as a sync does; what it wrote stays pending.
+  // Can fail like a sync; the written data stays pending.
   Status write_back() override {
     GRAFT_TRY(fs_.check_alive(path_, "write back"));
     DiskFaults& faults = fs_.faults_;
@@ -150,7 +150,7 @@ Result<std::string> SimFileSystem::file_identity(const std::string& path) {
   GRAFT_TRY(check_alive(path, "stat"));
   const Disk::FilePtr file = disk_.find(path);
   if (file == nullptr) return io_error(path, "stat", "No such file or directory");
-  return fmt::format("{:016x}", file->number);  // of one length, so that it does not change the course of a run
+  return fmt::format("{:016x}", file->number);  // fixed length, so that it does not affect the run
 }
 
 Result<std::string> SimFileSystem::read_file(const std::string& path) {

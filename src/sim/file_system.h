@@ -11,24 +11,24 @@
 
 namespace graft::sim {
 
-// What may go wrong with one machine's disk while it runs. Owned by the machine, so that it outlives a crash.
+// Runtime fault settings for one machine's disk. Owned by the machine, so that it outlives a crash.
 struct DiskFaults {
-  uint64_t operations = 0;          // so far, in this life
+  uint64_t operations = 0;          // since the process started
   uint64_t crash_at_operation = 0;  // 0: never. The process dies at that operation, before, in or after its effect
-  double sync_failure = 0;          // chance of each sync
+  double sync_failure = 0;          // probability per sync
   bool lying = false;               // syncs succeed and do nothing, to see that the checkers notice
   bool full = false;                // files cannot grow
-  uint64_t room = 0;                // but for this, while the disk is full: what was removed since
+  uint64_t room = 0;                // space freed since the disk became full; still usable
   Duration sync_time_min = std::chrono::microseconds(80);
   Duration sync_time_max = std::chrono::microseconds(1500);
 
   // Counted for the report.
   uint64_t syncs = 0, failed_syncs = 0, full_errors = 0;
-  // What the program must never do: sync a file again after a failed sync.
+  // Forbidden operations: syncing a file again after a failed sync.
   std::vector<std::string> violations;
 };
 
-// File door of one life of a process.
+// The File door for one process lifetime.
 class SimFileSystem final : public env::FileSystem, public env::DiskMeter {
  public:
   SimFileSystem(std::shared_ptr<SimProcess> process, Disk& disk, DiskFaults& faults)
@@ -54,7 +54,7 @@ class SimFileSystem final : public env::FileSystem, public env::DiskMeter {
   template <class F>
   Status perform(const std::string& path, const char* operation, F effect);
   Status check_alive(const std::string& path, const char* operation) const;
-  // Room for a file to grow by n bytes, or as much of it as there is; what a file gives back.
+  // Allocates up to n bytes for a file to grow; returns space that a file has freed.
   uint64_t take_room(uint64_t n);
   void give_room(uint64_t n) { faults_.room += n; }
 

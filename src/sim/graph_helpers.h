@@ -1,6 +1,6 @@
 #pragma once
 
-// What the workloads read from a graph.
+// Graph read helpers for the workloads.
 
 #include <cstdint>
 #include <string_view>
@@ -11,7 +11,7 @@
 namespace graft::sim {
 
 std::vector<graph::NodeId> nodes_of(const graph::GraphView& view, std::string_view label);
-// -1: absent, or no integer.
+// Returns -1 if absent or not an integer.
 int64_t integer_property(const graph::GraphView& view, graph::NodeId node, std::string_view key);
 
 }  // namespace graft::sim

@@ -33,7 +33,7 @@ class SimConnection final : public env::MemberConnection, public std::enable_sha
   void deliver(std::string bytes);
   void deliver_sent();
   void deliver_closed(Error reason);
-  void forget();  // its process is dead and being taken apart
+  void forget();  // its process is dead and being destroyed
 
  private:
   const std::shared_ptr<SimProcess> process_;
@@ -41,7 +41,7 @@ class SimConnection final : public env::MemberConnection, public std::enable_sha
   std::shared_ptr<SimLink> link_;
   int side_ = 0;
   std::shared_ptr<env::ConnectionHandler> handler_;
-  bool open_ = true;      // on_closed is not yet under way
+  bool open_ = true;      // on_closed is not yet in progress
   bool closing_ = false;  // close() was called: no more sends
   bool paused_ = false;
 };
@@ -50,17 +50,17 @@ class SimLink : public std::enable_shared_from_this<SimLink> {
  public:
   SimLink(SimNetwork& network, std::shared_ptr<SimConnection> client, std::shared_ptr<SimConnection> server);
 
-  // from: the end (0 client, 1 server) whose bytes these are.
+  // from: the sending end (0 client, 1 server).
   void send(int from, std::string bytes);
   void finish(int from, Error at_peer);     // after what is queued
   void break_off(int from, Error at_peer);  // some of what is queued is lost
-  void reset();                             // both ends, at moments of their own, some bytes lost
+  void reset();                             // both ends, at independent times; some bytes are lost
   void resume(int to) { schedule(1 - to); }
   size_t queued_bytes(int from) const { return directions_[from].bytes; }
   int node(int side) const { return nodes_[side]; }
   SimConnection* end(int side) { return ends_[side].get(); }
   void kick();
-  // That end is gone for good. tell_peer: the other end learns it now; otherwise later, from the network.
+  // That end is gone permanently. tell_peer: the other end learns it now; otherwise later, from the network.
   void detach(int side, bool tell_peer);
 
   // The first bytes to that end come no earlier.

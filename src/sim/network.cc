@@ -10,7 +10,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Duration kSilenceEnds = seconds(15);  // when TCP gives up on a machine that says nothing
+constexpr Duration kSilenceEnds = seconds(15);  // when TCP gives up on a silent machine
 
 }  // namespace
 
@@ -148,7 +148,7 @@ Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& 
   return std::unique_ptr<env::Listener>(std::make_unique<SimListener>(network_, own, number));
 }
 
-// One connect call on its way.
+// A connect call in progress.
 struct SimConnect : std::enable_shared_from_this<SimConnect> {
   SimConnect(SimNetwork& network, std::shared_ptr<SimProcess> process, env::Address address, std::string own_host,
              std::string own_key)

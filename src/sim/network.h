@@ -3,8 +3,8 @@
 // The simulated network of a run. Each process is connected by a SimTransport of its own.
 //
 // A connection is a pair of directions, each of which delivers its bytes in order, late and in pieces that differ from
-// what was sent. While a direction is blocked its bytes wait, as TCP repeats them, or the connection is reset. Frames
-// of an old connection may arrive after those of a newer one.
+// what was sent. While a direction is blocked its bytes wait, as with TCP retransmission, or the connection is reset.
+// Frames of an old connection may arrive after those of a newer one.
 
 #include <array>
 #include <deque>
@@ -48,10 +48,10 @@ class SimNetwork {
   // Breaks one connection between the two, if there is one.
   void reset_one(int a, int b);
 
-  // A process is dead. Its peers hear of it at once or, if the machine fell silent, only much later.
+  // A process is dead. Its peers notice immediately or, if the machine fell silent, only much later.
   void on_death(SimProcess& process, bool silent);
   void reap(SimProcess& process);  // after on_death: releases the handlers of its connections
-  void on_start(int node);         // a machine is up again: it answers what it no longer knows with a reset
+  void on_start(int node);         // a machine has restarted: it resets connections it no longer knows
 
   uint64_t resets() const { return resets_; }
 
@@ -76,18 +76,18 @@ class SimNetwork {
   SimScheduler& scheduler_;
   SimRandom random_;
   std::set<std::pair<int, int>> blocked_;
-  // Who answers there: one of them by chance when machines share a name. Null: nobody.
+  // The listener at the address, chosen at random if machines share a name. Null: none.
   const Listening* listener(const std::string& address);
 
   std::multimap<std::string, Listening> listening_;  // by "host:port"
   std::map<std::string, int> hosts_;                 // the last machine that had the name
-  std::set<int> silent_;                             // machines that are down without a word
+  std::set<int> silent_;                             // machines that went down silently
   std::vector<std::weak_ptr<SimLink>> links_;
   uint64_t next_number_ = 1;
   uint64_t resets_ = 0;
 };
 
-// Transport door of one life of a process. Without cryptography: each side is told the other's key.
+// The Transport door for one process lifetime. No cryptography: each side is simply given the other's key.
 class SimTransport final : public env::MemberTransport {
  public:
   SimTransport(SimNetwork& network, std::shared_ptr<SimProcess> process, std::string host);

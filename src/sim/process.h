@@ -30,7 +30,7 @@ class SimClock final : public env::Clock {
   Duration wall_offset_{0};
 };
 
-// A serial role of one process. Tasks run one per event, each a little later than it could, now and then much later.
+// A serial role of one process. Tasks run one per event, each after a short delay, occasionally a long one.
 class SimTaskRunner final : public env::TaskRunner {
  public:
   SimTaskRunner(SimProcess& process, std::string name) : process_(process), name_(std::move(name)) {}
@@ -61,27 +61,27 @@ class SimTaskRunner final : public env::TaskRunner {
   bool step_scheduled_ = false;
 };
 
-// One life of a server process: from its start to its death. Always held by shared_ptr: events keep it.
+// One lifetime of a server process, from start to death. Always held by shared_ptr: events keep it alive.
 class SimProcess : public std::enable_shared_from_this<SimProcess> {
  public:
-  // seed: of this life's own random streams.
+  // seed: for this process's own random streams.
   SimProcess(SimScheduler& scheduler, uint64_t seed, int node);
   ~SimProcess();
 
   SimScheduler& scheduler() { return scheduler_; }
   SimRandom& random() { return random_; }       // of the doors: scheduling noise
-  env::Random& door() { return door_random_; }  // what the program draws from
+  env::Random& door() { return door_random_; }  // the program's random source
   int node() const { return node_; }
   bool alive() const { return alive_; }
 
-  // From now on nothing that the process does has an effect. Its objects are still there: whoever made them destroys
-  // them later, outside its tasks, and then calls reap().
+  // From now on nothing that the process does has an effect. Its objects still exist: their owner destroys them later,
+  // outside its tasks, and then calls reap().
   void die();
   void reap();  // drops all tasks and timers with what they own
   // Called once, from inside die().
   void set_on_death(env::Task task) { on_death_ = std::move(task); }
 
-  // Nothing of it runs for a while (a stopped process, a long page fault).
+  // Suspends the process for a while (a stopped process, a long page fault).
   void pause(Duration time) { paused_until_ = std::max(paused_until_, scheduler_.now() + time); }
   Duration paused_until() const { return paused_until_; }
 

@@ -27,7 +27,7 @@ class SimRandom final : public env::Random {
     return result;
   }
   uint64_t below(uint64_t n) { return n == 0 ? 0 : next() % n; }
-  uint64_t between(uint64_t low, uint64_t high) { return low + below(high - low + 1); }  // both included
+  uint64_t between(uint64_t low, uint64_t high) { return low + below(high - low + 1); }  // inclusive
   bool chance(double probability) { return static_cast<double>(next() >> 11) * 0x1p-53 < probability; }
 
  private:

@@ -7,7 +7,7 @@
 
 namespace graft::sim {
 
-// What a run found and did. The first violation is the one to look at; the rest may follow from it.
+// The violations and statistics of a run. The first violation is the one to look at; the rest may follow from it.
 class Report {
  public:
   void violation(std::string text) {

@@ -69,7 +69,7 @@ class Run {
     return true;
   }
 
-  // Commits something harmless, again and again until it succeeds.
+  // Retries a harmless commit until it succeeds.
   void commit_until_done(WriteWork work, std::shared_ptr<bool> done) {
     workload_->autocommit(0, work, [this, work, done](Outcome outcome, raft::LogIndex) {
       if (outcome == Outcome::kCommitted) *done = true;

@@ -8,7 +8,7 @@ namespace graft::sim {
 
 struct RunOptions {
   uint64_t seed = 1;
-  std::string workload = "bank";  // bank, append, unique, schema, schema
+  std::string workload = "bank";  // bank, append, unique, schema
   bool faults = true;
   int servers = 5;           // founders; with more than one, two machines wait to be added
   bool lying_disks = false;  // syncs do nothing: the run must find violations
@@ -18,7 +18,7 @@ struct RunOptions {
 struct RunResult {
   Report report;
   std::string sums;          // state sums at the end, the same on all replicas
-  uint64_t log_index = 0;    // at which they stood
+  uint64_t log_index = 0;    // log index of the sums
   uint64_t fingerprint = 0;  // of all events: equal if two runs took the same course
   uint64_t events = 0;
   double simulated_seconds = 0;

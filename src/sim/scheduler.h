@@ -14,8 +14,8 @@ using env::Duration;
 // Virtual time and the one event queue of a simulation. Single-threaded. Events at the same moment run in an order
 // drawn from the seed.
 //
-// Inside an event time stands still, but for what the event charges (a disk's latency, work): now() includes it, and
-// what the event schedules comes after it.
+// Inside an event time stands still, except for the time the event charges (a disk's latency, work): now() includes it,
+// and newly scheduled events come after it.
 class SimScheduler {
  public:
   explicit SimScheduler(uint64_t seed) : random_(seed, 1) {}

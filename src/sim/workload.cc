@@ -52,7 +52,7 @@ int Workload::any_server() { return static_cast<int>(random_.below(static_cast<u
 
 int Workload::target(int client) {
   int& target = targets_[static_cast<size_t>(client)];
-  if (random_.below(50) == 0) target = any_server();  // also those that do not lead are asked
+  if (random_.below(50) == 0) target = any_server();  // also exercise non-leaders
   return target;
 }
 

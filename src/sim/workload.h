@@ -1,7 +1,7 @@
 #pragma once
 
-// What the clients of a run do, and what must hold at any time. A workload has a handful of clients. Each does one
-// operation after another through the servers' API, as a driver's session would.
+// The client operations and invariants of a run. A workload has a handful of clients. Each does one operation after
+// another through the servers' API, as a driver's session would.
 
 #include <functional>
 #include <memory>
@@ -27,7 +27,7 @@ class Workload {
   virtual Status set_up(graph::GraphTransaction& transaction) = 0;
   // Reads what the operations need, from a version that has the set-up.
   virtual void learn(const graph::GraphView& view) = 0;
-  // One operation; done when it is over, however it ended.
+  // Runs one operation and calls done, whatever the outcome.
   virtual void operate(int client, std::function<void()> done) = 0;
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
@@ -38,8 +38,8 @@ class Workload {
   void stop() { running_ = false; }
   bool idle() const { return active_ == 0; }
 
-  // A write by the client, to the server that it takes for the leader: on the lane, or as an explicit transaction of
-  // several steps.
+  // A write by the client, to the server that it believes to be the leader: on the lane, or as an explicit transaction
+  // of several steps.
   void autocommit(int client, WriteWork work, WriteDone done);
   // repeatable: see SimCluster::transact.
   void explicit_transaction(int client, std::vector<WriteWork> steps, WriteDone done, bool repeatable = false);

@@ -153,7 +153,7 @@ Status VersionCheckpoint::flush() {
 void VersionCheckpoint::publish(const Pending& p) {
   uint64_t former = p.page->disk.load(std::memory_order_relaxed);
   heap_.publish_disk(p.page, p.slot, p.length);
-  // The page had outgrown its extent: from this version on nobody reads the short one.
+  // The page had outgrown its extent: from this version on the short one is never read.
   if (former != 0) versions_.retire_extent(former, p.page->born, version_.number());
 }
 

@@ -35,7 +35,7 @@ class FileMap {
   }
   // Address of a slot's bytes, unchecked: for prefetching.
   const char* peek(uint64_t slot) const { return (slot & kSlotFileBit ? base_ : nullptr) + slot_address(slot); }
-  // Asks the disk for an extent that nobody has read yet, without waiting.
+  // Asks the disk for an extent that has not been read yet, without waiting.
   virtual void request(uint64_t slot) const = 0;
   bool verified(uint64_t offset) const {
     uint64_t granule = offset >> kGranuleShift;

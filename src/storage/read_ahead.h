@@ -6,8 +6,8 @@
 
 namespace graft::storage {
 
-// Detects where one thread reads a file sequentially, and what it will need next there. Everything else is read on
-// demand: a graph's pages are mostly read at random.
+// Detects where one thread reads a file sequentially, and predicts its next reads. Everything else is read on demand: a
+// graph's pages are mostly read at random.
 class ReadAhead {
  public:
   struct Range {

@@ -74,7 +74,7 @@ class Fork {
   void put(TableId table, PageNo no, std::string_view content);
   // The page's bytes, to change in place; copied first unless this fork made it. The page must exist.
   char* edit(TableId table, PageNo no);
-  // Appends to a page (created when absent). Where the page's buffer has room and nobody else has appended behind the
+  // Appends to a page (created when absent). Where the page's buffer has room and no other fork has appended past the
   // version this fork came from, nothing is copied: older versions keep seeing their own, shorter page. Returns the
   // address of the appended bytes.
   char* append(TableId table, PageNo no, std::string_view bytes);

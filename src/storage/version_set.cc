@@ -9,7 +9,7 @@ namespace graft::storage {
 VersionSet::VersionSet(PageHeap& heap, const FileMap& file, ExtentSink& sink, uint64_t retained_budget_bytes)
     : heap_(heap), file_(file), sink_(sink), budget_(retained_budget_bytes) {}
 
-// The store is closing: everything in memory is freed, whoever retained it. All pins must be released.
+// The store is closing: everything in memory is freed, even if retained. All pins must be released.
 VersionSet::~VersionSet() {
   drop_chain();
   while (!collect(~size_t{0})) {

@@ -6,7 +6,7 @@
 
 namespace graft {
 
-// Keeps what is sent; a test plays the network by its fields.
+// Records the bytes sent. Tests simulate the network through its fields.
 class FakeConnection final : public env::Connection {
  public:
   void send(std::string bytes) override {

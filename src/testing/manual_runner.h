@@ -1,6 +1,6 @@
 #pragma once
 
-// Time and roles by hand: nothing happens until the test says so.
+// A manually driven clock and roles: nothing happens until the test says so.
 
 #include <cstddef>
 #include <cstdint>

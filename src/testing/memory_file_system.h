@@ -20,11 +20,12 @@ class MemoryFileSystem : public env::FileSystem {
  public:
   static constexpr uint64_t kNever = ~uint64_t{0};
 
-  // sector_bytes: what a crash keeps or loses as a whole. most_file_bytes: what a file can hold.
+  // sector_bytes: the unit that a crash keeps or loses atomically. most_file_bytes: the maximum file size.
   explicit MemoryFileSystem(uint64_t sector_bytes = 512, uint64_t most_file_bytes = uint64_t{1} << 30)
       : sector_bytes_(sector_bytes), most_file_bytes_(most_file_bytes) {}
 
-  // After n more changing calls (write, sync, truncate, rename, remove, create) each fails. kNever: from now on none.
+  // After n more mutating calls (write, sync, truncate, rename, remove, create), all further ones fail. kNever turns
+  // this off.
   void crash_after(uint64_t n) {
     calls_left_ = n;
     crashed_ = false;
@@ -33,8 +34,8 @@ class MemoryFileSystem : public env::FileSystem {
   // Files may still grow by this many bytes; a write that does not fit is done in part and fails with env::kNoRoom.
   void set_room(uint64_t bytes) { room_ = bytes; }
   uint64_t changing_calls() const { return calls_; }
-  // The state a machine finds when power returns: each sector written since the last sync has its old or its new
-  // content, at random. Ends the crash. No file may be open.
+  // Simulates a restart after power loss: each sector written since the last sync has its old or its new content, at
+  // random. Ends the crash. No file may be open.
   void restart(std::mt19937_64& rng);
 
   // Gives a file this content, durably.

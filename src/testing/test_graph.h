@@ -44,7 +44,7 @@ class TestGraph {
     store_->append_head(transaction->release_fork());
     store_->advance_applied();
   }
-  // As a follower does.
+  // Applies a change set as a follower would.
   Status apply(const ChangeSetBytes& bytes) {
     auto transaction = begin();
     GRAFT_TRY(transaction->replay(bytes, false));

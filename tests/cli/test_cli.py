@@ -208,7 +208,10 @@ def test_statements_have_several_lines_and_the_history_outlives_the_shell(shell,
 def test_ctrl_c_ends_the_statement_and_not_the_shell(server, shell):
     terminal = shell()
     terminal.type("UNWIND range(1, 100000000000) AS x RETURN sum(x) AS endless;\r")
-    running = "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery CONTAINS 'endless' AND NOT currentQuery CONTAINS 'SHOW' RETURN 1"
+    running = (
+        "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery CONTAINS 'endless' AND NOT currentQuery CONTAINS "
+        "'SHOW' RETURN 1"
+    )
     wait_for(lambda: server.query(running), "the statement runs")
     terminal.type(CTRL_C).expect("interrupted\n")
     wait_for(lambda: not server.query(running), "the server has ended it")
@@ -221,9 +224,8 @@ def test_ctrl_c_ends_the_statement_and_not_the_shell(server, shell):
 def test_tab_completes_names_of_the_schema(server, shell):
     server.write("CREATE (:Cartographer {surveyed: 7})")
     terminal = shell().type("MATCH (n:Carto")
-    wait_for(
-        lambda: terminal.type("\t").shows("Cartographer", 0.3), "the label is known"
-    )  # names are loaded in the background
+    # Names are loaded in the background.
+    wait_for(lambda: terminal.type("\t").shows("Cartographer", 0.3), "the label is known")
     terminal.type(") RETURN n.surv\t AS s;\r").expect(" 7\n")
     assert leave(terminal) == 0
 

@@ -19,9 +19,8 @@ import neo4j
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("GRAFT_BUILD", ROOT / "build"))
-CLEAN_EXIT = bool(
-    os.environ.get("GRAFT_CLEAN_EXIT")
-)  # sanitizers: servers still running at the end are stopped, not killed
+# Sanitizers: servers still running at the end are stopped, not killed.
+CLEAN_EXIT = bool(os.environ.get("GRAFT_CLEAN_EXIT"))
 PROGRAM = BUILD / "bin" / "lgraph_server"
 SHELL = BUILD / "bin" / "lgraph_cli"
 AUTH = ("admin", "73@TuGraph")

@@ -79,7 +79,8 @@ def test_atomicity_of_commit_and_rollback(database):
 
         def change(tx):
             tx.run(
-                "MATCH (p:Person {id: 0}) CREATE (p)-[:KNOWS {n: $n}]->(:Person {id: $n}) SET p.emails = p.emails + $mail",
+                "MATCH (p:Person {id: 0}) CREATE (p)-[:KNOWS {n: $n}]->(:Person {id: $n}) SET p.emails = "
+                "p.emails + $mail",
                 n=n + 1,
                 mail=f"m{n}",
             ).consume()
@@ -208,7 +209,10 @@ def test_otv_and_fr_observed_transactions_do_not_vanish(database):
         "UNWIND range(1, 4) AS i CREATE (:C {id: i, version: 0}) WITH collect(i) AS all "
         "MATCH (a:C), (b:C) WHERE b.id = a.id % 4 + 1 CREATE (a)-[:NEXT]->(b)",
     )
-    versions = "MATCH (a:C {id: 1})-[:NEXT]->(b)-[:NEXT]->(c)-[:NEXT]->(d) RETURN [a.version, b.version, c.version, d.version] AS v"
+    versions = (
+        "MATCH (a:C {id: 1})-[:NEXT]->(b)-[:NEXT]->(c)-[:NEXT]->(d) "
+        "RETURN [a.version, b.version, c.version, d.version] AS v"
+    )
 
     def twice(tx):
         return tx.run(versions).single()["v"], tx.run(versions).single()["v"]
@@ -229,7 +233,8 @@ def test_otv_and_fr_observed_transactions_do_not_vanish(database):
 
 
 def overlapping(driver, text, clients=6):
-    """Runs the statement in that many transactions, none of which commits before all have run it. Returns each one's result."""
+    """Runs the statement in that many transactions, none of which commits before all have run it. Returns each one's
+    result."""
     all_ran = threading.Barrier(clients)
     rows = [None] * clients
 

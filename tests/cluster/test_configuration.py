@@ -1,4 +1,5 @@
-"""Bad configurations: an error that names key, value and remedy, and a non-zero exit code, within a second; nothing is written."""
+"""Bad configurations: an error that names key, value and remedy, and a non-zero exit code, within a second; nothing is
+written."""
 
 import json
 import pathlib

@@ -33,7 +33,10 @@ LOGIN = (
 
 
 # Some hundred rows at once, then none for years.
-ENDLESS = "MATCH (a:Row), (b:Row), (c:Row) WHERE (a.x = 1 AND b.x = 1 AND c.x <= 300) OR a.x + b.x + c.x = 6000 RETURN a.x, b.x, c.x"
+ENDLESS = (
+    "MATCH (a:Row), (b:Row), (c:Row) WHERE (a.x = 1 AND b.x = 1 AND c.x <= 300) OR a.x + b.x + c.x = 6000 "
+    "RETURN a.x, b.x, c.x"
+)
 
 
 def connect(server, timeout=20):
@@ -135,7 +138,8 @@ def test_thousands_come_and_go(standalone):
 
 
 def test_clients_that_go_away_while_they_are_served(standalone):
-    """The connection breaks in a transaction with open results, while a worker produces rows or a write reads the open results to their end."""
+    """The connection breaks in a transaction with open results, while a worker produces rows or a write reads the open
+    results to their end."""
     standalone.write("UNWIND range(1, 2000) AS x CREATE (:Row {x: x})")
     before = open_files(standalone)
     work = [

@@ -1,4 +1,5 @@
-"""Full disks, and one that hangs: writes continue elsewhere or are refused with the reason, reads continue, and the cluster recovers by itself."""
+"""Full disks, and one that hangs: writes continue elsewhere or are refused with the reason, reads continue, and the
+cluster recovers by itself."""
 
 import pathlib
 import subprocess

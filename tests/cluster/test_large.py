@@ -1,4 +1,5 @@
-"""Transactions of up to 60 MB alongside small writes: nobody else waits for them, and no leader is deposed because of them."""
+"""Transactions of up to 60 MB alongside small writes: nobody else waits for them, and no leader is deposed because of
+them."""
 
 import itertools
 import threading

@@ -150,9 +150,8 @@ def test_a_removed_member_that_is_left_running_becomes_quiet(cluster):
     def refusals():
         return sum(s.console().count("was removed from the cluster") for s in cluster.servers.values())
 
-    time.sleep(
-        4
-    )  # nothing to wait for: at its first pace of one a second it would be refused four more times by each member
+    # Nothing to wait for: at its first pace of one a second it would be refused four more times by each member.
+    time.sleep(4)
     assert refusals() <= 8, gone.console()[-3000:]
 
 
@@ -197,7 +196,10 @@ def test_members_are_added_while_others_are_dead(cluster):
     dead.kill()
 
     def call(procedure, server):
-        text = f"CALL db.bolt.{procedure}({server.node_id}, '{server.host}', {server.config['bolt_port']}, {server.config['bolt_raft_port']})"
+        text = (
+            f"CALL db.bolt.{procedure}({server.node_id}, '{server.host}', {server.config['bolt_port']}, "
+            f"{server.config['bolt_raft_port']})"
+        )
         wait_for(lambda: cluster.leader().write(text) == [], procedure)
 
     missing, new = cluster.add(4), cluster.add(5)

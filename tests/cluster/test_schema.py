@@ -1,4 +1,5 @@
-"""Indexes and constraints over a million nodes: built in slices while reads and writes continue, and across a failover."""
+"""Indexes and constraints over a million nodes: built in slices while reads and writes continue, and across a
+failover."""
 
 import itertools
 import os
@@ -114,7 +115,8 @@ def test_a_new_leader_goes_on_with_the_index(cluster):
     leader.kill()
     after = cluster.leader()
     print(
-        f"\nleader killed at {seen['populationPercent']:.0f} %, the next one went on from {progress(after)['populationPercent']:.0f} %"
+        f"\nleader killed at {seen['populationPercent']:.0f} %, the next one went on from "
+        f"{progress(after)['populationPercent']:.0f} %"
     )
     wait_for(lambda: progress(after)["state"] == "ONLINE", "the index online", seconds=300)
     leader.start()

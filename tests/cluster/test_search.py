@@ -22,7 +22,8 @@ def text_answers(server):
         [
             (r["i"], r["s"])
             for r in server.query(
-                "CALL db.index.fulltext.queryNodes('t', $q) YIELD node, score RETURN node.i AS i, round(score, 5) AS s ORDER BY s DESC, i LIMIT 50",
+                "CALL db.index.fulltext.queryNodes('t', $q) YIELD node, score "
+                "RETURN node.i AS i, round(score, 5) AS s ORDER BY s DESC, i LIMIT 50",
                 {"q": q},
             )
         ]
@@ -73,7 +74,8 @@ def test_search_answers_the_same_on_all_members(cluster):
     )
     write(
         cluster,
-        "CREATE VECTOR INDEX v FOR (n:Doc) ON (n.v) OPTIONS {indexConfig: {`vector.dimensions`: 16, `vector.similarity_function`: 'cosine'}}",
+        "CREATE VECTOR INDEX v FOR (n:Doc) ON (n.v) "
+        "OPTIONS {indexConfig: {`vector.dimensions`: 16, `vector.similarity_function`: 'cosine'}}",
     )
     load(cluster, TEXTS[3000:])
     write(cluster, "MATCH (n:Doc) WHERE n.i % 7 = 0 SET n.text = n.text + ' extra'")

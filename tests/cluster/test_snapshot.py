@@ -9,7 +9,7 @@ import pytest
 from harness import wait_for
 from write_load import Writes, described
 
-# A node takes about a kilobyte. The product promises a gigabyte; GRAFT_SNAPSHOT_NODES makes it smaller for a quick check.
+# A node takes about a kilobyte. The product promises a gigabyte; GRAFT_SNAPSHOT_NODES reduces it for a quick check.
 NODES = int(os.environ.get("GRAFT_SNAPSHOT_NODES", "1000000"))
 BATCH = 2000
 
@@ -33,7 +33,8 @@ def test_a_new_member_catches_up_by_snapshot_while_writes_go_on(cluster):
     cluster.wait_applied(120)
     size = sum(f.stat().st_size for f in (pathlib.Path(cluster.leader().config["directory"])).rglob("*") if f.is_file())
     print(
-        f"\nloaded {NODES} nodes in {time.monotonic() - started:.0f} s; the leader's directory has {size / 2**30:.2f} GiB"
+        f"\nloaded {NODES} nodes in {time.monotonic() - started:.0f} s; "
+        f"the leader's directory has {size / 2**30:.2f} GiB"
     )
 
     quiet = Writes(cluster, "CREATE (:small {n: $id})", itertools.count(1))
@@ -62,7 +63,8 @@ def test_a_new_member_catches_up_by_snapshot_while_writes_go_on(cluster):
     took = time.monotonic() - started
     latencies = during.finish()
     print(
-        f"node 4 was filled and made a voter in {took:.1f} s\nwrite latency before: {described(before)}\n              during: {described(latencies)}"
+        f"node 4 was filled and made a voter in {took:.1f} s\nwrite latency before: {described(before)}\n"
+        f"              during: {described(latencies)}"
     )
 
     cluster.wait_applied(60)

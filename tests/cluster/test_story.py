@@ -1,4 +1,5 @@
-"""The life cycle of a cluster with real processes: bootstrap, adding and removing members, learners, directories copied by hand."""
+"""The life cycle of a cluster with real processes: bootstrap, adding and removing members, learners, directories copied
+by hand."""
 
 import shutil
 import socket

@@ -35,4 +35,7 @@ class Writes(threading.Thread):
 def described(took):
     ordered = sorted(took)
     at = lambda q: ordered[min(len(ordered) - 1, int(q * len(ordered)))] * 1000  # noqa: E731
-    return f"{len(took)} writes, mean {statistics.mean(took) * 1000:.1f} ms, p50 {at(0.5):.1f}, p99 {at(0.99):.1f}, max {ordered[-1] * 1000:.1f} ms"
+    return (
+        f"{len(took)} writes, mean {statistics.mean(took) * 1000:.1f} ms, p50 {at(0.5):.1f}, p99 {at(0.99):.1f}, max "
+        f"{ordered[-1] * 1000:.1f} ms"
+    )

@@ -4,9 +4,9 @@
     expect.py --peer bolt://127.0.0.1:17687 tests/cypher/functions_string.test ...
     expect.py --check ...            changes nothing, lists the statements whose answers differ
 
-A statement followed by a line `> ` or `>= ` (or `>` alone) gets the peer's answer there, with `>=` in order; one followed by
-`> error` gets the status' title and the position. Statements without such lines are run for their effects. After a comment line
-`# differs: reason` the expectation is kept: there Graft differs from the peer on purpose.
+A statement followed by a line `> ` or `>= ` (or `>` alone) gets the peer's answer there, with `>=` in order; one
+followed by `> error` gets the status' title and the position. Statements without such lines are run for their effects.
+After a comment line `# differs: reason` the expectation is kept: there Graft differs from the peer on purpose.
 """
 
 import argparse

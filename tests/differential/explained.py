@@ -1,9 +1,12 @@
-"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/differential.md lists them too.
+"""Differences from Neo4j that are intended or Neo4j's own bugs, each with its reason; docs/differential.md lists them
+too.
 
 EXPLAINED: (name, reason, test); the test is called with the query's text, the peer's answer and Graft's.
-OF_UNTYPED: the same with a type in front, for queries in which an expression of that type may have another one (Query.untyped).
-REWRITTEN: (name, reason, rewriting). The query is rewritten into an equivalent one: the difference is explained if the peer's answer to that is
-Graft's answer to the original, and Graft gives the same answer to both. Such a rule cannot hide another bug in the same query.
+OF_UNTYPED: the same with a type in front, for queries in which an expression of that type may have another one
+(Query.untyped).
+REWRITTEN: (name, reason, rewriting). The query is rewritten into an equivalent one: the difference is explained if the
+peer's answer to that is Graft's answer to the original, and Graft gives the same answer to both. Such a rule cannot
+hide another bug in the same query.
 """
 
 import re
@@ -20,7 +23,8 @@ def _only_graft_fails(pattern):
 
 
 def _rows_that_are_not_kept(text, peer, graft):
-    """An expression that fails only on rows that are dropped: Cypher leaves open whether it is evaluated before that."""
+    """An expression that fails only on rows that are dropped: Cypher leaves open whether it is evaluated before
+    that."""
     if peer.failed and not graft.failed and not graft.rows and "(line " not in peer.message:
         return "LIMIT 0" in text
     return graft.failed and not peer.failed and not peer.rows and "(line " not in graft.message
@@ -57,7 +61,8 @@ def _nanoseconds_apart(text, peer, graft):
 
 
 def _one_apart(text, peer, graft):
-    """A component of a multiplied or divided duration is one less where Neo4j's floats end just below a whole number."""
+    """A component of a multiplied or divided duration is one less where Neo4j's floats end just below a whole
+    number."""
     if (
         peer.failed
         or graft.failed
@@ -108,7 +113,8 @@ def _end_of_group(text, begin):
 
 
 def _each_group(pattern, text, rewrite):
-    """Replaces each match of pattern, which ends in an opening bracket, from the last to the first: (text before the bracket, group, text after it) -> new text."""
+    """Replaces each match of pattern, which ends in an opening bracket, from the last to the first: (text before the
+    bracket, group, text after it) -> new text."""
     for match in reversed(list(re.finditer(pattern, text))):
         begin = match.end() - 1
         end = _end_of_group(text, begin)
@@ -172,7 +178,8 @@ EXPLAINED = [
         "null in a temporal map",
         "null in Graft; Neo4j uses a default, fails or breaks the result, depending on the field",
         _only_peer_fails(
-            r"was a NoValue|Cannot construct|At least one temporal unit|NO_VALUE|50N42|Builder state empty|must be specified|Cannot assign"
+            r"was a NoValue|Cannot construct|At least one temporal unit|NO_VALUE|50N42|Builder state empty|"
+            r"must be specified|Cannot assign"
         ),
     ),
     (
@@ -233,14 +240,16 @@ EXPLAINED = [
         "an element of a stored list",
         "Neo4j knows at compile time that it is not a list, and refuses it next to ||; Graft checks at run time",
         _only_peer_fails(
-            r"^Type mismatch: expected List<T> but was (Any or String|Boolean, Float, Integer, Number, Point, String, Duration, Date)"
+            r"^Type mismatch: expected List<T> but was (Any or String|"
+            r"Boolean, Float, Integer, Number, Point, String, Duration, Date)"
         ),
     ),
     (
         "a property of a number",
         "null in Graft where the number is null: whether null - 1 is a number is only known at run time",
         _only_peer_fails(
-            r"^Type mismatch: expected Map, Node, Relationship, Point, .* but was Float(, Integer, String or List<Float>| or Integer)"
+            r"^Type mismatch: expected Map, Node, Relationship, Point, .* but was Float(, Integer, String or "
+            r"List<Float>| or Integer)"
         ),
     ),
     (
@@ -274,7 +283,8 @@ OF_UNTYPED = [
     (
         "bool",
         "a non-boolean in a predicate",
-        "an error in Graft; Neo4j treats it as true next to AND, OR and XOR, and evaluates it only once the pattern is found",
+        "an error in Graft; Neo4j treats it as true next to AND, OR and XOR, and evaluates it only once the "
+        "pattern is found",
         lambda text, peer, graft: (
             "(line " not in graft.message
             and re.search(r"\b(AND|X?OR)\b|WHERE c\d+\b", text)
@@ -301,7 +311,8 @@ REWRITTEN = [
     ),
     (
         "elements of value + list",
-        "Neo4j assumes that all elements have the type of the value, and refuses true + [1] in a comprehension that adds to its elements",
+        "Neo4j assumes that all elements have the type of the value, and refuses true + [1] in a comprehension that "
+        "adds to its elements",
         lambda text: re.sub(r"\be \+ ", "{v: e}.v + ", text),
     ),
     (
@@ -311,7 +322,8 @@ REWRITTEN = [
     ),
     (
         "a fraction beside a degree",
-        "Graft compares exactly; Neo4j rounds it down to limit the count: 0.5 > COUNT { (n)-->() } is false for a node without relationships",
+        "Graft compares exactly; Neo4j rounds it down to limit the count: 0.5 > COUNT { (n)-->() } is false for a "
+        "node without relationships",
         lambda text: re.sub(r"([<>=]) (COUNT \{ \( ?\w+ ?\)(?:-->|<-\[:R\]-)\(\) \})", r"\1 abs(\2)", text),
     ),
 ]
@@ -320,7 +332,8 @@ REWRITTEN = [
 REWRITTEN_ERRORS = [
     (
         "a failing expression beside ORDER BY",
-        "Neo4j sorts by some keys, and applies LIMIT or adds the row of OPTIONAL MATCH, before it evaluates the others; without ORDER BY it fails too",
+        "Neo4j sorts by some keys, and applies LIMIT or adds the row of OPTIONAL MATCH, "
+        "before it evaluates the others; without ORDER BY it fails too",
         lambda text: re.sub(r" ORDER BY [^{}]*$", "", text),
     )
 ]

@@ -48,13 +48,15 @@ def random_graph(random):
         parts.append(f"(n{i}{labels} {properties(i)})")
     for i in range(relationships):
         parts.append(
-            f"(n{random.randrange(nodes)})-[:{random.choice(TYPES)} {properties(100 + i)}]->(n{random.randrange(nodes)})"
+            f"(n{random.randrange(nodes)})-[:{random.choice(TYPES)} "
+            f"{properties(100 + i)}]->(n{random.randrange(nodes)})"
         )
     return "CREATE " + ", ".join(parts) if parts else ""
 
 
 class Query:
-    """One random query. After build(): text, whether its order is total, whether it writes, and in untyped "bool" or "list" if an expression of that type may have another one."""
+    """One random query. After build(): text, whether its order is total, whether it writes, and in untyped "bool" or
+    "list" if an expression of that type may have another one."""
 
     def __init__(self, random):
         self.random = random
@@ -389,7 +391,8 @@ class Query:
         return clauses
 
     def updating(self):
-        """Updates whose outcome does not depend on the order of rows: each writes its own key from the entity's own values."""
+        """Updates whose outcome does not depend on the order of rows: each writes its own key from the entity's own
+        values."""
         self.writes = True
         nodes = [n for n, t in self.scope.items() if t == "node"]
         relationships = [n for n, t in self.scope.items() if t == "rel"]
@@ -420,7 +423,8 @@ class Query:
                 lambda: f"CREATE ({n})-[:W]->(:D {{id: {n}.id}})",
                 lambda: f"SET {n} = {{id: {n}.id, {key}: 1}}",
                 lambda: (
-                    f"MERGE ({n})-[w{key}:W]->(y{key}:M {{{key}: 2}}) ON CREATE SET w{key}.c = 1 ON MATCH SET w{key}.d = 1"
+                    f"MERGE ({n})-[w{key}:W]->(y{key}:M {{{key}: 2}}) ON CREATE SET w{key}.c = 1 "
+                    f"ON MATCH SET w{key}.d = 1"
                 ),
                 lambda: f"FOREACH (x IN CASE WHEN {n}.n > 0 THEN [1] ELSE [] END | SET {n}.{key} = x)",
                 lambda: f"SET {n}[toLower('{key.upper()}')] = 1",

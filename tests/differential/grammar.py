@@ -1,7 +1,7 @@
 """Random expressions over the whole language: typed templates, so that most of them run, and some that do not.
 
-Types: int, float, str, bool, lint and lstr (lists), bag (a list without a defined order), any, map, the temporal types, pt (point),
-node, rel, path. A hole {type} in a template is filled with an expression of that type.
+Types: int, float, str, bool, lint and lstr (lists), bag (a list without a defined order), any, map, the temporal types,
+pt (point), node, rel, path. A hole {type} in a template is filled with an expression of that type.
 """
 
 # The type of each property key's values, on nodes and relationships alike.

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Runs random queries on Graft and on a peer (Neo4j 5); prints every difference with its seed, reduced, and with its explanation if there is one.
+"""Runs random queries on Graft and on a peer (Neo4j 5); prints every difference with its seed, reduced, and with its
+explanation if there is one.
 
   make differential PEER=bolt://127.0.0.1:17687 SEED=1 QUERIES=20000
 
@@ -195,7 +196,8 @@ def main():
     options = parser.parse_args()
     if not options.peer:
         print(
-            "make differential needs a Neo4j 5 to compare with: PEER=bolt://host:port (no authentication; its graph is deleted).\n"
+            "make differential needs a Neo4j 5 to compare with: PEER=bolt://host:port (no authentication; "
+            "its graph is deleted).\n"
             "How to get one: tests/differential/README.md"
         )
         return 2

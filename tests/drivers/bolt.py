@@ -1,4 +1,5 @@
-"""Our own Bolt client, so that tests can request every version and both handshakes. Values: PackStream's types, and Structure."""
+"""Our own Bolt client, so that tests can request every version and both handshakes. Values: PackStream's types, and
+Structure."""
 
 import dataclasses
 import socket

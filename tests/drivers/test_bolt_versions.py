@@ -70,7 +70,8 @@ def test_transactions(connect, version):
 
 @EACH
 def test_a_driver_can_keep_its_home_database(connect, version):
-    """From 5.8 on: the hint, and the database in the answers to BEGIN and RUN. Without it a session asks for the database again each time."""
+    """From 5.8 on: the hint, and the database in the answers to BEGIN and RUN. Without it a session asks for the
+    database again each time."""
     with connect(version) as bolt:
         hint, name = (True, "default") if version >= (5, 8) else (None, None)
         assert bolt.hello["hints"].get("ssr.enabled") is hint

@@ -93,9 +93,7 @@ def test_the_database_system(standalone):
 
 
 def test_a_routing_table_lives_long_enough_for_the_go_driver(standalone):
-    for agent, seconds in (
-        ("Go Driver/6.0.0", 2),
-        ("neo4j-python/6.4.1", 0),
-    ):  # the others find a new leader sooner with 0
+    # The others find a new leader sooner with 0.
+    for agent, seconds in (("Go Driver/6.0.0", 2), ("neo4j-python/6.4.1", 0)):
         table = Bolt(standalone.address, (5, 8), AUTH, user_agent=agent).ask(ROUTE, {}, [], {"db": "system"})["rt"]
         assert table["ttl"] == seconds and table["db"] == "system"

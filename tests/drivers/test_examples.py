@@ -1,4 +1,5 @@
-"""The programs in examples/, each with its language's official driver. Languages whose tools are missing are skipped by name."""
+"""The programs in examples/, each with its language's official driver. Languages whose tools are missing are skipped by
+name."""
 
 import os
 import re

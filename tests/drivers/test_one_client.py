@@ -1,4 +1,5 @@
-"""One client never harms the others: any statement ends near its time limit and within its memory limit, and others are answered meanwhile."""
+"""One client never harms the others: any statement ends near its time limit and within its memory limit, and others are
+answered meanwhile."""
 
 import asyncio
 import contextlib
@@ -103,7 +104,8 @@ def others_are_answered(server):
 
 
 def ends(bolt, statement, n=60):
-    """With limits of 100 ms and 64 MiB: an answer or an error; TimeoutError if it continues. First as a short statement, which runs where others wait."""
+    """With limits of 100 ms and 64 MiB: an answer or an error; TimeoutError if it continues. First as a short
+    statement, which runs where others wait."""
     for size in [1] * 5 + [n]:
         bolt.send(
             RUN,
@@ -212,7 +214,8 @@ def test_one_typo_does_not_keep_out_right_passwords(tmp_path):
 
 
 def test_connections_that_say_nothing_leave_room_for_files(tmp_path):
-    """With 256 descriptors a server still logs in clients, commits and writes checkpoints despite 400 idle connections."""
+    """With 256 descriptors a server still logs in clients, commits and writes checkpoints despite 400 idle
+    connections."""
     program = tmp_path / "few_files"
     program.write_text(f'#!/bin/sh\nulimit -n 256\nexec {PROGRAM} "$@"\n')
     program.chmod(0o755)
@@ -270,7 +273,8 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
             "UNWIND range(1, 50000) AS i CREATE (:Idle {i: i, t: 'a text of some length, which takes some room'})"
         ).consume()
         held = driver.execute_query(
-            "SHOW TRANSACTIONS YIELD currentQuery, estimatedUsedHeapMemory AS bytes WHERE currentQuery STARTS WITH 'UNWIND' RETURN bytes"
+            "SHOW TRANSACTIONS YIELD currentQuery, estimatedUsedHeapMemory AS bytes "
+            "WHERE currentQuery STARTS WITH 'UNWIND' RETURN bytes"
         ).records
         assert held[0]["bytes"] > 10 << 20, held
         wait_for(

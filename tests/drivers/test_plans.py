@@ -3,7 +3,8 @@
 import pytest
 
 PEOPLE = (
-    "UNWIND range(1, 300) AS i CREATE (p:Person {id: i}) WITH p, i MATCH (q:Person) WHERE q.id < i AND q.id % 7 = i % 7 "
+    "UNWIND range(1, 300) AS i CREATE (p:Person {id: i}) WITH p, i MATCH (q:Person) "
+    "WHERE q.id < i AND q.id % 7 = i % 7 "
     "CREATE (p)-[:KNOWS]->(q)"
 )
 

@@ -1,4 +1,5 @@
-"""Procedures and schema over Bolt: those that wait, those that run as many transactions, and those that tools call on connecting."""
+"""Procedures and schema over Bolt: those that wait, those that run as many transactions, and those that tools call on
+connecting."""
 
 import neo4j
 import neo4j.exceptions

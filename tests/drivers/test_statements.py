@@ -1,4 +1,5 @@
-"""Statements that are long, large or made of many transactions: batches, imports, SHOW and TERMINATE, cancelling, limits, nesting."""
+"""Statements that are long, large or made of many transactions: batches, imports, SHOW and TERMINATE, cancelling,
+limits, nesting."""
 
 import concurrent.futures
 import select
@@ -62,7 +63,8 @@ def test_batches_that_fail_are_gone_on_after(driver):
     with driver.session() as session:
         rows = session.run(
             "UNWIND range(1, 100000) AS i CALL (i) { CREATE (:Some {i: 1 / (i % 5000)}) } IN TRANSACTIONS OF 1000 ROWS "
-            "ON ERROR CONTINUE REPORT STATUS AS s RETURN s.committed AS ok, count(*) AS c, min(s.errorMessage) AS why ORDER BY ok"
+            "ON ERROR CONTINUE REPORT STATUS AS s RETURN s.committed AS ok, count(*) AS c, min(s.errorMessage) AS why "
+            "ORDER BY ok"
         ).values()
         assert rows == [[False, 20_000, "/ by zero"], [True, 80_000, None]]
         assert session.run("MATCH (s:Some) RETURN count(*) AS c").single()["c"] == 80_000
@@ -103,7 +105,8 @@ def test_load_csv(server, driver):
     (directory / "people.csv").write_text("id,name\n" + "".join(f'{i},"Person, ""{i}"""\n' for i in range(20_000)))
     rows, _ = autocommit(
         driver,
-        "LOAD CSV WITH HEADERS FROM 'file:///people.csv' AS row CALL (row) { CREATE (:Csv {id: toInteger(row.id), name: row.name}) } "
+        "LOAD CSV WITH HEADERS FROM 'file:///people.csv' AS row "
+        "CALL (row) { CREATE (:Csv {id: toInteger(row.id), name: row.name}) } "
         "IN TRANSACTIONS OF 1000 ROWS RETURN count(*) AS c, max(linenumber()) AS last",
     )
     assert rows[0].values() == [20_000, 20_001]
@@ -269,7 +272,8 @@ def test_the_servers_timeouts(tmp_path):
             wait_for(
                 lambda: (
                     driver.execute_query(
-                        "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery CONTAINS 'Idle' AND NOT currentQuery CONTAINS 'SHOW' "
+                        "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery CONTAINS 'Idle' AND NOT currentQuery "
+                        "CONTAINS 'SHOW' "
                         "RETURN count(*) AS c"
                     ).records[0]["c"]
                     >= 0
@@ -320,11 +324,16 @@ GREEDY = {
     "distinct maps": "UNWIND range(1, 100000000) AS x RETURN count(DISTINCT {a: x, b: [x, toString(x)]})",
     "maps in a list": "RETURN size([x IN range(1, 100000000) | {a: x, b: toString(x)}])",
     "pattern comprehension": "MATCH (a:Node) RETURN size(collect([(a)-->(b)-->(c)-->(d) | [b.i, c.i, d.i]]))",
-    "collected subquery": "MATCH (a:Node) RETURN size(collect(COLLECT { MATCH (a)-->(b)-->(c)-->(d) RETURN [b.i, c.i, d.i] }))",
+    "collected subquery": (
+        "MATCH (a:Node) RETURN size(collect(COLLECT { MATCH (a)-->(b)-->(c)-->(d) RETURN [b.i, c.i, d.i] }))"
+    ),
     "paths": "MATCH p = (a:Node)-[:TO*1..5]->(b) RETURN size(collect(p))",
     "all shortest paths": "MATCH p = allShortestPaths((a:Node)-[:TO*]-(b:Node)) WHERE a <> b RETURN size(collect(p))",
     "cartesian product kept": "MATCH (a:Node), (b:Node), (c:Node) RETURN size(collect([a.i, b.i, c.i]))",
-    "eager": "UNWIND range(1, 100000000) AS x WITH {x: x} AS m CREATE (:Eager {x: m.x}) WITH m MATCH (e:Eager) WHERE e.x = m.x RETURN count(*)",
+    "eager": (
+        "UNWIND range(1, 100000000) AS x WITH {x: x} AS m CREATE (:Eager {x: m.x}) WITH m MATCH (e:Eager) "
+        "WHERE e.x = m.x RETURN count(*)"
+    ),
 }
 
 
@@ -349,7 +358,8 @@ def test_a_transactions_writes_are_counted_together(server):
             for _ in range(100):
                 bolt.ask(
                     RUN,
-                    "UNWIND range(1, 20000) AS i CREATE (:Many {i: i, text: 'a text of some length, which takes room'})",
+                    "UNWIND range(1, 20000) AS i "
+                    "CREATE (:Many {i: i, text: 'a text of some length, which takes room'})",
                     {},
                     {},
                 )

@@ -52,8 +52,10 @@ def test_what_language_model_frameworks_ask_for_the_schema(films):
     ).records[0]
     assert (row["label"], row["properties"], row["distinctValues"]) == ("Film", ["year"], 1)
     row = films.execute_query(
-        "CALL apoc.meta.graph({sample: 1000, maxRels: 100}) YIELD nodes, relationships RETURN nodes, relationships AS r, "
-        "[rel in relationships | {name:apoc.any.property(rel, 'type'), count: apoc.any.property(rel, 'count')}] AS relationships"
+        "CALL apoc.meta.graph({sample: 1000, maxRels: 100}) YIELD nodes, relationships "
+        "RETURN nodes, relationships AS r, "
+        "[rel in relationships | {name:apoc.any.property(rel, 'type'), count: apoc.any.property(rel, 'count')}] "
+        "AS relationships"
     ).records[0]
     assert [dict(n) for n in row["nodes"]] == [{"name": "Actor", "count": 1}, {"name": "Film", "count": 1}]
     assert row["relationships"] == [{"name": "PLAYED_IN", "count": 1}]
@@ -67,14 +69,17 @@ def test_what_language_model_frameworks_write(driver):
     ]
     for _ in range(2):
         driver.execute_query(
-            "MERGE (d:Document {id: 1}) WITH d UNWIND $data AS row CALL apoc.merge.node([row.type], {id: row.id}, row.properties, {}) YIELD node "
+            "MERGE (d:Document {id: 1}) WITH d UNWIND $data AS row "
+            "CALL apoc.merge.node([row.type], {id: row.id}, row.properties, {}) YIELD node "
             "MERGE (d)-[:MENTIONS]->(node) RETURN distinct 'done' AS result",
             data=rows,
         )
         driver.execute_query(
-            "UNWIND $data AS row CALL apoc.merge.node([row.source_label], {id: row.source}, {}, {}) YIELD node as source "
+            "UNWIND $data AS row CALL apoc.merge.node([row.source_label], {id: row.source}, {}, {}) "
+            "YIELD node as source "
             "CALL apoc.merge.node([row.target_label], {id: row.target}, {}, {}) YIELD node as target "
-            "CALL apoc.merge.relationship(source, row.type, {}, row.properties, target) YIELD rel RETURN distinct 'done'",
+            "CALL apoc.merge.relationship(source, row.type, {}, row.properties, target) YIELD rel "
+            "RETURN distinct 'done'",
             data=[
                 {
                     "source_label": "Person",
@@ -100,7 +105,8 @@ def test_what_neomodel_asks(driver):
     driver.execute_query("CREATE CONSTRAINT constraint_unique_Person_name FOR (n:Person) REQUIRE n.name IS UNIQUE")
     driver.execute_query("CREATE INDEX index_Person_age FOR (n:Person) ON (n.age)")
     rows = driver.execute_query(
-        "SHOW INDEXES YIELD name, labelsOrTypes, properties, type, entityType, owningConstraint WHERE type <> 'LOOKUP' RETURN name"
+        "SHOW INDEXES YIELD name, labelsOrTypes, properties, type, entityType, owningConstraint "
+        "WHERE type <> 'LOOKUP' RETURN name"
     ).records
     assert sorted(r["name"] for r in rows) == ["constraint_unique_Person_name", "index_Person_age"]
     with driver.session() as session:
@@ -143,8 +149,10 @@ def test_what_neo4j_browser_asks(films):
     }
     assert settings["browser.retain_connection_credentials"] == "true"
     rows = films.execute_query(
-        'CALL dbms.queryJmx("neo4j.metrics:name=neo4j.neo4j.ids_in_use.node") YIELD name, attributes RETURN "Primitive Count" AS group, name, attributes '
-        'UNION ALL CALL dbms.queryJmx("neo4j.metrics:name=neo4j.dbms.page_cache.hits") YIELD name, attributes RETURN "Page Cache" AS group, name, attributes'
+        'CALL dbms.queryJmx("neo4j.metrics:name=neo4j.neo4j.ids_in_use.node") YIELD name, attributes '
+        'RETURN "Primitive Count" AS group, name, attributes '
+        'UNION ALL CALL dbms.queryJmx("neo4j.metrics:name=neo4j.dbms.page_cache.hits") YIELD name, attributes '
+        'RETURN "Page Cache" AS group, name, attributes'
     ).records
     assert [(r["name"].split(".")[-1], r["attributes"]["Value"]["value"]) for r in rows] == [("node", 2)]
     assert len(films.execute_query("CALL dbms.queryJmx('neo4j.metrics:*')").records) == 7

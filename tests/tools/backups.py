@@ -47,8 +47,9 @@ def killed_at(call, number):
             f"inject=/^{call}:signal=KILL:when={number}",
         ],
         "fails": None,
+        # The leak check needs ptrace itself.
         "environment": {"LSAN_OPTIONS": "detect_leaks=0"},
-    }  # the leak check needs ptrace itself
+    }
 
 
 def graph_sums(status):

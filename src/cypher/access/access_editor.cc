@@ -44,7 +44,7 @@ void check_role_name(const std::string& name) {
   }
 }
 
-// A name of the graph becomes the one that is shown.
+// Maps any name of the graph to its display name.
 std::string checked_database(const std::string& name, const std::string& failure) {
   std::string lower = name;
   std::transform(lower.begin(), lower.end(), lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
@@ -248,7 +248,7 @@ void AccessEditor::revoke_role(const std::string& role, const std::string& user)
 
 // ---- privileges
 
-// They are for those who start the server without authentication.
+// Immutable privileges can be changed only on a server started without authentication.
 void AccessEditor::refuse_immutable(const Privilege& privilege) const {
   if (privilege.immutable && context_.options().procedure_context.rights != nullptr)
     reject("Immutable privileges can only be changed while authentication is disabled.");

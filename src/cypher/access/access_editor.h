@@ -20,7 +20,7 @@ class AccessEditor {
  public:
   explicit AccessEditor(QueryContext& context) : context_(context) {}
 
-  // What a command sets; the rest stays as it is.
+  // The settings that a command changes; the others keep their values.
   struct UserSettings {
     std::optional<std::string_view> password;  // the client's own text, which is wiped: no copies
     std::optional<bool> change_required, suspended;
@@ -44,7 +44,7 @@ class AccessEditor {
   void grant(graph::Privilege privilege, const std::string& role);  // or deny
   void revoke(graph::Privilege privilege, const std::string& role, bool grants, bool denials);
 
-  // For what commands do not set: descriptions, disabled roles. The record must exist.
+  // For fields that commands do not set: descriptions, disabled roles. The record must exist.
   void put_user(const std::string& name, const graph::UserRecord& user);
   void put_role(const std::string& name, const graph::RoleRecord& role);
 
@@ -56,7 +56,7 @@ class AccessEditor {
   }
   void apply(const UserSettings& settings, graph::UserRecord* user);
   void refuse_immutable(const graph::Privilege& privilege) const;
-  void replace_in_users(const std::string& role, const std::string& by);  // empty: the role is taken away
+  void replace_in_users(const std::string& role, const std::string& by);  // empty: the role is revoked
   void erase_role(const std::string& name);
 
   QueryContext& context_;

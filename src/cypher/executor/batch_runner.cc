@@ -65,7 +65,7 @@ Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch) {
   GRAFT_CHECK(pending_ == nullptr && !outcome_.has_value());
   pending_ = std::move(batch);
   stop_();
-  GRAFT_CHECK(outcome_.has_value());  // whoever takes a batch reports its outcome
+  GRAFT_CHECK(outcome_.has_value());  // the taker of a batch must report its outcome
   BatchOutcome outcome = std::move(*outcome_);
   outcome_.reset();
   if (!outcome.ok()) return outcome.error();

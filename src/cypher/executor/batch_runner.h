@@ -24,7 +24,7 @@ class BatchRunner {
   std::unique_ptr<BatchTransaction> begin();
   // Error: the batch was rolled back.
   Status commit(std::unique_ptr<BatchTransaction> batch);
-  // Commits what the clauses outside the batches have written.
+  // Commits the writes of the clauses outside the batches.
   void settle();
   // Lets the clauses behind the batches read and write the newest version.
   void go_on_outside();
@@ -41,7 +41,7 @@ class BatchRunner {
   void check_catalog(const graph::GraphView& view);
 
   QueryContext& context_;
-  const QueryContext::Ground pinned_;  // what the statement itself reads
+  const QueryContext::Ground pinned_;  // read by the statement itself
   const bool writes_outside_;
   std::function<void()> stop_;
   std::unique_ptr<BatchTransaction> pending_;

@@ -1,6 +1,6 @@
 #pragma once
 
-// What Expand(All) and Expand(Into) have in common: the slots of their output, and the rows of their optional forms.
+// Shared by Expand(All) and Expand(Into): their output slots and the rows of their optional forms.
 
 #include <initializer_list>
 #include <span>

@@ -138,7 +138,7 @@ namespace {
 // Whether the counts show that every relationship of the edge leads to a node with the label.
 bool always_leads_to(QueryContext& context, const ListReader& reader, graph::LabelId label) {
   if (reader.ids().empty()) return false;
-  const graph::GraphView& view = context.view().everything();  // what holds for all holds for those that are visible
+  const graph::GraphView& view = context.view().everything();  // if true for all, true for the visible ones
   for (graph::TypeId type : reader.ids()) {
     for (Direction far : {Direction::kOutgoing, Direction::kIncoming}) {
       if (reader.edge.direction == far)

@@ -117,7 +117,7 @@ class TransactionApply final : public Operator {
     context().set_ground(executor_.batches().pinned());
   }
 
-  // Errors that end the statement whatever ON ERROR says: later batches would fail too, or the fate of this one is
+  // Errors that end the statement regardless of ON ERROR: later batches would fail too, or the fate of this one is
   // unknown.
   static bool ends_statement(ErrorCode code) {
     switch (code) {

@@ -14,7 +14,7 @@ class ReadFinder {
  public:
   explicit ReadFinder(Slot accumulator) : accumulator_(accumulator) {}
 
-  struct Later {  // what is read later
+  struct Later {  // read later
     bool whole = false;
     std::set<std::string> entries;
     void add(const Later& other) {

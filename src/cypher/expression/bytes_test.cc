@@ -9,7 +9,7 @@ namespace {
 
 class Bytes : public testing::Test {
  protected:
-  // What RETURN gives for $b, the bytes 1 2 255.
+  // The result of RETURN for $b, the bytes 1 2 255.
   std::string of(const std::string& expression) {
     const auto answer = database_.run("RETURN " + expression + " AS v", {{"b", graph::Value::bytes("\x01\x02\xff")}});
     return answer.ok() ? graph::to_text(answer->rows.at(0).at(0)) : answer.error().message;

@@ -74,7 +74,7 @@ class Call final : public Evaluator {
 
   Value call_with(const Frame& frame, Values& values) {
     const bool has_null = std::any_of(values.begin(), values.end(), [](const Value& v) { return v.is_null(); });
-    if (has_null && !function_.sees_null) return {};  // whatever the other arguments are
+    if (has_null && !function_.sees_null) return {};  // regardless of the other arguments
     if (!last_values_.empty() && std::equal(values.begin(), values.end(), last_values_.begin(), same))
       return last_result_;
     for (size_t i = 0; i < values.size(); ++i) {

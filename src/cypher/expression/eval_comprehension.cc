@@ -113,7 +113,7 @@ class Reduce final : public Evaluator {
     if (front_ != nullptr) return add_in_front(frame, *items, std::move(result));
     for (const Value& item : *items) {
       frame.context.tick();
-      frame.locals[accumulator_] = Value(std::move(result));  // nobody else holds the value now
+      frame.locals[accumulator_] = Value(std::move(result));  // now the only reference to the value
       frame.locals[variable_] = item;
       result = step_->eval(frame);
     }

@@ -11,7 +11,7 @@
 
 namespace graft::cypher {
 
-// What a text says of a date and time.
+// The date and time fields parsed from a string.
 struct DateFields {
   std::optional<int64_t> year;
   std::optional<int> month, day;

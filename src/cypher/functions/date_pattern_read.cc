@@ -157,7 +157,7 @@ class DatePattern::Reader {
     return true;
   }
 
-  // Derives what the text says in other words. False: there is no such date or time.
+  // Derives the fields that the text implies. False: there is no such date or time.
   bool complete() {
     DateFields& f = state_.fields;
     auto within = [](const std::optional<int>& v, int low, int high) { return !v || (*v >= low && *v <= high); };

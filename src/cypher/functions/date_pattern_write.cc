@@ -45,7 +45,7 @@ class DatePattern::Writer {
  public:
   Writer(const DatePattern& pattern, const DateFields& fields) : pattern_(pattern), f_(fields) {}
 
-  // False: the value lacks what missing() names.
+  // False: the value lacks the field named by missing().
   bool write_all() { return write(0, pattern_.parts_.size()); }
   std::string_view missing() const { return missing_; }
   std::string take() { return std::move(out_); }

@@ -1,6 +1,6 @@
 #pragma once
 
-// Reads entities by Cypher's rules: reading what the statement itself has deleted is an error.
+// Reads entities by Cypher's rules: reading an entity that the statement itself has deleted is an error.
 
 #include <string>
 #include <string_view>

@@ -191,7 +191,7 @@ Value negate(const Value& a) {
 }
 
 Value unary_plus(const Value& a) {
-  return a;  // of any type, as in Neo4j; semantic analysis rejects what is certainly not a number
+  return a;  // of any type, as in Neo4j; semantic analysis rejects known non-numeric types
 }
 
 Value concatenate(const Value& a, const Value& b) {

@@ -10,7 +10,7 @@ namespace graft::cypher {
 // a + b for two lists or for a list and an item; neither is null. Like add(), but can be interrupted.
 graph::Value join_lists(QueryContext& context, const graph::Value& a, const graph::Value& b);
 graph::Value add(const graph::Value& a, const graph::Value& b);  // numbers, strings, lists, temporals
-// a := a + b in place, if a is a list or string that nobody else holds and keeps its type. False: nothing was changed.
+// a := a + b in place, if a is an unshared list or string and keeps its type. False: nothing was changed.
 bool add_in_place(QueryContext& context, graph::Value* a, const graph::Value& b);
 graph::Value subtract(const graph::Value& a, const graph::Value& b);
 graph::Value multiply(const graph::Value& a, const graph::Value& b);

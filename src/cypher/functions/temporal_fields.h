@@ -29,8 +29,8 @@ inline bool has_date(graph::ValueType t) {
 inline bool has_time(graph::ValueType t) { return t != graph::ValueType::kDate; }
 inline bool has_zone(graph::ValueType t) { return t == graph::ValueType::kTime || t == graph::ValueType::kDateTime; }
 
-// Reads a map {year: ..., date: ..., timezone: ...}. base: values for what the map's date, time and datetime entries do
-// not specify. Returns nothing if an entry is null.
+// Reads a map {year: ..., date: ..., timezone: ...}. base: defaults for fields that the map's date, time and datetime
+// entries do not specify. Returns nothing if an entry is null.
 std::optional<TemporalParts> parts_from_map(graph::ValueType type, const graph::Map& map, const TemporalParts& base);
 
 }  // namespace graft::cypher

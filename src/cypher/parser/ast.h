@@ -440,7 +440,7 @@ struct LoadCsvClause : Clause {
   Position variable_position;
   Slot slot = kNoSlot;
   std::string field_terminator = ",";
-  Slot line_slot = kNoSlot, file_slot = kNoSlot;  // resolved: what linenumber() and file() read
+  Slot line_slot = kNoSlot, file_slot = kNoSlot;  // resolved: read by linenumber() and file()
 };
 struct FinishClause : Clause {
   FinishClause() : Clause(ClauseKind::kFinish) {}

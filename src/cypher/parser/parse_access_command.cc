@@ -1,4 +1,4 @@
-// CREATE, ALTER, RENAME and DROP USER and ROLE, GRANT, DENY and REVOKE, and what SHOW says of them.
+// CREATE, ALTER, RENAME and DROP USER and ROLE, GRANT, DENY and REVOKE, and the corresponding SHOW commands.
 
 #include "cypher/parser/parser_impl.h"
 
@@ -245,7 +245,7 @@ std::vector<std::string> Parser::privilege_details(PrivilegeDetail detail) {
   return out;
 }
 
-// What follows ON. ALL is a privilege of each scope, so its action is known only here.
+// Parses the scope after ON. ALL exists in every scope, so its action is known only here.
 PrivilegeAction Parser::privilege_scope(const PrivilegeInfo& info, std::vector<std::string>* databases) {
   const Position position = here();
   expect_word("ON");

@@ -251,7 +251,7 @@ std::string Describer::branch_text(const CountedBranch& branch) const {
   return text;
 }
 
-// The pattern that is matched, and inside count() what is only counted.
+// The matched pattern, with the parts that are only counted inside count().
 std::string Describer::multiway_details(const PlanMultiwayJoin& n) const {
   std::string text, counted;
   for (const MultiwayStep& s : n.steps) text += (text.empty() ? "" : ", ") + step_text(s);

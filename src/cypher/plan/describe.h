@@ -8,9 +8,9 @@
 
 namespace graft::cypher {
 
-// The plan as EXPLAIN and PROFILE show it: operators by Neo4j's names, Details, EstimatedRows. The estimates count what
-// some users may not see: leave them out for those. add_runtime, if not empty, adds the measurements of a run to the
-// description of a node.
+// The plan as EXPLAIN and PROFILE show it: operators by Neo4j's names, Details, EstimatedRows. The estimates include
+// data hidden from some users: omit them for those users. add_runtime, if not empty, adds the measurements of a run to
+// the description of a node.
 PlanDescription describe_plan(const Plan& plan, bool with_estimates,
                               const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime = {});
 

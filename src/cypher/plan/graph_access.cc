@@ -327,7 +327,7 @@ void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
     names->add_any();
 }
 
-// Whoever receives the rows reads the entities in them.
+// The consumer of the rows reads the entities in them.
 void AccessReader::Collector::results(const PlanResults& results) {
   for (const auto& column : results.columns) {
     const Subject of = subject(column.second);
@@ -351,7 +351,7 @@ void AccessReader::Collector::created(const std::vector<CreateNodeItem>& nodes,
   }
 }
 
-// made: the entity has just been created by this operator, so nobody else has seen it.
+// made: the entity has just been created by this operator, so no other operator has seen it.
 void AccessReader::Collector::set(const std::vector<SetItem>& items, const SlotSet& made) {
   for (const SetItem& item : items) {
     const Subject target = subject(item.target);

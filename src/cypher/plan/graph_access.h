@@ -1,7 +1,7 @@
 #pragma once
 
-// What operators read from the graph and write to it, by names of labels, types and property keys. Of two operators
-// that run at the same time, neither may touch what the other changes: see planner/eager_analysis.h.
+// The graph reads and writes of operators, by names of labels, types and property keys. Of two operators that run at
+// the same time, neither may touch what the other changes: see planner/eager_analysis.h.
 
 #include <absl/container/flat_hash_set.h>
 

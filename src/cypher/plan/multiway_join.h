@@ -8,9 +8,9 @@
 // predicate refuses it. A cycle therefore costs an intersection of neighbour lists, never a row per open path. A row is
 // one choice of nodes for all steps.
 //
-// Counted branches. What nobody above reads of the pattern is only counted. A branch is a tree whose root is connected
-// to bound nodes. Its number of matches depends on the node above alone and is remembered; what relationship
-// uniqueness, <> and NOT (a)--(b) forbid at the root is subtracted. A row's weight is the product of its branches'
+// Counted branches. Parts of the pattern that no operator above reads are only counted. A branch is a tree whose root
+// is connected to bound nodes. Its match count depends only on the node above and is cached; matches excluded at the
+// root by relationship uniqueness, <> and NOT (a)--(b) are subtracted. A row's weight is the product of its branches'
 // counts.
 
 #include <vector>
@@ -22,7 +22,7 @@ namespace graft::cypher {
 struct MultiwayEdge {
   int id = 0;                                            // dense within this join
   Slot from = kNoSlot;                                   // bound before; inside a branch: the node above
-  Slot relationship = kNoSlot;                           // kNoSlot: nobody reads it
+  Slot relationship = kNoSlot;                           // kNoSlot: never read
   graph::Direction direction = graph::Direction::kBoth;  // as seen from `from`
   std::vector<Token> types;
   bool tracked = false;            // which relationship it was is wanted: read above, or by uniqueness

@@ -398,7 +398,7 @@ struct PlanHashJoin : PlanNode {  // kNodeHashJoin: equal nodes in slots (left i
   bool keeps_table = false;  // left does not depend on the argument: its table is valid for further runs
   // While planning, for kNodeHashJoin: the same without a hash join, or null. Taken if a multiway join of it costs less
   PlanNode* instead = nullptr;
-  PlanNode* top = nullptr;  // what `instead` replaces: the join and the filters that belong to it
+  PlanNode* top = nullptr;  // replaced by `instead`: the join and its filters
   double cost = 0;
 };
 struct PlanUnion

@@ -1,6 +1,6 @@
 #pragma once
 
-// A plan under construction: what the parts of the planner have in common.
+// A plan under construction: state shared by the parts of the planner.
 
 #include <memory>
 #include <string>
@@ -37,7 +37,7 @@ class PlanDraft {
   T* node(Args&&... args) {
     return arena()->make<T>(std::forward<Args>(args)...);
   }
-  // Puts an operator on top of the stream, as the parent of what is there.
+  // Puts an operator on top of the stream, as the parent of the current top.
   void push(PlanStream* s, PlanNode* n, double rows);
   // The same for an operator whose children are set.
   void place(PlanStream* s, PlanNode* n, double rows);

@@ -178,7 +178,7 @@ void EagerAnalysis::put_on(PlanNode* op, const Stream* right, Stream* s) {
   note_running(*op, access, right, s);
 }
 
-// Notes what still runs when the operator has returned its first row.
+// Records which operators are still running after this one has returned its first row.
 void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& access, const Stream* right, Stream* s) {
   const bool from_one_row = s->one_row;
   s->one_row = keeps_one_row(op, from_one_row, right != nullptr && right->one_row);

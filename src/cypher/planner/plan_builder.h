@@ -32,7 +32,7 @@ class PlanBuilder {
 
  private:
   // ---- Queries (plan_query.cc)
-  // outer: what is bound outside; fixed: what stays visible whatever WITH drops. Leaves the result columns in q.slots.
+  // outer: the outer bindings; fixed: slots that no WITH can drop. Leaves the result columns in q.slots.
   PlanStream query(const Query& q, const PlanStream& outer, const SlotSet& fixed);
   PlanStream union_query(const Query& q, const PlanStream& outer, const SlotSet& fixed);
   PlanStream single_query(const SingleQuery& part, PlanStream s, const SlotSet& fixed);
@@ -78,7 +78,7 @@ class PlanBuilder {
   QueryType type_ = QueryType::kRead;
   bool large_write_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead
-  SlotSet passing_;               // what a WITH that does not aggregate leaves as it is: linenumber(), file()
+  SlotSet passing_;               // passed through by a non-aggregating WITH: linenumber(), file()
   SlotSet locals_;                // of comprehensions around the expression that is being lowered
 };
 

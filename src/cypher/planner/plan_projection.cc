@@ -93,7 +93,7 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
       if (!passes) projection->items.push_back({item.slot, lower(item.expression, *s)});
     }
     draft_.leaf_or_top(s);
-    // ORDER BY and WHERE may still need what is not projected
+    // ORDER BY and WHERE may still need variables that are not projected
     s->bound.insert(projected.begin(), projected.end());
     if (!projection->items.empty()) draft_.push(s, projection, s->rows);
   }

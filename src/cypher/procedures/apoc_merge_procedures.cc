@@ -57,7 +57,7 @@ std::vector<Value> seek_key(const graph::IndexDefinition& index, const std::vect
   return values;
 }
 
-// Nodes among which are all that have the labels and properties.
+// A superset of the nodes that have the labels and properties.
 std::unique_ptr<graph::NodeCursor> candidates(const GraphView& view, const std::vector<graph::LabelId>& labels,
                                               const PropertyList& identity) {
   graph::IndexId best = graph::kNoToken;
@@ -98,7 +98,7 @@ std::vector<graph::NodeId> matching_nodes(const ProcedureCall& call, const graph
   return found;
 }
 
-// What a new entity gets: MERGE (... {identity}) ON CREATE SET n += more.
+// The properties of a new entity: MERGE (... {identity}) ON CREATE SET n += more.
 Value new_properties(const Map& identity, const Map& more) {
   Map all = more;
   for (const auto& entry : identity) {

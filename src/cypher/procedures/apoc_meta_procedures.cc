@@ -1,4 +1,4 @@
-// apoc.meta.data, schema, graph, graphSample, subGraph and stats: what a graph consists of, as frameworks ask for it.
+// apoc.meta.data, schema, graph, graphSample, subGraph and stats: graph metadata requested by frameworks.
 #include <algorithm>
 
 #include "cypher/functions/apoc_types.h"
@@ -23,7 +23,7 @@ Value text_list(const std::set<std::string>& texts) {
   return Value::list(std::move(out));
 }
 
-// What the schema says of one property of a label or relationship type.
+// The schema rules for one property of a label or relationship type.
 struct PropertyRules {
   PropertyRules(const graph::Catalog& catalog, EntityKind entity, uint32_t token, const std::string& property) {
     const std::vector<graph::PropertyKeyId> keys{*catalog.property_key(property)};

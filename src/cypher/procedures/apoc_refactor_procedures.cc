@@ -19,7 +19,7 @@ using graph::RelationshipId;
 using graph::Value;
 using graph::ValueType;
 
-// What becomes of a property that several of the merged entities have.
+// How to resolve a property present on several of the merged entities.
 enum class Keep : uint8_t { kFirst, kLast, kAll };
 
 Keep parse_keep(const Value& v) {
@@ -78,7 +78,7 @@ struct MergeConfig {
   Keep otherwise = Keep::kLast, relationships_otherwise = Keep::kLast;
 };
 
-// The different values of both. Lists hold one type, so others become text.
+// The distinct values of both. Lists hold one type, so others become text.
 Value combined(const Value& a, const Value& b, bool single_as_list) {
   DistinctValues seen;
   graph::List all;
@@ -151,7 +151,7 @@ class NodeMerger {
       }
     }
     std::sort(ids.begin(), ids.end());
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());  // a loop is there twice
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());  // a self-loop appears twice
     return ids;
   }
 
@@ -162,7 +162,7 @@ class NodeMerger {
     }
   }
 
-  // A relationship keeps its ends for ever, so a new one takes its place.
+  // A relationship's endpoints are immutable, so a new one replaces it.
   void move(RelationshipId id, NodeId from) {
     call_.query.tick();
     const graph::RelationshipRecord r = view().relationship(id);
@@ -173,7 +173,7 @@ class NodeMerger {
     unwrap(transaction_.create_relationship(r.type, start, end, properties));
   }
 
-  // Of those with the same type and ends the first stays.
+  // Keeps the first of those with the same type and endpoints.
   void merge_parallel() {
     std::map<std::tuple<graph::TypeId, NodeId, NodeId>, std::vector<RelationshipId>> groups;
     for (RelationshipId id : relationships_of(target_)) {

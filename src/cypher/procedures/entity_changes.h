@@ -1,6 +1,6 @@
 #pragma once
 
-// What the procedures that write nodes and relationships share. All throw QueryError.
+// Helpers shared by the procedures that write nodes and relationships. All throw QueryError.
 
 #include <vector>
 

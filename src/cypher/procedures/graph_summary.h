@@ -1,7 +1,7 @@
 #pragma once
 
-// What a graph consists of: labels, relationship types, what these connect, and the properties of all. Numbers of
-// entities are exact; the rest is what an evenly spread sample shows, which is everything in a small graph.
+// A summary of a graph: labels, relationship types and their endpoints, and the properties of each. Entity counts are
+// exact; the rest comes from an evenly spread sample, which covers all of a small graph.
 
 #include <cstdint>
 #include <map>

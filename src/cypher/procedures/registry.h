@@ -42,7 +42,7 @@ class ProcedureRows {
 };
 std::unique_ptr<ProcedureRows> make_rows(std::vector<std::vector<graph::Value>> rows);
 
-// What a call may use. Throws QueryError.
+// Resources available to a call. Throws QueryError.
 struct ProcedureCall {
   const ProcedureContext& caller;       // view, transaction (null in a read), user
   QueryContext& query;                  // clock, cancel, memory

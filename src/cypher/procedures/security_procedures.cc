@@ -1,4 +1,4 @@
-// TuGraph's dbms.security.*: users, roles, and what roles may do with the graph as a whole.
+// TuGraph's dbms.security.*: users, roles, and the roles' access to the graph as a whole.
 
 #include <algorithm>
 
@@ -83,7 +83,7 @@ Value permissions(Level level) {
   return Value::map(std::move(map));
 }
 
-// What the role could do with the graph before is forgotten.
+// Replaces the role's previous access to the graph.
 void set_level(const ProcedureCall& call, const std::string& role, Level level) {
   require_privilege(call.query, PrivilegeAction::kAssignPrivilege, "GRANT");
   require_privilege(call.query, PrivilegeAction::kRemovePrivilege, "REVOKE");

@@ -1,7 +1,6 @@
 #pragma once
 
-// A running statement as its caller sees it: what it is given, the rows it returns, and what the server does for it on
-// the way.
+// The caller's view of a running statement: its inputs, its result rows, and the server's services to it while it runs.
 
 #include <cstdint>
 #include <functional>
@@ -40,10 +39,10 @@ struct PlanDescription {
   std::vector<PlanDescription> children;
 };
 
-// What a statement may do: decides where it runs.
+// A statement's access mode, which determines where it runs.
 enum class QueryType : uint8_t { kRead, kReadWrite, kWrite, kSchema };
 
-// Who runs a statement, and on what.
+// The user and the environment of a statement.
 struct ProcedureContext {
   const graph::GraphView* view = nullptr;
   graph::GraphTransaction* transaction = nullptr;  // null in a read

@@ -1,7 +1,7 @@
 #pragma once
 
-// What the operators, expressions, functions and procedures of a running statement share: the graph, parameters, clock,
-// limits, and the entities that the statement has deleted. One per execution. Used by one thread, except for
+// State shared by the operators, expressions, functions and procedures of a running statement: the graph, parameters,
+// clock, limits, and the entities that the statement has deleted. One per execution. Used by one thread, except for
 // request_cancel().
 
 #include <atomic>
@@ -35,7 +35,7 @@ class QueryContext {
   graph::GraphTransaction* transaction() const { return transaction_; }
   graph::GraphTransaction& writer() const { return transaction_ != nullptr ? *transaction_ : no_writer(); }
   const ExecutionOptions& options() const { return options_; }
-  // What the statement reads and writes. CALL { } IN TRANSACTIONS changes it between versions.
+  // The graph that the statement reads and writes. CALL { } IN TRANSACTIONS changes it between versions.
   struct Ground {
     const graph::GraphView* view = nullptr;
     graph::GraphTransaction* transaction = nullptr;
@@ -75,7 +75,7 @@ class QueryContext {
   void run_stoppable(const std::function<void()>& call, std::function<void()> stop);
 
   // The statement's memory is what operators charge before they grow, or the growth of the heap while the statement
-  // runs, whichever is more. The latter includes everything that nobody charges, and is measured in check(). Above the
+  // runs, whichever is more. The latter includes all uncharged allocations, and is measured in check(). Above the
   // statement's budget these throw kQueryMemory, above the common limit kOutOfMemory.
   void charge(size_t bytes) {
     if ((charged_ += bytes) > reserved()) reserve(charged_);
@@ -115,7 +115,7 @@ class QueryContext {
   };
   // Heap bytes that the statement holds; 0 if the allocator does not count them. Only on the thread that runs it.
   size_t heap_held() const;
-  // This much of it belongs to somebody else from now on.
+  // Transfers this many bytes to another owner.
   void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }
 
   // Entities that this statement has deleted. They are still values, but have no properties or labels.
@@ -152,7 +152,7 @@ class QueryContext {
   size_t charged_ = 0;
   uint64_t long_bytes_ = 0;
   size_t heap_held_ = 0;             // when it last left a thread
-  int64_t heap_base_ = 0;            // the thread's heap counter, minus what the statement holds
+  int64_t heap_base_ = 0;            // the thread's heap counter, minus the statement's usage
   std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;

@@ -213,8 +213,8 @@ void drop_repeated_keys(Expr* map) {
 
 }  // namespace
 
-// Resolves what must not use the clause's own variables: the labels of its nodes and, in MERGE, their properties. (A
-// copy of the scope for each clause would make long statements take quadratic time.)
+// Resolves the parts that must not use the clause's own variables: the labels of its nodes and, in MERGE, their
+// properties. (A copy of the scope for each clause would make long statements take quadratic time.)
 void Analyzer::resolve_before(PathPattern* path, const Scope& scope, bool merge) {
   for (PatternPart* part : path->parts) {
     NodePattern* node = part->node;

@@ -11,7 +11,7 @@
 
 namespace graft::cypher {
 
-// What is known about the type of a value: its possible types and, for a list, those of its elements.
+// The inferred type of a value: its possible types and, for a list, those of its elements.
 struct Type {
   TypeMask mask = kAnyMask;
   TypeMask element = kAnyMask;

@@ -67,7 +67,7 @@ class Notifier {
     });
   }
 
-  // ---- What is told
+  // ---- Notifications
 
   void unknown(const char* code, const char* title, const std::string& kind, const std::string& plural,
                const std::string& name, Position position, const char* gql, const std::string& gql_kind,

@@ -30,9 +30,9 @@ class AsioTransport final : public Transport, public MemberTransport {
   void connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                std::function<void(std::shared_ptr<Connection>)> connected) override;
 
-  // Takes the TLS files of listeners anew if they have changed and have settled since the last call; open connections
-  // go on. Files that cannot be used are reported, and the previous ones stay. Waits for the disk: one thread calls
-  // this now and then, not an io thread.
+  // Reloads listeners' TLS files that have changed and been stable since the last call. Open connections are
+  // unaffected. Unusable files are reported, and the previous ones stay in use. Blocks on disk I/O: call periodically
+  // from a single non-io thread.
   void renew_certificates();
 
   // Between members.

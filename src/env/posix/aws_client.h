@@ -28,8 +28,8 @@ class AwsClient {
   AwsClient(const AwsClient&) = delete;
   AwsClient& operator=(const AwsClient&) = delete;
 
-  // The request must be idempotent: it is repeated a few times after failures of the network or the server.
-  // body_sha256: in hexadecimal. kIo: there was no response.
+  // The request must be idempotent: it is retried a few times after failures of the network or the server. body_sha256:
+  // in hexadecimal. kIo: there was no response.
   Result<Response> send(const char* method, const std::string& url, std::string_view body,
                         const std::string& body_sha256);
 

@@ -7,7 +7,7 @@
 
 namespace graft::env {
 
-// When the first certificate of a PEM file expires, as Clock::wall() counts. Nothing: it cannot be read. Any thread.
+// When the first certificate of a PEM file expires, in Clock::wall() time; nullopt if it cannot be read. Any thread.
 std::optional<Duration> certificate_expiry(const std::string& path);
 
 }  // namespace graft::env

@@ -34,7 +34,7 @@ Error write_error(const std::string& path, const char* operation, int error_numb
 constexpr mode_t kUsualMode = 0640;
 constexpr mode_t kKeyMode = 0600;
 
-// Private keys, and what replace_file makes them of, are for their owner only.
+// Private keys, and replace_file's temporary files for them, are accessible only to their owner.
 bool is_key(std::string_view path) { return path.ends_with(".pem") || path.ends_with(".pem.tmp"); }
 
 int open_retrying(const std::string& path, int flags, mode_t mode = kUsualMode) {
@@ -238,8 +238,8 @@ Status PosixFileSystem::sync_directory(const std::string& directory) {
   return {};
 }
 
-// Inode numbers are used again; together with the generation, which the file system draws for each new file, they are
-// not. NFS servers name files in the same way. Only file systems that keep both on the disk know the generation.
+// Inode numbers are reused, but are unique together with the generation, which the file system assigns to each new
+// file. NFS servers identify files the same way. Only file systems that store both on disk report the generation.
 Result<std::string> PosixFileSystem::file_identity(const std::string& path) {
   const int fd = open_retrying(path, O_RDONLY);
   if (fd < 0) return io_error(path, "open", errno);

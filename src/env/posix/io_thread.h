@@ -47,7 +47,8 @@ class IoThread final : public TaskRunner {
   std::set<std::shared_ptr<StreamConnection>> connections_;  // open ones
   std::atomic<bool> stopped_{false};
 
-  // Not in the context: its leftovers live until it is destroyed, and tasks hold objects that must be gone before.
+  // Kept outside the Asio context, which holds unrun handlers until its destruction. Tasks own objects that must be
+  // destroyed earlier.
   mutable std::mutex tasks_mutex_;
   std::deque<Task> tasks_;
 

@@ -2,9 +2,9 @@
 
 namespace graft::env {
 
-// From now on OpenSSL has a part of the heap for itself, which no core file contains and which is wiped as it is freed:
-// private keys, session keys, what clients send by TLS. Call it before anything uses OpenSSL, and before other threads
-// start. False: not possible in this program.
+// Gives OpenSSL its own heap arena, excluded from core files and wiped on free. It holds private keys, session keys and
+// client data received over TLS. Call before any use of OpenSSL and before other threads start. Returns false if this
+// program does not support it.
 bool protect_key_memory();
 
 }  // namespace graft::env

@@ -20,7 +20,7 @@ uint64_t limit_in(const std::filesystem::path& file) {
   return in >> bytes ? bytes : UINT64_MAX;
 }
 
-// The lowest limit of a group and all groups around it. A container sees its own group as the root, whatever its name.
+// The lowest limit of a group and its ancestors. A container sees its own group as the root, whatever its name.
 uint64_t least_limit(const std::filesystem::path& root, const std::string& group, const char* file) {
   uint64_t least = limit_in(root / file);
   for (std::filesystem::path path = std::filesystem::path(group).relative_path(); !path.empty();

@@ -7,17 +7,17 @@
 
 namespace graft::env {
 
-// Bytes of memory that this process may use: the machine's memory, or the lowest limit of its control group and those
-// around it (cgroup v2 or v1). `groups` is where they are mounted, `own` names the process's own group.
+// Bytes of memory that this process may use: the machine's memory, or the lowest limit of its control group and its
+// ancestors (cgroup v2 or v1). `groups` is where they are mounted, `own` names the process's own group.
 uint64_t memory_bytes(const std::string& groups = "/sys/fs/cgroup", const std::string& own = "/proc/self/cgroup");
 
 // How much of that is still available. The page cache counts as free, since files can be read again.
 uint64_t available_memory_bytes();
 
-// What this process has used.
+// This process's resource usage.
 struct ProcessUse {
   uint64_t resident_bytes = 0;
-  double cpu_seconds = 0;  // of all threads, in the system too
+  double cpu_seconds = 0;  // all threads, user and system time
 };
 ProcessUse process_use();
 

@@ -14,7 +14,7 @@ struct FreeCertificate {
 };
 using Certificate = std::unique_ptr<X509, FreeCertificate>;
 
-// TLS wants the key in a certificate. This one says nothing else.
+// TLS requires a certificate. This one only carries the key.
 Certificate certificate_of(const KeyPair& own) {
   Certificate certificate(X509_new());
   X509* x = certificate.get();
@@ -31,7 +31,7 @@ Certificate certificate_of(const KeyPair& own) {
   return certificate;
 }
 
-// The handshake proves that the other side has the key. Whether that key may do anything is judged above.
+// The handshake proves that the peer holds the key. Authorization is left to the layer above.
 int accept_any_key(X509_STORE_CTX*, void*) { return 1; }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a server program needs from the operating system besides the doors: running as a daemon, the pid file, signals.
-// Main thread only, unless stated otherwise.
+// Operating system facilities for a server, beyond the doors: running as a daemon, the pid file, signals. Main thread
+// only, unless stated otherwise.
 
 #include <sys/types.h>
 

@@ -24,7 +24,7 @@ std::shared_ptr<TlsContext> ServerTls::context() const {
 
 void ServerTls::renew() {
   std::string state = state_of_files();
-  // Certificate and key are seldom replaced at the same moment: wait until nothing has changed between two looks.
+  // Certificate and key are seldom replaced at the same moment: wait until nothing has changed between two checks.
   const bool settled = state == seen_;
   seen_ = std::move(state);
   if (!settled || seen_ == taken_) return;

@@ -17,8 +17,8 @@ class ServerTls {
 
   std::shared_ptr<TlsContext> context() const;
 
-  // Takes files that have changed. Those that cannot be used are reported in the trace, and the present context stays.
-  // Waits for the disk; one call at a time.
+  // Reloads changed files. Unusable files are reported in the trace, and the current context stays in use. Blocks on
+  // disk I/O; one call at a time.
   void renew();
 
  private:
@@ -26,7 +26,7 @@ class ServerTls {
   std::string state_of_files() const;
 
   const TlsFiles files_;
-  std::string taken_, seen_;  // states of the files: of those in use or refused, and at the last look
+  std::string taken_, seen_;  // file states: last loaded or rejected, and at the last check
   mutable Mutex mutex_;
   std::shared_ptr<TlsContext> context_ ABSL_GUARDED_BY(mutex_);
 };

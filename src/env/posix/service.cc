@@ -114,7 +114,7 @@ Status drop_privileges(const std::string& user, const std::vector<OwnFolder>& fo
   const passwd account = *found;
   for (const OwnFolder& folder : folders) {
     if (folder.path.empty()) continue;
-    std::error_code ignored;  // whoever uses the folder reports what is wrong with it
+    std::error_code ignored;  // problems are reported when the folder is used
     std::filesystem::create_directories(folder.path, ignored);
     give_folder(::open(folder.path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), folder.prefix, account);
   }

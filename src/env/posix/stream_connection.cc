@@ -184,7 +184,7 @@ void StreamConnection::detect() {
   flush();
 }
 
-// Before a Bolt client has had an answer it sends no password. HTTP and WebSocket clients can be told what is wrong.
+// A Bolt client sends no password before its first reply. HTTP and WebSocket clients can be sent an explanation.
 void StreamConnection::refuse_plain(char first) {
   constexpr std::string_view kAnswer =
       "HTTP/1.1 403 Forbidden\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"
@@ -304,7 +304,7 @@ void StreamConnection::flush() {
   }
   const bool had_work = !sending_.empty();
   for (size_t total = 0; !sending_.empty();) {
-    // A peer that takes the bytes as fast as they come must not keep the others of this thread waiting.
+    // A fast reader must not starve the other connections on this thread.
     if (total > kMostSentAtOnce) return asio::post(thread_.context(), [self = shared_from_this()] { self->flush(); });
     const IoResult result = write_front();
     if (result.outcome == IoOutcome::kDone) {

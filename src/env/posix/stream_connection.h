@@ -8,9 +8,9 @@
 //   between members it begins with kHandshaking
 //   any state --error, end of stream, abort()--> kClosed
 //
-// kDraining: our side is shut down and on_closed was called; what the peer still sends is thrown away for a moment, as
-// closing a socket with unread bytes would make the system throw away what we sent last.
-// All but the send queue belongs to the connection's io thread.
+// kDraining: our side is shut down and on_closed was called; further input is read and discarded briefly, because
+// closing a socket with unread bytes would make the system drop our last output. All but the send queue belongs to the
+// connection's io thread.
 
 #include <atomic>
 #include <deque>
@@ -76,7 +76,7 @@ class StreamConnection final : public MemberConnection, public std::enable_share
   std::shared_ptr<ConnectionHandler> handler_;
   std::shared_ptr<TlsContext> tls_context_;
   std::unique_ptr<TlsSession> tls_;
-  std::function<void()> opened_;  // of start_client, until then
+  std::function<void()> opened_;  // start_client's callback, until called
   std::string peer_key_;
   State state_ = State::kDetecting;
   bool waiting_readable_ = false;

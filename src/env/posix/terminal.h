@@ -1,6 +1,6 @@
 #pragma once
 
-// What command-line programs need of their terminal and their main thread.
+// Terminal and main-thread helpers for command-line programs.
 
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@ namespace graft::env {
 // The width of the terminal behind standard error; 0 if that is a file or a pipe.
 size_t terminal_columns();
 
-// Asks on the controlling terminal, without echo. Nothing if there is no terminal.
+// Prompts on the controlling terminal, without echo. Returns nullopt if there is no terminal.
 std::optional<std::string> ask_password(const std::string& prompt);
 
 // Blocks the calling thread. Never on a role.

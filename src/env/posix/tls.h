@@ -25,13 +25,14 @@ struct IoResult {
   std::string failure;  // kFailed
 };
 
-// A certificate and its key, with what is allowed on connections that show them. Every connection has keys of its own
-// that die with it: whoever records the traffic and steals the private key later cannot read it.
+// A certificate, its key, and the policy for connections that use them. Every connection has ephemeral keys (forward
+// secrecy): a private key stolen later cannot decrypt recorded traffic.
 class TlsContext {
  public:
-  // A server's for its clients; TLS 1.2 and 1.3. kInvalidArgument: names the file and what is wrong with it.
+  // The server context for client connections; TLS 1.2 and 1.3. kInvalidArgument: names the file and what is wrong with
+  // it.
   static Result<std::shared_ptr<TlsContext>> create(const TlsFiles& files);
-  // A member's for both sides of its connections to others: see MemberTransport.
+  // The context for both ends of connections between members: see MemberTransport.
   static std::shared_ptr<TlsContext> of_member(const KeyPair& own);
   ~TlsContext();
   ssl_ctx_st* get() const { return context_; }
@@ -59,7 +60,7 @@ class TlsSession {
   IoResult read(char* out, size_t n);
   IoResult write(const char* bytes, size_t n);
   void shutdown();
-  std::string peer_key() const;  // after the handshake: see Connection::peer_key
+  std::string peer_key() const;  // after the handshake: see MemberConnection::peer_key
 
  private:
   IoResult outcome_of(int r, size_t bytes);

@@ -1,13 +1,13 @@
 #pragma once
 
-// What only a main program does with the trace.
+// Trace controls for main programs only.
 
 namespace graft::env {
 
 // Each line becomes a JSON object: time, level, component, message. Call before trace_setup.
 void trace_as_json();
 
-// Says how many lines trace_limited has left out, and starts its limits anew. Call once a minute, and at the end.
+// Reports how many lines trace_limited has suppressed, and resets its limits. Call once a minute and at shutdown.
 void trace_suppressed();
 
 }  // namespace graft::env

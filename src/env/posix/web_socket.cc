@@ -27,7 +27,7 @@ constexpr Duration kHandshakeTime = std::chrono::seconds(5);  // opening and clo
 constexpr size_t kReadBytes = 16 << 10;
 constexpr size_t kMostWaiting = 256 << 10;  // bytes received that Beast has not taken yet
 
-// What Beast reads from and writes to: received bytes, and the connection's queue. io thread only.
+// The stream that Beast reads and writes: received bytes, and the connection's queue. io thread only.
 class Wire {
  public:
   using executor_type = asio::io_context::executor_type;
@@ -95,7 +95,7 @@ class Wire {
   std::function<void()> reader_;
 };
 
-// True also for the beginning of one: capitals, then a space. The longest is OPTIONS.
+// Also true for a prefix of an HTTP method: capitals, then a space. The longest is OPTIONS.
 bool begins_with_method(std::string_view bytes) {
   const size_t end = bytes.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
   return end == std::string_view::npos ? bytes.size() <= 7 : bytes[end] == ' ';

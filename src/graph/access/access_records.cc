@@ -25,7 +25,7 @@ std::vector<Privilege> public_privileges() {
       {.action = kAccess, .database = "HOME"}, on_dbms(kExecuteProcedure), on_dbms(kExecuteFunction), on_dbms(kLoad)};
 }
 
-// Each of Neo4j's roles may do what the one before it may, and more.
+// Each of Neo4j's roles extends the privileges of the previous one.
 std::vector<Privilege> built_in_privileges(std::string_view role) {
   if (role == kPublicRole) return public_privileges();
   std::vector<Privilege> out = {on_database(kAccess), on_graph(kMatch, EntityKind::kNode),

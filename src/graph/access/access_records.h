@@ -1,6 +1,6 @@
 #pragma once
 
-// Users and roles as the replicated state has them: one system record each. A change is in force on a member as soon as
+// Users and roles in the replicated state: one system record each. A change takes effect on a member as soon as
 // it has applied it.
 
 #include <cstdint>

@@ -28,7 +28,7 @@ std::string on_graph(std::string_view what, std::string_view verdict, std::strin
 }
 
 constexpr PrivilegeAction kElementWrites[] = {kCreateElement, kDeleteElement, kSetProperty};
-// What the built-in role admin may do beside reading and writing.
+// The actions of the built-in admin role, besides reading and writing.
 constexpr PrivilegeAction kAllActions[] = {
     kAccess,
     kCreateIndex,
@@ -140,7 +140,7 @@ bool AccessRights::allows_procedure(std::string_view name, bool admin) const {
 
 // ---- changes
 
-// Every label has to be allowed: what may be done to one kind of node may not be done to one that is another kind too.
+// Every label must be allowed: a privilege on one label does not cover a node that also has another.
 bool AccessRights::allows_element(PrivilegeAction action, EntityKind kind, Names names) const {
   const auto has = [&](bool deny, auto&& is_meant) {
     return std::any_of(privileges_.begin(), privileges_.end(), [&](const Privilege& p) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// What one user may do, from the privileges of the user's roles in one version. Immutable. Something is allowed if a
-// privilege grants it and none denies it.
+// One user's rights, compiled from the privileges of the user's roles in one version. Immutable. An action is allowed
+// if a privilege grants it and none denies it.
 
 #include <memory>
 #include <span>
@@ -19,7 +19,7 @@ namespace graft::graph {
 
 class AccessRights {
  public:
-  // As `view` has them. A user who is not there, or suspended, has no roles and may do nothing.
+  // Reads the rights from `view`. A missing or suspended user has no roles and no rights.
   AccessRights(const GraphView& view, std::string user);
 
   // Whether they still hold in `view`.
@@ -31,9 +31,9 @@ class AccessRights {
   bool is_active() const { return active_; }
   bool password_change_required() const { return password_change_required_; }
 
-  // Everything is allowed: nothing needs to be asked.
+  // Everything is allowed: no checks are needed.
   bool unlimited() const { return unlimited_; }
-  // What the user sees of the graph; null: all of it.
+  // The part of the graph visible to the user; null: all of it.
   const std::shared_ptr<const ReadAccess>& read_access() const { return read_access_; }
 
   // An action on the database or the DBMS. name: whose transactions, which procedure or function.
@@ -41,7 +41,7 @@ class AccessRights {
   // An admin procedure has to be allowed as such, or by its name with elevated privileges.
   bool allows_procedure(std::string_view name, bool admin) const;
 
-  // Changes of the graph. Errors: kForbidden, in Neo4j's words. names: the labels, or the type.
+  // Graph changes. Errors: kForbidden, with Neo4j's messages. names: the labels, or the type.
   using Names = std::span<const std::string_view>;
   Status check_create(EntityKind kind, Names names) const;
   Status check_delete(EntityKind kind, Names names) const;
@@ -69,10 +69,10 @@ class AccessRights {
   std::shared_ptr<const ReadAccess> read_access_;
 };
 
-// What privileges say of reading.
+// The read rules implied by these privileges.
 AccessRules read_rules(std::span<const Privilege> privileges);
 
-// The graph's name as clients are told; "neo4j" is another.
+// The graph name reported to clients; "neo4j" is an alias.
 inline constexpr std::string_view kGraphName = "default";
 
 }  // namespace graft::graph

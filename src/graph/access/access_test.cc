@@ -59,7 +59,7 @@ TEST(Access, RightsAreOutOfDateAfterAChange) {
   EXPECT_FALSE(before.hold_in(graph.view()));
 }
 
-// What is denied is left out, whatever is granted; DENY MATCH of one property hides no element.
+// DENY overrides any GRANT; DENY MATCH of one property hides no element.
 TEST(Access, RulesForReading) {
   const std::vector<Privilege> privileges = {
       {.action = PrivilegeAction::kMatch, .element = "A"},

@@ -1,6 +1,6 @@
 #pragma once
 
-// Privileges as Neo4j 5 has them: what a role may or must not do, and on what.
+// Neo4j 5 privileges: the actions granted or denied to a role, and their targets.
 
 #include <cstdint>
 #include <span>
@@ -79,7 +79,7 @@ enum class PrivilegeAction : uint8_t {
 
 enum class PrivilegeScope : uint8_t { kGraph, kDatabase, kDbms, kAllData };
 
-// What narrows an action down.
+// The qualifier that narrows an action.
 enum class PrivilegeDetail : uint8_t {
   kNone,
   kElements,    // labels or types
@@ -101,7 +101,7 @@ std::span<const PrivilegeInfo> privilege_infos();
 const PrivilegeInfo& info_of(PrivilegeAction action);
 std::string words_of(const PrivilegeInfo& info);  // "INDEX MANAGEMENT"
 
-// Whether a privilege for `wide` is one for `action` too: WRITE for CREATE, USER MANAGEMENT for DROP USER.
+// Whether a privilege for `wide` also covers `action`: WRITE for CREATE, USER MANAGEMENT for DROP USER.
 bool covers(PrivilegeAction wide, PrivilegeAction action);
 
 // One privilege of a role. Lists in commands make one for each item.

@@ -1,7 +1,6 @@
 #pragma once
 
-// What a user may see of the graph, as the privileges of the user's roles say it: by name, for labels and types that
-// may not exist yet.
+// Visibility rules as stated by the privileges of a user's roles: by name, since labels and types may not exist yet.
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a user may see of the graph. Null stands for "everything" wherever a ReadAccess is given, and costs nothing:
+// The part of the graph visible to a user. A null ReadAccess always means "everything", and costs nothing:
 //
 //   std::shared_ptr<const ReadAccess> access = ReadAccess::of(rules);  // keep it as long as the rules stand
 //   const GraphView view = GraphView(version).restricted(access);      // a read

@@ -55,7 +55,7 @@ struct Use {
   uint64_t term;    // the term in WriteSet when it is written
   uint64_t change;  // for an entity's values: the term that a change of any of them leaves; else 0
   uint64_t kind;    // without the entity or value: the same for all runs of a statement
-  uint64_t place;   // shared by all who read or write the same thing
+  uint64_t place;   // the same for all readers and writers of an item
   bool exact;       // looked up by value, like MERGE, whose client learns whether it existed
 };
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// Answers the reads of a restricted GraphView: reads everything, and leaves out what the user may not see. The answers
-// are those of a graph from which all that had been deleted: nodes, relationships that a user may not see or that lead
-// to such a node, and properties. Counts are computed by reading unless the stored ones are known to be right.
+// Serves the reads of a restricted GraphView: reads everything and filters out hidden data. Results match a graph with
+// that data deleted: hidden nodes, relationships that are hidden or lead to a hidden node, and hidden properties.
+// Counts are computed by scanning unless the stored ones are known to be right.
 //
 // Reads are recorded by the unrestricted view, and include the labels on which the visibility of a node depends.
 

@@ -1,4 +1,4 @@
-// Cursors that leave out what a user may not see.
+// Cursors that skip data hidden from the user.
 
 #include <algorithm>
 

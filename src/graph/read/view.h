@@ -135,11 +135,11 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // Reads a transaction's own state so far: see GraphTransaction::view.
   GraphView(const OpenGraph& graph, std::shared_ptr<ReadSet> read_set);
 
-  // The same graph without what `access` hides: every answer is that of a copy from which it was deleted. For a view
-  // that is not restricted itself. Null: everything. See read_access.h.
+  // The same graph without the data that `access` hides: results match a copy with that data deleted. This view must be
+  // unrestricted. Null: everything. See read_access.h.
   GraphView restricted(std::shared_ptr<const ReadAccess> access) const;
   std::shared_ptr<const ReadAccess> access() const;
-  // This view without its restriction, for what users do not see of a statement: its planning, its effects on a schema.
+  // This view without its restriction, for the parts of a statement that users do not see: planning and schema effects.
   const GraphView& everything() const;
 
   const Catalog& catalog() const;

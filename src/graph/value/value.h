@@ -156,7 +156,7 @@ class Value {  // many methods: a constructor and an accessor for each type
   // not be part of the value. A new element may make a list deeper than kMaxValueDepth: the caller has to check.
   bool append(std::string_view text);             // to a string
   bool append(const Value* items, size_t count);  // to a list
-  // The map entry, or null. If nobody else owns the map, the entry is moved out and becomes null there.
+  // The map entry, or null. If the map is not shared, the entry is moved out and becomes null there.
   Value take(std::string_view key);
 
   // Nesting of lists and maps: 0 for anything else, 1 for [1], 2 for [[1]]. Functions here recurse this deep, so code

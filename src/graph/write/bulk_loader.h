@@ -17,7 +17,7 @@
 
 namespace graft::graph {
 
-// One thread, which nobody else may share the store with. Discard the store after an error.
+// Single-threaded; needs exclusive access to the store. Discard the store after an error.
 class BulkLoader {
  public:
   static constexpr uint64_t kMaxId = UINT32_MAX - 1;

@@ -136,7 +136,7 @@ TEST_F(SchemaTest, SlicesBuildTheSameIndexEverywhere) {
     ASSERT_TRUE(t_->index_build_slice(index, 700).ok());
     t_->rollback_to(savepoint);
     ASSERT_EQ(state_sums(t_->view()).to_string(), before);
-    ASSERT_TRUE(create(person_, {{id_, Value::integer(100000 + slices)}}).ok());  // writes go on meanwhile
+    ASSERT_TRUE(create(person_, {{id_, Value::integer(100000 + slices)}}).ok());  // writes continue meanwhile
     more = t_->index_build_slice(index, 700).value();
     ASSERT_TRUE(follower.apply(graph_.commit(std::move(t_))).ok());
     ASSERT_EQ(state_sums(graph_.view()).to_string(), state_sums(follower.view()).to_string());

@@ -109,7 +109,7 @@ TEST(SearchBuild, SlicesBesideWritesGiveTheWholeIndex) {
     auto more = t->index_build_slice(building.back(), 1 + changes.below(400));
     ASSERT_TRUE(more.ok()) << more.error().message;
     for (int n = 0; n < 20; ++n) changes.step(*t);
-    if (changes.below(3) == 0) {  // the slice and what came after it are undone
+    if (changes.below(3) == 0) {  // the slice and all later changes are undone
       t->rollback_to(savepoint);
       ASSERT_EQ(state_sums(t->view()).to_string(), sums.to_string());
     } else if (!*more) {

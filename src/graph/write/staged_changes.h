@@ -1,8 +1,9 @@
 #pragma once
 
 // A large change set reaches the log in parts: each part is a small change set that only stores the part's bytes, in
-// pages that nobody reads; a last one makes the joined parts take effect. So parts are in checkpoints and snapshots
-// like everything else, and no log entry is large. All these change sets are applied by GraphTransaction::replay.
+// pages that are otherwise unread; a last one makes the joined parts take effect. So parts are in checkpoints and
+// snapshots like everything else, and no log entry is large. All these change sets are applied by
+// GraphTransaction::replay.
 
 #include <cstdint>
 #include <string>

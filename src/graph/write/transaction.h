@@ -72,12 +72,12 @@ class GraphTransaction {  // many methods: one for each kind of change
 
   const GraphView& view() const;  // includes this transaction's own writes
 
-  // From now on view() leaves out what `access` hides (null: nothing), and errors do not tell of it. Writes do not ask
-  // whether an entity is visible: whoever has its id has seen or made it.
+  // From now on view() omits the data that `access` hides (null: nothing), and errors do not reveal it. Writes do not
+  // check visibility: a caller that has an entity's id has seen or created it.
   void restrict(std::shared_ptr<const ReadAccess> access);
-  // For whom the next statement runs: view() is restricted, and each change has to be allowed (else kForbidden). A name
-  // that may not be created is kNoToken, and what follows fails. Null: for the cluster, or for somebody who may do
-  // everything. On the lane, where the statements of all users follow one another, use ActingFor.
+  // Sets the next statement's user: view() is restricted, and each change must be allowed (else kForbidden). A name
+  // that may not be created yields kNoToken, and the next operation fails. Null: the cluster, or an unrestricted user.
+  // On the lane, which runs the statements of all users in turn, use ActingFor.
   void act_for(std::shared_ptr<const AccessRights> rights);
 
   // Tokens: looked up, or created (and recorded in the change set). kNoToken: name_error() says why; writes that use it

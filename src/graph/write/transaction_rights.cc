@@ -1,4 +1,4 @@
-// Whether a user may make a change. Only what a statement asks for passes here, never the replay of a change set.
+// Authorizes changes. Applies only to changes requested by a statement, never to the replay of a change set.
 
 #include "graph/write/transaction_state.h"
 
@@ -9,7 +9,7 @@ void GraphTransaction::act_for(std::shared_ptr<const AccessRights> rights) {
   state_->rights = std::move(rights);
 }
 
-// There is no name to give back, so the refusal is told with what was to be done with it.
+// There is no name to return, so the refusal is reported by the operation that would have used it.
 bool GraphTransaction::State::may_name(PrivilegeAction action) {
   Status allowed = rights->check_new_name(action);
   if (allowed.ok()) return true;

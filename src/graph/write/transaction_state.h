@@ -147,7 +147,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status missing(EntityKind kind, uint64_t id) const;
   void label_terms(NodeId id, LabelSetId set);
 
-  // What the user may do (transaction_rights.cc). Only with rights.
+  // Authorization checks (transaction_rights.cc). Only if rights are set.
   bool may_name(PrivilegeAction action);  // false: the next check fails
   Status check_names();
   Status may_create(EntityKind kind, std::span<const uint32_t> labels_or_type, const PropertyList& properties);
@@ -183,7 +183,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
                       const std::vector<PropertyKeyId>& keys) const;
 
-  // Building indexes and checking what exists (transaction_build.cc).
+  // Building indexes and validating existing data (transaction_build.cc).
   bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
   Status index_existing(const IndexDefinition& index, uint64_t id);
   Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);
@@ -221,7 +221,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::shared_ptr<ReadSet> read_set;
   WriteSet terms;
   GraphView view;                       // everything
-  std::optional<GraphView> restricted;  // what the user may see, if that is less
+  std::optional<GraphView> restricted;  // the user's view, if restricted
   std::string changes;
   WriteCounters counters;
   std::vector<UndoRecord> undo;

@@ -136,7 +136,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
 
   OpenGraph graph_;
   WriteSet* terms_ = nullptr;
-  // Catalogs that were shared when changed: views may go on reading the old ones until the flush.
+  // Catalogs that were shared when changed: views may keep reading the old ones until the flush.
   std::vector<std::shared_ptr<const CatalogData>> retired_;
   bool catalog_changed_ = false, label_sets_changed_ = false;
   std::vector<storage::TableId> dropped_tables_;

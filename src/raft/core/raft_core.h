@@ -1,12 +1,12 @@
 #ifndef GRAFT_RAFT_CORE_H_
 #define GRAFT_RAFT_CORE_H_
 
-// The C border to TiKV's `raft` crate (src/raft/core). Only raft_node.cc includes this; everything else uses
+// The C interface to TiKV's `raft` crate (src/raft/core). Only raft_node.cc includes this; everything else uses
 // raft_node.h.
 //
-// One thread at a time per graft_raft. Slices passed in are copied; slices returned point into the handle they were
-// asked from. Each call that can fail returns a code and fills `error` (unless it is null). A panic inside the crate is
-// caught at the border: the call returns GRAFT_RAFT_FAILED, and so does every later one.
+// One thread at a time per graft_raft. Slices passed in are copied; slices returned point into the handle they came
+// from. Each call that can fail returns a code and fills `error` (unless it is null). A panic inside the crate is
+// caught at the FFI boundary: the call returns GRAFT_RAFT_FAILED, and so does every later one.
 
 #include <stddef.h>
 #include <stdint.h>
@@ -114,7 +114,7 @@ typedef struct graft_out_message {
 typedef struct graft_status {
   uint64_t id, term, vote, commit, applied, leader;
   int32_t role;
-  uint64_t transferee;  // 0: no transfer of leadership under way
+  uint64_t transferee;  // 0: no transfer of leadership in progress
   int32_t pending_change;
   uint64_t first_index, last_index;
 } graft_status;
@@ -128,7 +128,7 @@ typedef struct graft_progress {
 typedef struct graft_message_info {
   uint64_t from, to, term;
   int32_t asks_for_vote;         // or for a pre-vote
-  uint64_t log_term, log_index;  // then: where the candidate's log ends
+  uint64_t log_term, log_index;  // if so: the end of the candidate's log
   int32_t is_snapshot;
   graft_snapshot snapshot;
 } graft_message_info;
@@ -168,7 +168,7 @@ int32_t graft_raft_on_applied(graft_raft* raft, uint64_t index, graft_error* err
 int32_t graft_raft_apply_change(graft_raft* raft, graft_slice data, graft_error* error);  // INVALID: nothing changed
 int32_t graft_raft_compact(graft_raft* raft, uint64_t index, uint64_t* first_index, graft_error* error);
 
-// State. The arrays hold `capacity` items; the return value is the number there are.
+// State. The arrays hold `capacity` items; the return value is the total count.
 void graft_raft_status(const graft_raft* raft, graft_status* out);
 size_t graft_raft_progress(const graft_raft* raft, graft_progress* out, size_t capacity);
 size_t graft_raft_members(const graft_raft* raft, int32_t learners, uint64_t* out, size_t capacity);
@@ -178,8 +178,8 @@ graft_message* graft_message_parse(graft_slice bytes, graft_error* error);  // n
 void graft_message_inspect(const graft_message* message, graft_message_info* out);
 void graft_message_destroy(graft_message* message);
 
-// Implemented by the caller: the crate's allocations ask when the system has no memory. Waits a moment and returns 1,
-// or 0 if they are to fail.
+// Implemented by the caller; called when an allocation in the crate fails. Waits briefly and returns 1 to retry, or
+// returns 0 to let the allocation fail.
 int32_t graft_raft_wait_for_memory(void);
 
 // For readers.

@@ -20,7 +20,7 @@ class AppliedWaiters {
   // barrier before that index.
   void wait(raft::LogIndex index, env::Duration deadline, Error late, std::function<void(Status)> done);
   void advance(raft::LogIndex applied);
-  void expire();  // now and then
+  void expire();  // call periodically
   void abandon(const Error& error);
 
   // Nothing from this entry on can be applied, for this reason.

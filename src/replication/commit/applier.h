@@ -1,7 +1,7 @@
 #pragma once
 
-// Applies committed entries in order. On the leader it moves `applied` along the chain; elsewhere it replays change
-// sets, many of them as one version. Apply role, except enqueue.
+// Applies committed entries in order. On the leader it moves `applied` along the chain; on other members it replays
+// change sets, many of them as one version. Apply role, except enqueue.
 
 #include <atomic>
 #include <functional>
@@ -27,12 +27,13 @@ struct AppliedChange {
 class ApplierHost {
  public:
   virtual ~ApplierHost() = default;
-  // After a batch, on the apply role. changes: for RaftNode::apply_change, in order, before index is reported to it.
+  // Called after a batch, on the apply role. changes: for RaftNode::apply_change, in order, before index is reported to
+  // Raft.
   virtual void on_applied(const AppliedPoint& point, std::vector<AppliedChange> changes) = 0;
   // Neither this entry nor any later one is applied; earlier ones stand. kUnsupported: a newer program could apply it.
   virtual void on_apply_stopped(raft::LogIndex index, Error error) = 0;
-  // The outcome of comparing this member's state with the sums that the leader has stated. kCorruption: they differ.
-  // Later entries are applied all the same.
+  // The outcome of comparing this member's state with the sums published by the leader. kCorruption: they differ. Later
+  // entries are still applied.
   virtual void on_sums_compared(raft::LogIndex index, Status equal) = 0;
 };
 
@@ -40,12 +41,12 @@ class Applier {
  public:
   static constexpr size_t kMaxBatchBytes = 8 << 20;
 
-  // newest_format: of the entries that can be applied.
+  // newest_format: the newest entry format that can be applied.
   Applier(Chain& chain, ApplierHost& host, env::RoleHandle role, FormatVersion newest_format = kNewestFormat);
   ~Applier();
 
   void enqueue(std::vector<raft::LogEntry> entries);  // any role, in log order
-  // Forgets its queue, and the entry at which it stopped: a snapshot has taken their place.
+  // Discards the queue and the entry at which applying stopped: a snapshot supersedes them.
   void clear();
   // Opens the chain if it may open now.
   void poke();
@@ -72,7 +73,7 @@ class Applier {
 
   // apply role
   bool stopped_ = false;                                  // at an entry that cannot be applied
-  storage::VersionRef base_;                              // of the replay under way
+  storage::VersionRef base_;                              // of the replay in progress
   std::unique_ptr<graph::IdAllocator> ids_;               // never asked for ids: a change set brings its own
   std::unique_ptr<graph::GraphTransaction> transaction_;  // replay that is not sealed yet
   size_t replay_bytes_ = 0;

@@ -12,7 +12,7 @@
 namespace graft::replication {
 
 // How far, in time, a majority of the voters is behind the leader in applying. After a change of leadership clients
-// wait for the new leader to catch up; so a leader slows down rather than run away. Raft role.
+// wait for the new leader to catch up, so a leader slows down rather than get too far ahead. Raft role.
 class ApplyLag {
  public:
   // Members report with Raft's frames, so a report may be a heartbeat and a half old: a smaller lag looks like
@@ -32,7 +32,7 @@ class ApplyLag {
 
  private:
   std::map<raft::LogIndex, env::Duration> expected_;
-  std::deque<std::pair<env::Duration, raft::LogIndex>> history_;  // what the leader had applied when
+  std::deque<std::pair<env::Duration, raft::LogIndex>> history_;  // the leader's applied index over time
 };
 
 }  // namespace graft::replication

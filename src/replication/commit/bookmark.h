@@ -10,7 +10,7 @@
 
 namespace graft::replication {
 
-// The place of a version in the cluster's history: what a bookmark says.
+// A version's position in the cluster's history, as encoded in a bookmark.
 struct Position {
   std::string cluster;  // id, 32 hex digits
   uint64_t epoch = 0;
@@ -19,8 +19,8 @@ struct Position {
 };
 // kBookmark: not one of ours.
 Result<Position> parse_bookmark(std::string_view text);
-// The highest log index among them; 0: there are none. kBookmark: one is malformed, or of another cluster or epoch than
-// `here`.
+// The highest log index among the bookmarks; 0: there are none. kBookmark: one is malformed, or its cluster or epoch
+// differs from `here`.
 Result<raft::LogIndex> newest_bookmark(const std::vector<std::string>& bookmarks, const Position& here);
 
 }  // namespace graft::replication

@@ -244,7 +244,7 @@ Chain::Verdict Chain::judge(raft::LogIndex index, raft::Term term, const Envelop
     ready_calls_.emplace_back(std::move(item.waiters), index);
     return Verdict::kAdvanced;
   }
-  // Not this leader's entry: all that it had made on top of the old `applied` is void.
+  // Another leader's entry: everything this leader built on the old `applied` is void.
   if (leadership_) detach_locked();
   settle_locked(envelope.mark, index, &ready_calls_);
   replaying_ = true;
@@ -290,7 +290,7 @@ void Chain::advance_to(raft::LogIndex index, raft::Term term) {
 bool Chain::try_open() {
   MutexLock lock(mutex_);
   if (leadership_ || leader_term_ == 0 || applied_.term != leader_term_ || replaying_) return false;
-  // Entries of this term whose fate is open would land on top of what is read now.
+  // Entries of this term with an unknown outcome would land on top of what is read now.
   if (!watched_.empty() && watched_.back().mark.term == leader_term_) return false;
   auto leadership = std::make_shared<Leadership>();
   leadership->term = leader_term_;

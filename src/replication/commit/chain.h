@@ -1,6 +1,6 @@
 #pragma once
 
-// The chain: what the leader has made on top of `applied` and proposed, in order, but not yet seen committed.
+// The chain: the sequence of versions that the leader has built on `applied` and proposed, but not yet seen committed.
 //
 //   closed ──(leader of term T, an entry of T applied, nothing of T in doubt)──> open
 //   open ──(leadership lost, a proposal refused, a foreign entry committed)──> closed; head falls back to applied
@@ -11,11 +11,11 @@
 //  2. items_ are in the order of their marks, each the predecessor of the next, and each has one version in the store,
 //     followed by those that released pages after it: they become applied together.
 //  3. An item leaves items_ by being committed (front first), or all of them move to the watch at once.
-//  4. A watched item's fate is told when it is certain: its entry took effect (success), was a no-op or was never
+//  4. A watched item's fate is reported once certain: its entry took effect (success), was a no-op or was never
 //     appended, or an entry of a later term was applied (kLeadershipLost). After kWatchTime: kUnknownOutcome. The same
-//     is told after kLongestFlight while this member leads: a majority of the logs cannot be written.
+//     is reported after kLongestFlight while this member leads: a majority of the logs cannot be written.
 //
-// Thread-safe: one mutex around the chain and the store's head, held for short times only. Callbacks run outside it.
+// Thread-safe: one mutex around the chain and the store's head, held only briefly. Callbacks run outside it.
 
 #include <atomic>
 #include <deque>
@@ -35,7 +35,7 @@
 
 namespace graft::replication {
 
-// The newest applied version and how far in the log it stands.
+// The newest applied version and its log position.
 struct AppliedPoint {
   storage::VersionRef version;
   raft::LogIndex index = 0;  // the version is the result of all entries up to this one
@@ -65,7 +65,7 @@ class Chain {
   // ---- any role
   AppliedPoint applied() const;
   std::shared_ptr<storage::Store> store() const;
-  // Store, applied point and leadership (null while closed) as of one moment: each may be replaced at any time.
+  // A consistent view of the store, applied point and leadership (null while closed). Each may be replaced at any time.
   struct Standing {
     std::shared_ptr<storage::Store> store;
     AppliedPoint applied;
@@ -73,15 +73,15 @@ class Chain {
   };
   Standing standing() const;
   std::shared_ptr<Leadership> leadership() const;  // null while closed
-  // The applied point, and the envelopes of all that is in flight behind it, in order.
+  // The applied point, and the envelopes of all in-flight entries after it, in order.
   struct Flight {
     AppliedPoint applied;
     std::vector<std::pair<ChainMark, std::shared_ptr<const std::string>>> envelopes;
   };
   Flight in_flight() const;
-  // Stops the lane (leadership lost, or the node fails). Items go to the watch.
+  // Stops the lane (leadership lost, or the node fails). Items move to the watch list.
   void close();
-  // Tells every waiter `error`: the node stops serving.
+  // Fails every waiter with `error` because the node stops serving.
   void abandon(const Error& error);
   // Keeps the lane from starting a batch while leadership is handed over. drained(): nothing is in flight.
   void set_draining(bool draining);
@@ -95,7 +95,7 @@ class Chain {
   void set_leader(raft::Term term);  // this member leads in `term`: the chain may open
   // The item has certainly not been appended to the log. Closes the chain if the item is in it.
   void refused(const ChainMark& mark, const Error& error);
-  void expire();  // tells waiters whose time is up
+  void expire();  // fails waiters that have timed out
 
   // ---- lane role
   enum class Gate { kOpen, kNotLeader, kStarting, kFull };
@@ -106,11 +106,11 @@ class Chain {
     uint64_t generation = 0;
     ChainMark mark;
     uint64_t predecessor = 0;
-    FormatVersion format = kOldestFormat;  // to write its entry in
+    FormatVersion format = kOldestFormat;  // format of the batch's entry
   };
   Gate begin_batch(Batch* batch);
-  // Makes `fork` the new head. envelope: proposed for it. Returns nothing when the chain has been closed meanwhile: the
-  // fork is dropped.
+  // Makes `fork` the new head. envelope: the entry proposed for it. Returns nullopt when the chain has been closed
+  // meanwhile: the fork is dropped.
   std::optional<storage::VersionNo> append(const Batch& batch, std::unique_ptr<storage::Fork> fork,
                                            std::shared_ptr<const std::string> envelope,
                                            std::vector<FateCallback> waiters);
@@ -122,26 +122,26 @@ class Chain {
 
   // ---- apply role
   enum class Verdict { kAdvanced, kReplay, kNoOp };
-  // Judges a committed entry. kAdvanced: its version is `applied` now. kReplay: the caller replays it on a fork of
+  // Classifies a committed entry. kAdvanced: its version is `applied` now. kReplay: the caller replays it on a fork of
   // `applied` and seals that.
   Verdict judge(raft::LogIndex index, raft::Term term, const Envelope& envelope);
   // Whether the state sums in an entry are those of the version that this member has applied.
   bool sums_apply(raft::Term term, const Envelope& envelope) const;
   // index, term: of the last entry replayed.
   void seal_replay(std::unique_ptr<storage::Fork> fork, raft::LogIndex index, raft::Term term);
-  // Forgets a replay that has not been sealed: its entries will be judged again.
+  // Discards an unsealed replay. Its entries will go through judge() again.
   void drop_replay();
-  // All entries up to index, of whatever kind, have taken effect. Tells the waiters whose fate is certain now.
+  // All entries up to index, of whatever kind, have taken effect. Notifies waiters whose outcome is now known.
   void advance_to(raft::LogIndex index, raft::Term term);
-  // Opens the chain if it may open. True: it has opened now.
+  // Opens the chain if possible. Returns true if this call opened it.
   bool try_open();
-  // A snapshot has brought another store. Items whose fate it does not tell stay watched.
+  // Switches to a store installed from a snapshot. Items whose outcome the snapshot does not determine stay watched.
   void replace_store(std::shared_ptr<storage::Store> store, AppliedPoint applied);
   // Replaces about max_pages pages in memory by their copies in the file, between two batches: this makes a version
   // without a change set, after the newest one in flight. Returns whether more are left, or nothing when a batch is
   // open: then the next batch waits for the next try.
   std::optional<bool> release_clean_pages(size_t max_pages);
-  void cancel_release();  // there will be no next try: the lane need not wait
+  void cancel_release();  // no retry will follow, so the lane need not wait
 
  private:
   struct Item {
@@ -149,7 +149,7 @@ class Chain {
     std::shared_ptr<const std::string> envelope;
     uint32_t versions = 1;
     std::vector<FateCallback> waiters;
-    env::Duration since{0};  // in flight; then watched
+    env::Duration since{0};  // when it was proposed; later, when watching began
   };
   using Calls = std::vector<std::pair<std::vector<FateCallback>, Result<raft::LogIndex>>>;
   static void run(Calls calls);
@@ -164,7 +164,7 @@ class Chain {
   ChainMark replay_mark_ ABSL_GUARDED_BY(mutex_);       // applied_.mark, or further while a replay is not sealed
   raft::Term leader_term_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: not leader
   std::shared_ptr<Leadership> leadership_ ABSL_GUARDED_BY(mutex_);
-  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;   // grows with every closing
+  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;   // incremented on every close
   uint64_t last_number_ ABSL_GUARDED_BY(mutex_) = 0;  // of the last item made in leader_term_
   uint64_t predecessor_ ABSL_GUARDED_BY(mutex_) = 0;  // number of the last item in the chain, or of the applied mark
   bool draining_ ABSL_GUARDED_BY(mutex_) = false;
@@ -176,7 +176,7 @@ class Chain {
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<Item> items_ ABSL_GUARDED_BY(mutex_);
   std::deque<Item> watched_ ABSL_GUARDED_BY(mutex_);  // in order of marks
-  Calls ready_calls_ ABSL_GUARDED_BY(mutex_);         // known fates, which advance_to tells
+  Calls ready_calls_ ABSL_GUARDED_BY(mutex_);         // known outcomes, for advance_to to report
 };
 
 }  // namespace graft::replication

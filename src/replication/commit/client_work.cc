@@ -15,7 +15,7 @@ constexpr int kAttemptsBesideLane = 3;
 constexpr uint32_t kLargeCountBits = 20;
 // The caller may be the io role, which has no time to check more than this.
 constexpr size_t kCommitAtOnceBytes = 64 << 10;
-// More than a busy machine takes.
+// An upper bound, even on a busy machine.
 constexpr env::Duration kApplyTimePerByte = std::chrono::nanoseconds(200);
 constexpr env::Duration kLookWhoLeads = std::chrono::milliseconds(250);
 
@@ -27,7 +27,7 @@ class LeadersVersion {
   void end(Result<ReadVersion> version) {
     if (!over_.exchange(true)) std::exchange(done_, nullptr)(std::move(version));
   }
-  // leads: whether this member still does.
+  // leads: whether this member is still the leader.
   static void watch(const std::shared_ptr<LeadersVersion>& self, const env::RoleHandle& role,
                     const std::function<bool()>& leads) {
     if (self->over_) return;
@@ -107,16 +107,16 @@ void ClientWork::read(ReadRequest request, std::function<void(Result<ReadVersion
 
 // ---- writes
 
-// bytes: of a change set.
+// bytes: the size of a change set.
 Status ClientWork::check_room(size_t bytes) const {
   GRAFT_TRY(board_.check_room());
-  // A large one has to fit twice: into the log, and into the page file.
+  // A large change set has to fit twice: into the log, and into the page file.
   if (bytes <= limits_.part_bytes) return {};
   const std::optional<std::string> lack = room_.lacks(2 * bytes);
   return lack ? Status(no_room_error(*lack)) : Status();
 }
 
-// Makes the client's answer of what the lane says of a job.
+// Converts a lane job's result into the client's response.
 JobCallback ClientWork::deliver(std::shared_ptr<ClientWrite> write, CommitCallback done) {
   return [this, write = std::move(write), done = std::move(done)](const Result<raft::LogIndex>& index,
                                                                   const graph::WriteCounters& counters) {
@@ -157,10 +157,10 @@ Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(std::share
                                            position_at(now.applied.index), std::move(turn), began);
 }
 
-// A large statement runs on a fork on a worker, and its commit is validated like an explicit transaction's. If others
-// keep getting in its way and it is quick enough, it runs on the lane after all, where nobody can.
-// The fork is of a version that holds everything committed: another member may have applied and shown more than this
-// one, and a statement that writes nothing must not read the past.
+// A large statement runs on a fork on a worker, and its commit is validated like an explicit transaction's. If it keeps
+// conflicting and is quick enough, it falls back to the lane, where it cannot conflict. The fork is of a version that
+// holds everything committed: another member may have applied and shown more than this one, and a statement that writes
+// nothing must not read stale data.
 void ClientWork::run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt) {
   ReadRequest request;
   request.linearizable = true;
@@ -212,7 +212,7 @@ void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback d
     if (!transaction.ok()) return done(transaction.error());
     done(std::unique_ptr<ExplicitTransaction>(std::move(*transaction)));
   });
-  // ReadIndex: what a deposed leader still believes is not handed out.
+  // ReadIndex keeps a deposed leader from serving stale data.
   ReadRequest request;
   request.bookmarks = std::move(bookmarks);
   request.linearizable = true;

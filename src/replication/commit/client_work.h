@@ -19,7 +19,7 @@
 
 namespace graft::replication {
 
-// The reads and writes of clients: what Replica promises of them. Any role.
+// Implements Replica's client reads and writes. Any role.
 class ClientWork {
  public:
   struct Limits {
@@ -42,7 +42,7 @@ class ClientWork {
               CommitCallback done);
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 
-  // This member leads in a new term: drops parts of large transactions that ended with an earlier one. Apply role.
+  // Called on becoming leader: drops the parts of large transactions left unfinished in earlier terms. Apply role.
   void drop_unfinished(const AppliedPoint& point, raft::Term term);
 
  private:

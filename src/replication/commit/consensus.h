@@ -18,17 +18,17 @@ struct ConfigurationChange {
   raft::MemberId member = 0;
 };
 
-// A Raft entry to be: what the lane makes of a batch.
+// A proposed Raft entry, built by the lane from a batch.
 struct Proposal {
-  uint64_t generation = 0;  // of the chain when it was made
+  uint64_t generation = 0;  // the chain's generation at creation
   ChainMark mark;
   std::string bytes;  // the envelope
   std::optional<ConfigurationChange> change;
 };
 
 struct ReadPoint {
-  raft::LogIndex index = 0;    // whoever has applied it sees all that was acknowledged before the question
-  raft::Term leader_term = 0;  // not 0: this member was leader of that term when the answer came
+  raft::LogIndex index = 0;    // covers all writes acknowledged before the request
+  raft::Term leader_term = 0;  // nonzero: this member led that term when the response arrived
 };
 
 // Raft, as the lane and clients' reads use it. Any role.
@@ -37,7 +37,7 @@ class Consensus {
   using ReadCallback = std::function<void(Result<ReadPoint>)>;
 
   virtual ~Consensus() = default;
-  // In the order of the calls. The chain hears of a refusal.
+  // Proposes in call order. A rejection is reported to the chain.
   virtual void propose(Proposal proposal) = 0;
   // Raft's ReadIndex. kUnavailable: no leader has answered by the deadline (monotonic time).
   virtual void read_index(env::Duration deadline, ReadCallback done) = 0;

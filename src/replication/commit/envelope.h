@@ -1,7 +1,7 @@
 #pragma once
 
-// The content of a Raft entry: change sets under a chain mark, or state sums for comparison. A change set is right only
-// on top of the version that it was made on; the mark says which one that is.
+// The content of a Raft entry: change sets under a chain mark, or state sums for comparison. A change set is valid only
+// on top of the version that it was made on; the mark identifies that version.
 
 #include <cstdint>
 #include <string>
@@ -21,7 +21,7 @@ struct ChainMark {
   auto operator<=>(const ChainMark&) const = default;
 };
 
-// What checkpoints and snapshots carry beside the pages: storage::CheckpointMeta::extra.
+// Metadata stored with the pages in checkpoints and snapshots: storage::CheckpointMeta::extra.
 std::string encode_checkpoint_extra(const ChainMark& mark);
 Result<ChainMark> decode_checkpoint_extra(std::string_view bytes);
 
@@ -51,8 +51,8 @@ Result<Envelope> decode_envelope(std::string_view bytes);
 // Reads the first byte only.
 FormatVersion format_of_envelope(std::string_view bytes);
 
-// The guard: whether the entry, committed in `entry_term`, belongs on top of `last`. Every member comes to the same
-// answer.
+// The guard: whether the entry, committed in `entry_term`, belongs on top of `last`. Every member reaches the same
+// result.
 bool fits(const ChainMark& last, raft::Term entry_term, const Envelope& envelope);
 
 }  // namespace graft::replication

@@ -11,8 +11,8 @@
 
 namespace graft::replication {
 
-// Keeps the leader from running away from the members that apply its entries: the lane pauses while a majority of the
-// voters is far behind. Raft role.
+// Keeps the leader from getting too far ahead of the members that apply its entries: the lane pauses while a majority
+// of the voters is far behind. Raft role.
 class FlowControl {
  public:
   FlowControl(Chain& chain, Lane& lane, const env::Clock& clock, env::RoleHandle raft_role)

@@ -129,7 +129,7 @@ void Lane::run_batch() {
   if (queued() > 0) kick();
 }
 
-// The job's own fork, if it stands on this very head. Then the job has the batch to itself.
+// The job's own fork, if it is based on the current head. Then the job has the batch to itself.
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
   std::optional<LaneJob::Ready> ready = job->ready(batch, *window_, queued() > 0);
@@ -141,7 +141,7 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   return std::move(ready->fork);
 }
 
-// One job was too large, so the batch's fork is dropped. The other jobs have not been told anything.
+// One job was too large, so the batch's fork is dropped. The other jobs have no results yet.
 void Lane::run_again(std::vector<Ran> ran) {
   MutexLock lock(mutex_);
   for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_front(std::move(it->job));
@@ -239,7 +239,7 @@ void Lane::withhold(const Chain::Batch& batch, std::vector<Ran> ran) {
     chain_.when_head_applied(batch, [ran = std::move(ran)](const Result<raft::LogIndex>& fate) {
       for (const Ran& r : ran) {
         if (!fate.ok()) {
-          // The job wrote nothing: it can run again, whatever has become of the writes before it.
+          // The job wrote nothing: it can run again, regardless of the outcome of the writes before it.
           r.job->finish(
               Error{ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"});
         } else if (r.error) {

@@ -1,7 +1,7 @@
 #pragma once
 
 // The lane runs everything that changes the graph, one job after another, on the newest head. Many jobs make one batch:
-// one fork, one version, one Raft entry. A caller hears of its job only when the version that the job worked on is
+// one fork, one version, one Raft entry. A caller gets its job's result only when the version that the job worked on is
 // committed.
 
 #include <atomic>
@@ -24,16 +24,16 @@
 
 namespace graft::replication {
 
-// One thing that the lane runs: a client's write, a commit, a change of the cluster's own records, a piece of an index.
+// A unit of work for the lane: a client's write, a commit, a change of the cluster's own records, a piece of an index.
 class LaneJob {
  public:
   virtual ~LaneJob() = default;
-  // kFinish: `finish` follows. kHandedOn: the job goes on elsewhere; the lane undoes its effects and forgets it.
+  // kFinish: `finish` follows. kHandedOn: the job continues elsewhere; the lane undoes its effects and forgets it.
   enum class Next { kFinish, kHandedOn };
   virtual Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                            const RecentWrites& window) = 0;
-  // Work that was done on a fork of the very version that is the head now: the lane seals that fork, alone in its
-  // batch, and does not call `run`.
+  // Work that was done on a fork of the current head: the lane seals that fork, alone in its batch, and does not call
+  // `run`.
   struct Ready {
     std::unique_ptr<storage::Fork> fork;
     std::string change_set;
@@ -42,14 +42,14 @@ class LaneJob {
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/) {
     return std::nullopt;
   }
-  // True: it has a batch of its own, as every configuration change has.
+  // Whether the job needs its own batch, as every configuration change does.
   virtual bool stands_alone() const { return configuration_change().has_value(); }
   virtual std::optional<ConfigurationChange> configuration_change() const { return std::nullopt; }
-  // Once, on any role. Index: of the entry, or of what it read.
+  // Called once, on any role, with the log index of the job's entry or of the version it read.
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
   graph::WriteCounters counters;  // set by the lane
-  std::string user;               // who runs it; empty: the cluster itself
+  std::string user;               // the job's user; empty: the cluster itself
 };
 
 class Lane {
@@ -62,10 +62,10 @@ class Lane {
   Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
        uint64_t max_transaction_bytes);
 
-  // Any role. first: ahead of the queue, for the cluster's own business.
+  // Any role. first: jump the queue; for internal cluster jobs.
   void submit(std::shared_ptr<LaneJob> job, bool first = false);
   void kick();
-  // Has the next batch propose the head's state sums, for every member to compare.
+  // Makes the next batch propose the head's state sums, for every member to compare.
   void request_sums();
   void abandon(const Error& error);
   size_t queued() const;

@@ -73,7 +73,7 @@ LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::uni
   staged_.parts = (change_set_.size() + around_.part_bytes - 1) / around_.part_bytes;
 }
 
-// Still pending: the node ends, or is being replaced, and its tasks are dropped.
+// Still pending: the node is stopping or is being replaced, and its tasks are dropped.
 LargeCommit::~LargeCommit() {
   if (done_)
     done_(Error{ErrorCode::kLeadershipLost,
@@ -133,7 +133,7 @@ bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
   return true;
 }
 
-// Lane role. Returns nothing when too much is left to do for that, or when the parts have to be replayed.
+// Lane role. Returns nullopt when too much is left to do for that, or when the parts have to be replayed.
 std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) {
   size_t bytes = 0;
   for (bool more = true; more;) {

@@ -1,12 +1,12 @@
 #pragma once
 
-// Commits a transaction whose change set is too large for one log entry, so that nobody else waits for it:
+// Commits a transaction whose change set is too large for one log entry, without blocking other writers:
 //
-//   parts, one entry each ──> what others wrote is added to the fork ──> on the lane: what came last, and the seal
+//   parts, one entry each ──> concurrent writes are added to the fork ──> on the lane: the last writes, then the seal
 //   (lane, between the others' work)      (worker)                           (entry: "the parts take effect")
 //
 // The fork already has the transaction's effects, so they are not replayed on the lane: its fork becomes the next
-// version. Where that cannot be done (schema changes by others, a log that was cut) the parts are replayed there.
+// version. Where that cannot be done (schema changes by others, a compacted log) the parts are replayed there.
 
 #include <memory>
 #include <optional>
@@ -39,7 +39,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
  private:
   class PartJob;
   class LastJob;
-  // How much work may be left for the lane, and how many rounds on a worker may be spent to get there.
+  // Limits on the work left for the lane, and on the catch-up rounds on a worker to get there.
   static constexpr size_t kLeftForLane = 256 << 10;
   static constexpr int kMostRounds = 20;
   static constexpr size_t kReadBytes = 4 << 20;

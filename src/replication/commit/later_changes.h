@@ -10,7 +10,7 @@
 
 namespace graft::replication {
 
-// Reads the changes since a version of the leader's, committed or in flight: from the log, and from the chain where
+// Reads the changes since a given version on the leader, committed or in flight: from the log, and from the chain where
 // they are not applied yet. Any role, one at a time.
 class LaterChanges {
  public:
@@ -18,8 +18,8 @@ class LaterChanges {
   LaterChanges(const raft::LogFile& log, const Chain& chain, const AppliedPoint& since)
       : log_(log), chain_(chain), index_(since.index), mark_(since.mark) {}
 
-  // The next change sets in log order, about max_bytes of them; none are left when it returns none. in_flight: up to
-  // the head. kNotFound: the log has been compacted meanwhile.
+  // The next change sets in log order, about max_bytes of them; empty when none are left. in_flight: up to the head.
+  // kNotFound: the log has been compacted meanwhile.
   Result<std::vector<std::string>> next(size_t max_bytes, bool in_flight);
   // Whether everything up to the head on which the batch began has been returned.
   bool at_head(const Chain::Batch& batch) const {

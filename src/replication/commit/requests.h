@@ -1,6 +1,6 @@
 #pragma once
 
-// What clients ask of a replica, and what they are given.
+// Request and result types of a replica's client interface.
 
 #include <functional>
 #include <string>
@@ -36,8 +36,8 @@ class ClientWrite {
   enum class Outcome { kDone, kOverBudget };
   // An error: the statement failed; the caller rolls back its effects.
   virtual Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) = 0;
-  // Asked while existing data is checked against a constraint that it made. True: the client has given up, and the
-  // constraint is dropped again. Any thread.
+  // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
+  // and the constraint is dropped. Any thread.
   virtual bool cancelled() const { return false; }
   // The user who runs it, for the log entry.
   virtual std::string user() const { return {}; }
@@ -57,9 +57,9 @@ class ExplicitTransaction {
   virtual Position read_position() const = 0;
   std::string user;                        // for the log entry; set before the commit
   virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
-  // After each statement, before its client is told anything. shown: it returned rows. False: others are changing what
-  // it used, so its commit would conflict; Replica::renew helps. An empty statement: all that came before counts as
-  // done.
+  // Call after each statement, before responding to the client. shown: the statement returned rows. Returns false if
+  // other transactions are changing data it used, so the commit would conflict; see Replica::renew. An empty statement
+  // marks all earlier work as done.
   virtual bool take_turn(std::string_view statement, bool shown) = 0;
 };
 

@@ -37,7 +37,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   }
 
   void finish(const Result<raft::LogIndex>& result) override {
-    // Before the version is announced: whoever waits for the index will ask why it is gone.
+    // Before the version is announced: the index's waiters will ask why it is gone.
     if (result.ok() && !failure_.empty()) builder_.remember_failure(task_, failure_);
     life_.post([&builder = builder_, entities = entities_, took = took_, ok = result.ok()] {
       builder.sliced(entities, took, ok);
@@ -129,7 +129,7 @@ void SchemaBuilder::drive_check(const SchemaTask& task, const std::shared_ptr<Le
     check_->next = *next;
     return go_on(std::chrono::microseconds(100));
   }
-  bool cancelled = check_->probe->view().pin_cancelled();  // its reads mean nothing then
+  bool cancelled = check_->probe->view().pin_cancelled();  // if so, its reads are invalid
   bool broken = !next.ok() && next.error().code == ErrorCode::kConstraintCreationFailed;
   check_.reset();
   if (cancelled || (!next.ok() && !broken)) return go_on(kRetryPause);

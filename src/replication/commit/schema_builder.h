@@ -1,14 +1,13 @@
 #pragma once
 
-// Does in the background what a new index or rule has to do with much data that exists. The leader proposes it piece by
-// piece; what is left to do stands in the catalog and in the index's progress, so a new leader, a checkpoint or a
-// snapshot in the middle needs nothing more.
+// Builds new indexes and validates new rules over large existing data, in the background. The leader proposes the work
+// in slices. The catalog and the index's progress record the remaining work, so a leader change, checkpoint or snapshot
+// midway needs no special handling.
 //
-//   index:  slices on the lane, each a change set "the next n entities": every replica builds the same part at the same
-//           log position, and comes to the same end, online or failed. n follows the time that slices take on the lane.
-//   rule:   holds for writes from its own log position on; so a scan of any version from then on, beside the lane,
-//   tells
-//           whether all that was there before keeps it. The verdict is a change set.
+//   index:  built in slices on the lane, each a change set "the next n entities". Every replica builds the same part at
+//           the same log position, with the same outcome: online or failed. n adapts to the lane time per slice.
+//   rule:   enforced for writes from its own log position on. So a scan of any version from then on, beside the lane,
+//           shows whether the existing data satisfies it. The verdict is a change set.
 
 #include <functional>
 #include <map>
@@ -29,7 +28,7 @@ namespace graft::replication {
 class SchemaBuilder {
  public:
   static constexpr uint64_t kFirstSlice = 256, kLeastSlice = 32, kMostSlice = 16'384;  // entities
-  static constexpr env::Duration kSliceTime = std::chrono::milliseconds(2);            // of the lane, as a target
+  static constexpr env::Duration kSliceTime = std::chrono::milliseconds(2);            // target time on the lane
   static constexpr uint64_t kCheckedAtOnce = 4096;
   static constexpr env::Duration kForever = env::Duration::max();
 
@@ -40,10 +39,10 @@ class SchemaBuilder {
   void on_applied(const AppliedPoint& point);
   // Calls back when all tasks have succeeded in the state that this member has applied, when one has failed, or at the
   // deadline (monotonic time; kForever). given_up (may be null) is polled: true ends the wait with kCancelled, and the
-  // leader drops what was waited for. Any role.
+  // leader drops the awaited schema objects. Any role.
   void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
              std::function<void(Status)> done);
-  void expire();                     // any role, now and then
+  void expire();                     // any role; call periodically
   void abandon(const Error& error);  // the node stops
 
  private:
@@ -70,7 +69,7 @@ class SchemaBuilder {
   void sliced(uint64_t entities, env::Duration took, bool ok);
   void go_on(env::Duration pause);
   void remember_failure(const graph::SchemaTask& task, std::string why);
-  // Nothing: some are under way.
+  // Returns nullopt while some tasks are still running.
   std::optional<Status> outcome_locked(const graph::Catalog& catalog, const std::vector<graph::SchemaTask>& tasks) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void settle(const graph::Catalog& catalog);
@@ -88,7 +87,7 @@ class SchemaBuilder {
 
   mutable Mutex mutex_;
   std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::string, std::string> failures_ ABSL_GUARDED_BY(mutex_);  // by failed task: why, if this member saw it
+  std::map<std::string, std::string> failures_ ABSL_GUARDED_BY(mutex_);  // reason per failed task, if seen here
   std::optional<Error> abandoned_ ABSL_GUARDED_BY(mutex_);
 
   // background role

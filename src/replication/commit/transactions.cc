@@ -47,7 +47,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict || again_ == nullptr) return std::move(replayed).error();
   Result<ClientWrite::Outcome> outcome = again_->run(transaction, true);
-  if (!outcome.ok()) return std::move(replayed).error();  // the client has been told something else
+  if (!outcome.ok()) return std::move(replayed).error();  // the client already saw a different result
   repeated_ = true;
   if (*outcome == ClientWrite::Outcome::kDone) return Next::kFinish;
   beside_();
@@ -56,7 +56,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
 
 Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& window) const {
   GRAFT_TRY(window.validate(transaction_->read_set(), transaction_->base()));
-  const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for the texts of errors
+  const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   return replayed.ok() ? replayed : Status(commit_error(std::move(replayed).error()));
 }

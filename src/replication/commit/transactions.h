@@ -20,7 +20,7 @@ using JobCallback = std::function<void(const Result<raft::LogIndex>&, const grap
 // Works on a fork of `applied` and records a read set. Ends with the leadership in which it began.
 class ForkTransaction final : public ExplicitTransaction {
  public:
-  // turn: null when it waits for nobody. began: Turns::ended() before the base was chosen.
+  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen.
   ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership, AppliedPoint base,
                   Position position, std::shared_ptr<Turn> turn, uint64_t began);
   ~ForkTransaction() override;
@@ -37,7 +37,7 @@ class ForkTransaction final : public ExplicitTransaction {
   const std::shared_ptr<Turn>& turn() const { return turn_; }
 
  private:
-  const std::shared_ptr<Turn> turn_;  // destroyed last: others go on when the commit can be seen
+  const std::shared_ptr<Turn> turn_;  // destroyed last: others resume once the commit is visible
   const uint64_t began_;
   std::shared_ptr<storage::Store> store_;  // destroyed after everything that lives in it
   std::shared_ptr<Leadership> leadership_;
@@ -103,8 +103,7 @@ class CommitJob final : public LaneJob {
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& window) override;
-  // While others wait for a batch, only from kReadyBytes on: there the replay that is saved costs more than a batch of
-  // its own.
+  // If other jobs are waiting, applies only from kReadyBytes up, where a replay costs more than a separate batch.
   std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& window, bool others_wait) override;
   void finish(const Result<raft::LogIndex>& result) override { done_(result, repeated_ ? counters : written_); }
 

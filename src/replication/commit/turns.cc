@@ -25,7 +25,7 @@ void make_room(Set* set) {
   if (set->size() >= kMostRemembered) set->clear();  // at worst, some transactions do not wait
 }
 
-// Each place once.
+// Adds the place without creating duplicates.
 void unite(std::vector<Turns::Place>* places, const Turns::Place& place) {
   const auto same =
       std::find_if(places->begin(), places->end(), [&](const Turns::Place& p) { return p.id == place.id; });
@@ -56,7 +56,7 @@ void Turns::learn(uint64_t reading) {
   sure = std::min(sure + 1, kMostSure);
 }
 
-// After some statements a change follows only now and then. For those, the place must have been changed recently.
+// After some statements a change follows only occasionally. For those, the place must have been changed recently.
 bool Turns::expected(const Place& place) const {
   const auto learned = learned_.find(place.reading);
   if (learned == learned_.end() || learned->second >= kSure) return learned != learned_.end();
@@ -130,7 +130,8 @@ Turns::Answer Turns::take(uint64_t number, const std::vector<Place>& used, uint6
   const bool holds = !mine->second.held.empty();
   if (was_taken) last_clash_ = clock_.monotonic();
   if (was_taken && holds) join(mine->second.held, others);
-  // A transaction that holds a place does not wait for one that holds a place and waits itself: there are no circles.
+  // A transaction that holds a place does not wait for one that holds a place and waits itself: this prevents deadlock
+  // cycles.
   if (was_taken && !(holds && other_waits)) {
     mine->second.wanted = std::move(places);
     return Answer::kTaken;
@@ -164,7 +165,7 @@ uint64_t Turns::wait(uint64_t number, std::function<void()> done) {
 }
 
 // The waiters whose turn has come: nobody holds what they want, and no earlier waiter wants it. A waiter that holds a
-// place passes the queue: the others may wait for just that place.
+// place jumps the queue: the others may wait for just that place.
 std::vector<std::function<void()>> Turns::settle() {
   std::vector<std::function<void()>> ready;
   std::vector<Place> wanted_before;
@@ -232,7 +233,7 @@ void Turns::leave(uint64_t number, const std::vector<uint64_t>& unchanged) {
     const auto mine = transactions_.find(number);
     if (mine == transactions_.end()) return;
     ++ended_;
-    hold(mine->second, mine->second.wanted);  // it may have gone on without its turn
+    hold(mine->second, mine->second.wanted);  // it may have proceeded without its turn
     end_trials(mine->second);
     for (const Place& place : mine->second.held) {
       if (!place.changed) continue;
@@ -243,7 +244,7 @@ void Turns::leave(uint64_t number, const std::vector<uint64_t>& unchanged) {
     std::erase(waiting_, number);
     transactions_.erase(mine);
     ready = settle();
-    if (done) ready.push_back(std::move(done));  // a waiter learns that it is over
+    if (done) ready.push_back(std::move(done));  // wakes a pending waiter
   }
   for (const auto& go_on : ready) go_on();
 }

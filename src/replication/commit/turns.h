@@ -1,8 +1,8 @@
 #pragma once
 
-// Clients' transactions that change the same data take turns: one waits for the other to end before its own client sees
-// what the other is about to change, instead of failing at its commit (ADR 0008). This is advice only: a transaction
-// that does not wait, or waits in vain, goes on, and its commit is validated as always.
+// Client transactions that change the same data take turns (ADR 0008). Instead of failing at commit, a transaction
+// waits for the other to end before its client sees data that is about to change. Turns are advisory: a transaction
+// that does not wait, or times out, proceeds and is validated at commit as usual.
 
 #include <deque>
 #include <functional>
@@ -22,24 +22,23 @@ namespace graft::replication {
 class Turns {
  public:
   static constexpr env::Duration kLongest =
-      std::chrono::seconds(1);                       // to wait, and to be waited for by others while idle
-  static constexpr size_t kMostTransactions = 1024;  // beyond, transactions do not take turns
-  static constexpr size_t kMostPlaces = 16;          // of one transaction
+      std::chrono::seconds(1);                       // limit on waiting, and on blocking others while idle
+  static constexpr size_t kMostTransactions = 1024;  // any further transactions do not take turns
+  static constexpr size_t kMostPlaces = 16;          // per transaction
   static constexpr uint32_t kTrials = 16;
 
-  // Something that a statement used. Exclusive: the client has seen its content. Otherwise the client only knows that a
-  // change was made, and two such changes do not disturb each other.
+  // A data item used by a statement. Exclusive: the client has seen its content. Otherwise the client only knows that a
+  // change was made, and two such changes do not conflict.
   struct Place {
     uint64_t id;
-    uint64_t
-        reading;  // statement and kind of read: if transactions change later what they read so, it counts as changed
+    uint64_t reading;  // statement and kind of read; counts as a change if such reads tend to be followed by one
     bool exclusive;
     bool changed;
   };
   enum class Answer : uint8_t {
     kFree,
-    kChanged,  // free, but somebody has changed it since the transaction began
-    kTaken,    // another transaction has it: wait()
+    kChanged,  // free, but changed since the transaction began
+    kTaken,    // held by another transaction: call wait()
   };
 
   explicit Turns(const env::Clock& clock) : clock_(clock) {}
@@ -64,7 +63,7 @@ class Turns {
     std::vector<Place> held, wanted;  // wanted: by its last statement, when that was refused
     std::vector<uint64_t> tried;      // statements
     env::Duration last_use{0};
-    std::function<void()> done;  // set: it waits
+    std::function<void()> done;  // set while waiting
     uint64_t wait = 0;
   };
   struct Change {
@@ -88,19 +87,19 @@ class Turns {
   uint64_t last_transaction_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t last_wait_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t ended_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::map<uint64_t, Transaction> transactions_ ABSL_GUARDED_BY(mutex_);  // that hold or want something
-  std::deque<uint64_t> waiting_ ABSL_GUARDED_BY(mutex_);                  // in the order they came
-  std::unordered_map<uint64_t, Change> changes_ ABSL_GUARDED_BY(mutex_);  // by place: the last one
-  // By reading: how likely a change follows.
+  std::map<uint64_t, Transaction> transactions_ ABSL_GUARDED_BY(mutex_);  // holders and waiters
+  std::deque<uint64_t> waiting_ ABSL_GUARDED_BY(mutex_);                  // in arrival order
+  std::unordered_map<uint64_t, Change> changes_ ABSL_GUARDED_BY(mutex_);  // latest change per place
+  // Per reading: the likelihood that a change follows.
   std::unordered_map<uint64_t, int> learned_ ABSL_GUARDED_BY(mutex_);
-  // By statement: how many transactions with it have ended.
+  // Per statement: the number of finished transactions that ran it.
   std::unordered_map<uint64_t, uint32_t> trials_ ABSL_GUARDED_BY(mutex_);
   // Places over which transactions clashed count as one.
   std::unordered_map<uint64_t, uint64_t> joined_ ABSL_GUARDED_BY(mutex_);
   env::Duration last_clash_ ABSL_GUARDED_BY(mutex_){0};
 };
 
-// A client's transaction among the others. It outlives the forks on which the transaction works.
+// One client transaction's handle on Turns. It outlives the forks on which the transaction works.
 class Turn {
  public:
   explicit Turn(std::shared_ptr<Turns> turns) : turns_(std::move(turns)), number_(turns_->enter()) {}

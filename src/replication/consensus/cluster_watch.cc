@@ -51,12 +51,12 @@ void ClusterWatch::on_leadership() {
   GRAFT_CHECK(role_.is_current());
   const ClusterView cluster = board_.cluster();
   if (cluster.record.id.empty()) return found_cluster();
-  // The only member is the leader that would have to be told.
+  // A sole member is itself the leader that must record the change.
   if (cluster.members.size() == 1 && !remark_.empty())
     changes_.change_address(configured(cluster.members.front()), [](const Status&) {});
 }
 
-// Genesis, the first entry of a new cluster, says who the cluster is.
+// Genesis, the first entry of a new cluster, records its identity.
 void ClusterWatch::found_cluster() {
   auto genesis = [this, id = random_hex128(random_)](graph::GraphTransaction& transaction) -> Status {
     const ClusterRecord before = cluster_record(transaction.view());

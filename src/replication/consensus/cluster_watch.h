@@ -15,14 +15,14 @@
 
 namespace graft::replication {
 
-// Shows on the board what the cluster's own records say, as of what is applied here; the first leader of a cluster
-// writes them. Apply role.
+// Publishes the cluster's records, as applied here, to the status board. A cluster's first leader writes them. Apply
+// role.
 class ClusterWatch {
  public:
   struct Options {
-    Member self;            // as configured
-    bool knows_ip = false;  // false: it listens on all addresses, and nothing says under which one others find it
-    Founders founders;      // with this member
+    Member self;                          // as configured
+    bool knows_ip = false;                // false: listens on all addresses, and its advertised address is unknown
+    Founders founders;                    // including this member
     std::string default_password_record;  // value of kDefaultUserKey
   };
   ClusterWatch(Options options, Chain& chain, Lane& lane, StatusBoard& board, MembershipChanges& changes,
@@ -35,14 +35,14 @@ class ClusterWatch {
         random_(random),
         role_(std::move(apply_role)) {}
 
-  // True: the records have changed. Also before the apply role has anything to do.
+  // Returns true if the records changed. May also be called before the apply role has any work.
   bool refresh(const AppliedPoint& point);
   // This member leads in a new term, and the lane may run.
   void on_leadership();
 
  private:
   void found_cluster();
-  // The record, corrected by what the configuration says of this member's address.
+  // The recorded member, with this member's configured address substituted.
   Member configured(const Member& recorded) const;
   std::string address_remark(const std::vector<Member>& members) const;
 

@@ -7,7 +7,7 @@
 
 namespace graft::replication {
 
-// The oldest format while a member is away. One that has not registered yet is asked when it does.
+// The oldest format while a member is away. One that has not registered yet is checked when it does.
 FormatVersion FormatUpgrade::read_by_all(const std::vector<Member>& members) const {
   FormatVersion format = newest_;
   for (const Member& member : members) {
@@ -27,7 +27,7 @@ void FormatUpgrade::on_tick(const raft::RaftStatus& status) {
   const FormatVersion format = read_by_all(cluster.members);
   if (format <= cluster.format) return;
   auto raise = [members = std::move(cluster.members), format](graph::GraphTransaction& transaction) -> Status {
-    // A member that has come meanwhile was not asked.
+    // A member added in the meantime has not been checked.
     const graph::GraphView& view = transaction.view();
     if (members_of(view) == members && cluster_format(view) < format && !format_held(view))
       set_cluster_format(transaction, format);

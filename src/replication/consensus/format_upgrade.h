@@ -10,10 +10,10 @@
 namespace graft::replication {
 
 // The leader raises the format that the cluster writes as soon as the programs of all members read a newer one
-// (members/format.h), unless it is held. Raft role.
+// (members/format.h), unless the format is held. Raft role.
 class FormatUpgrade {
  public:
-  // newest: that this program reads.
+  // newest: the newest format that this program reads.
   FormatUpgrade(raft::MemberId self, FormatVersion newest, Lane& lane, const StatusBoard& board,
                 const PeerTransport& transport, env::RoleHandle raft_role)
       : self_(self), newest_(newest), lane_(lane), board_(board), transport_(transport), role_(std::move(raft_role)) {}

@@ -7,9 +7,9 @@
 namespace graft::replication {
 namespace {
 
-// A tick counts for no more than this: if the process itself was stopped, that does not say that its disk hangs.
+// Cap on the time counted per tick, so that a paused process is not mistaken for a hung disk.
 constexpr env::Duration kLongestTick = std::chrono::milliseconds(100);
-constexpr env::Duration kTellAfter = std::chrono::seconds(1);  // a living voter may look silent for a moment
+constexpr env::Duration kTellAfter = std::chrono::seconds(1);  // a live voter may look silent for a moment
 
 }  // namespace
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Decides when a leader that cannot do its work well gives leadership away. Raft role.
+// Decides when an impaired leader hands over leadership. Raft role.
 
 #include <functional>
 #include <optional>
@@ -16,13 +16,13 @@ namespace graft::replication {
 class Handover {
  public:
   static constexpr env::Duration kInterval = std::chrono::minutes(1);
-  // Begins a transfer to the best other voter that answers, and returns its id. An error: there is no such voter, or a
-  // transfer is under way.
+  // Begins a transfer to the best other voter that answers, and returns its id. Fails if there is no such voter, or a
+  // transfer is in progress.
   using Begin = std::function<Result<raft::MemberId>()>;
 
   Handover(const env::Clock& clock, Begin begin) : clock_(clock), begin_(std::move(begin)) {}
 
-  // Called as long as there is a reason. True: a transfer has begun. The trace says why, or once why not.
+  // Call for as long as the reason persists. Returns true if a transfer began. Traces why, or (once) why not.
   bool because(const std::string& reason);
 
  private:
@@ -39,7 +39,7 @@ class LogStall {
  public:
   static constexpr env::Duration kLimit = std::chrono::seconds(1);
 
-  // Once per tick, with the status of a leader. True: it has been so for kLimit.
+  // Once per tick, with the status of a leader. True: the log has been stalled for kLimit.
   bool observe(env::Duration now, const raft::RaftStatus& status);
   void clear() { stalled_ = env::Duration(0); }
 

@@ -11,7 +11,7 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kDrainTimeout = std::chrono::seconds(1);
-constexpr env::Duration kDrainToHandOver = std::chrono::milliseconds(100);  // a lane that hangs never runs dry
+constexpr env::Duration kDrainToHandOver = std::chrono::milliseconds(100);  // a hung lane never drains
 constexpr env::Duration kTransferTimeout = std::chrono::seconds(2);
 constexpr env::Duration kLagToGiveWay = std::chrono::seconds(10);
 constexpr env::Duration kGiveWayAgain = std::chrono::minutes(1);
@@ -35,7 +35,7 @@ LeadershipTransfer::LeadershipTransfer(Options options, RaftDriver& driver, Chai
       role_(std::move(raft_role)),
       handover_(clock, [this] { return hand_over_now(); }) {}
 
-// ---- why
+// ---- triggers
 
 void LeadershipTransfer::request(raft::MemberId to, std::function<void(Status)> done) {
   role_.post([this, to, done = std::move(done)]() mutable {
@@ -48,7 +48,7 @@ void LeadershipTransfer::request(raft::MemberId to, std::function<void(Status)> 
       return done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} is not a member of this cluster", to)});
     if (member->learner || member->promoting)
       return done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} is a learner: it cannot lead", to)});
-    // Writes stop during a transfer: none is begun to a member that would not take over.
+    // Writes pause during a transfer, so do not start one to a member that would not take over.
     reports_.listen_for({to}, [this, to, done = std::move(done)](const PeerReports::Silent& silent) {
       if (silent.empty()) return begin(to, done);
       done(Error{ErrorCode::kInvalidArgument,
@@ -63,8 +63,8 @@ void LeadershipTransfer::hand_over_because(std::string reason) {
   });
 }
 
-// They may doubt the entries, or this leader drives them too hard. They may follow another leader, and if this member's
-// state is the wrong one, it heals then.
+// The followers may doubt the entries, or this leader may be overloading them. They may follow another leader, and if
+// this member's state is the wrong one, it heals then.
 void LeadershipTransfer::give_way(env::Duration lag) {
   const env::Duration now = clock_.monotonic();
   if (lag < kLagToGiveWay || transfer_ || (gave_way_at_ && now - *gave_way_at_ < kGiveWayAgain)) return;
@@ -81,9 +81,9 @@ void LeadershipTransfer::on_tick(const raft::RaftStatus& status) {
   handover_.because(fmt::format("the disk of {} has not written the Raft log for a second", options_.directory));
 }
 
-// ---- to whom
+// ---- choosing a successor
 
-// The voter with most of the log, among those that answer now if there are any.
+// The voter with the longest log, preferring those that currently respond.
 raft::MemberId LeadershipTransfer::best_successor() const {
   const std::vector<raft::MemberId> voters = driver_.configuration().voters;
   raft::MemberId best = 0;
@@ -100,7 +100,7 @@ raft::MemberId LeadershipTransfer::best_successor() const {
   return best;
 }
 
-// ---- how
+// ---- the transfer
 
 void LeadershipTransfer::begin(raft::MemberId to, std::function<void(Status)> done) {
   Status begun = start(to, kDrainTimeout, done);

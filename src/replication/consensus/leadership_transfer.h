@@ -13,14 +13,14 @@
 
 namespace graft::replication {
 
-// Hands leadership to another member, on request or because this one cannot do a leader's work well: the lane runs dry,
-// Raft hands over, and the transfer ends when somebody else leads. Raft role, except where said.
+// Transfers leadership to another member, on request or because this leader is impaired. The lane drains, Raft hands
+// over, and the transfer ends when another member leads. Raft role unless noted.
 class LeadershipTransfer {
  public:
   struct Options {
     raft::MemberId self = 0;
     env::Duration election_timeout{0};
-    std::string directory;  // for people
+    std::string directory;  // for messages
   };
   LeadershipTransfer(Options options, RaftDriver& driver, Chain& chain, Lane& lane, const StatusBoard& board,
                      const WriteAdmission& admission, const PeerTransport& transport, const PeerDirectory& directory,
@@ -30,7 +30,7 @@ class LeadershipTransfer {
   void request(raft::MemberId to, std::function<void(Status)> done);
   void hand_over_because(std::string reason);
 
-  // An error, told to done at once: it has not begun.
+  // If the transfer cannot begin, done gets the error immediately.
   void begin(raft::MemberId to, std::function<void(Status)> done);
   // Most members have not applied this leader's entries for `lag`.
   void give_way(env::Duration lag);
@@ -42,12 +42,12 @@ class LeadershipTransfer {
  private:
   struct Transfer {
     raft::MemberId to = 0;
-    bool asked = false;  // Raft has been told: the lane has run dry
+    bool asked = false;  // the lane has drained and Raft was asked to transfer
     env::Duration deadline{0};
     std::function<void(Status)> done;
   };
   raft::MemberId best_successor() const;
-  // An error: it has not begun, and done is not called.
+  // On error, no transfer has begun and done is not called.
   Status start(raft::MemberId to, env::Duration drain, std::function<void(Status)> done);
   Result<raft::MemberId> hand_over_now();
   void advance();

@@ -1,8 +1,8 @@
 #pragma once
 
-// Writes the Raft log on the log role. All queued writes become durable with one fdatasync; only then is Raft told, and
-// only then are messages sent that depend on them. A new term or vote is written to the vote file first. When the disk
-// is full, the write is retried until there is room. Any other failed write, and any failed sync, is final.
+// Writes the Raft log on the log role. All queued writes become durable with one fdatasync; only then is Raft notified,
+// and only then are messages sent that depend on them. A new term or vote is written to the vote file first. When the
+// disk is full, the write is retried until there is room. Any other failed write, and any failed sync, is fatal.
 
 #include <atomic>
 #include <functional>
@@ -45,11 +45,11 @@ class LogWriter {
 
   // Raft role.
   void enqueue(Write write);
-  // Any role. A failure is only traced: it will show again at the next append.
+  // Any role. A failure is only traced: it will recur at the next append.
   void compact(raft::LogIndex index);
-  // After everything that is queued, begins the log anew after index. If the log holds that very entry it is kept, with
-  // all that follows, which may have been acknowledged. Writes that wait for room are dropped: nobody has been told of
-  // them, and this hard state is as new. done: on the raft role.
+  // After all queued writes, resets the log to start after index. If the log holds that exact entry, it is kept with
+  // all later entries, which may have been acknowledged. Writes waiting for disk space are dropped: they were never
+  // acknowledged, and this hard state is at least as new. done: called on the raft role.
   void reset(raft::LogIndex index, raft::Term term, raft::HardState hard_state, std::function<void()> done);
 
  private:

@@ -16,7 +16,7 @@ constexpr raft::LogIndex kCloseBehind = 1000;
 constexpr uint32_t kHeartbeatsClose = 3;
 constexpr env::Duration kChangeTimeout = std::chrono::seconds(5);
 
-// Earlier versions know no `force`, and do not look for it.
+// Earlier versions do not know `force` and ignore it.
 std::string encode_removal(raft::MemberId id, bool force) {
   std::string bytes;
   ByteWriter writer(&bytes);
@@ -120,7 +120,7 @@ void MembershipChanges::submit_change(SystemJob::Work work, std::optional<Config
   });
 }
 
-// Waits until a majority of those who voted before the last change has applied it.
+// Waits until a majority of the voters from before the last change has applied it.
 void MembershipChanges::try_change(SystemJob::Work work, std::optional<ConfigurationChange> change,
                                    env::Duration deadline, Done done) {
   GRAFT_CHECK(role_.is_current() && in_flight_);
@@ -136,7 +136,8 @@ void MembershipChanges::try_change(SystemJob::Work work, std::optional<Configura
   lane_.submit(std::make_shared<SystemJob>(std::move(work), change,
                                            [this, done = std::move(done)](const Result<raft::LogIndex>& index) {
                                              if (!index.ok()) return done(index.error());
-                                             // Applied, and Raft was told: a task posted now comes after that.
+                                             // The change is applied and Raft notified; a task posted now runs after
+                                             // that.
                                              apply_role_.post([done] { done(Status()); });
                                            }));
 }
@@ -255,7 +256,7 @@ void MembershipChanges::change_address(Member member, Done done) {
 
 // ---- registration
 
-// Anybody may claim to be the node that was added: it is the one that listens where the administrator said.
+// Any node can claim the added id. The real one listens at the address that the administrator gave.
 void MembershipChanges::answer_register(const Hello& hello, Respond respond) {
   const auto answer = [respond](const Status& done) {
     respond(encode_register_answer(RegisterAnswer{done.ok(), done.ok() ? "" : done.error().message}));
@@ -270,7 +271,7 @@ void MembershipChanges::answer_register(const Hello& hello, Respond respond) {
   });
 }
 
-// From now on the id belongs to the key. record: what the key was compared with.
+// Binds the id to the key. record: the record that the key was checked against.
 void MembershipChanges::bind(const Member& record, const Hello& hello, std::function<void(Status)> done) {
   auto work = [record, key = hello.from.incarnation,
                newest_format = hello.newest_format](graph::GraphTransaction& transaction) -> Status {
@@ -307,7 +308,7 @@ void MembershipChanges::answer_remove(const std::string& bytes, Respond respond)
   remove(id, force, [respond](Status status) { respond(status.ok() ? "" : status.error().message); });
 }
 
-// ---- learners that are to vote
+// ---- learner promotion
 
 void MembershipChanges::on_applied(raft::LogIndex index, std::vector<raft::MemberId> voters) {
   GRAFT_CHECK(role_.is_current() && index > last_change_);
@@ -332,7 +333,7 @@ void MembershipChanges::on_tick(const raft::RaftStatus& status) {
   }
 }
 
-// Of a cluster from before members had keys.
+// For a cluster that predates member keys.
 void MembershipChanges::record_keys() {
   if (in_flight_) return;
   const std::optional<Founders> keys = directory_.keys_to_record();

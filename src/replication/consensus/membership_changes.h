@@ -10,8 +10,8 @@
 
 namespace graft::replication {
 
-// Adds, promotes, moves and removes members: one change at a time, on the leader. A change is a change set in the very
-// entry that changes Raft's configuration. Calls of any role, except where said.
+// Adds, promotes, moves and removes members: one change at a time, on the leader. A change is a change set in the same
+// entry that changes Raft's configuration. Any role unless noted.
 class MembershipChanges {
  public:
   using Done = std::function<void(Status)>;
@@ -30,7 +30,7 @@ class MembershipChanges {
   void change_address(Member member, Done done);
   void hold_format(bool held, Done done);
 
-  // Answer the questions kRegister and kRemove of other nodes.
+  // Handle kRegister and kRemove calls from other nodes.
   void answer_register(const Hello& hello, Respond respond);
   void answer_remove(const std::string& request, Respond respond);
 
@@ -65,8 +65,8 @@ class MembershipChanges {
   // raft role
   bool in_flight_ = false;
   raft::LogIndex last_change_ = 0;                  // newest configuration entry applied here
-  std::vector<raft::MemberId> voters_before_;       // it
-  std::map<raft::MemberId, uint32_t> close_ticks_;  // in a row that a member to be promoted has been close behind
+  std::vector<raft::MemberId> voters_before_;       // the voters before last_change_
+  std::map<raft::MemberId, uint32_t> close_ticks_;  // consecutive ticks a learner to be promoted has kept up
 };
 
 }  // namespace graft::replication

@@ -4,12 +4,12 @@
 
 namespace graft::replication {
 
-// The most that a member can have promised to others: its votes were in terms up to this one, and the entries that it
-// has acknowledged are in every log of a leader that is as up to date as this one.
+// An upper bound on a member's promises. Its votes were in terms up to this one, and the entries it acknowledged are in
+// the log of every leader that is at least this up to date.
 //
-// A member that may have forgotten what it promised goes on in a later term. Until it has applied an entry of such a
-// term, it votes only for candidates whose log is as up to date, and is itself a candidate only with such a log.
-// docs/adr/0014-one-vote-one-process.md
+// A member that may have forgotten what it promised resumes in a later term. Until it has applied an entry of such a
+// term, it votes only for candidates whose log is at least as up to date, and is itself a candidate only with such a
+// log. docs/adr/0014-one-vote-one-process.md
 struct Promises {
   raft::Term term = 0;
   raft::LogEnd log;

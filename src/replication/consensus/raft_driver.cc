@@ -87,8 +87,8 @@ void RaftDriver::stop() {
   reads_.abandon(Error{ErrorCode::kUnavailable, "this node is stopping"});
 }
 
-// The timer is armed again by its own task, so a process that stalled for a second counts one tick, not fifty. Timers
-// run ahead of the queue; posting the tick puts it behind the messages that wait.
+// The timer is rearmed by its own task, so a process that stalled for a second counts one tick, not fifty. Timers run
+// ahead of the queue; posting the tick puts it behind the queued messages.
 void RaftDriver::schedule_tick() {
   role_.post_after(options_.tick_interval, [this] {
     role_.post([this] {
@@ -99,8 +99,8 @@ void RaftDriver::schedule_tick() {
   });
 }
 
-// After a stall, messages from a living leader may still be queued in this process. A member handles them before it
-// counts the time against the leader; but only now and then, or no member on a busy machine would ever stand for
+// After a stall, messages from a live leader may still be queued in this process. A member handles them before it
+// counts the time against the leader, but only occasionally, or no member on a busy machine would ever stand for
 // election.
 bool RaftDriver::tick_counts() {
   env::Duration now = clock_.monotonic();
@@ -135,7 +135,7 @@ void RaftDriver::step(std::string_view message) {
   schedule_ready();
 }
 
-// Asks for a vote, with a log that may lack what this member has acknowledged.
+// Whether this is a vote request from a candidate whose log may lack entries that this member has acknowledged.
 bool RaftDriver::may_not_win(std::string_view message) const {
   const std::optional<raft::LogEnd> log = raft::candidates_log(message);
   return log && *log < forgotten_->log;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Runs the Raft core on the raft role: gives it ticks, messages and proposals, and carries out what it says is ready.
-// It does no long work: the log role writes, the apply role applies. All calls are the raft role's, except where said.
+// Runs the Raft core on the raft role: feeds it ticks, messages and proposals, and processes each Ready. It does no
+// long work: the log role writes, the apply role applies. Raft role unless noted.
 
 #include <atomic>
 #include <deque>
@@ -50,7 +50,7 @@ struct RaftDriverOptions {
   uint32_t heartbeat_ticks = 0;
   uint32_t election_ticks = 0;
   std::string read_prefix;            // unique among members and their restarts
-  std::optional<Promises> forgotten;  // by this member, perhaps
+  std::optional<Promises> forgotten;  // promises this member may have forgotten
   std::shared_ptr<MemberMetrics> metrics;
 };
 
@@ -71,7 +71,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
                              std::function<void(Status)> done);
   // Pauses Raft while a snapshot is put in place, until restart_from_snapshot is done.
   void suspend();
-  void stop();  // for good
+  void stop();  // permanently
   bool running() const { return node_ != nullptr; }
 
   // Consensus; any role.
@@ -80,9 +80,9 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   void confirm_leadership(raft::Term term, std::function<void(Status)> done) override;
 
   void step(std::string_view message);
-  // Everything up to `index` has been applied; changes: the configuration entries among it, in order.
+  // Everything up to `index` has been applied; changes: the configuration entries in that range, in order.
   void applied(raft::LogIndex index, std::vector<AppliedChange> changes);
-  // An entry of this term has been applied. True: what was forgotten does not matter any more.
+  // An entry of this term has been applied. True: the forgotten promises no longer matter.
   bool outgrow_forgotten(raft::Term applied);
   // The newest term, and the end of the log: on the leader including what is not durable yet.
   std::optional<Promises> promises() const;

@@ -8,7 +8,7 @@ namespace graft::replication {
 void ReadIndexer::ask(raft::RaftNode& node) {
   context_ = prefix_ + std::to_string(++round_);
   ticks_ = 0;
-  // A refusal is treated as silence: the question is repeated after kRetryTicks.
+  // A refusal is treated as silence: the request is retried after kRetryTicks.
   if (!node.read_index(context_).ok()) ticks_ = 0;
 }
 

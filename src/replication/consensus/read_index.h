@@ -12,8 +12,8 @@
 
 namespace graft::replication {
 
-// Linearizable reads by Raft's ReadIndex (Ongaro's dissertation, section 6.4). All that wait share one round. Raft
-// silently drops a question while there is no leader, so it is repeated. Raft role.
+// Linearizable reads by Raft's ReadIndex (Ongaro's dissertation, section 6.4). All waiters share one round. Raft
+// silently drops a request while there is no leader, so requests are retried. Raft role.
 class ReadIndexer {
  public:
   using Callback = Consensus::ReadCallback;
@@ -23,7 +23,7 @@ class ReadIndexer {
   ReadIndexer(std::string prefix, const env::Clock& clock) : prefix_(std::move(prefix)), clock_(clock) {}
 
   void request(env::Duration deadline, Callback done) { waiting_.push_back(Waiter{deadline, std::move(done)}); }
-  // Starts a round if there are waiters and no round is under way.
+  // Starts a round if there are waiters and no round is in progress.
   void start_round(raft::RaftNode& node);
   void on_read_state(const raft::ReadState& state, raft::Term leader_term);
   void tick(raft::RaftNode& node);
@@ -39,9 +39,9 @@ class ReadIndexer {
   std::string prefix_;
   const env::Clock& clock_;
   uint64_t round_ = 0;
-  std::string context_;  // of the round under way; empty: none
+  std::string context_;  // of the round in progress; empty: none
   uint32_t ticks_ = 0;
-  std::vector<Waiter> asked_;    // waiters of the round under way
+  std::vector<Waiter> asked_;    // waiters of the round in progress
   std::vector<Waiter> waiting_;  // for the next one
 };
 

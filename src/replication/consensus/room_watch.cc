@@ -9,7 +9,7 @@
 namespace graft::replication {
 namespace {
 
-constexpr env::Duration kShortBeforeHandover = std::chrono::seconds(2);  // by then it is known who else is short
+constexpr env::Duration kShortBeforeHandover = std::chrono::seconds(2);  // time to learn who else is low on space
 
 }  // namespace
 
@@ -40,7 +40,7 @@ std::optional<std::string> RoomWatch::lead(const std::optional<std::string>& sho
   return admission_.refusal(voters, answers, shortage, now);
 }
 
-// What room these members have is for votes.
+// These members need their remaining space for votes.
 void RoomWatch::hold_back(const raft::RaftStatus& status, bool possible) {
   const env::Duration now = clock_.monotonic();
   std::set<raft::MemberId> held;

@@ -11,14 +11,14 @@
 
 namespace graft::replication {
 
-// What members do when disks run short of room, their own or others': followers tell the leader; the leader refuses
-// clients' writes when a majority could not keep them, sends no entries to members that are short where the others
-// suffice, and gives leadership away when it is short itself. Raft role.
+// Handles low disk space on any member. Followers report it to the leader. The leader refuses client writes that a
+// majority could not store, sends no entries to members low on space if the others suffice, and hands over leadership
+// when low on space itself. Raft role.
 class RoomWatch {
  public:
   struct Options {
     raft::MemberId self = 0;
-    std::string directory;  // for people
+    std::string directory;  // for messages
   };
   RoomWatch(Options options, DiskRoom& room, WriteAdmission& admission, RaftDriver& driver, StatusBoard& board,
             LeadershipTransfer& transfer, const PeerTransport& transport, const PeerDirectory& directory,
@@ -35,7 +35,7 @@ class RoomWatch {
         role_(std::move(raft_role)) {}
 
   void on_tick(const raft::RaftStatus& status);
-  // A member has told this leader that its disk is short of room.
+  // A member has reported low disk space to this leader.
   void note_shortage(raft::MemberId id, std::string why);
 
  private:

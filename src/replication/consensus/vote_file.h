@@ -21,12 +21,12 @@ class VoteFile {
     bool operator==(const Vote&) const = default;
   };
 
-  // A damaged file counts as missing, and the trace says so. An error: the file cannot be read.
+  // A damaged file counts as missing, which is traced. Fails if the file cannot be read.
   static Result<VoteFile> open(env::FileSystem& fs, const std::string& path);
 
-  // The durable vote. Nothing: there is no file.
+  // The durable vote. nullopt: there is no file.
   const std::optional<Vote>& kept() const { return kept_; }
-  // Durable when it returns. Free when it is the durable vote already.
+  // Durable on return. A no-op if this is already the durable vote.
   Status keep(raft::Term term, raft::MemberId vote);
   const std::string& path() const { return path_; }
 
@@ -39,7 +39,7 @@ class VoteFile {
 };
 
 std::string encode_vote(const VoteFile::Vote& vote);
-// kCorruption: not such a file.
+// kCorruption: malformed file.
 Result<VoteFile::Vote> decode_vote(std::string_view text);
 
 }  // namespace graft::replication

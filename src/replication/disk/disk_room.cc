@@ -37,7 +37,7 @@ void DiskRoom::look(uint64_t checkpoint_bytes) {
   keep_reserve(*space);
 }
 
-// A shortage ends only when there is a quarter more than needed, so that writes are not accepted and refused in turn.
+// A shortage ends only when there is a quarter more than needed, so that write admission does not flap.
 void DiskRoom::judge(const env::DiskSpace& space, uint64_t checkpoint_bytes) {
   bool was_short = false, is_short = false;
   std::string text;
@@ -59,7 +59,7 @@ void DiskRoom::judge(const env::DiskSpace& space, uint64_t checkpoint_bytes) {
 void DiskRoom::took(uint64_t bytes) {
   if (disk_ == nullptr) return;
   MutexLock lock(mutex_);
-  if (free_ == ~uint64_t{0}) return;  // nobody has looked yet
+  if (free_ == ~uint64_t{0}) return;  // not measured yet
   free_ -= std::min(free_, bytes);
   needed_ += bytes;
   if (short_ || free_ >= needed_) return;
@@ -84,7 +84,7 @@ void DiskRoom::warn(const env::DiskSpace& space) {
   uint64_t needed = 0;
   {
     MutexLock lock(mutex_);
-    if (short_) return;  // said already
+    if (short_) return;  // already reported
     needed = needed_;
   }
   if (warned_ && now - *warned_ < kWarnAgain) return;

@@ -1,11 +1,10 @@
 #pragma once
 
-// The space on the data directory's disk: how much is free, how much this member needs, and a reserve for when none is
-// left.
+// Tracks space on the data directory's disk: free space, required space, and a reserve for when the disk is full.
 //
-// Clients' writes are refused before the disk is full (shortage()). What keeps the cluster alive goes on: votes, the
-// small entries of a new leader, and the checkpoint after which old log can be removed. If another program fills the
-// disk meanwhile, the file `reserve` is given up for these, and taken again when there is room.
+// Clients' writes are refused before the disk is full (shortage()). Writes that keep the cluster alive continue: votes,
+// the small entries of a new leader, and the checkpoint after which old log can be removed. If another program fills
+// the disk meanwhile, the file `reserve` is released for these, and reallocated when there is room.
 
 #include <cstdint>
 #include <deque>
@@ -28,33 +27,33 @@ class DiskRoom {
   static constexpr env::Duration kBelieveFailure =
       std::chrono::seconds(3);  // after a failed write, whatever the system reports
   static constexpr env::Duration kWarnAgain = std::chrono::minutes(10);
-  static constexpr env::Duration kSoon = std::chrono::hours(1);  // a warning when the disk will be full by then
+  static constexpr env::Duration kSoon = std::chrono::hours(1);  // warn if the disk will fill up this soon
 
   // disk: null when the free space cannot be measured; then only a failed write shows that there is none.
   // reserve_bytes: a sixty-fourth of the disk if that is less.
   DiskRoom(env::FileSystem& fs, env::DiskMeter* disk, const env::Clock& clock, std::string directory,
            uint64_t reserve_bytes);
 
-  // Measures the disk; now and then, on one role. checkpoint_bytes: by how much the next checkpoint will grow the page
-  // file.
+  // Measures the disk; call periodically, on one role. checkpoint_bytes: by how much the next checkpoint will grow the
+  // page file.
   void look(uint64_t checkpoint_bytes);
-  // This many bytes go to the log now, and to the page file with the next checkpoint. Counted until the next look at
-  // the disk. Any role.
+  // This many bytes go to the log now, and to the page file with the next checkpoint. Counted until the next
+  // measurement. Any role.
   void took(uint64_t bytes);
   // A write has found the disk full. Any role.
   void ran_out();
 
   struct Level {  // bytes
     uint64_t free = 0;
-    uint64_t needed = 0;  // for clients' writes to be taken
+    uint64_t needed = 0;  // to accept client writes
   };
-  // Any role. Nothing: the disk cannot be measured, or nobody has looked yet.
+  // Any role. nullopt: the disk cannot be measured, or has not been measured yet.
   std::optional<Level> level() const;
-  // Any role. Why clients' writes are refused, for people. Nothing: there is room.
+  // Any role. A human-readable reason for refusing client writes, or nullopt if there is enough space.
   std::optional<std::string> shortage() const;
   // Space will be short soon, and a checkpoint now would free some.
   bool tight() const;
-  // Why this many more bytes do not fit, for people. Nothing: they do.
+  // A human-readable reason why this many more bytes do not fit, or nullopt if they do.
   std::optional<std::string> lacks(uint64_t bytes) const;
 
  private:
@@ -72,9 +71,9 @@ class DiskRoom {
   const std::string directory_;
   const uint64_t reserve_bytes_;
 
-  Mutex reserve_mutex_;  // of the file `reserve`; held as long as the disk takes
+  Mutex reserve_mutex_;  // guards the file `reserve`; held during disk I/O
   bool reserved_ ABSL_GUARDED_BY(reserve_mutex_) = false;
-  bool may_hold_room_ ABSL_GUARDED_BY(reserve_mutex_) = true;  // it may be there from earlier
+  bool may_hold_room_ ABSL_GUARDED_BY(reserve_mutex_) = true;  // the file may exist from an earlier run
 
   mutable Mutex mutex_;
   uint64_t free_ ABSL_GUARDED_BY(mutex_) = ~uint64_t{0};
@@ -82,7 +81,7 @@ class DiskRoom {
   bool short_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<env::Duration> ran_out_at_ ABSL_GUARDED_BY(mutex_);
 
-  // Of the role that looks.
+  // Owned by the role that calls look().
   std::deque<std::pair<env::Duration, uint64_t>> history_;  // free bytes, one sample every few seconds
   std::optional<env::Duration> warned_;
 };

@@ -1,7 +1,6 @@
 #pragma once
 
-// What a member tells the leader about free space on its disk (call kRoom). See docs/file-formats.md, "Member
-// protocol".
+// A member's report to the leader on free space on its disk (call kRoom). See docs/file-formats.md, "Member protocol".
 
 #include <cstdint>
 #include <string>
@@ -18,7 +17,7 @@ struct RoomReport {
     kSnapshotFits = 3,  // now there is room
   };
   Kind kind = Kind::kShort;
-  std::string text;  // for people
+  std::string text;  // human-readable
 };
 std::string encode_room_report(const RoomReport& report);
 Result<RoomReport> decode_room_report(std::string_view bytes);

@@ -16,7 +16,7 @@ namespace graft::replication {
 class WriteAdmission {
  public:
   static constexpr env::Duration kSayAgain =
-      std::chrono::seconds(1);  // how often a member that is short tells the leader
+      std::chrono::seconds(1);  // how often a member low on space reports to the leader
   static constexpr env::Duration kBelieved = std::chrono::seconds(4);
 
   void note_shortage(raft::MemberId id, std::string why, env::Duration now) { short_[id] = {now, std::move(why)}; }

@@ -15,12 +15,12 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kMonitorInterval = std::chrono::milliseconds(100);
-// Within this time every living member is heard, and its history is fetched.
+// Within this time every live member is heard, and its history is fetched.
 constexpr env::Duration kHearAllTime = std::chrono::seconds(1);
 
 bool has_vote(const Member& member) { return !member.learner && !member.promoting; }
 
-// Empty: nothing that people care about.
+// Empty: no change worth reporting.
 std::string_view membership_change(const Member* before, const Member& now) {
   if (before == nullptr) return now.learner ? "was added as a learner" : "was added";
   if (has_vote(*before) != has_vote(now)) return has_vote(now) ? "has a vote" : "gave up its vote";
@@ -89,7 +89,7 @@ void ClusterMonitor::poll() {
   role_.post_after(kMonitorInterval, [this] { poll(); });
 }
 
-// After this process has stood still, the others' silence is its own, and the messages that it finds are old.
+// After a stall of this process, the peers only appear silent, and the queued messages are stale.
 bool ClusterMonitor::is_attentive() const {
   const env::Duration now = clock_.monotonic();
   return now >= attentive_from_ && now - last_poll_ <= kHearAllTime;
@@ -148,7 +148,7 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
   health_.swap(all);
 }
 
-// Compares with the history, not with the last look: an absence may begin under one leader and end under another.
+// Compares with the history, not with the last check: an absence may begin under one leader and end under another.
 void ClusterMonitor::record_absence(const MemberHealth& health) {
   const raft::MemberId id = health.member.id;
   const std::optional<env::Duration> recorded = history_.away_since(id);

@@ -1,9 +1,9 @@
 #pragma once
 
-// Tells people how the cluster is and what has happened to it: the members' health, the history, and both in the trace.
+// Reports the members' health and the cluster's event history to operators, and writes both to the trace.
 //
-// Each member records what happens to itself, and elections. The leader records who is away or back, and changes of
-// membership. Raft role, except where said.
+// Each member records its own events, and elections. The leader records absences, returns, and changes of membership.
+// Raft role unless noted.
 
 #include <functional>
 #include <map>
@@ -56,7 +56,7 @@ class ClusterMonitor {
   struct Watched {
     HealthTracker tracker;
     MemberHealth shown;
-    uint64_t fetched = 0;  // the checksum of its history when that was last asked for
+    uint64_t fetched = 0;  // checksum of its history at the last fetch
     bool fetching = false;
   };
   void poll();
@@ -84,8 +84,8 @@ class ClusterMonitor {
   bool history_changed_ = true;
   SelfReport self_report_;
   std::vector<Member> members_;
-  std::map<raft::MemberId, Watched> watched_;  // this member too
-  raft::LogIndex commit_ = 0;                  // the highest that is known here
+  std::map<raft::MemberId, Watched> watched_;  // including this member
+  raft::LogIndex commit_ = 0;                  // highest known commit index
   const env::Duration started_wall_;
   env::Duration last_poll_, attentive_from_{0}, elected_at_{0};
   bool stopped_ = false;

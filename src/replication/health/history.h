@@ -1,7 +1,7 @@
 #pragma once
 
-// What has happened in the cluster, for people. It is no part of the replicated state, so it grows without a quorum
-// too: each member adds what it sees, and members merge their histories (docs/adr/0016-health-and-history.md).
+// The cluster's event history, for operators. It is not part of the replicated state, so it grows even without a
+// quorum: each member adds what it sees, and members merge their histories (docs/adr/0016-health-and-history.md).
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace graft::replication {
 
-// Kinds are words, so that a program passes on those of a newer one.
+// Kinds are strings, so that an older program can relay kinds added by a newer one.
 namespace event_kind {
 inline constexpr char kElection[] = "election";   // duration: how long writes paused
 inline constexpr char kNoLeader[] = "no_leader";  // the member has had none for some seconds
@@ -30,7 +30,7 @@ inline constexpr char kSnapshot[] = "snapshot";  // duration: of the transfer
 struct ClusterEvent {
   env::Duration time{0};  // wall clock of the member that recorded it
   std::string kind;
-  raft::MemberId member = 0;  // whom it is about
+  raft::MemberId member = 0;  // the member concerned
   raft::Term term = 0;
   std::optional<env::Duration> duration;
   std::string summary, detail;
@@ -42,10 +42,11 @@ class History {
  public:
   static constexpr size_t kMostEvents = 200;  // with the limits on texts, they fit into the answer to a call
 
-  // False: it is known already, or too old. Of the reports of one election, the first that knows the pause is kept.
+  // Returns false for a duplicate or too old an event. For each election, keeps the first report that includes the
+  // pause.
   bool add(ClusterEvent event);
   const std::vector<ClusterEvent>& events() const { return events_; }  // oldest first
-  // Since when the member has been away, if no return is recorded.
+  // The start of the member's absence, if no return is recorded.
   std::optional<env::Duration> away_since(raft::MemberId member) const;
 
  private:

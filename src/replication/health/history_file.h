@@ -10,8 +10,8 @@
 
 namespace graft::replication {
 
-// Keeps the history across restarts. It is never synced and its errors are only traced: what a power failure or a full
-// disk takes away, the other members still have.
+// Keeps the history across restarts. The file is never synced and its errors are only traced: the other members still
+// have anything lost to a power failure or a full disk.
 class HistoryFile {
  public:
   HistoryFile(env::FileSystem& fs, std::string path, env::RoleHandle background)

@@ -7,7 +7,7 @@
 namespace graft::replication {
 
 // Measures the gaps between leaders, as one member sees them: from the last sign of one leader until an entry of the
-// next is applied. Times are monotonic. The events that it returns have no time yet.
+// next is applied. Times are monotonic. The events that it returns have no timestamp yet.
 class LeaderWatch {
  public:
   static constexpr env::Duration kOutageAfter = std::chrono::seconds(3);
@@ -16,11 +16,11 @@ class LeaderWatch {
       : self_(self), election_timeout_(election_timeout), contact_(now) {}
 
   void on_raft_state(raft::Term term, raft::MemberId leader, env::Duration now);
-  // A Raft message has come. For this member itself: a majority had been heard at that time.
+  // A Raft message has arrived. If `from` is this member, it had heard from a majority at that time.
   void on_contact(raft::MemberId from, env::Duration at);
   // An entry of this term is applied. Returns the election that this completes.
   std::optional<ClusterEvent> on_applied(raft::Term term, env::Duration now);
-  // Returns, once, that there has been no leader for some seconds.
+  // Returns an event, once, when there has been no leader for several seconds.
   std::optional<ClusterEvent> check_outage(env::Duration now);
 
   // The leader whose term has taken effect here; 0: none.

@@ -9,7 +9,7 @@
 namespace graft::replication {
 namespace {
 
-// More than the time between two pings: a member that is heard but cannot be reached does not come and go.
+// More than the time between two pings: a member that is heard but cannot be reached does not flap.
 constexpr env::Duration kAwayAfterDisconnect = std::chrono::milliseconds(750);
 
 }  // namespace

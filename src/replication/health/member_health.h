@@ -1,6 +1,6 @@
 #pragma once
 
-// How one member is doing, in the eyes of another or its own. For people: no decision depends on it.
+// A member's health, as seen by itself or another member. Informational only: no decision depends on it.
 
 #include <cstdint>
 #include <optional>
@@ -12,7 +12,7 @@
 
 namespace graft::replication {
 
-// Members send these numbers. kFilling: it receives a snapshot. kFailed: it answers, but serves no more.
+// These values are sent on the wire. kFilling: receiving a snapshot. kFailed: responds, but no longer serves.
 enum class Health : uint8_t { kUp = 0, kFilling = 1, kHealing = 2, kFailed = 3, kLagging = 4, kAway = 5 };
 const char* health_name(Health health);  // "up"
 
@@ -22,13 +22,13 @@ struct MemberHealth {
   Health health = Health::kAway;
   std::string reason;                      // empty: nothing is wrong
   env::Duration since{0};                  // wall clock: when this health began
-  std::optional<env::Duration> last_seen;  // wall clock; nothing: not since this process started
+  std::optional<env::Duration> last_seen;  // wall clock; nullopt: not since this process started
   raft::Term term = 0;                     // 0: not known
   raft::LogIndex applied = 0;              // when it was last seen
   uint64_t lag = 0;                        // committed entries that it has not applied
 };
 
-// What a member says of itself in each pong.
+// The status that a member reports in each pong.
 struct SelfReport {
   Health health = Health::kUp;
   raft::Term term = 0;
@@ -39,7 +39,7 @@ std::string encode_self_report(const SelfReport& report);
 // The empty pong of an older program, or a malformed one, gives the defaults.
 SelfReport decode_self_report(std::string_view bytes);
 
-// Judges one member by what is heard of it. Times are monotonic.
+// Derives one member's health from its messages. Times are monotonic.
 class HealthTracker {
  public:
   static constexpr env::Duration kAwayAfter = std::chrono::seconds(2);
@@ -62,7 +62,7 @@ class HealthTracker {
   SelfReport report_;
   raft::LogIndex applied_ = 0;
   uint64_t lag_ = 0;  // when it was last heard: followers hear of each other only twice a second
-  // It lags if it takes too long to apply what was committed at some moment.
+  // The member lags if it takes too long to apply up to a sampled commit index.
   raft::LogIndex target_ = 0;
   env::Duration target_set_{0};
   bool lagging_ = false;

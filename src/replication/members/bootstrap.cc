@@ -118,14 +118,14 @@ Bootstrap::Step Bootstrap::step() const {
   return step_as_founder();
 }
 
-// A node that belongs to a cluster decides what happens: by what it knows about us. Irreversible facts come first.
+// If a node already belongs to a cluster, its knowledge of us decides the step. Irreversible facts come first.
 std::optional<Bootstrap::Step> Bootstrap::step_as_joiner() const {
   const ProbeAnswer* best = nullptr;
   const Member* leader = nullptr;
   for (const auto& [id, heard] : round_) {
     if (!heard.answer || heard.answer->state != ProbeState::kMember) continue;
     const ProbeAnswer& a = *heard.answer;
-    // One that does not know us does not name its cluster.
+    // A node that does not know us does not name its cluster.
     if (best != nullptr && !best->cluster_id.empty() && !a.cluster_id.empty() && a.cluster_id != best->cluster_id) {
       return Refuse{fmt::format("nodes {} and {} belong to different clusters ({}, {})", best->self.id, id,
                                 best->cluster_id, a.cluster_id)};

@@ -1,8 +1,7 @@
 #pragma once
 
-// How a node with an empty data directory finds out whether to found a cluster, to join one, or to wait: a pure state
-// machine. Somebody else asks the questions (PeerTransport::call, CallKind::kProbe), stores what has to be stored and
-// tells what was answered.
+// A pure state machine that decides whether a node with an empty data directory founds a cluster, joins one, or waits.
+// The caller sends the probes (PeerTransport::call, CallKind::kProbe), persists state and feeds the answers back.
 //
 //   waiting ──all answer, empty, same list──> prepare (store the founders) ──all have stored the same──> found
 //      │ ├── one has founded with us in it ────────────────────────────────────────────────────────────> found
@@ -38,15 +37,16 @@ struct Identity {
   Founders founders;        // stored before founding; empty for one that joins
   bool founded = false;     // has the founders' checkpoint: may vote
   bool registered = false;  // has joined: the cluster has bound our id to our incarnation
-  // What the directory was called before members had keys. docs/adr/0013-members-and-keys.md
+  // The directory's incarnation from before members had keys. docs/adr/0013-members-and-keys.md
   std::string former;
   bool has_key = true;  // false: the file is from that time
   bool operator==(const Identity&) const = default;
 };
 std::string encode_identity(const Identity& identity);
-// Members' records from before they had keys: their incarnations prove nothing and are removed. False: they are newer.
+// Removes the incarnations from member records that predate keys, as they prove nothing. Returns false for newer
+// records.
 bool forget_formers(const Identity& identity, std::vector<Member>* members);
-// kCorruption: not such a file.
+// kCorruption: malformed file.
 Result<Identity> decode_identity(std::string_view text);
 
 enum class ProbeState : uint8_t { kEmpty = 1, kPrepared = 2, kFounded = 3, kMember = 4, kCopied = 5 };
@@ -55,12 +55,12 @@ enum class Standing : uint8_t {
   kAdded = 1,
   kBound = 2,
   kRemoved = 3
-};  // of the asker's id in the cluster
+};  // of the caller's id in the cluster
 
-// The answer to CallKind::kProbe. Who is not known to whoever answers gets the first two fields only.
+// The answer to CallKind::kProbe. An unknown caller gets the first two fields only.
 struct ProbeAnswer {
   ProbeState state = ProbeState::kEmpty;
-  Member self;                             // who answers
+  Member self;                             // the responder
   std::vector<Member> peers;               // its own list (before it is a member)
   Founders founders;                       // kPrepared, kFounded
   std::string cluster_id;                  // kMember
@@ -81,14 +81,14 @@ ProbeAnswer answer_as_member(const Member& self, const std::string& cluster_id, 
 // The leader's answer to a node that was added and registers (CallKind::kRegister), when the entry is applied.
 struct RegisterAnswer {
   bool ok = false;
-  std::string text;  // why not
+  std::string text;  // failure reason
 };
 std::string encode_register_answer(const RegisterAnswer& answer);
 Result<RegisterAnswer> decode_register_answer(std::string_view bytes);
 
 class Bootstrap {
  public:
-  // What to do now. After Prepare: store the founders durably, then call prepared().
+  // The next action. After Prepare: store the founders durably, then call prepared().
   struct Wait {
     std::string reason;
   };  // then ask again
@@ -117,7 +117,7 @@ class Bootstrap {
   // seed: the id of the seed in the directory. Then the node may only found a cluster, with others that have the same.
   Bootstrap(Identity identity, Member self, std::vector<Member> peers, bool copied, std::string seed = {});
 
-  // A round: ask these nodes, pass on each answer or failure, then take the step.
+  // One round: probe these nodes, report each answer or failure, then take the next step.
   std::vector<Member> whom_to_ask() const;
   void start_round();
   void on_answer(raft::MemberId asked, const Result<ProbeAnswer>& answer);
@@ -129,7 +129,7 @@ class Bootstrap {
   // The leader has refused our registration, or another member leads now.
   void register_failed(std::string text);
 
-  // The answer to other nodes that ask meanwhile. known: to one that is listed here, at its address.
+  // Answers other nodes' probes in the meantime. known: the caller is listed here and is at its listed address.
   ProbeAnswer answer(bool known) const;
   const Identity& identity() const { return identity_; }
 

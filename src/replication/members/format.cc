@@ -1,6 +1,6 @@
 #include "replication/members/format.h"
 
-// The upgrade tests compile this file once more, for a program that stands for the next version.
+// The upgrade tests compile this file once more, to simulate the next version.
 #ifndef GRAFT_FORMATS_AHEAD
 #define GRAFT_FORMATS_AHEAD 0
 #endif

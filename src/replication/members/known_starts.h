@@ -1,6 +1,6 @@
 #pragma once
 
-// Tells the process that speaks for a member from one on a copy of its data directory. Each start draws a random
+// Distinguishes a member's legitimate process from one on a copy of its data directory. Each start draws a random
 // number, and the directory keeps the numbers of its own starts. The other members remember the newest start that they
 // have accepted: a directory that lacks it is a copy, or an older state of the right one.
 // docs/adr/0014-one-vote-one-process.md
@@ -16,7 +16,7 @@
 
 namespace graft::replication {
 
-// What a member tells of itself beside the number of its start.
+// Sent by a member along with its start number.
 struct StartHistory {
   std::vector<uint64_t> earlier;  // numbers of the directory's earlier starts, the newest first
   raft::LogIndex last_index = 0;  // where its Raft log ended at this start
@@ -31,11 +31,11 @@ class KnownStarts {
     kOutdated,       // the directory has forgotten a start, or entries that the member had applied
   };
 
-  // another_answers: a process of another start is connected and alive. applied: what the member is known to have
-  // applied, by any of its processes.
+  // another_answers: a process of another start is connected and alive. applied: the index that the member is known to
+  // have applied, by any of its processes.
   Verdict judge(raft::MemberId id, uint64_t start, const StartHistory& history, bool another_answers,
                 raft::LogIndex applied) const;
-  // From now on this start speaks for the member. False: it does already.
+  // Makes this start the member's current one. Returns false if it already was.
   bool remember(raft::MemberId id, uint64_t start);
 
   bool operator==(const KnownStarts&) const = default;
@@ -48,7 +48,7 @@ class KnownStarts {
 
 // The file `peers`, as text.
 std::string encode_known_starts(const KnownStarts& known);
-// kCorruption: not such a file.
+// kCorruption: malformed file.
 Result<KnownStarts> decode_known_starts(std::string_view text);
 
 }  // namespace graft::replication

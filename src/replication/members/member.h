@@ -13,7 +13,7 @@ struct Member {
   std::string ip;  // name, IPv4 or IPv6
   uint16_t bolt_port = 0;
   uint16_t bolt_raft_port = 0;
-  bool learner = false;     // as requested by whoever added it
+  bool learner = false;     // as requested when it was added
   bool promoting = false;   // still a learner; becomes a voter when it has caught up
   std::string incarnation;  // 32 hex digits; empty until it has registered
   bool operator==(const Member&) const = default;

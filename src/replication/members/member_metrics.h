@@ -1,6 +1,6 @@
 #pragma once
 
-// What a member measures of its own work, for Prometheus. Any role; counting takes some nanoseconds.
+// A member's Prometheus metrics. Any role; an update takes a few nanoseconds.
 
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -28,7 +28,7 @@ class MemberMetrics {
   prometheus::Gauge& disk_free;
   prometheus::Gauge& disk_needed;
 
-  // Of the snapshot that fills this member now; both are 0 when there is none.
+  // Progress of the snapshot being received; both are 0 when there is none.
   prometheus::Gauge& snapshot_size;
   prometheus::Gauge& snapshot_received;
 };

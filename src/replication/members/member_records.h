@@ -20,7 +20,7 @@ namespace graft::replication {
 
 std::string random_hex128(env::Random& random);  // 32 digits: an incarnation, a cluster id
 
-// The system record of the first user; its value is the authentication layer's.
+// The system record of the first user; its value belongs to the authentication layer.
 inline constexpr std::string_view kDefaultUserKey = "user/admin";
 
 struct ClusterRecord {
@@ -38,14 +38,14 @@ FormatVersion cluster_format(const graph::GraphView& view);
 // Reads nothing else, unlike a view: the rest may be in a format that this program does not know.
 FormatVersion cluster_format(const storage::VersionRef& version);
 void set_cluster_format(graph::GraphTransaction& transaction, FormatVersion format);
-// A format that is held does not rise, so that members can go back to their former program.
+// A held format is not upgraded, so that members can roll back to their previous program.
 bool format_held(const graph::GraphView& view);
 void set_format_held(graph::GraphTransaction& transaction, bool held);
 
 std::vector<Member> members_of(const graph::GraphView& view);  // sorted by id
 std::optional<Member> find_member(const graph::GraphView& view, raft::MemberId id);
 void set_member(graph::GraphTransaction& transaction, const Member& member);
-// Leaves a tombstone, so that the id is never reused and a returning node can be told.
+// Leaves a tombstone, so that the id is never reused and a returning node learns of its removal.
 void remove_member(graph::GraphTransaction& transaction, raft::MemberId id);
 bool is_removed(const graph::GraphView& view, raft::MemberId id);
 std::vector<raft::MemberId> removed_members(const graph::GraphView& view);

@@ -30,7 +30,7 @@ Error no_room_error(const std::string& why) {
   return Error{ErrorCode::kUnavailable, "writes are refused for want of disk space, reads go on: " + why};
 }
 
-// ---- asked
+// ---- queries
 
 ReplicaStatus StatusBoard::status() const {
   MutexLock lock(mutex_);
@@ -90,7 +90,7 @@ Status StatusBoard::check_serving() const {
 }
 
 Error StatusBoard::starting_error() const {
-  const Status serving = check_serving();  // it may have begun just now
+  const Status serving = check_serving();  // serving may have just begun
   return serving.ok() ? Error{ErrorCode::kUnavailable, "the database is starting"} : serving.error();
 }
 
@@ -158,7 +158,7 @@ void StatusBoard::expire_waiters() {
   for (const Waiter& waiter : late) waiter.done(Error{ErrorCode::kUnavailable, reason});
 }
 
-// ---- told
+// ---- updates
 
 void StatusBoard::set_state(ReplicaState state, std::string reason) {
   MutexLock lock(mutex_);

@@ -1,6 +1,6 @@
 #pragma once
 
-// What anybody may ask of a member at any time: its state, the cluster's records as applied here, and who leads.
+// A member's status, readable at any time: its state, the cluster's records as applied here, and the leader.
 
 #include <cstdint>
 #include <functional>
@@ -20,7 +20,7 @@ enum class ReplicaState : uint8_t { kStarting, kWaitingForPeers, kJoining, kServ
 
 struct ReplicaStatus {
   ReplicaState state = ReplicaState::kStarting;
-  std::string reason;  // for people: what it waits for, why it failed
+  std::string reason;  // human-readable: what it waits for, why it failed
   raft::RaftStatus raft;
   raft::LogIndex log_first = 0, log_last = 0;
   std::vector<Member> members;              // sorted by id
@@ -36,7 +36,7 @@ struct ReplicaStatus {
 // kNotLeader, with the leader's Bolt address for the client. leader: 0 when none is known.
 Error not_leader_error(const std::vector<Member>& members, raft::MemberId leader);
 
-// kUnavailable: no writes for want of disk space.
+// kUnavailable: writes are refused for lack of disk space.
 Error no_room_error(const std::string& why);
 
 // The cluster's own records as of what this member has applied.
@@ -60,7 +60,7 @@ class StatusBoard {
   bool is_removed(raft::MemberId id) const;
   bool halted() const;
   bool doubtful() const;  // the state differs from the leader's
-  // kUnavailable, and why.
+  // Returns kUnavailable, with the reason, when not serving.
   Status check_serving() const;
   Error starting_error() const;  // before anything runs
   Status check_room() const;
@@ -71,25 +71,25 @@ class StatusBoard {
   Error not_leader_error() const;
   // Calls back when a leader is known, or with kUnavailable at the timeout or when this member stops serving.
   void wait_for_leader(env::Duration timeout, std::function<void(Status)> done);
-  void expire_waiters();  // now and then
+  void expire_waiters();  // call periodically
 
   void set_state(ReplicaState state, std::string reason);
-  // The trace has each new reason once.
+  // Traces each new reason once.
   void set_waiting(ReplicaState state, const std::string& reason);
-  // Stops serving for good. False: it has stopped already, and the first reason stands.
+  // Stops serving permanently. False: it has stopped already, and the first reason stands.
   bool halt(ReplicaState state, const std::string& reason);
-  // A member that is not removed serves from here on. remark: for people, when nothing is wrong otherwise.
+  // A member that is not removed serves from here on. remark: shown to operators if nothing else is wrong.
   void set_cluster(ClusterView cluster, const std::string& remark);
   // The member cannot vouch for what it has applied. differs: its state is not the leader's.
   void begin_doubt(const std::string& reason, bool differs);
   void end_doubt();
-  void set_no_room(std::string why);  // empty: writes of clients are taken
+  void set_no_room(std::string why);  // empty: client writes are accepted
   void set_raft(const raft::RaftStatus& status);
   void set_leader(raft::MemberId leader);
   void set_reachable(raft::MemberId id);
   void set_unreachable(raft::MemberId id);
   void set_filled(raft::MemberId id);  // it has applied something
-  void heard_from(raft::MemberId id);  // a message of Raft's
+  void heard_from(raft::MemberId id);  // a Raft message arrived
 
  private:
   struct Waiter {

@@ -70,7 +70,7 @@ void ClientStream::on_data(std::string_view bytes) {
 void ClientStream::deliver(std::string bytes) {
   const size_t size = bytes.size();
   if (const auto to = handler()) to->on_data(bytes);
-  wipe(&bytes);  // a password may be among them
+  wipe(&bytes);  // may contain a password
   MutexLock lock(mutex_);
   undelivered_ -= size;
   steer();
@@ -82,8 +82,8 @@ void ClientStream::on_sent() {
   });
 }
 
-// Handler and connection refer to each other: the task that tells the end owns the handler, so that nothing is left
-// when it never runs.
+// Handler and connection refer to each other: the task that reports the close owns the handler, so that nothing leaks
+// if the task never runs.
 void ClientStream::on_closed(const Error& reason) {
   std::shared_ptr<env::ConnectionHandler> to;
   {

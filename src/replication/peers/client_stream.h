@@ -1,7 +1,7 @@
 #pragma once
 
-// A client's connection that one member carries on to another (Purpose::kClient): bytes, no frames. At both ends it is
-// a connection like others to whoever uses it on the io role; here it crosses from the members' transport to that role.
+// A client connection that one member forwards to another (Purpose::kClient) as raw bytes, without frames. At both
+// ends, code on the io role sees an ordinary connection. This class bridges the member transport and that role.
 
 #include <memory>
 #include <string>
@@ -16,14 +16,14 @@ class ClientStream final : public env::Connection,
                            public env::ConnectionHandler,
                            public std::enable_shared_from_this<ClientStream> {
  public:
-  // client: whose requests it carries, "address:port". io outlives it.
+  // client: the client's "address:port". io must outlive the stream.
   ClientStream(env::TaskRunner& io, std::string client) : io_(io), client_(std::move(client)) {}
 
-  // The handler's calls come on the io role. Before open.
+  // The handler is called on the io role. Call before open().
   void set_handler(std::shared_ptr<env::ConnectionHandler> handler);
-  // Lets `accept` give the handler, on the io role, before any data comes. None: the stream ends.
+  // Gets the handler from `accept`, on the io role, before any data arrives. Without a handler the stream closes.
   void accept(env::Transport::Accept accept);
-  // Once, before any data comes. Null: the connection has ended already.
+  // Call once, before any data arrives. Null: the connection has already closed.
   void open(std::shared_ptr<env::MemberConnection> connection);
 
   // ---- env::Connection

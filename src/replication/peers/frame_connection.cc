@@ -93,7 +93,7 @@ void FrameConnection::on_data(std::string_view bytes) {
   if (!frames.empty()) {
     if ((undelivered_bytes_ += frame_bytes) > (trusted ? max_undelivered_bytes_ : kMaxStrangerFrameBytes)) {
       if (auto c = connection()) c->pause_reading();
-      reading_paused_ = true;  // set after pausing: whoever sees it resumes reading
+      reading_paused_ = true;  // set after pausing: the thread that sees it resumes reading
     }
     raft_role_.post([self = shared_from_this(), frames = std::move(frames), frame_bytes]() mutable {
       self->deliver(std::move(frames), frame_bytes);

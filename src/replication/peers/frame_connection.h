@@ -33,7 +33,7 @@ class FrameConnection final : public FrameChannel,
   void abort();
   // As if the other side had closed, with this reason.
   void fail(const Error& reason);
-  // From now on what comes is the stream's. Before the other side sends anything but frames that were handled.
+  // Routes all further input to the stream. Call before the peer sends anything beyond the frames already handled.
   void hand_over(const std::shared_ptr<ClientStream>& stream);
   std::string peer() const;
   std::string peer_key() const;  // see env::MemberConnection

@@ -39,7 +39,7 @@ void IncomingPeers::add(const std::shared_ptr<FrameConnection>& connection) {
       });
 }
 
-// The oldest one of the host that has most of them goes: a single host cannot keep the others out.
+// Evicts the oldest stranger of the host that has the most, so that one host cannot lock out the others.
 void IncomingPeers::make_room() {
   std::map<std::string, size_t> counts;
   for (const Stranger& stranger : strangers_) ++counts[stranger.host];
@@ -99,7 +99,7 @@ void IncomingPeers::stop() {
   current_.clear();
 }
 
-// The texts tell nothing that the sender has not said itself.
+// The refusal texts reveal nothing beyond the sender's own Hello.
 std::optional<Refusal> IncomingPeers::judge(const Hello& hello) {
   const PeerOptions& o = shared_->options;
   if (hello.to != o.self.id) return Refusal{RefusalCode::kWrongMember, fmt::format("this is not node {}", hello.to)};
@@ -121,7 +121,7 @@ bool IncomingPeers::is_newest(const Hello& hello) const {
   return known == current_.end() || known->second.start != hello.start || known->second.serial <= hello.serial;
 }
 
-// Whoever is refused comes again and again: each reason is traced once, and not too many of them.
+// Refused peers keep retrying, so trace each reason once and limit their number.
 void IncomingPeers::log_refusal(const Hello& hello, const std::string& host, const Refusal& refusal) {
   if (refusal.code == RefusalCode::kNotReady) return;  // part of every start
   const env::Duration now = shared_->clock.monotonic();
@@ -166,7 +166,7 @@ void IncomingPeers::welcome(const Hello& hello, const std::shared_ptr<FrameConne
       break;
     case Purpose::kClient: serve_client(hello, connection); break;
   }
-  // Who makes a call may be a stranger.
+  // A caller may be a stranger.
   const std::string cluster_id = hello.purpose == Purpose::kCall ? std::string() : o.cluster_id;
   const std::string proof = prove_secret(o.cluster_secret, o.self.incarnation, hello.from.incarnation);
   connection->send(FrameType::kWelcome, encode_welcome({.cluster_id = cluster_id, .id = o.self.id, .proof = proof}));
@@ -181,7 +181,7 @@ void IncomingPeers::serve_raft(const Hello& hello, const std::shared_ptr<FrameCo
   current = {connection, hello.from, hello.start, hello.serial, hello.newest_format};
   const Key other{hello.from.id, hello.purpose == Purpose::kRaft ? Purpose::kUrgent : Purpose::kRaft};
   if (const auto old = current_.find(other); old != current_.end() && old->second.start != hello.start)
-    disconnect(other);  // nothing that an earlier process says counts any more
+    disconnect(other);  // ignore the earlier process from now on
   std::weak_ptr<IncomingPeers> self = weak_from_this();
   std::weak_ptr<FrameConnection> weak = connection;
   connection->set_handler(
@@ -233,7 +233,7 @@ void IncomingPeers::serve_client(const Hello& hello, const std::shared_ptr<Frame
 
 namespace {
 
-// Answers a call. When the last copy ends without an answer, the connection closes.
+// Answers a call. When the last copy is destroyed without an answer, the connection closes.
 struct Responder {
   Responder(std::shared_ptr<FrameConnection> connection, env::TaskRunner& raft_role)
       : connection(std::move(connection)), raft_role(raft_role) {}

@@ -12,8 +12,8 @@ namespace graft::replication {
 
 // The connections that others have opened to this member. Raft role.
 //
-// Strangers are those that have not yet shown to be members: their number, their time and what they may send are
-// limited, so that they cost little and keep nobody out.
+// Strangers are peers that have not yet proved membership. Their number, lifetime and input are limited, so that they
+// cost little and cannot lock out members.
 class IncomingPeers : public std::enable_shared_from_this<IncomingPeers> {
  public:
   explicit IncomingPeers(std::shared_ptr<PeerShared> shared) : shared_(std::move(shared)) {}
@@ -60,7 +60,7 @@ class IncomingPeers : public std::enable_shared_from_this<IncomingPeers> {
   std::shared_ptr<PeerShared> shared_;
   std::set<std::string> refusals_;  // traced lately
   env::Duration refusals_since_{0};
-  std::vector<Stranger> strangers_;                                // by age: no Hello yet, or a call under way
+  std::vector<Stranger> strangers_;                                // by age: no Hello yet, or a call in progress
   std::map<std::pair<raft::MemberId, Purpose>, Current> current_;  // the newest of each member, kRaft and kUrgent
 };
 

@@ -45,7 +45,7 @@ void OutgoingPeer::disconnect() {
 
 void OutgoingPeer::connect() {
   GRAFT_CHECK(shared_->raft_role.is_current());
-  // Whoever answers there might be anybody, and would get the log.
+  // Any node could answer at that address, and would receive the log.
   if (!registered()) return lost({ErrorCode::kUnavailable, "it has not registered yet"});
   state_ = State::kConnecting;
   last_heard_ = shared_->clock.monotonic();
@@ -73,7 +73,7 @@ void OutgoingPeer::connected(const std::shared_ptr<FrameConnection>& connection)
   if (!greeted.ok()) meet_another(greeted.error());
 }
 
-// Somebody else listens at that address: not our fault, so this node goes on without the member.
+// A different node listens at that address. This is not a local fault, so continue without the member.
 void OutgoingPeer::meet_another(const Error& reason) {
   if (reason.message != refusal_)
     env::trace(level(env::TraceLevel::kWarning), "peers", "{} is not the member that it should be: {}",

@@ -7,8 +7,8 @@
 
 namespace graft::replication {
 
-// One of our connections to a member, kept up: for entries (kRaft), or for what must not wait behind them (kUrgent).
-// The handler hears of the first only. Raft role.
+// A persistent outgoing connection to a member, for entries (kRaft) or for messages that must not wait behind them
+// (kUrgent). The handler gets events for kRaft only. Raft role.
 //
 //   idle ──connect──> connecting ──Hello──> greeting ──Welcome──> open
 //     ^                   │ failed              │ refused            │ reset, silent

@@ -11,7 +11,7 @@ namespace graft::replication {
 namespace {
 
 constexpr size_t kMostIntroduced = 64;
-constexpr size_t kMostChecks = 64;  // of one address at a time
+constexpr size_t kMostChecks = 64;  // concurrent checks per address
 constexpr env::Duration kAskOthersAgain = std::chrono::seconds(1);
 constexpr env::Duration kFindKeysAgain = std::chrono::milliseconds(200);
 
@@ -54,9 +54,9 @@ std::optional<Member> PeerDirectory::find(raft::MemberId id) const {
 void PeerDirectory::update() {
   for (const raft::MemberId id : board_.cluster().removed) {
     introduced_.erase(id);
-    transport_->disconnect(id);  // it comes back, and learns why it may not
+    transport_->disconnect(id);  // it reconnects and learns why it is refused
   }
-  for (const Member& member : recorded()) {  // now the state says who it is
+  for (const Member& member : recorded()) {  // the replicated state now identifies it
     const auto introduced = introduced_.find(member.id);
     if (introduced == introduced_.end() || member.incarnation.empty()) continue;
     if (member.incarnation != introduced->second.incarnation) transport_->disconnect(member.id);
@@ -70,7 +70,7 @@ void PeerDirectory::update() {
   find_keys();
 }
 
-// ---- who somebody is
+// ---- identifying peers
 
 std::string unknown_key(raft::MemberId id) {
   return fmt::format(
@@ -103,8 +103,9 @@ std::optional<Refusal> PeerDirectory::judge(const Hello& hello) {
 }
 
 // A node that our state does not know may have been added by entries that this member has not seen. It may lead by now,
-// and then those entries can come from nobody else. What it says of itself counts for nothing: members whose keys are
-// known here say who it is, or the administrator, who lists it in bolt_raft_init_peers. False: they have been asked.
+// and then those entries can come from nobody else. Its own claims are not trusted: it must be identified by members
+// whose keys are known here, or by the administrator, who lists it in bolt_raft_init_peers. False: they have been
+// asked.
 bool PeerDirectory::ask_others(const Member& unknown) {
   if (answers_awaited_ > 0) return true;
   if (asked_lately_ || identity_.cluster_id.empty()) return false;
@@ -147,7 +148,7 @@ void PeerDirectory::learn(const std::vector<Member>& members) {
   if (news) update();
 }
 
-// ---- a cluster from before members had keys
+// ---- clusters that predate member keys
 
 // As at a first start, each member has the key that is found at its address, until all of them are recorded.
 void PeerDirectory::find_keys() {
@@ -180,7 +181,7 @@ std::optional<Founders> PeerDirectory::keys_to_record() const {
   return all ? std::optional(keys) : std::nullopt;
 }
 
-// ---- who asks
+// ---- identifying callers
 
 void PeerDirectory::identify(const Member& sender, Identified done) {
   GRAFT_CHECK(role_.is_current());

@@ -13,7 +13,7 @@
 
 namespace graft::replication {
 
-// The members that this one knows: whom it connects to, and who may connect to it. Raft role.
+// The known members: connection targets and permitted callers. Raft role.
 class PeerDirectory {
  public:
   // identity: this member's; it may change, on the raft role. listed: bolt_raft_init_peers.
@@ -27,25 +27,25 @@ class PeerDirectory {
 
   void set_transport(PeerTransport& transport) { transport_ = &transport; }  // once, before anything else
   Member self() const;                                                       // with its incarnation
-  // As applied here; before that as a cluster has told this node, or as listed. Founders have their incarnations even
-  // before genesis states them.
+  // The members as applied here; before that, as reported by a cluster or as listed. Founders have their incarnations
+  // even before genesis records them.
   std::vector<Member> members() const;
-  std::optional<Member> find(raft::MemberId id) const;  // also one that only others know
-  // A cluster has taken this node in, with these members; or they are those in its files, which are not in use yet.
+  std::optional<Member> find(raft::MemberId id) const;  // includes members known only to others
+  // Sets the members, from the cluster that admitted this node or from its files before they are in use.
   void join(std::vector<Member> members) { joined_ = std::move(members); }
-  // Connects to those that are known now.
+  // Connects to the currently known members.
   void update();
 
-  // For PeerHandler::judge; calls excepted. A node is what its key says: the incarnation of hello.from.
+  // For PeerHandler::judge; calls excepted. A node is identified by its key: the incarnation of hello.from.
   std::optional<Refusal> judge(const Hello& hello);
   bool is_member(const Member& sender) const;
-  // Calls back with what is recorded under the sender's id, if that is the sender: it has the recorded key, or a node
-  // with its key listens at the recorded address. So a node that was added is known before it has registered.
+  // Calls back with the record for the sender's id, if the sender matches: it has the recorded key, or a node with its
+  // key listens at the recorded address. So a node that was added is known before it has registered.
   using Identified = std::function<void(const std::optional<Member>& record)>;
   void identify(const Member& sender, Identified done);
   // Answers a node that asks how to start, once this member has founded or joined.
   ProbeAnswer answer_probe(raft::MemberId asker, bool identified) const;
-  // Of a cluster from before members had keys: all of them, once they are known. See docs/adr/0013-members-and-keys.md
+  // For a cluster that predates member keys: all keys, once known. See docs/adr/0013-members-and-keys.md
   std::optional<Founders> keys_to_record() const;
 
   // As PeerTransport::call, at the member's address. False: there is no such other member, and done is not called.
@@ -70,9 +70,9 @@ class PeerDirectory {
   env::RoleHandle role_;
   PeerTransport* transport_ = nullptr;
   std::vector<Member> joined_;
-  // The state does not know them, or not as registered, but other members do.
+  // Members that others know, but that are missing or unregistered in the local state.
   std::map<raft::MemberId, Member> introduced_;
-  size_t answers_awaited_ = 0;  // of others about their members
+  size_t answers_awaited_ = 0;  // pending requests for others' member lists
   bool asked_lately_ = false;
   bool finding_keys_ = false;
   std::map<std::string, std::vector<Check>> checks_;  // by address

@@ -8,7 +8,7 @@
 namespace graft::replication {
 namespace {
 
-// A living member answers each heartbeat; on a busy machine it may take this long.
+// A live member answers each heartbeat; on a busy machine it may take this long.
 constexpr env::Duration kPatience = std::chrono::seconds(1);
 
 }  // namespace

@@ -10,11 +10,10 @@
 
 namespace graft::replication {
 
-// What the other members report with every frame: that they are alive, and how far they have applied the log. Raft
-// role.
+// Tracks the liveness and applied index that other members report with every frame. Raft role.
 class PeerReports {
  public:
-  // interval: how often listen_for looks.
+  // interval: the polling interval of listen_for.
   PeerReports(raft::MemberId self, env::Duration interval, const env::Clock& clock, env::RoleHandle raft_role)
       : self_(self), interval_(interval), clock_(clock), role_(std::move(raft_role)) {}
 
@@ -23,8 +22,8 @@ class PeerReports {
   const std::map<raft::MemberId, raft::LogIndex>& applied() const { return applied_; }
   env::Duration silence_of(raft::MemberId id) const;
 
-  // Calls back when each of them (but this member) has been heard from after the call, or, with the silent ones, when
-  // that takes too long.
+  // Calls back once each listed member (except this one) has been heard from since the call. On timeout, passes the
+  // silent ones.
   using Silent = std::vector<raft::MemberId>;
   void listen_for(std::vector<raft::MemberId> ids, std::function<void(const Silent&)> done);
 

@@ -13,7 +13,7 @@
 
 namespace graft::replication {
 
-// The state that the parts of a PeerTransport share. Raft role, except where said.
+// The state that the parts of a PeerTransport share. Raft role unless noted.
 struct PeerShared {
   PeerShared(const PeerOptions& options, PeerHandler& handler, env::Clock& clock, env::MemberTransport& transport,
              env::TaskRunner& raft_role)
@@ -44,10 +44,10 @@ struct PeerShared {
   // Connects to a member. Callbacks as in env::MemberTransport, but `connected` on the raft role.
   void connect(const env::Address& to, const std::shared_ptr<FrameConnection>& connection,
                std::function<void()> connected);
-  // Says who we are, once the connection is open. An error: the key at the other end is not the member's, and nothing
-  // was sent. Without an incarnation, any key will do.
+  // Sends our Hello once the connection is open. Fails if the key at the other end is not the member's, and nothing was
+  // sent. Without an incarnation, any key will do.
   Status greet(FrameConnection& connection, Purpose purpose, const Member& to, const std::string& client = {});
-  // Whether the node that answers is the member that we mean.
+  // Checks that the responder is the intended member.
   Status check_welcome(const FrameConnection& connection, const Frame& frame, const Member& to) const;
 };
 

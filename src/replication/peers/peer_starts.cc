@@ -11,7 +11,7 @@
 namespace graft::replication {
 namespace {
 
-// A living member sends something twice a second; on a busy machine it may take this long.
+// A live member sends something twice a second; on a busy machine it may take this long.
 constexpr env::Duration kAlive = std::chrono::seconds(1);
 
 }  // namespace
@@ -72,7 +72,7 @@ void PeerStarts::admit(raft::MemberId id, uint64_t start, std::function<void(Sta
   store(std::move(done));
 }
 
-// Where there is no room, the next change is written with this one. A failed sync must not be repeated.
+// If the disk is full, this change is written with the next one. A failed sync must not be repeated.
 void PeerStarts::store(std::function<void(Status)> done) {
   if (!uses_file_) return done({});
   background_.post([this, text = encode_known_starts(known_), done = std::move(done)]() mutable {

@@ -13,7 +13,7 @@
 
 namespace graft::replication {
 
-// Lets one process speak for each other member (see KnownStarts), and remembers it across restarts. Raft role.
+// Admits one process per peer (see KnownStarts), and remembers it across restarts. Raft role.
 class PeerStarts {
  public:
   // path: of the file. failed: called on the raft role when the disk has failed; the node has to stop then.
@@ -29,17 +29,17 @@ class PeerStarts {
         background_(std::move(background)),
         failed_(std::move(failed)) {}
 
-  // The file is this member's, not that of the node whose directory was copied: reads it, and writes it from now on.
+  // Reads the file and keeps it updated. Call once the file is known to be this member's, not copied from another node.
   void use_file();
 
-  // For PeerHandler::judge, of connections for Raft's messages. other: who else is connected as this member. Earlier
-  // versions tell no history, and are not judged.
+  // For PeerHandler::judge, on Raft connections. other: any other process connected as this member. Earlier versions
+  // send no history and are not checked.
   std::optional<Refusal> judge(const Hello& hello, const std::optional<std::string>& other);
 
-  // Another process than this start that speaks for the member at this moment. other: as above.
+  // Whether a process other than this start is currently acting as the member. other: as above.
   bool another_answers(raft::MemberId id, const std::optional<std::string>& other) const;
   std::string describe_second_process(raft::MemberId id, const std::string& other) const;
-  // How long no other process than this start has been heard, or admitted, as this member.
+  // Time since a process other than this start was last heard from, or admitted, as this member.
   env::Duration silence_before(raft::MemberId id, uint64_t start) const;
   // From now on only this start speaks for the member. done: on the raft role, when that is durable.
   void admit(raft::MemberId id, uint64_t start, std::function<void(Status)> done);

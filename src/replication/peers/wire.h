@@ -1,6 +1,6 @@
 #pragma once
 
-// The protocol between members, over connections that have proved both sides' keys (env::MemberTransport). A connection
+// The protocol between members, over connections mutually authenticated by key (env::MemberTransport). A connection
 // carries frames: the first is a Hello, and the first answer a Welcome or a Refusal. docs/file-formats.md has the
 // layout.
 
@@ -20,7 +20,7 @@ namespace graft::replication {
 
 constexpr uint8_t kProtocolVersion = 1;
 constexpr size_t kFrameHeaderBytes = 16;
-constexpr size_t kMaxFrameBytes = 160 << 20;         // one entry of max_transaction_bytes, and room
+constexpr size_t kMaxFrameBytes = 160 << 20;         // one entry of max_transaction_bytes, plus headroom
 constexpr size_t kMaxStrangerFrameBytes = 64 << 10;  // before the Welcome
 
 enum class FrameType : uint8_t {
@@ -74,7 +74,7 @@ struct Hello {
   FormatVersion newest_format = kOldestFormat;  // that the sender's program reads
   std::optional<StartHistory> history;          // nothing before the sender's files are open
   std::string proof;                            // see prove_secret
-  std::string client;                           // kClient: whose connection it is, "address:port"
+  std::string client;                           // kClient: the client's "address:port"
 };
 std::string encode_hello(const Hello& hello);
 Result<Hello> decode_hello(std::string_view body);
@@ -92,21 +92,21 @@ enum class RefusalCode : uint8_t {
   kForeignCluster = 1,  // another cluster id
   kRemoved = 3,         // the id was removed from the cluster
   kUnknownMember = 4,   // the id was never added, or has another key
-  kWrongMember = 5,     // somebody else listens at this address
+  kWrongMember = 5,     // a different node listens at this address
   kNotReady = 6,        // starting: try again at once
-  kNotYet = 7,          // not registered, or being filled anew: try again later
+  kNotYet = 7,          // not registered, or being rebuilt: try again later
   kSecondProcess = 8,   // another process speaks for this member: try again at once, it may just have ended
   kOutdated = 9,        // the data directory is a copy or an older state
 };
 struct Refusal {
   RefusalCode code = RefusalCode::kOther;
-  std::string text;  // for people
+  std::string text;  // human-readable
 };
 std::string encode_refusal(const Refusal& refusal);
 Result<Refusal> decode_refusal(std::string_view body);
 
-// What shows the owner of the key `to` that the one of `from` knows cluster_secret; empty without a secret. Only these
-// two can use it, since each connection proves both keys.
+// Proves to the owner of key `to` that the owner of key `from` knows cluster_secret; empty without a secret. Only these
+// two can use the proof, since each connection proves both keys.
 std::string prove_secret(std::string_view secret, std::string_view from, std::string_view to);
 
 struct RaftFrame {

@@ -1,7 +1,7 @@
 #pragma once
 
 // Makes checkpoints of applied versions when enough has changed, a slice at a time. Afterwards it frees the pages in
-// memory that the page file now holds, and the older log. Background role, except where said.
+// memory that the page file now holds, and the older log. Background role unless noted.
 
 #include <algorithm>
 #include <functional>
@@ -37,13 +37,14 @@ class Checkpointer {
   static constexpr uint64_t kTightFactor = 16;
   static constexpr env::Duration kAgainWithoutRoom = std::chrono::seconds(2);
 
-  // durable: a checkpoint of this log index is on disk. released: pages were freed, and the lane may go on.
+  // durable: a checkpoint of this log index is on disk. released: pages were freed, and the lane may resume.
   Checkpointer(CheckpointOptions options, Chain& chain, raft::LogFile& log, const DiskRoom& room, env::RoleHandle role,
                const env::Clock& clock, std::function<void(raft::LogIndex)> durable, std::function<void()> released,
                std::function<void(Error)> failed);
 
-  void poll();  // any role, now and then
-  // Stops checkpoints for good; done: when none is running. finish_within_bytes: makes a last one if it is no larger.
+  void poll();  // any role; call periodically
+  // Stops checkpointing permanently and calls done when none is running. Takes a final checkpoint if it is no larger
+  // than finish_within_bytes.
   void stop(uint64_t finish_within_bytes, std::function<void()> done);
 
  private:
@@ -63,7 +64,7 @@ class Checkpointer {
   std::function<void()> released_;
   std::function<void(Error)> failed_;
 
-  std::shared_ptr<storage::Store> store_;  // of the checkpoint under way
+  std::shared_ptr<storage::Store> store_;  // of the checkpoint in progress
   storage::VersionRef version_;            // its version, pinned
   std::unique_ptr<storage::Checkpoint> checkpoint_;
   bool releasing_ = false;

@@ -17,7 +17,7 @@ constexpr uint64_t kSampleBytes = 64 << 10;
 constexpr std::string_view kDamagedPrefix = "damaged-";
 constexpr std::string_view kKeyPrefix = "key-";
 
-// Only a newer format is an error here. Those who use the file deal with damage, often by replacing it.
+// Only a newer format is an error here. The file's users handle damage, often by replacing it.
 template <typename Content>
 Status refuse_newer_file(env::FileSystem& fs, const std::string& file, Result<Content> (*decode)(std::string_view)) {
   const Result<std::string> text = fs.read_file(file);

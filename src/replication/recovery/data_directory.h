@@ -7,10 +7,10 @@
 //   vote         newest term and vote (see VoteFile)
 //   store/       generations of the store (see StoreGenerations)
 //   log/         Raft log
-//   clean-stop   what a clean stop left: lengths and checksums of all files; removed at start
+//   clean-stop   written by a clean stop: lengths and checksums of all files; removed at start
 //   seed         until a cluster is founded on restored or imported data (see SeedNote)
-//   healing      while the member is being filled anew: why (see HealingNote)
-//   damaged-<n>  store and log of before it healed last
+//   healing      while the member is being rebuilt: why (see HealingNote)
+//   damaged-<n>  store and log from before the last healing
 
 #include <memory>
 #include <optional>
@@ -36,15 +36,15 @@ class DataDirectory {
   const std::string& path() const { return path_; }
   env::FileSystem& fs() const { return fs_; }
   std::string log_directory() const { return path_ + "/log"; }
-  // Not while stores_damage() is an error.
+  // Must not be called while stores_damage() is an error.
   StoreGenerations& stores() { return *stores_; }
   // kCorruption: the file that names the store's generation is damaged.
   const Status& stores_damage() const { return stores_damage_; }
   VoteFile& vote() { return *vote_; }
-  // Whether there is any segment of a Raft log, if only an empty one.
+  // Whether there is any segment of a Raft log, even an empty one.
   Result<bool> has_log() const;
 
-  // Nothing: the directory is new. kCorruption: unreadable.
+  // nullopt: the directory is new. kCorruption: unreadable.
   Result<std::optional<Identity>> identity() const;
   Status write_identity(const Identity& identity);
   // A copied directory keeps the other node's identity until it is taken over. This is its future identity, stored
@@ -60,11 +60,11 @@ class DataDirectory {
 
   // Only while nothing else writes to the directory.
   Status write_clean_stop();
-  // Whether there is a marker, and every file is as it says.
+  // Whether the marker exists and every file matches it.
   Result<bool> clean_stop_matches() const;
   Status remove_clean_stop();  // before anything else is written
 
-  // Nothing: the member is not healing. A damaged note counts as one without content.
+  // nullopt: the member is not healing. A damaged note counts as one without content.
   Result<std::optional<HealingNote>> healing_note() const;
   // Chooses the directory for the damaged files and writes the note durably. Then call move_damaged.
   Status write_healing_note(HealingNote* note);
@@ -78,7 +78,7 @@ class DataDirectory {
   // Lets another process, or another core of this one, use the directory.
   void release() { lock_ = nullptr; }
 
-  // Moves store and log to set-aside-<n>: nothing is lost, nothing of it is used.
+  // Moves store and log to set-aside-<n>: they are kept but not used.
   Status set_aside();
 
  private:

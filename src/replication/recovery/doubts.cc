@@ -65,7 +65,7 @@ void Doubts::on_tick() {
   for (raft::MemberId id : voters) {
     if (id != self_ && reports_.applied(id) >= doubt_->index && transport_.connected(id)) sure.push_back(id);
   }
-  // A program that is too old would not read what it was filled with.
+  // A program that is too old could not read the snapshot either.
   const bool may_heal = doubt_->reason.code == ErrorCode::kCorruption && sure.size() * 2 > voters.size();
   if (may_heal && heal_(Error(doubt_->reason))) return;
   // Writes wait for a leader that can apply them.

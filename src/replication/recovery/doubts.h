@@ -9,13 +9,13 @@
 namespace graft::replication {
 
 // Doubts about what this member has applied: an entry cannot be applied here, or the state differs from the leader's.
-// The member heals only when a majority of the voters has applied what it cannot: whoever heals does not vote, and many
-// who heal at once would wait for one another for ever. Until then it votes and keeps its files. Where an entry cannot
-// be applied, it still answers reads of what is before it; a state that differs is not shown to clients.
-// docs/adr/0007-healing.md. Raft role, except where said.
+// The member heals only when a majority of the voters has applied what it cannot: a healing member does not vote, so
+// many healing at once would deadlock. Until then the member votes and keeps its files. If an entry cannot be applied,
+// it still serves reads of the state before that entry; a diverged state is not shown to clients.
+// docs/adr/0007-healing.md. Raft role unless noted.
 class Doubts {
  public:
-  // heal: begins to fill this member anew; false: it cannot be.
+  // heal: starts rebuilding this member; returns false if that is impossible.
   Doubts(raft::MemberId self, RaftDriver& driver, Lane& lane, AppliedWaiters& waiters, StatusBoard& board,
          LeadershipTransfer& transfer, const PeerTransport& transport, const PeerReports& reports,
          std::function<bool(const Error&)> heal, env::RoleHandle raft_role);
@@ -25,7 +25,7 @@ class Doubts {
   void on_sums_compared(raft::LogIndex index, Status equal);
 
   void on_tick();
-  // What this member may tell the others that it has applied.
+  // The applied index that this member may report to others.
   raft::LogIndex vouched(raft::LogIndex applied) const;
 
  private:

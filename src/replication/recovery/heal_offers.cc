@@ -35,8 +35,8 @@ void HealOffers::answer(const Member& from, Respond respond) {
   confirm_and_offer(from.id, std::move(answer), std::move(respond));
 }
 
-// All that the member has acknowledged to this leader is in this leader's log now. Whether it still leads is asked
-// after that: then nobody of a later term can count on the member either.
+// Everything the member acknowledged to this leader is now in the leader's log. Leadership is confirmed afterwards, so
+// no leader of a later term can be relying on the member either.
 void HealOffers::confirm_and_offer(raft::MemberId to, HealAnswer answer, Respond respond) {
   const raft::Term term = driver_.state().term;
   const raft::LogIndex last = driver_.status().last_index;
@@ -64,7 +64,7 @@ void HealOffers::confirm_and_offer(raft::MemberId to, HealAnswer answer, Respond
 }
 
 void HealOffers::offer(raft::MemberId to, raft::LogIndex at_least, HealAnswer answer, const Respond& respond) {
-  snapshots_.withdraw(to);  // one that was offered before it asked may hold too little
+  snapshots_.withdraw(to);  // a snapshot offered before the request may be too old
   if (const std::optional<raft::SnapshotDescriptor> offered = snapshots_.offer(to, at_least, chain_.standing())) {
     answer.kind = HealAnswer::Kind::kOffer;
     answer.index = offered->index;

@@ -9,8 +9,8 @@
 
 namespace graft::replication {
 
-// The leader's part in healing: offers a member that asks a snapshot that holds all that it may have acknowledged. Raft
-// role. docs/adr/0007-healing.md says why that breaks no promise.
+// The leader's side of healing: on request, offers a snapshot covering everything the member may have acknowledged.
+// Raft role. docs/adr/0007-healing.md says why that breaks no promise.
 class HealOffers {
  public:
   HealOffers(RaftDriver& driver, const Chain& chain, AppliedWaiters& waiters, const StatusBoard& board,

@@ -46,7 +46,7 @@ void Healer::round() {
   if (snapshots_.still_receiving()) return next_round();
   heard_.clear();
   const uint64_t number = ++round_number_;
-  const std::map<raft::MemberId, Member> asked = members_;  // an answer may bring new ones
+  const std::map<raft::MemberId, Member> asked = members_;  // an answer may add members
   asked_ = asked.size();
   for (const auto& [id, member] : asked) {
     transport_.call(member, CallKind::kHeal, "", [this, number, id = id](const Result<std::string>& bytes) {
@@ -62,7 +62,7 @@ void Healer::on_answer(raft::MemberId from, const Result<std::string>& bytes) {
     switch (answer->kind) {
       case HealAnswer::Kind::kLater: break;
       case HealAnswer::Kind::kOffer:
-        ++round_number_;  // what others say now does not count
+        ++round_number_;  // ignore further answers
         take(*answer);
         return next_round();
       case HealAnswer::Kind::kRemoved:
@@ -80,7 +80,7 @@ void Healer::on_answer(raft::MemberId from, const Result<std::string>& bytes) {
   next_round();
 }
 
-// ---- being filled
+// ---- receiving the snapshot
 
 void Healer::take(const HealAnswer& offer) {
   room_.look(0);

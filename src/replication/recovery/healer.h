@@ -15,17 +15,16 @@ namespace graft::replication {
 class HealerHost {  // called on the raft role, once
  public:
   virtual ~HealerHost() = default;
-  virtual void on_healed() = 0;  // the files are whole
+  virtual void on_healed() = 0;  // the files are intact
   virtual void on_heal_failed(ReplicaState state, const std::string& reason) = 0;
 };
 
-// Has a member filled anew: asks all members until one that leads offers a snapshot, and again when nothing came of it.
-// Raft role.
+// Rebuilds a member: polls all members until the leader offers a snapshot, and retries on failure. Raft role.
 class Healer final : public SnapshotHost {
  public:
   static constexpr env::Duration kRoundInterval = std::chrono::milliseconds(200);
 
-  // self: with its incarnation. members: whom to ask at first.
+  // self: with its incarnation. members: the initial members to ask.
   Healer(Member self, const std::vector<Member>& members, MemberFiles& files, DiskRoom& room, StatusBoard& board,
          PeerTransport& transport, SnapshotExchange& snapshots, HealerHost& host, env::RoleHandle raft_role,
          env::RoleHandle log_role);
@@ -55,7 +54,7 @@ class Healer final : public SnapshotHost {
   std::map<raft::MemberId, Member> members_;
   uint64_t round_number_ = 0;
   size_t asked_ = 0;                             // in this round
-  std::map<raft::MemberId, std::string> heard_;  // of these: why not
+  std::map<raft::MemberId, std::string> heard_;  // their reasons for not offering
   bool finished_ = false;
 };
 

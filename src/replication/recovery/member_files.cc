@@ -12,7 +12,7 @@
 
 namespace graft::replication {
 
-// ---- whose directory it is
+// ---- directory ownership
 
 Result<std::unique_ptr<MemberFiles>> MemberFiles::open(env::FileSystem& fs, env::Random& random, Options options) {
   std::unique_ptr<MemberFiles> files(new MemberFiles(fs, std::move(options)));
@@ -58,7 +58,7 @@ Status MemberFiles::load_key(env::Random& random) {
   return {};
 }
 
-// The directory is from before members had keys.
+// The directory predates member keys.
 Status MemberFiles::make_key(env::Random& random) {
   if (!identity_.founders.empty() && identity_.cluster_id.empty() && identity_.founded) {
     return Error{ErrorCode::kInvalidArgument,
@@ -78,7 +78,7 @@ Status MemberFiles::make_key(env::Random& random) {
   return directory_->write_identity(identity_);
 }
 
-// Until a leader has confirmed that it is ours, nothing is written.
+// Until a leader has confirmed that the directory is ours, nothing is written.
 Status MemberFiles::identify_copy(env::Random& random, raft::MemberId owner) {
   if (options_.listed.size() <= 1) {  // there is nobody who could confirm it
     return Error{
@@ -126,7 +126,7 @@ void MemberFiles::set_cluster_id(const std::string& cluster_id) {
 
 // ---- opening
 
-// A member may have promised something: its files are used only when they are whole.
+// A member may have promised something: its files are used only when they are intact.
 Status MemberFiles::open_log_and_store() {
   if (copied_) return {};
   GRAFT_TRY(start_->begin(start_number_, is_member()));
@@ -208,7 +208,7 @@ Status MemberFiles::open_seed() {
           options_.directory)};
 }
 
-// ---- ways to begin
+// ---- initialization
 
 Status MemberFiles::found(const std::vector<Member>& members, const Founders& founders) {
   GRAFT_CHECK(!copied_ && !healing_ && !has_state());
@@ -382,7 +382,7 @@ Result<AppliedPoint> MemberFiles::recover() {
   storage::CheckpointMeta meta = store_->durable_meta();
   GRAFT_TRY_ASSIGN(const ChainMark mark, decode_checkpoint_extra(meta.extra));
   GRAFT_TRY(match_log(meta));
-  if (!is_member()) {  // before it can vote: from now on its files are missed when they are lost
+  if (!is_member()) {  // before it can vote: from now on, loss of its files is detected
     Identity founder = identity_;
     founder.founded = true;
     GRAFT_TRY(write_identity(std::move(founder)));

@@ -15,15 +15,15 @@
 
 namespace graft::replication {
 
-// One member's files: opened, checked against one another, and begun anew where a cluster is founded, a copied
-// directory is taken over, or the member heals.
+// Opens and cross-checks one member's files. Reinitializes them when a cluster is founded, a copied directory is taken
+// over, or the member heals.
 //
 // The newest checkpoint is of an applied, hence committed, log index i. A log that ends before i, or has another term
-// there, is older than the checkpoint (a snapshot was installed, or the log's tail was never durable): it begins anew
-// after i. A log that begins after i + 1 lacks entries. A member whose log or store is damaged, missing or does not fit
-// has to heal (healing.h).
+// there, is older than the checkpoint (a snapshot was installed, or the log's tail was never durable): it is reset to
+// start after i. A log that begins after i + 1 lacks entries. A member whose log or store is damaged, missing or
+// inconsistent has to heal (healing.h).
 //
-// The calls are those of whoever starts the member, then the raft role's.
+// Called first by the thread that starts the member, then on the raft role.
 class MemberFiles {
  public:
   struct Options {
@@ -35,19 +35,21 @@ class MemberFiles {
     storage::StoreOptions store;
     env::DiskMeter* disk = nullptr;  // may be null
   };
-  // Opens the directory and finds out whose it is; log and store stay closed. kInvalidArgument: it is another node's.
+  // Opens the directory and determines its owner; log and store stay closed. kInvalidArgument: it belongs to another
+  // node.
   static Result<std::unique_ptr<MemberFiles>> open(env::FileSystem& fs, env::Random& random, Options options);
 
-  // Opens log and store, unless the directory was copied. Afterwards the member is healing(), or both are whole.
+  // Opens log and store, unless the directory was copied. Afterwards the member is healing(), or both are intact.
   Status open_log_and_store();
 
   const std::string& directory() const { return directory_->path(); }
   const Identity& identity() const { return identity_; }
   const env::KeyPair& key() const { return *key_; }
   Status write_identity(Identity identity);
-  // The cluster id has become known: in memory; store_identity makes it durable.
+  // Sets the cluster id in memory; store_identity makes it durable.
   void set_cluster_id(const std::string& cluster_id);
-  // The directory is another node's: it is ours only if a leader confirms that our id was added and is nobody's yet.
+  // The directory came from another node. It becomes ours only if a leader confirms that our id was added and is
+  // unclaimed.
   bool copied() const { return copied_; }
   Status write_coming_identity();
   bool healing() const { return healing_.has_value(); }
@@ -59,11 +61,11 @@ class MemberFiles {
   raft::LogIndex applied_index() const { return store_->durable_meta().applied_index; }  // has_state()
   bool has_state() const { return store_ != nullptr && store_->durable_meta().applied_index != 0; }
 
-  // ---- ways to begin; there is no state before
-  const SeedNote& seed() const { return seed_; }  // without an id: there is none
+  // ---- initialization; no state exists yet
+  const SeedNote& seed() const { return seed_; }  // empty id: no seed
   // The same state, empty or the seed's, at log index 1 on every founder.
   Status found(const std::vector<Member>& members, const Founders& founders);
-  // A cluster has taken this node in. Uses what was copied from a node that had been stopped cleanly, but not its vote.
+  // A cluster has admitted this node. Uses data copied from a node that had been stopped cleanly, but not its vote.
   Status join(const std::string& cluster_id);
   // A snapshot holds all that this member may have acknowledged, and the log begins after it. Log role. env::kNoRoom:
   // it may be tried again.
@@ -72,14 +74,14 @@ class MemberFiles {
 
   // ---- a member that may have forgotten promises
   std::vector<Member> known_members() const;  // as applied, or as the healing note says; perhaps none
-  // What is on disk. Nothing: the log is being made anew.
+  // The promises on disk, or nullopt while the log is being rebuilt.
   std::optional<Promises> promises() const;
-  // The others have told the most that can have been promised.
+  // Records the upper bound on this member's promises, as reported by the others.
   Status reinstate(Promises forgotten);
   const std::optional<Promises>& forgotten() const { return forgotten_; }
   Status set_doubt(std::string doubt) { return start_->set_doubt(std::move(doubt)); }  // any role, one at a time
 
-  // Fits the log to the store; from now on the member may vote.
+  // Reconciles the log with the store; from now on the member may vote.
   Result<AppliedPoint> recover();
   std::shared_ptr<storage::Store> take_store();  // once per store
   raft::LogFile& log() { return *log_; }
@@ -90,7 +92,7 @@ class MemberFiles {
   Status write_healing_note(const std::string& reason, std::vector<Member> members);
   Status write_clean_stop() { return directory_->write_clean_stop(); }
   Status store_identity(const Identity& identity) { return directory_->write_identity(identity); }  // any role
-  void release() { directory_->release(); }  // somebody else may open the directory
+  void release() { directory_->release(); }  // unlocks the directory
 
  private:
   MemberFiles(env::FileSystem& fs, Options options) : fs_(fs), options_(std::move(options)) {}

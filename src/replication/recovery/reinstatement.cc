@@ -97,7 +97,7 @@ void Reinstatement::start_round() {
   asked_ = known_.size();
 }
 
-// Which voters have not told what they know; empty: all have.
+// The voters that have not reported their promises; empty if all have.
 std::string Reinstatement::missing() const {
   std::string text;
   for (const Member& member : members_) {

@@ -1,14 +1,14 @@
 #pragma once
 
-// How a member that may have forgotten promises takes part again: all other voters have to tell it what they know. A
-// pure state machine; Reinstater asks the questions (CallKind::kReinstate).
+// How a member that may have forgotten promises rejoins: all other voters must report what they know. A pure state
+// machine; Reinstater sends the requests (CallKind::kReinstate).
 //
 //   asking ──no other process speaks for the member, and all voters answer──> binding ──all answer again──> done
 //     ^                                                                          │
 //     └───────────────────────────── one does not ───────────────────────────────┘
 //
-// Once a voter has answered the binding question, it listens to no other process of this member any more. So what all
-// of them know then is the most that can have been promised. docs/adr/0014-one-vote-one-process.md
+// Once a voter has answered the binding request, it ignores all other processes of this member. So the voters' combined
+// knowledge is then an upper bound on the member's promises. docs/adr/0014-one-vote-one-process.md
 
 #include <map>
 #include <optional>
@@ -40,10 +40,10 @@ struct ReinstateAnswer {
     kRemoved = 5,
   };
   Kind kind = Kind::kLater;
-  std::string text;            // why not
-  raft::LogIndex applied = 0;  // by who answers
+  std::string text;            // failure reason
+  raft::LogIndex applied = 0;  // the responder's
   std::vector<Member> members;
-  Promises promises;  // kPromises: what it has itself promised, as a voter
+  Promises promises;  // kPromises: the responder's own, as a voter
 };
 std::string encode_reinstate_answer(const ReinstateAnswer& answer);
 Result<ReinstateAnswer> decode_reinstate_answer(std::string_view bytes);
@@ -67,10 +67,10 @@ class Reinstatement {
   Reinstatement(raft::MemberId self, std::vector<Member> members, raft::LogIndex applied,
                 const std::vector<Member>& listed);
 
-  // Nobody can have been promised anything.
+  // There is no other member to have promised anything to.
   bool alone() const { return known_.empty(); }
 
-  // A round: ask these, pass on each answer, then take the step.
+  // One round: ask these members, report each answer, then take the next step.
   const std::map<raft::MemberId, Member>& whom_to_ask() const { return known_; }
   bool binding() const { return binding_; }
   void start_round();
@@ -84,7 +84,7 @@ class Reinstatement {
   Promises promised() const;
 
   const raft::MemberId self_;
-  std::vector<Member> members_;  // as of applied_: the newest list that anybody has told
+  std::vector<Member> members_;  // as of applied_: the newest list reported
   raft::LogIndex applied_;
   std::map<raft::MemberId, Member> known_;
   size_t asked_ = 0;  // in this round

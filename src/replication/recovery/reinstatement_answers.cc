@@ -40,7 +40,8 @@ void ReinstatementAnswers::answer(const Member& from, const std::string& bytes, 
   request->self = from;
   if (const std::optional<ReinstateAnswer> no = objection(*request)) return respond(encode_reinstate_answer(*no));
   if (!request->binding) return tell_promises(respond);
-  // What the member's other processes have said counts up to here. It may still be on its way to the log.
+  // Messages from the member's other processes count up to this point. Their entries may still be on their way to the
+  // log.
   env::trace(env::TraceLevel::kInfo, "replica", "{} takes part again, after its promises were asked for",
              describe(request->self));
   transport_.disconnect(request->self.id);

@@ -14,10 +14,10 @@ namespace graft::replication {
 // A voter's part in another member's reinstatement. Raft role.
 class ReinstatementAnswers {
  public:
-  // A member that has just been heard may be restarting: its place is not given away yet.
+  // A recently heard member may be restarting, so another process may not replace it yet.
   static constexpr env::Duration kSilence = std::chrono::seconds(5);
 
-  // promises: this member's own; nothing while it is being filled anew.
+  // promises: this member's own; nothing while it is being rebuilt.
   ReinstatementAnswers(const StatusBoard& board, const PeerDirectory& directory, PeerStarts& starts,
                        PeerTransport& transport, std::function<std::optional<Promises>()> promises,
                        env::RoleHandle raft_role, env::RoleHandle log_role)
@@ -32,7 +32,7 @@ class ReinstatementAnswers {
   void answer(const Member& from, const std::string& request, Respond respond);
 
  private:
-  // Why the question is not answered with promises; nothing: it is.
+  // The reason for withholding the promises, or nullopt if there is none.
   std::optional<ReinstateAnswer> objection(const ReinstateRequest& request) const;
   void tell_promises(const Respond& respond) const;
 

@@ -25,7 +25,7 @@ void Reinstater::round() {
   reinstatement_.start_round();
   const uint64_t number = ++round_number_;
   const std::string request = encode_reinstate_request({self_, start_, reinstatement_.binding()});
-  const std::map<raft::MemberId, Member> asked = reinstatement_.whom_to_ask();  // an answer may bring new ones
+  const std::map<raft::MemberId, Member> asked = reinstatement_.whom_to_ask();  // an answer may add members
   for (const auto& [id, member] : asked) {
     transport_.call(member, CallKind::kReinstate, request, [this, number, id = id](const Result<std::string>& bytes) {
       if (finished_ || number != round_number_) return;
@@ -38,7 +38,7 @@ void Reinstater::round() {
   }
 }
 
-// True: it runs, so this one must not.
+// Returns true if a second process is running, so this one must stop.
 bool Reinstater::meets_second_process(raft::MemberId from, const Result<ReinstateAnswer>& answer) {
   if (!answer.ok() || answer->kind != ReinstateAnswer::Kind::kSecondProcess) {
     contested_since_.erase(from);

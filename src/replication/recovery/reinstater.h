@@ -17,11 +17,11 @@ class ReinstaterHost {  // called on the raft role, once
   virtual void on_not_reinstated(ReplicaState state, const std::string& reason) = 0;
 };
 
-// Asks the other voters what this member may have forgotten, until all have told. Raft role.
+// Asks the other voters what this member may have forgotten, until all have answered. Raft role.
 class Reinstater {
  public:
   static constexpr env::Duration kRoundInterval = std::chrono::milliseconds(200);
-  // Another process that speaks for the member may just have ended; one that is heard for longer runs.
+  // Another process acting as this member may have just exited. If it is heard for longer than this, it is running.
   static constexpr env::Duration kSecondProcessTime = std::chrono::seconds(3);
 
   // self: with its incarnation. start: of this process, as in its Hello. doubt: why it asks.

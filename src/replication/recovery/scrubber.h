@@ -1,6 +1,6 @@
 #pragma once
 
-// Reads the whole graph now and then and compares it with the version's state sums, so that damage in pages that nobody
+// Periodically reads the whole graph and compares it with the version's state sums, so that damage in pages that nobody
 // reads is found while other members still have them intact. Background role, in slices with long pauses.
 
 #include <functional>
@@ -23,8 +23,8 @@ class Scrubber {
   Scrubber(env::Duration interval, env::RoleHandle role, const env::Clock& clock,
            std::function<storage::VersionRef()> newest, std::function<void(Error)> differs);
 
-  void poll();  // any role, now and then
-  void stop();  // any role; ends a scrub under way
+  void poll();  // any role; call periodically
+  void stop();  // any role; ends a scrub in progress
 
  private:
   void check();
@@ -37,7 +37,7 @@ class Scrubber {
   const std::function<storage::VersionRef()> newest_;
   const std::function<void(Error)> differs_;
   env::Duration last_at_;
-  std::unique_ptr<graph::StateSumsRecount> recount_;  // under way
+  std::unique_ptr<graph::StateSumsRecount> recount_;  // in progress
   bool stopped_ = false;
 };
 

@@ -18,7 +18,7 @@ struct SeedNote {
   std::string id;      // see seed_id; empty: the seed is unfinished, and no server starts on it
   bool alone = false;  // founds a cluster of one, whatever bolt_raft_init_peers lists
 };
-// Nothing: the directory is no seed.
+// Returns nullopt if the directory is not a seed.
 Result<std::optional<SeedNote>> read_seed_note(env::FileSystem& fs, const std::string& directory);
 Status write_seed_note(env::FileSystem& fs, const std::string& directory, const SeedNote& note);
 
@@ -38,7 +38,7 @@ class SeedWriter {
   std::unique_ptr<storage::Fork> fork() { return store_->fork(store_->applied()); }
   // Makes the fork the applied version. Moves pages from memory to the disk when there are many.
   Status commit(std::unique_ptr<storage::Fork> fork);
-  // Removes what the applied version says about a former cluster, and makes it durable. alone: see SeedNote.
+  // Removes a former cluster's records from the applied version, and makes that version durable. alone: see SeedNote.
   Status finish(bool alone = false);
 
  private:

@@ -82,7 +82,7 @@ Status StartFile::set_doubt(std::string doubt) {
   return write(std::move(record));
 }
 
-// As env::replace_file, but the new file names itself.
+// Like env::replace_file, but the new file records its own file identity.
 Status StartFile::write(StartRecord record) {
   const std::string path = directory_ + std::string(kFileName);
   const std::string temporary = path + ".tmp";

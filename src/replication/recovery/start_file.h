@@ -1,7 +1,7 @@
 #pragma once
 
-// The numbers of this data directory's starts, by which the other members tell it from its copies and its older states
-// (members/known_starts.h). A copy tells by itself that it is one, where the file system can tell a file from its
+// The numbers of this data directory's starts, by which the other members distinguish it from its copies and its older
+// states (members/known_starts.h). A copy also detects itself if the file system can distinguish a file from its
 // copies.
 
 #include <optional>
@@ -21,15 +21,15 @@ struct StartRecord {
   bool operator==(const StartRecord&) const = default;
 };
 std::string encode_start_record(const StartRecord& record);
-// kCorruption: not such a file.
+// kCorruption: malformed file.
 Result<StartRecord> decode_start_record(std::string_view text);
 
 class StartFile {
  public:
   static constexpr size_t kMostStarts = 64;  // a member that has missed more of them needs the check of a copy
 
-  // disk: null: copies are not noticed here. A damaged file counts as missing, and the trace says so. Other errors: the
-  // file cannot be read.
+  // disk: null: copies are not noticed here. A damaged file counts as missing, which is traced. Other errors: the file
+  // cannot be read.
   static Result<StartFile> open(env::FileSystem& fs, env::DiskMeter* disk, std::string directory);
 
   const StartRecord& record() const { return record_; }

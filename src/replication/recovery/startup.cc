@@ -74,7 +74,7 @@ void Startup::take_step() {
   }
 }
 
-// As SSH does at the first contact: nobody has vouched for these keys.
+// Trust on first use, as in SSH: nobody has vouched for these keys.
 void Startup::trust(const std::vector<Member>& members) const {
   for (const Member& member : members) {
     if (member.id == self_.id || member.incarnation.empty()) continue;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Carries out what Bootstrap decides for a node that has no state yet: asks the others, registers, founds or joins.
-// Raft role.
+// Executes Bootstrap's decisions for a node that has no state yet: asks the others, registers, founds or joins. Raft
+// role.
 
 #include <functional>
 #include <memory>
@@ -19,10 +19,10 @@ namespace graft::replication {
 class StartupHost {  // called on the raft role, once
  public:
   virtual ~StartupHost() = default;
-  // The files are ready. members: of the cluster that has taken this node in; empty: it has founded one.
+  // The files are ready. members: of the cluster that admitted this node; empty: it has founded one.
   virtual void on_started(const std::vector<Member>& members) = 0;
   virtual void on_startup_failed(Error error) = 0;
-  virtual void on_removed(const std::string& reason) = 0;  // added, and removed before it ever was there
+  virtual void on_removed(const std::string& reason) = 0;  // added, but removed before it joined
 };
 
 class Startup {

@@ -21,8 +21,8 @@ SnapshotExchange::SnapshotExchange(Options options, env::FileSystem& fs, DiskRoo
       clock_(clock),
       role_(std::move(raft_role)),
       background_(std::move(background)),
-      // A receiver of which nothing is heard is reported as failed too: then Raft asks for its snapshot again, and gets
-      // the one that is offered already.
+      // A silent receiver is reported as failed too: then Raft asks for its snapshot again, and gets the one that is
+      // offered already.
       sender_(SnapshotSender::create(clock, role_.runner(), background_.runner(), options.bytes_per_second,
                                      options.first_id, finished,
                                      [finished](raft::MemberId to) { finished(to, false); })) {}
@@ -36,7 +36,7 @@ void SnapshotExchange::receive_into(StoreGenerations& stores, storage::StoreOpti
   receiver_ = SnapshotReceiver::create(fs_, stores, clock_, role_.runner(), background_.runner(), std::move(receiving));
 }
 
-// ---- giving
+// ---- sending
 
 std::optional<raft::SnapshotDescriptor> SnapshotExchange::offer(raft::MemberId to, raft::LogIndex at_least,
                                                                 Chain::Standing now) {
@@ -60,7 +60,7 @@ void SnapshotExchange::note_no_room(raft::MemberId receiver, const std::string& 
   sender_->withdraw(receiver);
 }
 
-// ---- taking
+// ---- receiving
 
 bool SnapshotExchange::still_receiving() {
   GRAFT_CHECK(role_.is_current() && receiver_ != nullptr);
@@ -130,7 +130,8 @@ std::vector<std::shared_ptr<storage::Store>> SnapshotExchange::retired() const {
   return retired_;
 }
 
-// Readers keep an older store until their pins end. Its files go then, but not while a snapshot is written beside them.
+// Readers keep an older store until their pins end. Its files are then removed, but not while a snapshot is written
+// beside them.
 void SnapshotExchange::release_retired() {
   GRAFT_CHECK(role_.is_current());
   std::vector<std::shared_ptr<storage::Store>> unused;

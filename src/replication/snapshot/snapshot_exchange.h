@@ -16,20 +16,19 @@
 
 namespace graft::replication {
 
-// Whoever works with the store that a snapshot replaces. Raft role.
+// The user of the store that a snapshot replaces. Raft role.
 class SnapshotHost {
  public:
   virtual ~SnapshotHost() = default;
   // Commits and applies nothing more to the old store. False: the snapshot is not needed any more.
   virtual bool make_way(const storage::CheckpointMeta& snapshot) = 0;
-  // The snapshot is the current store now: goes on with it. done: on the raft role; an error stops the node.
+  // Resumes with the snapshot, which is now the current store. done: on the raft role; an error stops the node.
   virtual void go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) = 0;
-  // Neither store can be worked with.
+  // Neither store is usable.
   virtual void on_snapshot_failed(Error error) = 0;
 };
 
-// Snapshots given to other members and taken from them, whether they join, are far behind or heal. Raft role, except
-// where said.
+// Sends and receives snapshots, for members that are joining, far behind or healing. Raft role unless noted.
 class SnapshotExchange {
  public:
   // A snapshot that this member has received is in use.
@@ -40,47 +39,47 @@ class SnapshotExchange {
     std::shared_ptr<MemberMetrics> metrics;
     Installed installed;
   };
-  // finished: a snapshot that was offered has come to its end; ok: the receiver has installed it.
+  // finished: called when an offer ends; ok: the receiver has installed it.
   SnapshotExchange(Options options, env::FileSystem& fs, DiskRoom& room, const PeerDirectory& directory,
                    PeerTransport& transport, env::Clock& clock, env::RoleHandle raft_role, env::RoleHandle background,
                    std::function<void(raft::MemberId to, bool ok)> finished);
 
-  // Where snapshots are received from now on: once the data directory's store can be used.
+  // Sets the destination for received snapshots. Call once the data directory's store is usable.
   void receive_into(StoreGenerations& stores, storage::StoreOptions options);
 
-  // ---- giving
-  // Nothing: none can be offered now, and Raft asks again. See raft::LogReader::snapshot.
+  // ---- sending
+  // Returns nullopt if no snapshot can be offered now; Raft asks again. See raft::LogReader::snapshot.
   std::optional<raft::SnapshotDescriptor> offer(raft::MemberId to, raft::LogIndex at_least, Chain::Standing now);
   void withdraw(raft::MemberId to) { sender_->withdraw(to); }
   void serve(const Hello& hello, std::shared_ptr<FrameChannel> channel) { sender_->serve(hello, std::move(channel)); }
   raft::LogIndex lowest_index() const { return sender_->lowest_index(); }  // see SnapshotSender
-  // The receiver has no room for what it was offered, or has it again.
+  // The receiver lacks disk space for the offered snapshot, or has enough again.
   void note_no_room(raft::MemberId receiver, const std::string& why);
   void note_room(raft::MemberId receiver) { patience_.forget(receiver); }
 
-  // ---- taking
+  // ---- receiving
   bool receiving() const { return receiver_ != nullptr && receiver_->active(); }
-  // As receiving, but gives up a snapshot whose sender has been silent for some seconds.
+  // Like receiving(), but abandons a snapshot whose sender has been silent for several seconds.
   bool still_receiving();
   // Takes the snapshot that `from` offers and hands it to the host. Does nothing while another one is being received,
   // unless that one's sender is silent. Returns why there is no room for it, if there is none.
   std::optional<std::string> receive(const Member& from, const raft::SnapshotDescriptor& descriptor,
                                      SnapshotHost& host);
-  // Asks the leader not to offer it again until there is room.
+  // Asks the leader not to offer the snapshot again until there is room.
   void decline(raft::MemberId leader, const std::string& why) { tell(leader, {RoomReport::Kind::kNoSnapshot, why}); }
   // Tells the leader when there is room for the snapshot that was declined.
   void on_tick(const raft::RaftStatus& status);
 
-  // ---- stores that snapshots have replaced, while somebody reads them
+  // ---- stores replaced by snapshots that still have readers
   void retire(std::shared_ptr<storage::Store> store);            // any role
   std::vector<std::shared_ptr<storage::Store>> retired() const;  // any role
   void release_retired();
 
-  void stop();  // giving and taking; nobody is called back
+  void stop();  // stops sending and receiving, without callbacks
 
  private:
   void received(ReceivedSnapshot snapshot, SnapshotHost& host, std::function<void()> done);
-  // Why there is no room for a snapshot; the trace says it once.
+  // Why there is no room for a snapshot; traced once.
   std::optional<std::string> lack_of_room(const raft::SnapshotDescriptor& descriptor);
   void tell(raft::MemberId leader, const RoomReport& report) const;
 

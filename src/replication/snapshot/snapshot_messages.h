@@ -22,7 +22,7 @@ std::string encode_snapshot_begin(const storage::CheckpointMeta& meta);
 Result<storage::CheckpointMeta> decode_snapshot_begin(std::string_view body);
 
 struct SnapshotChunk {
-  std::string resume_key;  // where to go on after it
+  std::string resume_key;  // where to resume after this chunk
   std::string bytes;
 };
 std::string encode_snapshot_chunk(const SnapshotChunk& chunk);
@@ -30,7 +30,7 @@ Result<SnapshotChunk> decode_snapshot_chunk(std::string_view body);
 
 struct SnapshotDone {
   bool ok = false;
-  std::string text;  // why not
+  std::string text;  // failure reason
 };
 std::string encode_snapshot_done(const SnapshotDone& done);
 Result<SnapshotDone> decode_snapshot_done(std::string_view body);

@@ -17,7 +17,7 @@ constexpr env::Duration kKeepAlive = std::chrono::seconds(1);
 constexpr env::Duration kDeserted = std::chrono::seconds(3);
 constexpr env::Duration kSwitchAgain = std::chrono::seconds(1);
 
-// Shows a snapshot among the metrics for as long as it is being received.
+// Publishes a snapshot's progress in the metrics while it is being received.
 class ShownProgress {
  public:
   ShownProgress(MemberMetrics& metrics, uint64_t size) : metrics_(metrics) { show(0, size); }
@@ -101,7 +101,7 @@ class SnapshotReceiverImpl final : public SnapshotReceiver, public std::enable_s
   std::unique_ptr<Attempt> attempt_;
 };
 
-// work(writer) on the background role, then(its result) on the raft role if the attempt still goes on.
+// Runs work(writer) on the background role, and then(result) on the raft role if the attempt is still active.
 template <class Work, class Then>
 void SnapshotReceiverImpl::in_background(Work work, Then then) {
   background_.post([role = raft_role(), this, number = attempt_->number, writer = attempt_->writer,
@@ -234,7 +234,7 @@ void SnapshotReceiverImpl::make_current(std::function<void(Status)> done) {
                 });
 }
 
-// The connection is lost: goes on over another one, as soon as everything received over this one is written.
+// The connection is lost: resumes on another one, as soon as everything received over this one is written.
 void SnapshotReceiverImpl::lost(const Error& reason) {
   if (attempt_->at_end) return;
   if (clock_.monotonic() - attempt_->last_progress > options_.give_up) return fail(reason);

@@ -16,7 +16,7 @@ constexpr size_t kChunkBytes = 1 << 20;
 constexpr uint64_t kWindowBytes = 8 << 20;  // sent and not acknowledged
 constexpr env::Duration kReceiverPatience = std::chrono::seconds(30);
 constexpr env::Duration kCheckInterval = std::chrono::seconds(1);
-constexpr env::Duration kOfferAgain = std::chrono::seconds(3);  // a receiver at work is heard every second
+constexpr env::Duration kOfferAgain = std::chrono::seconds(3);  // an active receiver reports every second
 
 struct Offer {
   uint64_t id = 0;
@@ -26,11 +26,11 @@ struct Offer {
   env::Duration last_progress{0};
   env::Duration last_unheard{0};  // when `unheard_` was called last
   std::shared_ptr<FrameChannel> channel;
-  uint64_t channel_number = 0;  // tells what was read for an earlier channel
+  uint64_t channel_number = 0;  // detects reads made for an earlier channel
   std::string resume_key;
   uint64_t sent = 0;  // on this channel
   uint64_t acknowledged = 0;
-  env::Duration next_send{0};  // not before, by the rate
+  env::Duration next_send{0};  // earliest time the rate limit allows
   bool reading = false;
   bool at_end = false;
 };
@@ -122,7 +122,7 @@ void SnapshotSenderImpl::serve(const Hello& hello, std::shared_ptr<FrameChannel>
         if (!sender) return;
         auto offer = sender->offers_.find(from);
         if (offer == sender->offers_.end() || offer->second.channel.get() != raw) return;
-        offer->second.channel = nullptr;  // it may come back and go on
+        offer->second.channel = nullptr;  // the receiver may reconnect and resume
         env::trace(env::TraceLevel::kInfo, "snapshot", "connection from node {} lost: {}", from, reason.message);
       });
 }

@@ -7,16 +7,17 @@
 //   LogReader::snapshot -> SnapshotSender::offer
 //   MsgSnapshot with the descriptor  ---------->  not given to Raft: SnapshotReceiver::start
 //                 <- request (id, resume key) --
-//   begin, chunks, end ------------------------>  a new generation of the store, checkpointed now and then
+//   begin, chunks, end ------------------------>  a new generation of the store, checkpointed periodically
 //                 <- acknowledgements ---------
 //                                                 verified and durable; `received` is called: Raft is suspended,
-//                                                 make_current (CURRENT names it), log reset unless it goes on past
-//                                                 the snapshot, RaftNode made anew, then finish(ok)
+//                                                 make_current (CURRENT names it), log reset unless it extends past
+//                                                 the snapshot, RaftNode recreated, then finish(ok)
 //                 <- done ----------------------
 //   `finished` -> RaftNode::report_snapshot
 //
 // A crash before CURRENT is replaced leaves the old generation, and a stale directory that the next start removes; one
-// after it leaves a log that does not fit the store, which recovery resets (the store's index and term rule).
+// after it leaves a log that does not match the store, which recovery resets (the store's index and term take
+// precedence).
 
 #include <functional>
 #include <memory>
@@ -37,7 +38,8 @@ namespace graft::replication {
 // The generations of a store below DIRECTORY: gen-1, gen-2, ...; the file CURRENT names the one in use.
 class StoreGenerations {
  public:
-  // Creates gen-1 when there is none, removes every directory that CURRENT does not name. kCorruption: CURRENT.
+  // Creates gen-1 when there is none, removes every directory that CURRENT does not name. kCorruption: CURRENT is
+  // damaged.
   static Result<StoreGenerations> open(env::FileSystem& fs, const std::string& directory);
 
   std::string current() const { return path(current_); }
@@ -71,16 +73,15 @@ class SnapshotSender {
  public:
   // finished: once per offer, when it ends. ok: the receiver has installed the snapshot.
   using Finished = std::function<void(raft::MemberId to, bool ok)>;
-  // Called every 3 s while nothing is heard of the receiver: the offer may be lost, or the receiver may have restarted.
-  // The offer has to be repeated; a receiver that knows of it ignores the repetition.
+  // Called every 3 s while the receiver is silent: the offer may be lost, or the receiver may have restarted. The offer
+  // has to be repeated; a receiver that knows of it ignores the repetition.
   using Unheard = std::function<void(raft::MemberId to)>;
   static std::shared_ptr<SnapshotSender> create(env::Clock& clock, env::TaskRunner& raft_role,
                                                 env::TaskRunner& background, uint64_t bytes_per_second, uint64_t start,
                                                 Finished finished, Unheard unheard = nullptr);
   virtual ~SnapshotSender() = default;
 
-  // For LogReader::snapshot. Keeps the source pinned until the offer ends. It ends when the receiver is silent for 30
-  // s.
+  // For LogReader::snapshot. Pins the source until the offer ends. An offer expires after 30 s of receiver silence.
   virtual raft::SnapshotDescriptor offer(raft::MemberId to, SnapshotSource source) = 0;
   virtual bool busy(raft::MemberId to) const = 0;
   // Ends an offer as failed: the receiver needs a newer snapshot, or cannot take this one.

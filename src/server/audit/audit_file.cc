@@ -18,7 +18,7 @@ Status AuditFile::append(std::string_view lines) {
     size_ += lines.size();
     return {};
   }
-  // A part of the lines may be there.
+  // The lines may have been partly written.
   damaged_ = !file_->truncate(size_).ok() || !env::lacks_room(status);
   return status;
 }

@@ -15,13 +15,13 @@ namespace graft::server {
 class AuditFile {
  public:
   struct Options {
-    std::string directory;  // made if it does not exist
+    std::string directory;  // created if missing
     uint64_t most_bytes = uint64_t{20} << 20;
     uint32_t most_files = 10;
   };
   AuditFile(env::FileSystem& files, Options options) : files_(files), options_(std::move(options)) {}
 
-  // Appends whole lines. All of them are there on success, none of them after an error; the call may be repeated then.
+  // Appends whole lines: all on success, none on error. A failed call may be retried.
   Status append(std::string_view lines);
   // Durable on success. After an error the lines since the last success may be lost; later ones go to a new file.
   Status sync();
@@ -29,13 +29,13 @@ class AuditFile {
  private:
   Status open();
   Status rotate();
-  std::string path(uint32_t number) const;  // 0: the present one
+  std::string path(uint32_t number) const;  // 0: the current file
 
   env::FileSystem& files_;
   const Options options_;
   std::unique_ptr<env::File> file_;  // null: not open
   uint64_t size_ = 0;
-  bool damaged_ = false;  // nothing may be added to the present file
+  bool damaged_ = false;  // the current file must not be appended to
 };
 
 }  // namespace graft::server

@@ -18,7 +18,7 @@ constexpr env::Duration kPatience = std::chrono::seconds(3), kPatienceOfLogins =
                         kRetryInterval = std::chrono::seconds(1), kSyncInterval = std::chrono::seconds(1);
 constexpr size_t kMostWaitingBytes = 4 << 20;
 constexpr size_t kMostTextBytes = 16 << 10;  // of a statement
-// A second. Strangers must not fill the files, or what matters would rotate away.
+// Per second. Unauthenticated clients must not flood the files and rotate out important entries.
 constexpr uint32_t kMostRefusals = 10;
 
 const char* event_name(AuditEvent event) {
@@ -53,7 +53,7 @@ Status AuditLog::start(const AuditEntry& entry) {
   Status status = file_.append(line_of(entry, 0));
   if (status.ok()) status = file_.sync();
   if (!env::lacks_room(status)) return status;
-  add(entry, nullptr);  // somebody will make room
+  add(entry, nullptr);  // written once space is freed
   return {};
 }
 
@@ -89,7 +89,7 @@ void AuditLog::add(const AuditEntry& entry, std::function<void()> done) {
       next_.lines += line_of(entry, std::exchange(unlisted_, 0));
     }
     next_.durable |= entry.event != AuditEvent::kLogin && entry.event != AuditEvent::kStatement;
-    // While the disk does not take the lines, nobody waits for it.
+    // Callers do not wait while writes are failing.
     if (done != nullptr && problem_.empty())
       next_.waiting.push_back(answer_in_time(entry.event, std::exchange(done, nullptr)));
     post = !std::exchange(flush_posted_, true);
@@ -141,9 +141,9 @@ void AuditLog::sync_later() {
   });
 }
 
-// ---- when the disk does not take the lines ----
+// ---- write failures ----
 
-// Runs `done` at the first of two calls: the one returned, or a timer's.
+// Runs `done` once: when the returned function is called or a timer fires, whichever is first.
 std::function<void()> AuditLog::answer_in_time(AuditEvent event, std::function<void()> done) {
   const bool is_login = event == AuditEvent::kLogin;
   auto answered = std::make_shared<std::atomic_flag>();
@@ -157,7 +157,7 @@ std::function<void()> AuditLog::answer_in_time(AuditEvent event, std::function<v
   };
 }
 
-// An empty text: nothing is wrong.
+// An empty string clears the problem.
 void AuditLog::note_problem(const std::string& problem) {
   {
     MutexLock lock(mutex_);

@@ -1,10 +1,11 @@
 #pragma once
 
-// Who did what, from where, when and with which result: one JSON object a line. Parameters and passwords are never in
-// it. What changes the cluster is durable before its client is answered; a login is written, and durable soon.
+// Records who did what, from where, when and with what result: one JSON object per line. Never records parameters or
+// passwords. Entries for changes to the cluster are durable before the client gets its reply; logins are written before
+// the reply and synced soon after.
 //
 // If the disk is full, broken or slow, the lines wait in memory, and problem() says why further changes have to be
-// refused. Reads and logins go on, so that somebody can look (docs/adr/0010-disks.md).
+// refused. Reads and logins continue, so that an operator can investigate (docs/adr/0010-disks.md).
 
 #include <functional>
 #include <string>
@@ -24,37 +25,37 @@ enum class AuditEvent : uint8_t { kStart, kStop, kLogin, kUsers, kMembers, kSche
 struct AuditEntry {
   AuditEvent event = AuditEvent::kStatement;
   std::string user, client;  // client: address and port
-  std::string text;          // a statement without its passwords, or, at a start, the configuration
+  std::string text;          // the statement without passwords, or the configuration at startup
   std::string result;        // "ok", or the status that the client gets: Neo.ClientError...
 };
 std::string audit_result(const Status& status);
 AuditEntry audit_entry(AuditEvent event, std::string user, std::string client, std::string text, const Status& status);
 
-// Thread-safe. Must outlive what it posted: stop the runners first.
+// Thread-safe. Must outlive its posted tasks: stop the runners first.
 class AuditLog {
  public:
   struct Options {
     AuditFile::Options file;
     uint64_t member = 0;
-    bool statements = false;  // all of them
+    bool statements = false;  // record every statement
   };
-  // writer: a runner for this alone, as it waits for the disk. timers: another one.
+  // writer: a dedicated runner, since it blocks on disk I/O. timers: a different runner.
   AuditLog(env::FileSystem& files, const env::Clock& clock, env::TaskRunner& writer, env::TaskRunner& timers,
            Options options);
 
-  // Before and after all others; both wait for the disk.
+  // The first and last calls. Both block on disk I/O.
   Status start(const AuditEntry& entry);
   void stop(const AuditEntry& entry);
 
-  // Whether kStatement is wanted.
+  // Whether kStatement events are recorded.
   bool wants_statements() const { return options_.statements; }
 
   void write(const AuditEntry& entry) { add(entry, nullptr); }
-  // done: on some role, when the entry is written (kLogin) or durable (others). It comes without that too: for a login
-  // after 100 ms, for others after 3 s or when the disk fails.
+  // done: called on any role once the entry is written (kLogin) or durable (other events). It is called regardless
+  // after 100 ms for a login; for other events, after 3 s or on a disk failure.
   void write(const AuditEntry& entry, std::function<void()> done) { add(entry, std::move(done)); }
 
-  // kUnavailable: a change that has to be recorded is refused now.
+  // kUnavailable: audited changes are currently refused.
   Status check_writable() const;
 
  private:
@@ -78,7 +79,7 @@ class AuditLog {
   env::TaskRunner& writer_;
   env::TaskRunner& timers_;
 
-  // The writer's.
+  // Writer role only.
   AuditFile file_;
   bool sync_posted_ = false;
 
@@ -86,9 +87,9 @@ class AuditLog {
   Batch next_ ABSL_GUARDED_BY(mutex_);
   bool flush_posted_ ABSL_GUARDED_BY(mutex_) = false;
   std::string problem_ ABSL_GUARDED_BY(mutex_);    // empty: none
-  uint64_t unlisted_ ABSL_GUARDED_BY(mutex_) = 0;  // entries since the last line that are in no line
+  uint64_t unlisted_ ABSL_GUARDED_BY(mutex_) = 0;  // entries dropped since the last line
   env::Duration refusals_since_ ABSL_GUARDED_BY(mutex_){0};
-  uint32_t refusals_ ABSL_GUARDED_BY(mutex_) = 0;  // of logins, in the second that began then
+  uint32_t refusals_ ABSL_GUARDED_BY(mutex_) = 0;  // refused logins in that one-second window
 };
 
 }  // namespace graft::server

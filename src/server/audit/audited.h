@@ -1,6 +1,6 @@
 #pragma once
 
-// Which statements are recorded, and as what.
+// Decides which statements are audited, and as which event.
 
 #include <optional>
 #include <string_view>
@@ -10,8 +10,8 @@
 
 namespace graft::server {
 
-// log: null if there is none; changes are still traced. query: null if the text could not be prepared. procedure: that
-// the server runs itself; empty: none. Nothing: the statement is not recorded.
+// log: null if there is none; changes are still traced. query: null if the text could not be prepared. procedure: the
+// name of a server-run procedure, or empty. Returns nullopt if the statement is not recorded.
 std::optional<AuditEvent> audited_as(const AuditLog* log, const cypher::PreparedQuery* query,
                                      std::string_view procedure);
 
@@ -20,7 +20,7 @@ inline bool is_change(AuditEvent event) {
   return event != AuditEvent::kStatement && event != AuditEvent::kLogin && event != AuditEvent::kBackup;
 }
 
-// Tells the trace who has made a change, or was not allowed to.
+// Traces who made a change, or was denied one.
 void trace_change(const AuditEntry& entry);
 
 }  // namespace graft::server

@@ -8,7 +8,7 @@
 
 namespace graft::server {
 
-// The recorded changes of an explicit transaction. What became of them is known at its end, and then they are written.
+// Audit entries for an explicit transaction's changes. They are written when it ends and the outcome is known.
 class TransactionEntries {
  public:
   explicit TransactionEntries(AuditLog* log) : log_(log) {}  // null: they are only traced
@@ -18,7 +18,7 @@ class TransactionEntries {
 
   void add(AuditEntry entry) { entries_.push_back(std::move(entry)); }
   bool empty() const { return entries_.empty(); }
-  // done: as in AuditLog::write. Not for an empty list.
+  // done: as in AuditLog::write. The list must not be empty.
   void committed(const Status& status, std::function<void()> done) { write_all(audit_result(status), std::move(done)); }
 
  private:

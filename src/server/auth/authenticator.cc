@@ -115,7 +115,7 @@ void Authenticator::check(LoginAttempt attempt) {
   start_waiting();
 }
 
-// Whoever logs in is recorded before the answer leaves.
+// Records the login before the reply is sent.
 void Authenticator::report_outcome(LoginAttempt* attempt) {
   attempt->done = [this, name = attempt->name, client = attempt->client,
                    done = std::move(attempt->done)](Result<User> user) {
@@ -145,7 +145,7 @@ void Authenticator::report_outcome(LoginAttempt* attempt) {
 
 bool Authenticator::join(const std::string& key, LoginAttempt& attempt) {
   for (Check& check : checks_) {
-    // A check for unknown names that runs already would end sooner than one of its own, and so give the name away.
+    // Joining a running check for unknown names would finish early, revealing that the user does not exist.
     if (check.key != key || (key.empty() && check.running) || check.attempts.size() >= kMostAttemptsOfCheck) continue;
     check.attempts.push_back(std::move(attempt));
     return true;
@@ -194,7 +194,7 @@ void Authenticator::finish(Checks::iterator check, bool right) {
     if (verified_.size() >= kMostVerified) verified_.clear();
     verified_[ended.key] = clock_.monotonic() + kRemembered;
   }
-  std::map<std::string, env::Duration> delays;  // a password that many connections gave counts once
+  std::map<std::string, env::Duration> delays;  // a password sent by many connections counts once
   for (const LoginAttempt& attempt : ended.attempts) {
     const std::string source = source_of(attempt);
     if (right) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// Checks passwords: slowly (argon2, on threads of its own) the first time, quickly from a keyed hash for some minutes
-// after, so that reconnecting after a failover costs nothing. Logins with the same user and password share one check,
-// and so do all unknown names. Each wrong password is answered later than the one before.
+// Verifies passwords. The first check is slow (argon2, on dedicated threads). A keyed hash is then cached for a few
+// minutes, so reconnecting after a failover is cheap. Logins with the same user and password share one check, as do all
+// unknown user names. The reply delay grows with each wrong password.
 
 #include <functional>
 #include <list>
@@ -31,33 +31,33 @@ struct LoginAttempt {
   Secret password;
   std::string record;            // the user's system record; empty: there is no such user
   std::string client;            // its address, with or without the port
-  std::function<bool()> wanted;  // false: the client is gone, nothing need be checked
+  std::function<bool()> wanted;  // false: the client has disconnected; skip the check
   // Errors: kUnauthorized, after a delay that doubles with each wrong password of this (user, host) up
   // to 2 s; kAuthRateLimit when too many passwords wait to be checked.
   std::function<void(Result<User>)> done;
 };
 
-// Used on the io role only; calls back there. Must outlive what it posted: stop the runners first.
+// Used on the io role only; calls back there. Must outlive its posted tasks: stop the runners first.
 class Authenticator {
  public:
-  // hashing: a runner for this alone, that runs up to `most_at_once` tasks at a time. audit: where logins are
-  // recorded; may be null.
+  // hashing: a dedicated runner that runs up to `most_at_once` tasks at a time. audit: where logins are recorded; may
+  // be null.
   Authenticator(env::Clock& clock, env::Random& random, env::TaskRunner& io, env::TaskRunner& hashing,
                 size_t most_at_once = 1, AuditLog* audit = nullptr);
 
   void check(LoginAttempt attempt);
 
  private:
-  struct Check {      // of one password
-    std::string key;  // its keyed hash; empty: of a name that nobody has
+  struct Check {      // verification of one password
+    std::string key;  // the password's keyed hash; empty: unknown user
     std::string source;
     std::vector<LoginAttempt> attempts;
     bool running = false;
   };
-  struct Source {  // of wrong passwords: one (user, host)
+  struct Source {  // a (user, host) that has sent wrong passwords
     uint32_t failures = 0;
     env::Duration last_failure{0};
-    env::Duration next_check{0};  // not before
+    env::Duration next_check{0};  // earliest time allowed
   };
   using Checks = std::list<Check>;
 
@@ -76,8 +76,8 @@ class Authenticator {
   env::TaskRunner& hashing_;
   const size_t most_at_once_;
   AuditLog* const audit_;
-  const std::shared_ptr<unsigned char> key_;  // of the keyed hash; in OpenSSL's memory, so in no core file
-  std::unordered_map<std::string, env::Duration> verified_;  // keyed hash -> until when
+  const std::shared_ptr<unsigned char> key_;  // for the keyed hash; on OpenSSL's heap, so not in core files
+  std::unordered_map<std::string, env::Duration> verified_;  // keyed hash -> expiry time
   std::map<std::string, Source> sources_;
   Checks checks_;  // oldest first
   size_t running_ = 0;

@@ -9,10 +9,10 @@
 
 namespace graft::server {
 
-// The rights of those who are logged in, shared by their sessions. Thread-safe.
+// The rights of logged-in users, shared by their sessions. Thread-safe.
 class UserRights {
  public:
-  // As `newest` has them.
+  // The user's rights as of `newest`.
   std::shared_ptr<const graph::AccessRights> of(const std::string& user, const graph::GraphView& newest);
 
  private:

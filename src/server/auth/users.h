@@ -1,6 +1,6 @@
 #pragma once
 
-// The user that a new cluster has.
+// The default user of a new cluster.
 
 #include <string>
 #include <string_view>
@@ -15,7 +15,7 @@ inline constexpr std::string_view kDefaultPassword = "73@TuGraph";
 // Changes with the password. 0: there is no such user.
 uint64_t password_stamp(std::string_view record);
 
-// What genesis writes as that user's system record.
+// The default user's system record, written at genesis.
 std::string default_user_record(env::Random& random, std::string_view password = kDefaultPassword);
 
 }  // namespace graft::server

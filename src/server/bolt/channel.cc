@@ -15,7 +15,7 @@ constexpr size_t kMessageLimitBeforeLogin = 64 * 1024;
 constexpr size_t kMostQueuedMessages = 256;
 constexpr size_t kMostQueuedBytes = size_t{1} << 20;
 constexpr size_t kMostUnsentBytes = size_t{1} << 20;
-// A RESET, and the messages that are ignored because of it, get through earlier.
+// A higher limit, so that a RESET and the messages it causes to be ignored get through sooner.
 constexpr size_t kMostUnsentBytesBeforeReset = size_t{4} << 20;
 constexpr env::Duration kKeepAliveAfter = std::chrono::seconds(1);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// A Bolt connection below the meaning of its messages: handshake, framing, the messages that wait to be handled, the
-// answers, and back-pressure in both directions. Io role.
+// The transport layer of a Bolt connection: handshake, framing, the request queue, replies, and back-pressure in both
+// directions. Io role.
 
 #include <cstdint>
 #include <deque>
@@ -21,16 +21,16 @@ namespace graft::server {
 
 class BoltChannel {
  public:
-  // memory: long messages that wait count in it; null: no limit. The clock and the pool outlive the channel.
+  // memory: the pool charged for large queued messages; null: no limit. The clock and the pool outlive the channel.
   BoltChannel(std::shared_ptr<env::Connection> connection, const env::Clock& clock, cypher::MemoryPool* memory);
 
   enum class Input : uint8_t {
     kTaken,
     kRefused,   // the handshake has failed
     kTooLong,   // a message is over the limit
-    kNoMemory,  // all that waits, here and elsewhere, is too much
+    kNoMemory,  // queued messages, here and elsewhere, use too much memory
   };
-  // Takes the bytes that have come. Pauses reading while too much waits.
+  // Consumes received bytes. Pauses reading while the queue is full.
   Input feed(std::string_view bytes);
   bool has_version() const { return handshake_done_; }
   BoltVersion version() const { return handshake_.version(); }
@@ -38,26 +38,26 @@ class BoltChannel {
 
   bool has_message() const { return !queue_.empty(); }
   std::string next_message();
-  // RESETs that have come and are still in the queue: what is in front of them is to be ignored.
+  // Number of queued RESETs. Messages ahead of a RESET must be ignored.
   size_t resets_waiting() const { return resets_waiting_; }
-  // The client has sent all of a message, though a part may still be on its way.
+  // True while a message is partly received. The client may already have sent the rest.
   bool in_message() const { return reader_.in_message(); }
 
-  // Answers; they are sent by flush().
+  // Replies are buffered until flush().
   void succeed(const graph::Map& metadata = {});
   void fail(const Error& error);
   void ignore();
   std::string* records() { return &out_; }  // takes RECORD messages, framed
   void flush();
-  // The client does not read what it gets: time to wait for it.
+  // True if the client is not reading its replies, so the caller should wait.
   bool is_clogged() const;
   size_t unsent_bytes() const { return connection_->unsent_bytes(); }
-  // Sends a sign of life if nothing was sent for a while.
+  // Sends a keep-alive if nothing was sent for a while.
   void keep_alive(env::Duration now);
 
-  // After messages were handled: sends the answers, and reads on if little waits.
+  // Call after handling messages. Sends the replies, and resumes reading if the queue is short.
   void settle();
-  // Sends what it has, then ends the connection; at_once: without waiting for the client to take it.
+  // Flushes and closes the connection. at_once: do not wait for the client to read the output.
   void close(bool at_once);
   std::string peer() const { return connection_->peer(); }
 

@@ -17,16 +17,17 @@ void append_message(std::string_view message, std::string* out);
 
 inline constexpr std::string_view kNoop{"\0\0", 2};
 
-// Puts messages together from the bytes of a connection.
+// Reassembles messages from a connection's byte stream.
 class MessageReader {
  public:
-  // Bytes of one message; a longer one is an error. Takes effect with the next chunk.
+  // Maximum message size in bytes; a longer message is an error. Takes effect with the next chunk.
   void set_limit(size_t bytes) { limit_ = bytes; }
 
-  // Takes all of `bytes` and appends whole messages to *out. kRequestInvalid: a message over the limit; close then.
+  // Consumes all of `bytes` and appends whole messages to *out. kRequestInvalid: a message exceeds the limit; the
+  // caller must close the connection.
   Status feed(std::string_view bytes, std::vector<std::string>* out);
   bool in_message() const { return !message_.empty() || chunk_left_ > 0; }
-  size_t buffered() const { return message_.size(); }  // of a message that is not whole yet
+  size_t buffered() const { return message_.size(); }  // bytes of the incomplete message
 
  private:
   size_t limit_ = 64 * 1024;

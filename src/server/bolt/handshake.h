@@ -15,7 +15,7 @@ class Handshake {
  public:
   enum class State { kWaiting, kDone, kRefused };
 
-  // Takes bytes from *in as far as the handshake goes (what follows stays) and appends the answer to *out.
+  // Consumes the handshake bytes of *in, leaving the rest, and appends the reply to *out.
   State feed(std::string* in, std::string* out);
   BoltVersion version() const { return version_; }       // kDone
   const std::string& reason() const { return reason_; }  // kRefused: for the trace
@@ -29,7 +29,7 @@ class Handshake {
   std::string reason_;
 };
 
-// Speaks for both kinds of handshake: does the server speak this version?
+// Whether the server supports this version. Applies to both kinds of handshake.
 bool is_supported(BoltVersion version);
 
 }  // namespace graft::server

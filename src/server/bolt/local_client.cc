@@ -17,8 +17,8 @@ constexpr size_t kHandshakeAnswer = 4;
 
 }  // namespace
 
-// The handler is called from tasks of its own, as a transport does. Those that end the connection own the handler, so
-// that nothing is left when they never run.
+// Like a transport, calls the handler from separate tasks. The tasks that close the connection own the handler, so
+// nothing leaks if they never run.
 class LocalBoltClient::Wire final : public env::Connection, public std::enable_shared_from_this<Wire> {
  public:
   Wire(env::TaskRunner& io, std::string peer) : io_(io), peer_(std::move(peer)) {}

@@ -1,7 +1,7 @@
 #pragma once
 
-// A Bolt client inside the server, for whoever comes by another protocol. The session that answers it sees a connection
-// like any other: logins, privileges, limits, bookmarks, retries and SHOW TRANSACTIONS are those of Bolt. Io role.
+// An in-process Bolt client for requests that arrive over another protocol. Its session sees an ordinary connection:
+// logins, privileges, limits, bookmarks, retries and SHOW TRANSACTIONS work as in Bolt. Io role.
 
 #include <functional>
 #include <memory>
@@ -16,20 +16,20 @@ namespace graft::server {
 
 class LocalBoltClient {
  public:
-  // Gives a connection its session; null: there is no more room.
+  // Creates the session for a connection. Returns null if the server is at capacity.
   using Accept = std::function<std::shared_ptr<env::ConnectionHandler>(std::shared_ptr<env::Connection>)>;
 
-  // Speaks Bolt 5.4. peer: who is behind it, as "address:port".
+  // Speaks Bolt 5.4. peer: the real client, as "address:port".
   LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer);
-  ~LocalBoltClient();  // hangs up, which ends what runs
+  ~LocalBoltClient();  // disconnects, which cancels any running work
   LocalBoltClient(const LocalBoltClient&) = delete;
   LocalBoltClient& operator=(const LocalBoltClient&) = delete;
 
-  // Called when there are answers, or the session has hung up; not from inside a call of this class.
+  // Called when replies arrive or the session disconnects. Never called from within a method of this class.
   void set_listener(std::function<void()> on_answers);
-  // Requests may follow one another without waiting. See encode_request.
+  // Requests may be pipelined. See encode_request.
   void ask(std::string_view name, const graph::List& fields = {});
-  // All that has come since the last call, in chunks (framing.h). It counts as unread until read_on().
+  // Returns the replies received since the last call, chunked (framing.h). They count as unread until read_on().
   std::string take_answers();
   void read_on();
   bool has_ended() const;  // the session has hung up

@@ -33,7 +33,7 @@ enum Tag : uint8_t {
 
 Error invalid(std::string message) { return Error{ErrorCode::kRequestInvalid, std::move(message)}; }
 
-// Reads the fields of one map of a request by type. Remembers the first that has a wrong one.
+// Typed access to the fields of a request map. Remembers the first field with the wrong type.
 class Fields {
  public:
   Fields(std::string_view message, const Value& map) : message_(message), map_(map) {}

@@ -1,6 +1,6 @@
 #pragma once
 
-// What clients ask: each request as a struct, decoded and checked in one place.
+// Client requests: one struct each, decoded and checked in one place.
 
 #include <cstdint>
 #include <optional>
@@ -86,13 +86,13 @@ std::string_view request_name(const Request& request);
 // Errors (kRequestInvalid): malformed bytes, an unknown message, a field of the wrong type.
 Result<Request> decode_request(std::string_view message, BoltVersion version);
 
-// Whether its message has a password in it.
+// Whether the request contains a password.
 bool has_secret(const Request& request);
 
-// A request as a client sends it. name: "RUN"; fields: as many as it takes.
+// Encodes a request as a client would. name: e.g. "RUN". fields: all fields of that request.
 std::string encode_request(std::string_view name, const graph::List& fields);
 
-// Tells without decoding: a RESET has to be noticed before the messages in front of it are handled.
+// Detects a RESET without decoding. It must be noticed before the messages ahead of it are handled.
 bool is_reset(std::string_view message);
 
 }  // namespace graft::server

@@ -1,7 +1,7 @@
 #pragma once
 
-// Which notifications a client wants (since Bolt 5.2). HELLO says it for the connection; RUN and BEGIN may say
-// otherwise for their statement or transaction.
+// Which notifications a client wants (since Bolt 5.2). HELLO sets it for the connection; RUN and BEGIN may override it
+// for their statement or transaction.
 
 #include <cstdint>
 #include <optional>
@@ -13,12 +13,12 @@
 namespace graft::server {
 
 struct NotificationFilter {
-  enum class Severity : uint8_t { kInformation, kWarning, kOff };  // the least that is sent; kOff: none
+  enum class Severity : uint8_t { kInformation, kWarning, kOff };  // the lowest severity sent; kOff: none
 
   std::optional<Severity> minimum_severity;
   std::optional<std::vector<std::string>> disabled;  // categories, which newer versions call classifications
 
-  // What this one leaves open is taken from `connection`.
+  // Fills unset fields from `connection`.
   NotificationFilter over(const NotificationFilter& connection) const;
   std::vector<cypher::Notification> filter(const std::vector<cypher::Notification>& notifications) const;
 };

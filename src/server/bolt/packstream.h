@@ -73,7 +73,7 @@ enum class PackType : uint8_t {
   kInvalid,
 };
 
-// One step of reading: what comes next. Strings and bytes point into the input.
+// One item read from the input. Strings and bytes point into the input.
 struct PackItem {
   PackType type = PackType::kInvalid;
   bool boolean = false;
@@ -84,8 +84,8 @@ struct PackItem {
   uint8_t tag = 0;        // kStructure
 };
 
-// Reads any bytes safely: kInvalid for a marker that does not exist, a size beyond the input, or the input's end.
-// A list's or map's size never exceeds the bytes that are left, so a caller may reserve for it.
+// Safe on arbitrary input. Returns kInvalid for an unknown marker, a size beyond the input, or the input's end. A
+// list's or map's size never exceeds the bytes that are left, so a caller may reserve for it.
 class PackReader {
  public:
   explicit PackReader(std::string_view in) : in_(in) {}

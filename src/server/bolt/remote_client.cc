@@ -75,7 +75,7 @@ void RemoteBoltClient::on_data(std::string_view bytes) {
 }
 
 void RemoteBoltClient::take(std::string message) {
-  if (answers_.empty()) return;  // hung up by an earlier answer
+  if (answers_.empty()) return;  // an earlier reply's callback disconnected
   if (message.size() > 1 && static_cast<ReplyTag>(message[1]) == ReplyTag::kRecord) return on_record_(message);
   const Answered done = std::move(answers_.front());
   answers_.pop_front();

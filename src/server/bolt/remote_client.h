@@ -1,6 +1,6 @@
 #pragma once
 
-// A Bolt client inside the server, on a connection to another member. It passes messages on as they are. Io role.
+// The server's Bolt client for a connection to another member. Forwards messages unchanged. Io role.
 
 #include <deque>
 #include <functional>
@@ -17,21 +17,21 @@
 
 namespace graft::server {
 
-// Of what a server sends. What is malformed reads as empty.
+// These inspect a server's reply. Malformed input reads as empty.
 bool is_success(std::string_view answer);
 graph::Value metadata_of(std::string_view answer);  // a map
 graph::List values_of(std::string_view record);
 
 class RemoteBoltClient final : public env::ConnectionHandler {
  public:
-  // The answer to a request: its last message. kUnavailable: the connection has ended before.
+  // Receives the final reply to a request. kUnavailable: the connection closed first.
   using Answered = std::function<void(Result<std::string>)>;
 
-  // on_record: takes each RECORD that comes before an answer.
+  // on_record: receives each RECORD that precedes a reply.
   RemoteBoltClient(BoltVersion version, const env::Clock& clock, std::function<void(std::string_view)> on_record)
       : version_(version), clock_(clock), on_record_(std::move(on_record)) {}
 
-  // The requests up to flush() follow, without waiting for the answers.
+  // Requests made before flush() are pipelined after the handshake.
   void open(std::shared_ptr<env::Connection> connection);
   void ask(std::string_view request, Answered done);
   void flush();
@@ -39,7 +39,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   void hang_up();
   bool has_ended() const { return connection_ == nullptr; }
   void pause_reading(bool pause) { pause ? connection_->pause_reading() : connection_->resume_reading(); }
-  // How long an answer has been waited for without a sign of life.
+  // How long the peer has been silent while a reply is pending.
   env::Duration silence(env::Duration now) const { return answers_.empty() ? env::Duration(0) : now - last_heard_; }
 
  private:
@@ -53,7 +53,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   const std::function<void(std::string_view)> on_record_;
   std::shared_ptr<env::Connection> connection_;
   std::string out_;
-  std::string handshake_;  // its answer, while incomplete
+  std::string handshake_;  // the handshake reply, while incomplete
   MessageReader reader_;
   std::deque<Answered> answers_;  // awaited, in order
   env::Duration last_heard_{0};

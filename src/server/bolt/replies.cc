@@ -67,7 +67,7 @@ struct CauseRow {
   GqlStatus status;
 };
 
-// The status of the cause behind a failure, found by the wording of our own messages. The first row that fits counts.
+// The status of the cause behind a failure, found by the wording of our own messages. The first matching row wins.
 constexpr CauseRow kCauses[] = {
     {"Variable `", "not defined", {"42N62", "error: syntax error or access rule violation - variable not defined"}},
     {"Variable `",
@@ -98,9 +98,9 @@ constexpr CauseRow kCauses[] = {
     {"Invalid Regex", "", {"22N11", "error: data exception - invalid argument"}},
 };
 
-// " (line 1, column 8 (offset: 7))" and the picture below it, at the end of a message.
+// " (line 1, column 8 (offset: 7))" and the query excerpt below it, at the end of a message.
 struct Place {
-  std::string_view words;  // what stands in front of it
+  std::string_view words;  // the text before the position
   uint32_t line = 0, column = 0, offset = 0;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the server answers. All append one whole chunked message to a buffer.
+// Server replies. Each function appends one complete chunked message to a buffer.
 
 #include <cstdint>
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace graft::server {
 
-// What kind of message it is: the tag of its structure.
+// The message type: its structure tag.
 enum class ReplyTag : uint8_t { kSuccess = 0x70, kRecord = 0x71, kIgnored = 0x7E, kFailure = 0x7F };
 
 void append_success(const graph::Map& metadata, std::string* out);

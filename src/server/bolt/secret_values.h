@@ -10,15 +10,15 @@
 
 namespace graft::server {
 
-// Overwrites the text of a value, for all that share it.
+// Overwrites a value's text, which affects every value that shares it.
 inline void wipe_text(const graph::Value& value) {
   if (value.type() != graph::ValueType::kString) return;
   const std::string_view text = value.as_string();
   wipe(const_cast<char*>(text.data()), text.size());
 }
 
-// The parameters of a statement that gives a password. Their texts are wiped when nobody holds this any more, so
-// whoever runs the statement does.
+// The parameters of a statement that contains a password. Their strings are wiped when the last reference is dropped,
+// so the code that runs the statement must hold one.
 class SecretParameters {
  public:
   explicit SecretParameters(std::vector<std::pair<std::string, graph::Value>> parameters)

@@ -11,7 +11,7 @@
 namespace graft::server {
 
 graph::Value stats_value(const graph::WriteCounters& counters);
-std::vector<std::string_view> counter_names();  // of the numbers in it
+std::vector<std::string_view> counter_names();  // the counters in stats_value()
 graph::Value plan_value(const cypher::PlanDescription& plan, bool profiled);
 // Adds "notifications" or, from 5.6 on, "statuses" to *metadata.
 void add_notifications(const std::vector<cypher::Notification>& notifications, BoltVersion version, bool has_columns,

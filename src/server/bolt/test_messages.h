@@ -1,6 +1,6 @@
 #pragma once
 
-// A Bolt client's words: its messages by their names, and what it hears.
+// Test helpers that build Bolt requests and parse the replies.
 
 #include <string>
 #include <string_view>

@@ -437,7 +437,7 @@ class Decoder {
     return Value::local_date_time({f[0].integer, static_cast<int32_t>(f[1].integer)});
   }
 
-  // Of the years that there are.
+  // The bounds of the supported year range.
   static int64_t first_day() { return graph::days_from_civil(-graph::kMaxYear, 1, 1); }
   static int64_t last_day() { return graph::days_from_civil(graph::kMaxYear, 12, 31); }
   static bool valid_moment(int64_t local_seconds, int64_t nanos) {

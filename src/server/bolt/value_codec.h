@@ -31,7 +31,7 @@ struct DecodeLimits {
 };
 
 // Reads one value. Accepts both forms of zoned date-times. Errors (kRequestInvalid): malformed, too deep, too many
-// values, a repeated map key, text that is not UTF-8, a structure that no parameter may be.
+// values, a repeated map key, text that is not UTF-8, a structure not allowed as a parameter.
 Result<graph::Value> decode_value(PackReader* in, DecodeLimits* limits);
 
 }  // namespace graft::server

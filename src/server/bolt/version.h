@@ -11,12 +11,12 @@ struct BoltVersion {
   auto operator<=>(const BoltVersion&) const = default;
 
   bool has_element_ids() const { return major >= 5; }
-  bool has_logon() const { return *this >= BoltVersion{5, 1}; }  // LOGON apart from HELLO
+  bool has_logon() const { return *this >= BoltVersion{5, 1}; }  // LOGON is separate from HELLO
   bool has_notification_filters() const { return *this >= BoltVersion{5, 2}; }
   bool has_telemetry() const { return *this >= BoltVersion{5, 4}; }
   bool has_gql_statuses() const { return *this >= BoltVersion{5, 6}; }  // "statuses" instead of "notifications"
   bool has_gql_failures() const { return *this >= BoltVersion{5, 7}; }
-  // BEGIN and RUN are told the database; the hint ssr.enabled.
+  // Replies to BEGIN and RUN name the database, and the ssr.enabled hint is sent.
   bool has_home_database() const { return *this >= BoltVersion{5, 8}; }
   bool has_vectors() const { return major >= 6; }
   bool has_uuids() const { return *this >= BoltVersion{6, 1}; }

@@ -5,9 +5,9 @@
 namespace graft::server {
 namespace {
 
-constexpr size_t kMostUnsent = 256 << 10;           // of answers; then the client has to read first
+constexpr size_t kMostUnsent = 256 << 10;           // response bytes; beyond this, wait for the client to read
 constexpr size_t kMostRead = 64 << 10;              // of later requests, while one is being answered
-constexpr size_t kFreeBodyBytes = size_t{1} << 20;  // longer bodies count in the memory of all statements
+constexpr size_t kFreeBodyBytes = size_t{1} << 20;  // larger bodies are charged to the statement memory pool
 
 std::string_view reason_of(int status) {
   switch (status) {
@@ -85,7 +85,7 @@ void HttpConnection::serve() {
     start_answer();
   }
   if (reading_body_) return take_body();
-  // Reading goes on while the client waits: only so is it noticed when it goes away.
+  // Keep reading while the client waits: it is the only way to detect a disconnect.
   const bool full = responder_ == nullptr || in_.size() > kMostRead;
   if (!over_) full ? connection_->pause_reading() : connection_->resume_reading();
 }
@@ -142,7 +142,7 @@ void HttpConnection::send(const HttpAnswer& answer) {
   answered();
 }
 
-// For a client that does not know chunks the body ends with the connection.
+// If the client does not support chunked encoding, closing the connection ends the body.
 void HttpConnection::begin(const HttpAnswer& head) {
   chunked_ = reader_.takes_chunks();
   stays_ = chunked_ && reader_.keeps_alive();
@@ -159,7 +159,7 @@ void HttpConnection::end() {
   answered();
 }
 
-// The responder has called this: it is destroyed when it has returned.
+// Called by the responder, so its destruction is deferred until it has returned.
 void HttpConnection::answered() {
   services_->io.post([weak = weak_from_this()] {
     const auto self = weak.lock();

@@ -24,7 +24,7 @@ class HttpConnection final : public env::ConnectionHandler,
   void on_sent() override;
   void on_closed(const Error& reason) override;
 
-  // For how long it has waited for its client; 0 while the client waits.
+  // Time spent waiting for the client; 0 while the client is waiting for a response.
   env::Duration idle(env::Duration now) const;
   void close() { end_connection(false); }
   void abort() override { end_connection(true); }
@@ -48,14 +48,14 @@ class HttpConnection final : public env::ConnectionHandler,
   const std::shared_ptr<env::Connection> connection_;
   const std::shared_ptr<const HttpServices> services_;
   const std::function<void()> closed_;
-  env::Duration active_;  // when the last request or answer passed
+  env::Duration active_;  // time of the last request or response
   env::HttpReader reader_;
   std::string in_;
   cypher::MemoryShare body_memory_;
-  std::shared_ptr<HttpResponder> responder_;  // of the present request
+  std::shared_ptr<HttpResponder> responder_;  // for the current request
   bool reading_body_ = false;
   bool chunked_ = false;
-  bool stays_ = false;  // after the present answer
+  bool stays_ = false;  // keep the connection open after the current response
   bool over_ = false;
 };
 

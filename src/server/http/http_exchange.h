@@ -1,7 +1,7 @@
 #pragma once
 
-// A request's answer: given at once, or by a responder that needs the request's body, waits, and sends piece by piece.
-// All on the io role.
+// HTTP responses. A response is either immediate, or comes from a responder that reads the request body, waits, and
+// streams its output. All on the io role.
 
 #include <memory>
 #include <string>
@@ -17,28 +17,28 @@ struct HttpAnswer {
   std::string headers = {};  // more headers, each ended by \r\n
 };
 
-// The way back to the client. It outlives the responder.
+// Sends the response to the client. Outlives the responder.
 class HttpReply {
  public:
   virtual ~HttpReply() = default;
-  virtual void read_body() = 0;  // HttpResponder::on_body follows, or the client's end
-  // One of these: the whole answer, or its head without the body, which write() and end() complete.
+  virtual void read_body() = 0;  // HttpResponder::on_body follows, unless the client disconnects
+  // Call one of these: send the whole response, or only its head, followed by write() and end().
   virtual void send(const HttpAnswer& answer) = 0;
   virtual void begin(const HttpAnswer& head) = 0;
   virtual void write(std::string_view piece) = 0;
   virtual void end() = 0;
-  virtual void abort() = 0;  // the client sees that the answer is not whole
+  virtual void abort() = 0;  // the client sees a truncated response
   virtual size_t unsent_bytes() const = 0;
   virtual std::string peer() const = 0;  // "address:port"
 };
 
-// Destroyed when the answer is complete, or when the client has gone before that.
+// Destroyed when the response is complete or the client disconnects.
 class HttpResponder {
  public:
   virtual ~HttpResponder() = default;
-  // kOutOfMemory: there was no room for it.
+  // kOutOfMemory: not enough memory for the body.
   virtual void on_body(Result<std::string> body) = 0;
-  virtual void on_sent() = 0;  // the client has taken all that was written
+  virtual void on_sent() = 0;  // all output has been sent to the client
 };
 
 }  // namespace graft::server

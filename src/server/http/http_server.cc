@@ -12,7 +12,7 @@ namespace {
 
 constexpr env::Duration kHttpSweepInterval = std::chrono::seconds(1);
 constexpr env::Duration kMostIdle = std::chrono::seconds(30);  // for a request, a client that reads, keep-alive
-constexpr size_t kMostConnections = 1024;                      // then the one that has been idle longest goes
+constexpr size_t kMostConnections = 1024;                      // beyond this, the longest-idle connection is closed
 
 }  // namespace
 
@@ -21,7 +21,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
 
   const std::shared_ptr<const HttpServices> services;
   std::unique_ptr<env::Listener> listener;
-  // The io role's.
+  // Io role only.
   std::map<uint64_t, std::weak_ptr<HttpConnection>> connections;
   uint64_t next_number = 1;
   bool stopped = false;
@@ -48,7 +48,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
     return all;
   }
 
-  // False: all clients wait for answers.
+  // Returns false if every client is waiting for a response.
   bool end_idlest() {
     const env::Duration now = services->clock.monotonic();
     const auto all = open();

@@ -14,14 +14,14 @@
 
 namespace graft::server {
 
-// What all connections share; whatever it refers to outlives them.
+// Services shared by all connections. The referenced objects outlive the connections.
 struct HttpServices {
   env::TaskRunner& io;
   env::Clock& clock;
-  cypher::MemoryPool* memory = nullptr;  // long bodies count in it
-  // For GET; HEAD gets the same headers. Other methods are refused before.
+  cypher::MemoryPool* memory = nullptr;  // charged for large bodies
+  // Handles GET; HEAD gets the same headers. Other methods are rejected earlier.
   std::function<HttpAnswer(const env::HttpReader& request)> answer;
-  // Asked first, for any method. Null: the request is not for a responder.
+  // Tried first, for any method. Returns null if no responder handles the request.
   std::function<std::shared_ptr<HttpResponder>(const env::HttpReader& request, HttpReply& reply)> respond;
 };
 
@@ -32,11 +32,11 @@ class HttpServer {
                                                    const env::Address& address, const env::TlsFiles* tls);
   ~HttpServer();  // after the io role has ended
 
-  // No new connections; ends the open ones. Any thread; the rest happens on the io role.
+  // Stops accepting connections and closes the open ones. Any thread; the rest happens on the io role.
   void stop();
 
  private:
-  struct Shared;  // outlives the server in what is posted
+  struct Shared;  // posted tasks may keep it alive after the server
   explicit HttpServer(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
   std::shared_ptr<Shared> shared_;
 };

@@ -16,11 +16,11 @@ namespace graft::server {
 
 struct HttpTransaction {
   std::string id;
-  std::string login;  // a digest of what its client has logged in with
+  std::string login;  // a digest of the client's credentials
   std::string database;
   std::unique_ptr<LocalBoltClient> client;
   env::Duration used{0};  // when its last request ended
-  bool busy = true;       // a request works with it
+  bool busy = true;       // in use by a request
 };
 
 class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
@@ -31,10 +31,10 @@ class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
   HttpTransactions(env::TaskRunner& io, const env::Clock& clock, env::Random& random)
       : io_(io), clock_(clock), random_(random) {}
 
-  // A new one, busy. kOverloaded: too many are open.
+  // Creates a transaction, marked busy. kOverloaded: too many are open.
   Result<std::shared_ptr<HttpTransaction>> add(std::string login, std::string database,
                                                std::unique_ptr<LocalBoltClient> client);
-  // Makes it busy. kTransactionNotFound, also for others than its client; kRequestInvalid: it is busy.
+  // Marks it busy. kTransactionNotFound: unknown, or owned by another client. kRequestInvalid: already busy.
   Result<std::shared_ptr<HttpTransaction>> take(const std::string& id, const std::string& login,
                                                 const std::string& database);
   void put_back(const std::shared_ptr<HttpTransaction>& transaction);

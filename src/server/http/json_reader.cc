@@ -118,7 +118,7 @@ constexpr std::pair<std::string_view, ValueType> kTemporalTypes[] = {
     {"Duration", ValueType::kDuration},
 };
 
-// Nothing: the text is no such value, or there is no such type.
+// Returns nullopt if the type is unknown or the text is invalid for it.
 std::optional<Value> value_of_text(std::string_view type, const std::string& text) {
   int64_t integer = 0;
   double number = 0;

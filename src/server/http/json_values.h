@@ -17,10 +17,10 @@ enum class JsonForm : uint8_t { kPlain, kTyped };
 
 // Appends the next value of `in`, as a RECORD holds it, to *out.
 void append_json(PackReader* in, JsonForm form, std::string* out);
-// Text with its quotes.
+// Appends a quoted JSON string.
 void append_json_text(std::string_view text, std::string* out);
 
-// What a JSON text says: objects become maps. kRequestInvalid, with the place.
+// Parses JSON; objects become maps. kRequestInvalid: the message gives the position.
 Result<graph::Value> parse_json(std::string_view text);
 // The value that typed JSON stands for, after parse_json. kRequestInvalid.
 Result<graph::Value> value_of_typed(const graph::Value& typed);

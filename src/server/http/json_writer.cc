@@ -36,7 +36,7 @@ struct NamedText {
   std::string text;
 };
 
-// Of what is neither an entity nor a JSON type.
+// For values that are neither entities nor JSON types.
 NamedText named_text(const Value& value) {
   switch (value.type()) {
     case ValueType::kDate: return {"Date", graph::iso_text(value.as_date())};
@@ -185,7 +185,7 @@ class JsonWriter {
     write_relationship(id, start, end, &type);
   }
 
-  // type: the reader in front of the type and the properties.
+  // type: a reader positioned at the type and the properties.
   void write_relationship(std::string_view id, std::string_view start, std::string_view end, PackReader* type) {
     open("Relationship");
     out_ += '{';
@@ -205,7 +205,7 @@ class JsonWriter {
   }
 
   struct Part {             // of a path
-    PackReader fields;      // in front of a node's fields, or of a relationship's type
+    PackReader fields;      // positioned at a node's fields or a relationship's type
     std::string_view id{};  // element id
   };
 

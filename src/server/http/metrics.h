@@ -1,6 +1,6 @@
 #pragma once
 
-// The answer to /metrics: what is counted all along (MemberMetrics, ClientMetrics), and what is looked up when asked.
+// The /metrics response: running counters (MemberMetrics, ClientMetrics) and values sampled on request.
 
 #include <functional>
 #include <memory>

@@ -8,9 +8,9 @@
 
 namespace graft::server {
 
-// Without authentication, any web site could run statements through the browser of somebody who reaches this server.
-// So pages are served only if they come from the browser's own machine, from a member, or from the IP address that they
-// ask. A name that equals the Host header is not enough: its owner can point it here (DNS rebinding).
+// Without authentication, any web site could run statements through the browser of anyone who can reach this server. So
+// requests are accepted only from pages loaded from the browser's own machine, from a member, or from the IP address
+// being requested. A name that equals the Host header is not enough: its owner can point it here (DNS rebinding).
 //
 // origin, host: the request's headers; only browsers must send an Origin. kForbidden names the remedy.
 Status check_origin(std::string_view origin, std::string_view host, const std::vector<replication::Member>& members);

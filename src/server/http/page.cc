@@ -37,7 +37,7 @@ Page::Page(env::FileSystem& files, const std::string& folder) {
 bool Page::read_folder(env::FileSystem& files, const std::string& folder) {
   Result<std::string> index = files.read_file(folder + "/" + std::string(kIndex));
   if (!index.ok() || index->find(kTitle) == std::string::npos) return false;
-  for (const std::string prefix : {"", "assets/"}) {  // what the page's build makes
+  for (const std::string prefix : {"", "assets/"}) {  // the layout of the page's build output
     const auto names = files.list(folder + "/" + prefix);
     if (!names.ok()) continue;
     for (const std::string& name : *names) {

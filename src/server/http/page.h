@@ -13,7 +13,7 @@ namespace graft::server {
 
 struct PageFile {
   std::string_view name;     // "index.html", "assets/index-5a3f.js"
-  std::string_view content;  // compressed by gzip, but index.html
+  std::string_view content;  // gzip-compressed, except index.html
 };
 
 // Made by cmake/page.py. Empty when the program was built without Node.

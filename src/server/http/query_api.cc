@@ -10,7 +10,7 @@
 namespace graft::server {
 namespace {
 
-// The answer is sent already.
+// A responder for a request that has already been answered.
 class Answered final : public HttpResponder {
  public:
   void on_body(Result<std::string>) override {}
@@ -63,7 +63,7 @@ std::optional<ResponseFormat> read_type(std::string_view type) {
   return std::nullopt;
 }
 
-// The first one that we know.
+// Returns the first supported media type.
 std::optional<ResponseFormat> read_accept(std::string_view accept) {
   if (accept.empty()) return read_type("*/*");
   for (const std::string_view type : split(accept, ',')) {

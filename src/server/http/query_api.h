@@ -1,7 +1,7 @@
 #pragma once
 
-// Neo4j's Query API: POST /db/{database}/query/v2, and transactions below /tx. docs/http.md describes it for people,
-// openapi.json for programs.
+// Neo4j's Query API: POST /db/{database}/query/v2, and transactions below /tx. docs/http.md documents it; openapi.json
+// is the machine-readable specification.
 
 #include <memory>
 #include <string>

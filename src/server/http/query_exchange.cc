@@ -14,7 +14,7 @@ namespace {
 using graph::Value;
 
 constexpr size_t kShortBody = 16 << 10;     // longer ones are read on a worker
-constexpr size_t kShortAnswers = 16 << 10;  // likewise converted
+constexpr size_t kShortAnswers = 16 << 10;  // longer ones are converted on a worker
 constexpr size_t kHeldBack = 64 << 10;      // a shorter response is sent whole, with the status that fits
 constexpr size_t kMostUnsentJson = 256 << 10;
 
@@ -49,7 +49,7 @@ QueryExchange::QueryExchange(const QueryApiServices& services, QueryHead head, H
       reply_(reply),
       response_(std::make_shared<QueryResponse>(head_.response)) {}
 
-// Whoever goes away in the middle of a transaction's request does not know what it has done: it is rolled back.
+// A client that disconnects mid-request cannot know the request's effects, so its transaction is rolled back.
 QueryExchange::~QueryExchange() {
   if (transaction_ != nullptr) services_.transactions->remove(transaction_->id);
 }
@@ -176,7 +176,7 @@ void QueryExchange::pass_on() {
   if (reply_.unsent_bytes() <= kMostUnsentJson) client().read_on();
 }
 
-// False: it was the last one.
+// Returns false after the last reply.
 bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
   if (answer.tag != ReplyTag::kSuccess) {
     fail(text_in(answer.metadata, "code"), std::string(text_in(answer.metadata, "message")));

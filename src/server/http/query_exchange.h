@@ -1,8 +1,8 @@
 #pragma once
 
-// One request to the Query API, from its head to the end of its answer. It logs in, reads the body, asks a session of
-// its own or that of its transaction, and passes the answers on as fast as the client takes them. Io role; long texts
-// are converted on a worker.
+// Handles one Query API request from start to finish. Logs in, reads the body, sends Bolt requests to its own session
+// or its transaction's, and streams the replies as fast as the client reads them. Io role; large payloads are converted
+// on a worker.
 
 #include <deque>
 #include <memory>
@@ -23,18 +23,18 @@ struct QueryApiServices {
   const env::Clock& clock;
   LocalBoltClient::Accept accept;
   std::shared_ptr<HttpTransactions> transactions;
-  std::string affinity;  // tells this member from others, in the header neo4j-cluster-affinity
+  std::string affinity;  // identifies this member in the neo4j-cluster-affinity header
 };
 
-// What a request's path and method ask for.
+// The operation selected by a request's path and method.
 struct QueryRoute {
   enum class Kind : uint8_t { kQuery, kBegin, kContinue, kCommit, kRollback };
   Kind kind = Kind::kQuery;
   std::string database;
-  std::string transaction;  // but for kQuery and kBegin
+  std::string transaction;  // unused for kQuery and kBegin
 };
 
-// The head of a request, as far as it matters.
+// The relevant parts of a request's head.
 struct QueryHead {
   QueryRoute route;
   std::string authorization, user_agent;
@@ -53,7 +53,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
 
  private:
   using Kind = QueryRoute::Kind;
-  enum class Step : uint8_t { kHello, kLogon, kBegin, kRun, kPull, kEnd };  // what an answer is to
+  enum class Step : uint8_t { kHello, kLogon, kBegin, kRun, kPull, kEnd };  // the request that a reply belongs to
 
   void log_in();
   void take_transaction();
@@ -75,9 +75,9 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   const std::string login_;  // a digest of the authorization
   HttpReply& reply_;
   std::unique_ptr<LocalBoltClient> client_;       // until it belongs to a transaction
-  std::shared_ptr<HttpTransaction> transaction_;  // busy for us
-  std::deque<Step> asked_;                        // and not answered
-  std::shared_ptr<QueryResponse> response_;       // a worker's while converting_
+  std::shared_ptr<HttpTransaction> transaction_;  // marked busy by this exchange
+  std::deque<Step> asked_;                        // requests awaiting a reply
+  std::shared_ptr<QueryResponse> response_;       // owned by a worker while converting_
   bool with_counters_ = false;
   graph::Map summary_;
   bool converting_ = false;

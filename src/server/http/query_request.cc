@@ -20,7 +20,7 @@ Error bad_field(std::string_view name, std::string_view wanted) {
 struct FieldShape {
   std::string_view name;
   ValueType type;
-  std::string_view wanted;   // for people
+  std::string_view wanted;   // for error messages
   std::string_view extra{};  // its name in Bolt, if it is passed on as it is
 };
 constexpr FieldShape kFields[] = {

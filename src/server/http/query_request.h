@@ -1,6 +1,6 @@
 #pragma once
 
-// What a request to the Query API asks, as Bolt's messages have it. Source: neo4j.com/docs/query-api.
+// A Query API request, translated into Bolt message fields. Source: neo4j.com/docs/query-api.
 
 #include <string>
 #include <string_view>
@@ -18,7 +18,7 @@ struct QueryRequest {
   bool with_counters = false;
 };
 
-// body: empty, or a JSON object in this form. kRequestInvalid: names the field and what it takes.
+// body: empty, or a JSON object in this form. kRequestInvalid: names the field and its expected type.
 Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database);
 
 // LOGON's field, from the Authorization header; empty: no login. kUnauthorized: the header cannot be read.

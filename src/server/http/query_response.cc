@@ -87,7 +87,7 @@ void QueryResponse::read(std::string_view answers) {
     if (tag == ReplyTag::kRecord) {
       if (events_) begin_event("Record");
       if (!events_ && std::exchange(had_rows_, true)) text_ += ',';
-      // A row is a list of values, and no value itself.
+      // A row is a list of values, not a value itself.
       text_ += '[';
       const uint32_t columns = in.next().size;
       for (uint32_t i = 0; i < columns; ++i) {

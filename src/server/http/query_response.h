@@ -1,7 +1,7 @@
 #pragma once
 
-// The body of a response of the Query API, made from a session's answers while they come: one JSON object, or a line
-// for each event. One thread at a time. Source: neo4j.com/docs/query-api, "Query the database" and "Streaming results".
+// Builds a Query API response body from a session's replies as they arrive: one JSON object, or a line for each event.
+// One thread at a time. Source: neo4j.com/docs/query-api, "Query the database" and "Streaming results".
 
 #include <string>
 #include <string_view>
@@ -24,7 +24,7 @@ class QueryResponse {
  public:
   explicit QueryResponse(const ResponseFormat& format) : form_(format.form), events_(format.events) {}
 
-  // Takes answers in chunks, as they were sent. Rows become text; the other answers are kept.
+  // Consumes chunked Bolt replies. Rows are converted to text; other replies are kept.
   void read(std::string_view answers);
   struct Answer {
     ReplyTag tag = ReplyTag::kSuccess;
@@ -54,7 +54,7 @@ class QueryResponse {
   bool had_rows_ = false;
 };
 
-// The members that tell of a statement, from the last answer to it.
+// The JSON members that summarize a statement, built from its final reply.
 graph::Map response_summary(const graph::Map& metadata, bool with_counters);
 
 }  // namespace graft::server

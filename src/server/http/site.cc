@@ -30,7 +30,7 @@ std::string address_text(const replication::Member& member) {
 
 HttpAnswer Site::answer(const env::HttpReader& request) const {
   const std::string_view path = request.path();
-  // With the name by which the client knows this machine; a client that gives none gets the configured one.
+  // Use the host name sent by the client, or the configured one if it sent none.
   const std::string host = request.host();
   const std::string bolt =
       host.empty() ? address_text(own_member(sources_.config)) : fmt::format("{}:{}", host, sources_.config.bolt_port);
@@ -65,7 +65,7 @@ HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name
             name.empty() ? "This program was built without the browser page: it needs Node 20.\n"
                          : "There is nothing here.\n"};
   }
-  // Names below assets/ hold a hash of what is in the file.
+  // File names under assets/ contain a content hash.
   std::string headers = fmt::format(
       "ETag: {}\r\nCache-Control: {}\r\nContent-Security-Policy: {}\r\n"
       "Referrer-Policy: no-referrer\r\nVary: Accept\r\n",

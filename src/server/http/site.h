@@ -1,7 +1,7 @@
 #pragma once
 
-// What a member answers over HTTP: the browser page, the discovery document, its health and its metrics.
-// docs/operations.md and docs/browser.md describe it for people.
+// A member's HTTP endpoints: the browser page, the discovery document, its health and its metrics. docs/operations.md
+// and docs/browser.md describe them.
 
 #include "replication/replica.h"
 #include "server/config.h"
@@ -20,11 +20,11 @@ class Site {
   };
   Site(Sources sources, Page page) : sources_(std::move(sources)), page_(std::move(page)) {}
 
-  // On the io role; short.
+  // Io role; returns quickly.
   HttpAnswer answer(const env::HttpReader& request) const;
 
  private:
-  // bolt, http: where this member is, as the client has to write it.
+  // bolt, http: this member's addresses as seen by the client.
   static HttpAnswer discovery(const std::string& bolt, const std::string& http);
   HttpAnswer page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const;
   std::string policy(const std::string& bolt) const;

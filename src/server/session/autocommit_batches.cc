@@ -1,5 +1,5 @@
 // CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica commits the batch, and
-// then the statement goes on.
+// then the statement resumes.
 
 #include "server/session/autocommit_statement.h"
 
@@ -51,7 +51,7 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
   position_ = version.position;
   auto work = [self = shared_from_this(), version = std::move(version)]() -> Status {
     auto batches = std::make_unique<ReplicaBatches>(self->setting_);
-    if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: told before anything runs
+    if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: fail before running
     auto view =
         std::make_shared<graph::GraphView>(graph::GraphView(version.version).restricted(self->setting_.read_access()));
     if (view->catalog().version() != self->catalog_version_) {

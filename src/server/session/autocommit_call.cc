@@ -16,7 +16,7 @@ namespace {
 using graph::Value;
 using replication::CommitOutcome;
 
-// One short transaction of a procedure that changes everything of a label, so that others do not wait for all of it.
+// One short transaction of a label-wide bulk change. Splitting the change keeps it from blocking other writers.
 class BulkChangeStep final : public replication::ClientWrite {
  public:
   BulkChangeStep(std::shared_ptr<const cypher::BatchedChange> change, cypher::BatchPosition from,
@@ -37,7 +37,7 @@ class BulkChangeStep final : public replication::ClientWrite {
   const StatementSetting setting_;
 };
 
-// Puts back what a bulk change that has failed must not leave behind.
+// Cleans up after a failed bulk change.
 class BulkChangeCleanup final : public replication::ClientWrite {
  public:
   BulkChangeCleanup(std::shared_ptr<const cypher::BatchedChange> change, std::string user)
@@ -94,7 +94,7 @@ void AutocommitStatement::run_server_call() {
   when_leader_known([self = shared_from_this()] { self->run_bulk_change({}); });
 }
 
-// For the replica to call back when a call is done that returns no rows.
+// Returns the replica's completion callback for a call that yields no rows.
 std::function<void(Status)> AutocommitStatement::call_ended(RequestFlow::Wait wait) {
   return flow_.callback<void>(wait, [self = shared_from_this()](Status status) {
     self->result_ = std::make_shared<StatementResult>(self->setting_, self->prepared_, self->statement_.canceller);

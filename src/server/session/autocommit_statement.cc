@@ -21,9 +21,9 @@ void AutocommitStatement::run(Done done) {
 
 // ---- planning and reading ----
 
-// On the io role if that is enough: handing a short statement to a worker and back costs more than running it.
+// Runs on the io role if possible: handing a short statement to a worker and back costs more than running it.
 void AutocommitStatement::start(replication::ReadVersion version) {
-  const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // its client may drop it when it is told
+  const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // the client's callback may release it
   const Result<bool> here = start_at(version, RunOn::kIo);
   if (!here.ok()) return finish(here.error());
   if (*here) return started();
@@ -52,7 +52,7 @@ Result<bool> AutocommitStatement::start_at(const replication::ReadVersion& versi
     catalog_version_ = now;
   }
   const cypher::PreparedQuery& query = *prepared_;
-  // An administrator may ask the server why nothing works: that waits for nothing.
+  // Queries about the server never wait, so that an administrator can diagnose an outage.
   if (version.doubtful && !query.asks_server()) return unavailable_error(services_.replica);
   if (is_system_database(extra_.database)) GRAFT_TRY(check_runs_on_system(query, statement_.text));
   position_ = version.position;
@@ -88,7 +88,7 @@ std::optional<AuditEvent> AutocommitStatement::audited() const {
   return audited_as(services_.audit, prepared_.get(), may_change ? std::string_view(call_->procedure) : "");
 }
 
-// Whether the server's settings let the statement go on.
+// Checks that the server's settings allow the statement.
 Status AutocommitStatement::check_allowed() const {
   if (setting_.must_change_password() && !prepared_->changes_own_password()) return password_expired_error();
   if (services_.audit == nullptr) return {};
@@ -96,11 +96,11 @@ Status AutocommitStatement::check_allowed() const {
   return event && is_change(*event) ? services_.audit->check_writable() : Status();
 }
 
-// The client gets its answer when what has to be recorded is.
+// Replies to the client once any required audit entry is recorded.
 void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
   const std::optional<AuditEvent> event = audited();
-  // What was meant for the leader is recorded there.
+  // Statements meant for the leader are audited there.
   if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader && !has_committed()))
     return done(std::move(status));
   const AuditEntry entry = audit_entry(*event, setting_.user, setting_.client, statement_.text, status);
@@ -116,7 +116,7 @@ void AutocommitStatement::finish(Status status) {
                                                                  })] { recorded({}); });
 }
 
-// For a bookmark, or in access mode WRITE for ReadIndex.
+// Waits for a bookmark or, in access mode WRITE, for ReadIndex.
 void AutocommitStatement::await_version() {
   awaited_ = true;
   auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {

@@ -1,13 +1,13 @@
 #pragma once
 
-// A statement outside of a transaction, from its text to its last row. One of these happens to it:
+// An autocommit statement, from its text to its last row. There are four kinds:
 //
-//   a read        begins on the newest version; or, if its client has to see more than that, on one that is waited for
-//   a write       runs on the lane; its rows are there when it is committed
+//   a read        starts on the newest version, or waits for a later one if its client must see more
+//   a write       runs on the lane; its rows are available once it commits
 //   IN TRANSACTIONS   runs beside the lane and commits batch by batch, while its rows are fetched
-//   a server call     is no Cypher: membership, passwords, waiting for indexes, changes of everything that has a label
+//   a server call     runs outside Cypher: membership, passwords, waiting for indexes, label-wide bulk changes
 //
-// Io role, unless a method says otherwise. What a worker runs keeps the statement alive.
+// Io role, unless a method says otherwise. Worker tasks keep the statement alive.
 
 #include <functional>
 #include <memory>
@@ -28,23 +28,23 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
  public:
   using Done = std::function<void(Status)>;
 
-  // flow: of the client that waits for it; outlives every wait.
+  // flow: the waiting client's; must outlive every wait.
   AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement, TransactionExtra extra);
 
   // Calls back when rows can be fetched: the first ones of a read, or all of a write.
   void run(Done done);
-  // Calls back when about so many more rows, or bytes of them, wait in the result, or at its end.
+  // Calls back when about `rows` more rows or `bytes` more bytes are buffered, or the result ends.
   void produce(size_t rows, size_t bytes, Done done);
 
   const std::shared_ptr<StatementResult>& result() const { return result_; }
-  // What its user may do, as it was when the statement began.
+  // The user's rights when the statement began.
   const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
-  // Of what was read or committed.
+  // The bookmark of the version read or committed.
   std::string bookmark() const { return result_->committed().value_or(position_).bookmark(); }
   bool has_committed() const { return result_ != nullptr && result_->committed(); }  // a batch
   uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
 
-  // Ends it from outside, between two fetches: what it holds is freed. over() then says why.
+  // Aborts the statement between fetches and frees its resources. over() then returns the reason.
   void end(Error why);
   const std::optional<Error>& over() const { return over_; }
 
@@ -86,9 +86,9 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   const TransactionExtra extra_;
   Done done_;
 
-  bool awaited_ = false;  // the version that it is given now was waited for
+  bool awaited_ = false;  // has already waited for its version
   Prepared prepared_;
-  uint64_t catalog_version_ = 0;  // that it was prepared with
+  uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
   std::optional<cypher::ServerCall> call_;
   std::shared_ptr<StatementResult> result_;  // null: there is nothing to fetch yet
   replication::Position position_;           // of the version that was read, or of the commit

@@ -8,10 +8,10 @@
 
 namespace graft::server {
 
-// Lets the session, or an administrator, stop what a worker or the lane runs. Any thread.
+// Lets the session, or an administrator, cancel work on a worker or the lane. Any thread.
 class Canceller {
  public:
-  // Cancels it at once when cancel() was called before.
+  // Cancels the execution immediately if cancel() has already been called.
   void attach(std::shared_ptr<cypher::Execution> execution) {
     MutexLock lock(mutex_);
     execution_ = std::move(execution);
@@ -24,7 +24,7 @@ class Canceller {
     why_ = why;
     if (execution_ != nullptr) execution_->cancel(why);
   }
-  // Nothing: it was not cancelled.
+  // nullopt if not cancelled.
   std::optional<Error> error() const {
     MutexLock lock(mutex_);
     if (!why_) return std::nullopt;
@@ -33,7 +33,7 @@ class Canceller {
   }
 
   bool cancelled() const { return error().has_value(); }
-  // What the statement holds now.
+  // The statement's current memory use.
   uint64_t memory_bytes() const {
     MutexLock lock(mutex_);
     return execution_ == nullptr ? 0 : execution_->memory_bytes();

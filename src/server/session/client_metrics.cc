@@ -21,7 +21,7 @@ ClientMetrics::ClientMetrics()
                          .Help("How long statements took: reads until their first rows, writes until their commit.")
                          .Register(registry_);
   for (size_t i = 0; i < kKinds.size(); ++i) statements_[i] = &statements.Add({{"kind", kKinds[i]}}, kStatementBounds);
-  // What alerts and dashboards ask for exists from the start, so that the first one counts too.
+  // Create the series used by alerts and dashboards up front, so that their first increment is seen.
   for (ErrorCode code : {ErrorCode::kConflict, ErrorCode::kUnauthorized, ErrorCode::kAuthRateLimit})
     failures_.Add({{"code", std::string(neo4j_status(code))}});
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// What clients ask and how it ends, for Prometheus. Any role; counting takes some nanoseconds.
+// Prometheus metrics for client requests and their outcomes. Any role; an update takes a few nanoseconds.
 
 #include <prometheus/counter.h>
 #include <prometheus/histogram.h>
@@ -22,7 +22,7 @@ class ClientMetrics {
   void answered(cypher::QueryType type, env::Duration took) {
     statements_[static_cast<size_t>(type)]->Observe(std::chrono::duration<double>(took).count());
   }
-  void failed(ErrorCode code);  // a client was told of it
+  void failed(ErrorCode code);  // an error was returned to a client
 
   const prometheus::Collectable& registry() const { return registry_; }
 

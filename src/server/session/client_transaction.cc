@@ -9,8 +9,8 @@ namespace graft::server {
 namespace {
 
 constexpr int kMostRenewals = 3;  // of one statement
-// For a member that does not lead to begin a transaction that may write: its disk may hang, and another member is soon
-// asked.
+// Time limit for a non-leader to begin a transaction that may write. Its disk may hang, and the client should soon try
+// another member.
 constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
 
 Error leadership_lost() {
@@ -74,7 +74,7 @@ void ClientTransaction::begin_read(bool linearizable) {
                          flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-// An administrator asks why there is no leader, and drivers ask within transactions.
+// Lets an administrator find out why there is no leader: drivers send such queries inside transactions.
 void ClientTransaction::begin_without_leader(const Error& reason) {
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version) return begun_(reason);
@@ -93,7 +93,7 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
 
 // ---- statements ----
 
-// The graph stays as it was when the transaction began, but what was taken from its user since is in force.
+// The transaction keeps its version of the graph, but privileges revoked since it began take effect.
 Status ClientTransaction::renew_rights() {
   if (setting_.rights == nullptr) return {};
   const replication::ReadVersion newest = services_.replica.applied();
@@ -101,7 +101,7 @@ Status ClientTransaction::renew_rights() {
   return server::renew_rights(graph::GraphView(newest.version), extra_.database, &setting_);
 }
 
-// What the user sees of the graph. Keeps it alive.
+// The graph as visible to the user. The view keeps the graph alive.
 std::shared_ptr<const graph::GraphView> ClientTransaction::seen() const {
   const graph::GraphView& all = graph_->view().everything();
   const std::shared_ptr<const graph::ReadAccess> access = setting_.read_access();
@@ -121,7 +121,7 @@ void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<
     statement->timeout = std::max(env::Duration(std::chrono::milliseconds(1)), deadline_ - services_.clock.monotonic());
     statement->timeout_code = limit_.code;
   }
-  const std::shared_ptr<ClientTransaction> self = shared_from_this();  // its client may drop it when it is told
+  const std::shared_ptr<ClientTransaction> self = shared_from_this();  // the client's callback may release it
   auto step = std::make_shared<Step>();
   step->statement = std::move(statement);
   step->done = std::move(done);
@@ -161,7 +161,7 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   return true;
 }
 
-// Waits for indexes, or is a bulk change, which then is a write like others.
+// Waits for indexes, or runs a bulk change as an ordinary write.
 Status ClientTransaction::run_call(Step& step, const Prepared& prepared) {
   const graph::GraphView& view = graph_->view();
   auto call =
@@ -169,7 +169,7 @@ Status ClientTransaction::run_call(Step& step, const Prepared& prepared) {
   if (auto* error = std::get_if<cypher::QueryError>(&call)) return to_error(*error);
   const auto& server_call = std::get<cypher::ServerCall>(call);
   if (server_call.waits_for_indexes()) {
-    // Of the transaction's own indexes nothing is known before its commit.
+    // The state of indexes created by this transaction is unknown until it commits.
     const replication::ReadVersion applied = services_.replica.applied();
     GRAFT_TRY_ASSIGN(step.wait, index_wait(server_call, graph::GraphView(applied.version).catalog()));
     return {};
@@ -185,7 +185,7 @@ Status ClientTransaction::run_write(Step& step) {
   if (graph_->writer == nullptr) return not_leader_error(services_.replica);
   const auto event = audited_as(services_.audit, step.result->prepared().get(), "");
   if (services_.audit != nullptr && event && is_change(*event)) GRAFT_TRY(services_.audit->check_writable());
-  // What is still being read must not see what is written now.
+  // Open results must not see this write.
   for (auto& [number, open] : results_) GRAFT_TRY(open->produce_all(step.statement->canceller.get()));
   return step.result->run_write(*step.statement, graph_->writer->graph(), &changes_);
 }
@@ -231,15 +231,15 @@ void ClientTransaction::await_indexes(std::shared_ptr<Step> step) {
                                  flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-// ---- going on from a newer version ----
+// ---- continuing on a newer version ----
 
-// Nothing may be open that reads the transaction's present version.
+// No open result may be reading the transaction's current version.
 bool ClientTransaction::can_renew(const Step& step) const {
   return step.renewals < kMostRenewals && results_.empty() && history_->complete();
 }
 
-// Others are changing what the statement used, and its client has not been told anything of it yet. So the transaction
-// waits for them and goes on from the newest version, if what its client was told before holds there too.
+// Other transactions are changing data that the statement used, and none of its output has been sent yet. The
+// transaction waits for them and continues on the newest version, provided its earlier replies still hold there.
 void ClientTransaction::renew(std::shared_ptr<Step> step) {
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
   ++step->renewals;
@@ -260,7 +260,7 @@ void ClientTransaction::renew(std::shared_ptr<Step> step) {
 Result<bool> ClientTransaction::run_renewed(Step& step, std::unique_ptr<replication::ExplicitTransaction> writer) {
   step.in_turn = true;
   writer->graph().repeat_ids(graph_->writer->graph().given_ids());  // its client may know them
-  if (!history_->run(writer->graph(), false).ok()) return true;     // goes on as it is, and its commit will tell
+  if (!history_->run(writer->graph(), false).ok()) return true;     // continue as is; the commit decides
   writer->take_turn({}, false);
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(writer);
@@ -290,7 +290,7 @@ void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t 
 
 // ---- the end ----
 
-// Calls `done` when the changes that have to be recorded are.
+// Calls `done` once the audited changes are recorded.
 std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
     std::function<void(Result<replication::Position>)> done) {
   if (entries_.empty()) return done;

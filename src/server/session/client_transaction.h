@@ -1,10 +1,10 @@
 #pragma once
 
-// An explicit transaction, from BEGIN to COMMIT or ROLLBACK: the graph that it works on, its open results, and what its
-// client has been told, so that it can be repeated on a newer version when others get in its way (ADR 0008).
+// An explicit transaction, from BEGIN to COMMIT or ROLLBACK: the graph that it works on, its open results, and its
+// history, so that it can be replayed on a newer version after a conflict (ADR 0008).
 //
-// Io role, unless a method says otherwise. While a worker runs for it, all of it but over() is the worker's; what the
-// worker runs keeps it alive. Whoever is done with it lets a worker destroy it: there may be much to free.
+// Io role, unless a method says otherwise. A running worker task keeps the transaction alive and has exclusive access
+// to everything but over(). Destroy it on a worker: there may be a lot of memory to free.
 
 #include <functional>
 #include <map>
@@ -22,35 +22,35 @@ namespace graft::server {
 
 class ClientTransaction : public std::enable_shared_from_this<ClientTransaction> {
  public:
-  // flow: of the client that waits for it; outlives every wait.
+  // flow: the waiting client's; must outlive every wait.
   ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra);
 
-  // Gives this transaction, ready for statements. On the leader it may write. Elsewhere it reads a linearizable
+  // Receives this transaction, ready for statements. On the leader it may write. Elsewhere it reads a linearizable
   // version, and its writes fail and name the leader.
   using Begun = std::function<void(Result<std::shared_ptr<ClientTransaction>>)>;
   void begin(Begun done);
   const TransactionExtra& extra() const { return extra_; }
   const TimeLimit& time_limit() const { return limit_; }  // from now on
 
-  // Runs a statement until its first rows are there, or all rows of a write. Gives the result's number.
+  // Runs a statement until its first rows are ready, or all rows of a write. Calls back with the result's number.
   void run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done);
   // Null: there is no such result, or it was closed.
   std::shared_ptr<StatementResult> result(int64_t number) const;
-  // What its user may do, as it was when the last statement began.
+  // The user's rights when the last statement began.
   const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
   int64_t last_result() const { return next_result_ - 1; }
-  // False: there is nothing to fetch, nor an error to be told.
+  // False if there are no rows to fetch and no error to report.
   bool has_results() const { return over_ || !results_.empty(); }
-  // Calls back when about so many more rows, or bytes of them, wait in the result, or at its end.
+  // Calls back when roughly the given number of further rows or bytes is buffered, or the result ends.
   void produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes, std::function<void(Status)> done);
   void close_result(int64_t number) { results_.erase(number); }
 
-  // The last call. Gives the bookmark's position.
+  // The last call. Calls back with the bookmark's position.
   void commit(std::function<void(Result<replication::Position>)> done);
 
-  // Ends it from outside: what it holds is freed, now or when the worker is done. over() then says why.
+  // Aborts the transaction and frees its resources, now or when the worker finishes. over() then returns the reason.
   void end(Error why);
-  // Why nothing more can be done in it, if so.
+  // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
   uint64_t changes_bytes() const { return changes_.bytes(); }
   uint64_t memory_bytes() const;  // with its results
@@ -63,14 +63,14 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     const graph::GraphView& view() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 
-  // A statement on its way to the first answer.
+  // A statement's state until its first reply.
   struct Step {
     std::shared_ptr<Statement> statement;
     std::function<void(Result<int64_t>)> done;
     std::shared_ptr<StatementResult> result;
     std::optional<IndexWait> wait;
     env::Duration took{0};
-    bool in_turn = true;  // false: others are changing what it used
+    bool in_turn = true;  // false: other transactions are changing data that it used
     int renewals = 0;
     uint64_t changes_before = 0;  // bytes
   };
@@ -106,11 +106,11 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
-  cypher::MemoryShare changes_;                  // what the writer holds
+  cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<Error> over_;
   TransactionEntries entries_;
-  std::optional<Error> leaderless_;  // no leader was known: only what asks this server itself is answered
+  std::optional<Error> leaderless_;  // no leader was known: only queries about this server are served
 };
 
 }  // namespace graft::server

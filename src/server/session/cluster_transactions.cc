@@ -16,7 +16,7 @@ using graph::Value;
 constexpr std::string_view kListTransactions = "db.bolt.listTransactions";
 constexpr std::string_view kTerminateTransaction = "db.bolt.terminateTransaction";
 
-// What each member is asked. The answer is bounded, as the io role decodes it.
+// The query sent to each member. The answer is bounded, as the io role decodes it.
 constexpr std::string_view kListOnMember =
     "SHOW TRANSACTIONS YIELD transactionId, username, clientAddress, currentQuery, currentQueryStatus, elapsedTime, "
     "estimatedUsedHeapMemory WHERE currentQuery <> $own "
@@ -67,7 +67,7 @@ cypher::RowBatch transaction_rows(const RowsByMember& answers, const std::vector
   return batch;
 }
 
-// A member that cannot be asked gets a row that says why.
+// A member that cannot be queried gets a row that says why.
 void list_transactions(MemberClients& clients, const std::vector<replication::MemberHealth>& members,
                        const std::function<void(Result<RowsByMember>)>& done) {
   if (members.empty()) return done(RowsByMember());

@@ -9,12 +9,12 @@
 
 namespace graft::server {
 
-// What a call of db.awaitIndex or db.awaitIndexes waits for.
+// The wait condition of a db.awaitIndex or db.awaitIndexes call.
 struct IndexWait {
   std::vector<graph::SchemaTask> tasks;
   env::Duration timeout{0};
 };
-// Errors: the call's arguments, said in Cypher's words.
+// Invalid arguments are reported as Cypher errors.
 Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::Catalog& catalog);
 
 }  // namespace graft::server

@@ -27,7 +27,7 @@ void IoWatch::look() {
   if (!asked_) {
     ask();
   } else {
-    // A process that was stopped itself has not seen its io role hang: a look counts for no more than two intervals.
+    // A pause of the whole process is not an io stall, so each check counts for at most two intervals.
     silence_ = before + std::min(now - last_look_, 2 * kInterval);
     if (before < kLimit && silence_ >= kLimit) {
       std::shared_ptr<Canceller> guilty;
@@ -36,7 +36,7 @@ void IoWatch::look() {
         guilty = running_;
       }
       if (guilty != nullptr)
-        guilty->cancel(ErrorCode::kTimeout);  // which drivers do not retry: it must not visit the next leader
+        guilty->cancel(ErrorCode::kTimeout);  // not retried by drivers, so it cannot stall the next leader
       on_silence_();
     }
   }

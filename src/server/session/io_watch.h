@@ -1,7 +1,7 @@
 #pragma once
 
-// Watches whether the io role still answers. If it does not, the statement that it runs is told to stop, and the
-// callback reports that this member is of no use to clients.
+// A watchdog for the io role. If the role stops responding, its current statement is cancelled and the callback reports
+// that this member cannot serve clients.
 
 #include <functional>
 #include <memory>
@@ -17,12 +17,12 @@ class IoWatch {
  public:
   static constexpr env::Duration kLimit = std::chrono::seconds(2);
 
-  // watch: a role that nothing holds up. on_silence runs there, once per silence. Both roles stop before this object
-  // ends.
+  // watch: a role that never blocks. on_silence runs there, once per stall. Both roles stop before this object is
+  // destroyed.
   IoWatch(env::TaskRunner& io, env::TaskRunner& watch, const env::Clock& clock, std::function<void()> on_silence);
   void start();
 
-  // What the io role runs for as long as this lives. Io role.
+  // Registers the statement running on the io role, for this object's lifetime. Io role.
   class Running {
    public:
     Running(IoWatch* watch, std::shared_ptr<Canceller> canceller) : watch_(watch) {
@@ -49,7 +49,7 @@ class IoWatch {
   const std::function<void()> on_silence_;
   Mutex mutex_;
   std::shared_ptr<Canceller> running_ ABSL_GUARDED_BY(mutex_);
-  // The watch role's.
+  // Watch role only.
   bool asked_ = false;
   env::Duration last_look_{0}, silence_{0};
 };

@@ -3,7 +3,7 @@
 namespace graft::server {
 namespace {
 
-// What a statement may use of the lane before it has to go on beside it.
+// How long a statement may run on the lane before it is moved off it.
 constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
 constexpr size_t kLaneRows = 10000;
 constexpr size_t kRowsPerStep = 1024;
@@ -28,7 +28,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   if (auto cancelled = statement_.canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_.limits());
   const graph::GraphView& view = transaction.view();
-  // Names and indexes may have come since it was planned.
+  // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = view.catalog().version(); now != catalog_version_) {
     GRAFT_TRY_ASSIGN(prepared_, prepare(setting_, statement_, view));
     catalog_version_ = now;

@@ -9,7 +9,7 @@
 
 namespace graft::server {
 
-// An autocommit write, to be run on the lane. run() and whoever reads the rows afterwards are never active at once.
+// An autocommit write, to be run on the lane. run() never overlaps with reading the rows afterwards.
 class LaneStatement final : public replication::ClientWrite {
  public:
   // catalog_version: of the catalog that the plan was made with.

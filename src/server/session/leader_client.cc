@@ -13,7 +13,7 @@ using graph::Value;
 
 constexpr env::Duration kPatience = std::chrono::seconds(10);  // to find a leader that takes a request
 constexpr env::Duration kSearchAgain = std::chrono::milliseconds(50);
-// A server tells clients that wait that it is alive, several times in this time.
+// A server sends a waiting client several keep-alives within this time.
 constexpr env::Duration kLongestSilence = std::chrono::seconds(3);
 
 constexpr std::string_view kResetMessage{"\xB0\x0F", 2};
@@ -30,7 +30,7 @@ bool has_more(std::string_view answer) {
   return more != nullptr && more->type() == graph::ValueType::kBoolean && more->as_boolean();
 }
 
-// A FAILURE of a request that had no effect, as the member does not lead.
+// A FAILURE of a request that had no effect, because the member is not the leader.
 bool is_from_follower(std::string_view answer) {
   if (is_success(answer)) return false;
   const Value metadata = metadata_of(answer);
@@ -94,7 +94,7 @@ void LeaderClient::sweep(env::Duration now) {
   take_answer(Error{ErrorCode::kUnavailable, "it does not answer"});
 }
 
-// ---- the way to the leader
+// ---- connecting to the leader
 
 void LeaderClient::find_leader() {
   const raft::MemberId leader = services_->replica.leader_hint();

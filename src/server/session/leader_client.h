@@ -1,7 +1,7 @@
 #pragma once
 
-// Server-side routing: carries requests to the leader for a client that does not look for it itself. They go there as
-// they came, under the client's own login, and the answers come back as they are. Io role.
+// Server-side routing: forwards requests to the leader for a client that does no routing itself. Requests and replies
+// pass through unchanged, under the client's own login. Io role.
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace graft::server {
 
-// How a client has introduced itself: its messages.
+// The client's login messages.
 struct ClientLogin {
   BoltVersion version;
   env::KeptSecret hello, logon;  // before Bolt 5.1 there is no LOGON
@@ -33,22 +33,22 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
     std::string message;  // for the client
     Then then = Then::kOpen;
   };
-  // An error: the leader has given no answer.
+  // An error means that the leader did not reply.
   using Answered = std::function<void(Result<Answer>)>;
 
-  // client: "address:port". on_record: takes each RECORD that comes before an answer.
+  // client: "address:port". on_record: receives each RECORD that precedes a reply.
   LeaderClient(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login,
                std::function<void(std::string_view)> on_record);
-  ~LeaderClient();  // hangs up, which ends what runs
+  ~LeaderClient();  // disconnects, which cancels any running work
 
-  // A RUN or BEGIN with which something begins. Looks for the leader for some seconds.
+  // Forwards the RUN or BEGIN that starts a statement or transaction. Tries for a few seconds to find the leader.
   void begin(std::string request, Answered done);
-  // A request that belongs to it.
+  // Forwards a later request of that statement or transaction.
   void ask(std::string request, Answered done);
-  // Ends what is open. A request under way gets its answer soon.
+  // Ends the open result or transaction. A request in flight gets its reply soon.
   void reset();
   void pause_reading(bool pause);
-  // Now and then: gives a leader up that has vanished without a word.
+  // Call periodically. Gives up on a leader that has gone silent.
   void sweep(env::Duration now);
 
  private:
@@ -67,10 +67,10 @@ class LeaderClient : public std::enable_shared_from_this<LeaderClient> {
   const std::function<void(std::string_view)> on_record_;
 
   std::shared_ptr<RemoteBoltClient> remote_;  // null: no connection
-  raft::MemberId leader_ = 0;                 // that it speaks to
+  raft::MemberId leader_ = 0;                 // the member it is connected to
   bool clean_ = true;                         // nothing is open there, or a RESET is on its way
 
-  // The request under way.
+  // The request in flight.
   std::string request_;
   Answered done_;
   bool begins_ = false;  // it is sent again if it had no effect

@@ -13,7 +13,7 @@
 
 namespace graft::server {
 
-// One session's connections. They stay open, so that a client that asks again and again logs in once.
+// One session's connections. They stay open, so that a client logs in only once for repeated requests.
 class MemberClients {
  public:
   using Rows = std::vector<graph::Value>;  // maps, by column
@@ -23,8 +23,8 @@ class MemberClients {
   MemberClients(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login)
       : services_(std::move(services)), client_(std::move(client)), login_(std::move(login)) {}
 
-  // Calls back within some seconds, never from inside this call. Does not call back if this object ends, or the member
-  // is asked something else before it has answered.
+  // Calls back within a few seconds, never from inside this call. Does not call back if this object is destroyed, or if
+  // the member is sent another statement before it replies.
   void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done);
 
  private:

@@ -12,7 +12,7 @@
 
 namespace graft::server {
 
-// A digest of the rows that a client got of a result, in order: equal if they were the same bytes.
+// An order-sensitive digest of the result rows sent to a client. Identical bytes give equal digests.
 struct RowDigest {
   uint64_t count = 0, sum = 0;
   void add(std::string_view row) {
@@ -22,12 +22,12 @@ struct RowDigest {
   bool operator==(const RowDigest&) const = default;
 };
 
-// The rows of a write are kept until it is committed: up to so many bytes.
+// Limit on the bytes of rows that a write buffers until it commits.
 inline constexpr size_t kMostKeptBytes = size_t{256} << 20;
 Error too_many_rows();
 
-// Rows as RECORD messages, ready to send, in order. One thread at a time. More than kFreeBytes of them count in the
-// memory that all statements share.
+// Rows as RECORD messages, ready to send, in order. One thread at a time. Above kFreeBytes, they are charged to the
+// memory pool shared by all statements.
 class RecordBuffer {
  public:
   static constexpr size_t kFreeBytes = size_t{1} << 20;
@@ -39,13 +39,13 @@ class RecordBuffer {
   size_t rows() const { return ends_.size(); }
   size_t bytes() const { return bytes_.size() - begin_; }
   // Moves up to max_rows rows, and not much more than max_bytes, to *out (null: drops them); returns how many. digest:
-  // takes note of them; may be null.
+  // updated with these rows; may be null.
   size_t take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest = nullptr);
   void clear();
 
  private:
   std::string bytes_;
-  size_t begin_ = 0;         // what comes before was taken
+  size_t begin_ = 0;         // earlier bytes have been consumed
   std::deque<size_t> ends_;  // of each row left, in bytes_
   std::unique_ptr<cypher::MemoryShare> share_;
 };

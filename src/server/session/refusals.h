@@ -1,6 +1,6 @@
 #pragma once
 
-// Why a statement is refused, said in one place; and the names of databases.
+// The errors for refused statements, and database names.
 
 #include <string>
 #include <string_view>
@@ -16,14 +16,15 @@ Error not_leader_error(const replication::Replica& replica);
 // This member cannot serve; says why.
 Error unavailable_error(const replication::Replica& replica);
 Error write_in_read_mode();
-// Neo4j's words: the user may do nothing but change the password.
+// Uses Neo4j's wording: the user may do nothing but change the password.
 Error password_expired_error();
 
-// There is one graph, `default`. `system` is there because drivers and tools ask for it when they connect; it answers
-// what is about the server.
+// There is one graph, `default`. `system` exists because drivers and tools ask for it when they connect; it answers
+// queries about the server.
 Status check_database(std::string_view name);
 bool is_system_database(std::string_view name);
-// SHOW, TERMINATE and a lone CALL db.bolt.*, by the text: of a valid statement, or to guess where to run one.
+// Detects SHOW, TERMINATE and a lone CALL db.bolt.* from the text. Use on a valid statement, or to guess where to run
+// one.
 bool is_server_command(std::string_view text);
 // kSemantic, in Neo4j's words: an ordinary statement, which `system` does not run.
 Status check_runs_on_system(const cypher::PreparedQuery& query, const std::string& text);

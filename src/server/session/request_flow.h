@@ -1,10 +1,10 @@
 #pragma once
 
-// How a client's request goes on after it has waited: for a worker, for a version to read, for a commit, for the
-// leader or for the client itself. It waits for one of these at a time. Whoever is waited for calls back on the io
-// role. Each wait has a number, so the callback of a wait that was given up finds another number and does nothing.
+// Resumes a client's request after a wait: for a worker, a version to read, a commit, the leader or the client itself.
+// Only one wait is active at a time, and its callback runs on the io role. Waits are numbered, so the callback of an
+// abandoned wait sees a different number and does nothing.
 //
-// Statements and transactions know their client by this class alone; a Bolt session is one such client.
+// Statements and transactions see their client only through this class; a Bolt session is one such client.
 //
 // Io role, unless a method says otherwise.
 
@@ -38,26 +38,26 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
   template <class Work, class Then>
   void on_runner(env::TaskRunner& runner, std::shared_ptr<Canceller> running, Work work, Then then);
 
-  // Begins to wait for what the replica will call back with, on any role; `then(result)` follows on the io role.
+  // Starts waiting for a replica callback, which may come on any role; `then(result)` follows on the io role.
   template <class T, class Then>
   std::function<void(Result<T>)> callback(Wait wait, Then then, std::shared_ptr<Canceller> running = nullptr);
 
  protected:
-  // Handles the requests that have waited until now.
+  // Handles queued requests.
   virtual void process() = 0;
-  // There is no memory for what this client wants: it loses its connection, nobody else does.
+  // Memory ran out while serving this client. Only its connection is closed.
   virtual void out_of_memory() = 0;
 
   uint64_t begin_wait(Wait wait, std::shared_ptr<Canceller> running = nullptr);
-  // False: that wait was given up.
+  // Returns false if that wait was abandoned.
   bool end_wait(uint64_t number);
   void give_up_wait() { end_wait(number_); }
   uint64_t wait_number() const { return number_; }
-  // Tells what runs for the client to stop.
+  // Cancels the client's running work.
   void cancel_running(ErrorCode why = ErrorCode::kCancelled) {
     if (running_ != nullptr) running_->cancel(why);
   }
-  // Runs `action`, then all that has waited for it.
+  // Runs `action`, then the requests queued behind it.
   template <class Action>
   void go_on(Action action);
 
@@ -65,7 +65,7 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
   env::TaskRunner& io_;
   env::TaskRunner& worker_;
   Wait wait_ = Wait::kNothing;
-  uint64_t number_ = 0;  // of the present wait
+  uint64_t number_ = 0;  // identifies the current wait
   std::shared_ptr<Canceller> running_;
 };
 
@@ -109,7 +109,7 @@ void RequestFlow::on_runner(env::TaskRunner& runner, std::shared_ptr<Canceller> 
 
 template <class T, class Then>
 std::function<void(Result<T>)> RequestFlow::callback(Wait wait, Then then, std::shared_ptr<Canceller> running) {
-  // std::function wants copies; what `then` carries may only be moved.
+  // std::function requires copyable callables, but `then` may be move-only.
   auto shared_then = std::make_shared<Then>(std::move(then));
   return [self = shared_from_this(), number = begin_wait(wait, std::move(running)),
           shared_then](Result<T> result) mutable {

@@ -14,8 +14,8 @@ constexpr size_t kFirstBytes = 64 * 1024;
 constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
 constexpr env::Duration kTooLong = std::chrono::seconds(1);
 
-// Whether reads may run on the io role: others wait for it, so not for a while after a read had to wait for the disk
-// there. While much is not in memory, one read a second tries.
+// Decides whether reads may run on the io role. Disk waits there block other clients, so reads stay off it for a while
+// after one. While much of the data is not in memory, one read per second is tried.
 class MemoryOnly {
  public:
   bool may_run(env::Duration now) const { return now >= until_; }
@@ -54,7 +54,7 @@ Result<std::shared_ptr<StatementResult>> StatementResult::read(const StatementSe
   return begun ? std::move(result) : nullptr;
 }
 
-// False: it is for a worker.
+// Returns false if the read needs a worker.
 Result<bool> StatementResult::read_first(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
                                          RunOn role) {
   const StatementServices& services = *setting_.services;

@@ -1,6 +1,6 @@
 #pragma once
 
-// One statement's result: what is left to run, and the rows that wait to be pulled.
+// One statement's result: the remaining execution and the rows buffered for PULL.
 
 #include <memory>
 #include <optional>
@@ -13,10 +13,10 @@
 
 namespace graft::server {
 
-// What the client of an explicit transaction has been told of a result.
+// The part of a result already sent to the client of an explicit transaction.
 struct Told {
   RowDigest rows;
-  bool ended = false;  // that there are no more
+  bool ended = false;  // the end of the result was reported
 };
 
 // Used by one thread at a time: a worker while it runs, otherwise the io role.
@@ -28,9 +28,9 @@ class StatementResult {
         canceller_(std::move(canceller)),
         rows_(setting_.services->limits.memory_pool) {}
 
-  // Every read that a client asks for begins here: as much of it as the first answer needs. The result shares ownership
-  // of the view. On the io role only a read that has always been short is run, and then all of it; null: it is for a
-  // worker, from its beginning.
+  // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
+  // io role runs only reads that have always been short, and runs them to completion. Returns null if a worker must run
+  // the read from the start.
   static Result<std::shared_ptr<StatementResult>> read(const StatementSetting& setting, const Statement& statement,
                                                        Prepared prepared, std::shared_ptr<const graph::GraphView> view,
                                                        RunOn role);
@@ -43,23 +43,23 @@ class StatementResult {
   // Runs a write to its end inside a transaction; the rows are kept. What the transaction holds afterwards is added to
   // *held, and counts against the memory of one statement. Error: the transaction has to be rolled back.
   Status run_write(const Statement& statement, graph::GraphTransaction& transaction, cypher::MemoryShare* held);
-  // Takes over rows that were made elsewhere: on the lane.
+  // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
 
-  // Runs on until about max_rows rows or max_bytes wait, or the end.
+  // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends.
   Status produce(size_t max_rows, size_t max_bytes);
-  // To the end; an error if that is more than is kept of a result. also: stops it too, beside its own canceller.
+  // Runs to completion; fails if the rows exceed the buffer limit. also: an additional canceller.
   Status produce_all(Canceller* also = nullptr);
   // After produce(): null, or the batch whose commit it waits for. Then batch_committed(), then produce() again.
   std::unique_ptr<cypher::BatchTransaction> take_batch() { return std::move(batch_); }
   void batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
                        const replication::Position& position);
-  // Of the last batch; none: nothing was committed.
+  // The position of the last batch; nullopt if nothing was committed.
   const std::optional<replication::Position>& committed() const { return committed_; }
-  // Nothing more is wanted of a read.
+  // Discards the rest of a read.
   void abandon();
 
-  // Of the rows that wait, as RecordBuffer::take does, for the client.
+  // Takes buffered rows for the client; see RecordBuffer::take.
   size_t tell_rows(size_t max_rows, size_t max_bytes, std::string* out) {
     return rows_.take(max_rows, max_bytes, out, &told_->rows);
   }

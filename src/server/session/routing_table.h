@@ -7,11 +7,11 @@
 
 namespace graft::server {
 
-// What ROUTE answers. WRITE: the leader (nobody when leader is 0); READ: all others, or the leader when alone; ROUTE:
-// all. Members that have no graph yet or cannot be reached are left out: a driver would wait for their addresses
-// until its connection timeout, mostly 30 s. own_address, when not empty, takes the place of the only
-// member's. seconds_to_live: how long a driver may keep it. database: as the client named it; drivers keep the table
-// under the name that comes back.
+// The reply to ROUTE. WRITE: the leader (empty when leader is 0); READ: all others, or the leader when alone; ROUTE:
+// all. Members that have no graph yet or cannot be reached are left out: a driver would wait for their addresses until
+// its connection timeout, usually 30 s. own_address, when not empty, replaces the address of a sole member.
+// seconds_to_live: how long a driver may keep it. database: as the client named it; drivers keep the table under the
+// name that comes back.
 graph::Value routing_table(const replication::ReplicaStatus& status, const std::string& own_address,
                            const std::string& database, int64_t seconds_to_live);
 

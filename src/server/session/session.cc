@@ -7,7 +7,7 @@
 namespace graft::server {
 namespace {
 
-// A worker decodes longer ones: the io role has others to serve.
+// Longer messages are decoded on a worker, to keep the io role responsive.
 constexpr size_t kLongMessageBytes = size_t{256} << 10;
 constexpr env::Duration kLoginTime = std::chrono::seconds(30);
 constexpr env::Duration kInterruptGrace = std::chrono::milliseconds(50);
@@ -78,7 +78,7 @@ void Session::on_data(std::string_view bytes) {
     switch (input) {
       case BoltChannel::Input::kTaken: return;
       case BoltChannel::Input::kRefused: return close();
-      case BoltChannel::Input::kTooLong: return end(true);  // a close would go on taking what comes for a while
+      case BoltChannel::Input::kTooLong: return end(true);  // a graceful close would keep reading for a while
       case BoltChannel::Input::kNoMemory:
         return fail_and_close({ErrorCode::kOutOfMemory,
                                "All queries together need more memory than their limit (total_query_memory_mb): there "
@@ -167,9 +167,9 @@ void Session::on_sent() {
   });
 }
 
-// ---- stopping what runs ----
+// ---- cancellation ----
 
-// A RESET has arrived. What only waits is given up at once; what runs is told to stop.
+// A RESET has arrived. Waits are abandoned immediately; running work is cancelled.
 void Session::interrupt() {
   switch (waits_for()) {
     case Wait::kNothing:
@@ -181,7 +181,7 @@ void Session::interrupt() {
         if (session != nullptr && session->end_wait(number)) session->go_on([&] { session->fail(cancelled()); });
       });
       return cancel_running();
-    case Wait::kCommit: return cancel_running();  // once it is proposed its outcome has to be told, and comes soon
+    case Wait::kCommit: return cancel_running();  // once proposed, its outcome comes soon and must be reported
     case Wait::kLeader: return leader_->reset();
     case Wait::kVersion: give_up_wait(); return fail(cancelled());
     case Wait::kClient:
@@ -198,7 +198,7 @@ void Session::handle_reset() {
   channel_.succeed();
 }
 
-// A worker frees it: there may be much, and somebody waits for the answer.
+// Frees on a worker: there may be a lot of memory, and a client is waiting for the reply.
 void Session::drop_work() {
   fetch_.reset();
   wipe(&for_leader_);
@@ -223,7 +223,7 @@ void Session::fail(const Error& error) {
   if (state_ >= State::kReady && state_ != State::kClosed) state_ = State::kFailed;
 }
 
-// A statement that did not run. Whoever was dropped or suspended meanwhile loses the connection too.
+// Rejects a statement that did not run. Also closes the connection if the user has been dropped or suspended.
 void Session::refuse(const Error& error) {
   const bool gone = setting_.rights != nullptr && !setting_.rights->is_active();
   gone ? fail_and_close(error) : fail(error);

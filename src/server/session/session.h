@@ -6,10 +6,10 @@
 //                                                                  \-BEGIN-> kTransaction (results open or not)
 //   any -error-> kFailed -RESET-> kReady;  kClosed is the end. Before Bolt 5.1 HELLO does LOGON's work too.
 //
-// kOnLeader: what runs for the client runs on the leader, until it is over there (leader_client.h).
+// kOnLeader: requests are forwarded to the leader until the statement or transaction ends (leader_client.h).
 //
 // Messages are handled one at a time, in order, and may have to wait (RequestFlow). A RESET takes effect when it
-// arrives: it stops what runs, and what is queued in front of it is ignored.
+// arrives: it cancels running work, and messages queued ahead of it are ignored.
 //
 // Everything here runs on the io role; nothing here blocks.
 
@@ -30,14 +30,14 @@
 
 namespace graft::server {
 
-// What all sessions of a server share. Whatever it refers to outlives them.
+// Services shared by all sessions of a server. The referenced objects outlive the sessions.
 struct SessionServices : StatementServices {
   Authenticator& authenticator;
   bool disable_auth = false;
-  bool require_password_change = false;  // of who has the default one
+  bool require_password_change = false;  // for users with the default password
   bool server_side_routing = true;       // for clients that do not find the leader themselves
-  // A standalone server that listens on all addresses has no address of its own to tell: ROUTE answers with the one
-  // that the client used.
+  // A standalone server that listens on all addresses has no address of its own to advertise: ROUTE answers with the
+  // one that the client used.
   bool route_to_client_address = false;
   std::function<void(uint64_t session)> on_closed;
   size_t most_strangers = 4096;  // connections that have not logged in; the oldest is closed for a new one
@@ -45,7 +45,7 @@ struct SessionServices : StatementServices {
 
 class Session final : public env::ConnectionHandler, public RequestFlow {
  public:
-  // carried_on: by another member, for its client.
+  // carried_on: another member forwards this connection for its client.
   Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env::Connection> connection, uint64_t number,
           bool carried_on = false);
 
@@ -53,8 +53,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void on_sent() override;
   void on_closed(const Error& reason) override;
 
-  // Now and then: sends a keep-alive to a client that has waited long, closes a connection that does not log in, ends a
-  // transaction that was left alone.
+  // Call periodically. Sends a keep-alive to a long-waiting client, closes a connection that has not logged in in time,
+  // and ends an idle transaction.
   void sweep(env::Duration now);
   void close() { end(false); }
   // A request or a transaction is under way.
@@ -62,13 +62,13 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
     return waits_for() != Wait::kNothing || state_ == State::kStreaming || state_ == State::kTransaction ||
            state_ == State::kOnLeader;
   }
-  // Closes it if its user's password has changed since the login, except by this session. stamp_of: the stamp of a
-  // user's present password.
+  // Closes the session if its user's password has changed since the login, except by this session. stamp_of: the stamp
+  // of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
   bool is_stranger() const { return state_ != State::kClosed && state_ < State::kReady; }  // not logged in
-  // The memory of a transaction or result that has been left alone for longer than `idle`; 0: there is none.
+  // The memory of a transaction or result that has been idle for longer than `idle`; 0: there is none.
   uint64_t bytes_held_idle(env::Duration now, env::Duration idle) const;
-  // Ends the statement or transaction under way from outside. A client that waits is told now, others with their next
+  // Aborts the current statement or transaction. The client gets the error now if it is waiting, otherwise on its next
   // request.
   void end_work(const Error& why);
 
@@ -88,7 +88,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
  private:
   std::shared_ptr<Session> self() { return std::static_pointer_cast<Session>(shared_from_this()); }
 
-  // session.cc: messages, and what stops them
+  // session.cc: message handling and interruption
   void process() override;
   void out_of_memory() override;
   void handle(std::string message);
@@ -121,7 +121,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
   bool is_idle(env::Duration now, env::Duration limit) const;
 
-  // session_routing.cc: what only the leader can do
+  // session_routing.cc: forwarding to the leader
   void note_login(std::string_view message);
   void keep_for_leader(std::string_view message);
   bool knows_leader_elsewhere() const;
@@ -144,26 +144,26 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   env::Duration stranger_since_;
   env::Duration last_request_{0};
 
-  // Since HELLO and LOGON.
+  // Set by HELLO and LOGON.
   StatementSetting setting_;
   std::string routing_address_;
   int64_t routing_seconds_ = 0;        // how long the client may keep a routing table
   uint64_t password_stamp_ = 0;        // 0: there was no login
   bool gave_leader_password_ = false;  // the stamp will change
-  bool routes_itself_;                 // nothing is carried on to the leader
+  bool routes_itself_;                 // nothing is forwarded to the leader
   ClientLogin login_;
   std::shared_ptr<MemberClients> members_;
   NotificationFilter connection_notifications_;
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  const char* database_ = "default";  // as clients are told
-  bool gives_password_ = false;       // it may change that of the session's user
+  const char* database_ = "default";  // as reported to clients
+  bool gives_password_ = false;       // it may change the session user's password
   env::Duration statement_started_{0};
-  std::shared_ptr<RunningTransaction> entry_;       // as others see it
+  std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming
   std::shared_ptr<ClientTransaction> transaction_;  // in kTransaction
-  std::string for_leader_;                          // the request as it came, if the leader may have to answer it
+  std::string for_leader_;                          // the raw request, in case it must be forwarded to the leader
   std::shared_ptr<LeaderClient> leader_;            // null: not needed yet
   env::TimerId timer_ = 0;                          // ends transaction_
 

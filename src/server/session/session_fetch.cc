@@ -10,7 +10,7 @@
 namespace graft::server {
 namespace {
 
-// A worker makes this much before the client gets it; the connection holds about as much again.
+// A worker produces this much before the client gets it; the connection holds about as much again.
 constexpr size_t kBatchRows = 4096;
 constexpr size_t kBatchBytes = 256 * 1024;
 
@@ -56,7 +56,7 @@ void Session::handle_fetch(const FetchRequest& request) {
     if (fetch.result == nullptr)
       return fail({ErrorCode::kRequestInvalid, fmt::format("There is no open result with qid {}.", fetch.qid)});
   }
-  // A write has run to its end before; a read need not.
+  // A write has already run to completion; a read need not.
   if (request.discard && request.n == -1 && !fetch.result->runs_batches()) {
     fetch.result->rows().clear();
     fetch.result->abandon();

@@ -15,18 +15,18 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kMessageLimit = size_t{256} << 20;
-// Drivers read what a server is from here; some want Neo4j's name and a version that they know.
+// Drivers identify the server by this string; some require Neo4j's name and a known version.
 const std::string kServerAgent = fmt::format("Neo4j/{}-graft.{}", kNeo4jVersion, kVersion);
-// A driver gives a silent connection up after this, so it lives through a machine that vanishes without a word;
-// sweep() sends a keep-alive well before.
+// Drivers drop a connection that is silent for this long, so they survive a machine that fails without closing it.
+// sweep() sends a keep-alive well before that.
 constexpr int64_t kReceiveTimeoutSeconds = 3;
 
 graph::Map hello_metadata(uint64_t session, BoltVersion version, bool utc_date_times) {
   using graph::Value;
   graph::Map hints, metadata;
   hints.emplace_back("connection.recv_timeout_seconds", Value::integer(kReceiveTimeoutSeconds));
-  // Drivers use this hint for one thing: a session that names no database takes the last one's home database for its
-  // own and does not ask for it first. That saves a round trip; there is one database, so the guess is never wrong.
+  // Drivers use this hint for one thing: a session that names no database reuses the previous session's home database
+  // without resolving it first. That saves a round trip; there is one database, so the guess is never wrong.
   if (version.has_home_database()) hints.emplace_back("ssr.enabled", Value::boolean(true));
   if (version.has_telemetry()) hints.emplace_back("telemetry.enabled", Value::boolean(false));
   metadata.emplace_back("server", Value::string(kServerAgent));
@@ -44,8 +44,8 @@ void Session::handle_hello(HelloRequest& request) {
   routing_address_ = request.routing_address;
   // The JDBC driver sends `routing`, but never asks for a routing table.
   if (request.routes && !request.user_agent.starts_with("neo4j-jdbc/")) routes_itself_ = true;
-  // With none a driver asks anew for each transaction, and finds a new leader at its first retry. The Go driver takes
-  // such a table for one that is out of date, and its VerifyConnectivity fails.
+  // With a TTL of 0 a driver fetches the table for each transaction, and finds a new leader at its first retry. The Go
+  // driver treats such a table as stale, and its VerifyConnectivity fails.
   routing_seconds_ = request.user_agent.starts_with("Go Driver/") ? 2 : 0;
   connection_notifications_ = request.notifications;
   if (!version.has_element_ids()) setting_.format.utc_date_times = request.utc_patch;
@@ -72,7 +72,7 @@ void Session::handle_logon(const AuthToken& token) {
   const graph::GraphView view(version.version);
   std::string record = view.system_record(graph::user_key(token.principal));
   // Before the cluster's first entry is applied there are no users yet: when the cluster is founded, and when a founder
-  // without a later checkpoint starts again and goes through its log. That is no wrong password.
+  // without a later checkpoint restarts and replays its log. Do not report that as a wrong password.
   if (record.empty() && replication::cluster_record(view).id.empty())
     return fail_and_close(unavailable_error(services_.replica));
   password_stamp_ = password_stamp(record);
@@ -111,7 +111,7 @@ void Session::logged_in(User user) {
                             : graph::Map{});
 }
 
-// A statement that gives a password has taken effect.
+// A statement that sets a password has taken effect.
 void Session::gave_password() {
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version || password_stamp_ == 0) return;
@@ -137,7 +137,7 @@ void Session::check_login(const std::function<uint64_t(const std::string& user)>
 
 void Session::handle_logoff() {
   password_stamp_ = 0;
-  leader_ = nullptr;  // they know the former user
+  leader_ = nullptr;  // these are logged in as the previous user
   members_ = nullptr;
   setting_.user.clear();
   setting_.rights = nullptr;

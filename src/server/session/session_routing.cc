@@ -1,4 +1,4 @@
-// Server-side routing: what only the leader can do, for clients that do not find it themselves.
+// Server-side routing: forwards leader-only work for clients that do no routing themselves.
 
 #include "base/secret.h"
 #include "server/session/session.h"

@@ -1,4 +1,4 @@
-// RUN, BEGIN, COMMIT and ROUTE, and what ends a statement or transaction from outside.
+// RUN, BEGIN, COMMIT and ROUTE, and external termination of statements and transactions.
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 namespace graft::server {
 namespace {
 
-// Statements that wait for a worker; beyond, clients are told to come again later.
+// Limit on statements queued for a worker; beyond it, clients are asked to retry later.
 constexpr size_t kMostWaitingForWorkers = 4096;
 
 }  // namespace
@@ -117,7 +117,7 @@ void Session::handle_begin(BeginRequest& request) {
   std::make_shared<ClientTransaction>(*this, setting_, std::move(request.extra))->begin(std::move(begun));
 }
 
-// From here on nobody else can end the transaction: its outcome has to be told.
+// From here on nobody else can end the transaction: its outcome must be reported.
 void Session::handle_commit() {
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
@@ -158,7 +158,7 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
   origin.wall = services_.clock.wall();
   origin.monotonic = services_.clock.monotonic();
   auto mine = std::make_shared<std::weak_ptr<RunningTransaction>>();
-  // What runs has been cancelled already.
+  // Running work has already been cancelled.
   auto terminated = [weak = std::weak_ptr(self()), mine, &io = services_.io] {
     io.post([weak, mine] {
       const std::shared_ptr<Session> session = weak.lock();
@@ -192,7 +192,7 @@ void Session::end_work(const Error& why) {
 bool Session::is_idle(env::Duration now, env::Duration limit) const {
   if (statement_ == nullptr && transaction_ == nullptr) return false;
   if ((waits_for() != Wait::kNothing && waits_for() != Wait::kClient) || now - last_request_ <= limit) return false;
-  return waits_for() != Wait::kClient || channel_.unsent_bytes() > 0;  // otherwise it goes on at once
+  return waits_for() != Wait::kClient || channel_.unsent_bytes() > 0;  // otherwise it resumes at once
 }
 
 uint64_t Session::bytes_held_idle(env::Duration now, env::Duration idle) const {

@@ -1,6 +1,6 @@
 #pragma once
 
-// A statement before it runs: what the client sent, for whom it runs, and what the server gives it to run on.
+// The inputs of a statement: the client's request, the user it runs as, and the server's services.
 
 #include <memory>
 #include <string>
@@ -34,16 +34,16 @@ class MemberClients;
 using Parameters = std::vector<std::pair<std::string, graph::Value>>;
 using Prepared = std::shared_ptr<const cypher::PreparedQuery>;
 
-// The most that a statement may use.
+// Resource limits for a statement.
 struct StatementLimits {
   uint64_t memory_bytes = uint64_t{1} << 30;
-  cypher::MemoryPool* memory_pool = nullptr;              // all statements together; null: no limit
-  uint64_t change_bytes = uint64_t{64} << 20;             // what a transaction may change: the replica's limit
-  env::Duration transaction_timeout{0};                   // 0: none
+  cypher::MemoryPool* memory_pool = nullptr;   // all statements together; null: no limit
+  uint64_t change_bytes = uint64_t{64} << 20;  // maximum size of a transaction's changes: the replica's limit
+  env::Duration transaction_timeout{0};        // 0: none
   env::Duration idle_timeout = std::chrono::minutes(10);  // without a request in between; 0: none
 };
 
-// What all statements of a server run on. Whatever it refers to outlives them.
+// Services shared by all statements of a server. The referenced objects outlive the statements.
 struct StatementServices {
   env::Clock& clock;
   env::Random& random;
@@ -58,37 +58,37 @@ struct StatementServices {
   // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
   env::TaskRunner* control = nullptr;
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
-  IoWatch* io_watch = nullptr;        // null: nobody watches the io role
+  IoWatch* io_watch = nullptr;        // null: no watchdog for the io role
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
 };
 
-// What the statements of one client have in common.
+// Context shared by all statements of one client.
 struct StatementSetting {
   std::shared_ptr<const StatementServices> services;
   ValueFormat format;
   std::string user;
   std::string client;                                 // address and port
-  bool password_expired = false;                      // the server's settings do not allow the default one
+  bool password_expired = false;                      // the configuration forbids the default password
   std::shared_ptr<const graph::AccessRights> rights;  // null: there is no authentication
-  std::weak_ptr<MemberClients> members;               // io role; there while the client is logged in
+  std::weak_ptr<MemberClients> members;               // io role; valid while the client is logged in
   bool must_change_password() const {
     return password_expired || (rights != nullptr && rights->password_change_required());
   }
-  // For changes of the graph; null: all are allowed.
+  // Restrictions on graph writes; null: none.
   std::shared_ptr<const graph::AccessRights> limits() const {
     return rights == nullptr || rights->unlimited() ? nullptr : rights;
   }
-  // What the user sees of the graph; null: all of it.
+  // The part of the graph visible to the user; null: all of it.
   std::shared_ptr<const graph::ReadAccess> read_access() const {
     return rights == nullptr ? nullptr : rights->read_access();
   }
 };
 
-// Gives a statement the rights that its user has now. newest: the newest applied version. Errors: the user is gone, or
-// may not use the database at all.
+// Refreshes a statement's rights from its user's current privileges. newest: the newest applied version. Errors: the
+// user is gone, or may not use the database at all.
 Status renew_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting);
 
 struct Statement {
@@ -111,14 +111,14 @@ TimeLimit time_limit(env::Duration clients, env::Duration servers);
 // How long ROUTE, BEGIN and writes are held while no leader is known.
 inline constexpr env::Duration kLeaderWait = std::chrono::seconds(1);
 
-// For a version that has all that the client must see.
+// Requests a version that includes everything the client must see.
 replication::ReadRequest read_request(const TransactionExtra& extra, bool linearizable);
 
 // The io role serves all clients, so it runs only what is known to be short. The lane counts as a worker.
 enum class RunOn : uint8_t { kIo, kWorker };
 
-// The plan for what `view` shows. On the io role: a plan that is known already and needs nothing from the server; null
-// if there is none.
+// Plans the statement against `view`. On the io role, returns only a cached plan that needs nothing from the server, or
+// null if there is none.
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role = RunOn::kWorker);
 
@@ -128,7 +128,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
 // The message is complete already.
 Error to_error(const cypher::QueryError& error);
 
-// The result of work(), or an error if there is no memory for it: that ends a statement, never the server.
+// The result of work(), or an error if memory runs out. That ends a statement, never the server.
 template <class Work>
 auto with_memory_errors(Work&& work) -> decltype(work()) {
   using Result = decltype(work());

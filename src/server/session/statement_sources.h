@@ -8,8 +8,8 @@
 
 namespace graft::server {
 
-// The times and random numbers of one statement. Its first run draws them from the real sources; later runs get them
-// again in the same order. One run at a time.
+// The times and random numbers of one statement. Its first run draws them from the real sources; later runs replay them
+// in the same order. One run at a time.
 class StatementSources final : public env::Clock, public env::Random {
  public:
   static constexpr size_t kMost = 1 << 16;

@@ -1,6 +1,6 @@
 #pragma once
 
-// One session, with a connection, a replica and an engine that do what each test says.
+// One session with a connection, a replica and an engine that the test scripts.
 
 #include <filesystem>
 #include <map>
@@ -219,7 +219,7 @@ class SessionTest : public testing::Test {
     ASSERT_EQ(heard(), "SUCCESS*2");
     ASSERT_EQ(session_->state(), Session::State::kReady);
   }
-  // What was answered since the last call; answers_ has the contents.
+  // The replies since the last call; answers_ has the contents.
   std::string heard() {
     answers_ = decode_answers(std::exchange(connection_->sent, {}));
     return names_of(answers_);

@@ -8,13 +8,13 @@
 
 namespace graft::server {
 
-// What the client of an explicit transaction has asked and been told, so that all of it can run again on a newer
-// version. The new run replaces the first one if the client would have been told the same, to the byte. Each statement
-// gets the times and random numbers of its first run. Notifications, plans and times are not compared.
+// The statements of an explicit transaction and the replies sent, kept for replay on a newer version. The replay
+// replaces the first run if its replies are byte-identical. Each statement gets the times and random numbers of its
+// first run. Notifications, plans and times are not compared.
 class TransactionHistory final : public replication::ClientWrite {
  public:
   static constexpr size_t kMostBytes = size_t{4} << 20;               // of statements and parameters
-  static constexpr env::Duration kLongest = std::chrono::seconds(1);  // that the first run took
+  static constexpr env::Duration kLongest = std::chrono::seconds(1);  // limit on the first run's duration
 
   explicit TransactionHistory(StatementSetting setting)
       : setting_(std::move(setting)), share_(setting_.services->limits.memory_pool) {}
@@ -24,7 +24,7 @@ class TransactionHistory final : public replication::ClientWrite {
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
 
-  // kConflict: the client would have been told something else.
+  // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
   std::string user() const override { return setting_.user; }
 

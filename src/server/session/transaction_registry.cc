@@ -75,7 +75,7 @@ void TransactionRegistry::leave(uint64_t number) {
 }
 
 std::vector<std::shared_ptr<RunningTransaction>> TransactionRegistry::all() const {
-  std::vector<std::shared_ptr<RunningTransaction>> alive;  // released outside of the lock: the last one leaves
+  std::vector<std::shared_ptr<RunningTransaction>> alive;  // released outside the lock: destruction unregisters
   MutexLock lock(mutex_);
   for (const auto& [number, weak] : running_) {
     if (auto transaction = weak.lock()) alive.push_back(std::move(transaction));

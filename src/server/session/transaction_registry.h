@@ -1,7 +1,7 @@
 #pragma once
 
-// The transactions that run now, for SHOW and TERMINATE TRANSACTIONS. Thread-safe: sessions enter and leave on the io
-// role, commands look from wherever they run.
+// The running transactions, for SHOW and TERMINATE TRANSACTIONS. Thread-safe: sessions add and remove entries on the io
+// role; commands read them from any role.
 
 #include <atomic>
 #include <functional>
@@ -24,7 +24,7 @@ class TransactionRegistry;
 struct TransactionOrigin {
   std::string user, client_address, connection, request_address;
   graph::Map metadata;                  // tx_metadata
-  env::Duration wall{0}, monotonic{0};  // of its begin
+  env::Duration wall{0}, monotonic{0};  // start time
 };
 
 // One transaction; in the registry for as long as it lives.
@@ -37,15 +37,15 @@ class RunningTransaction {
   const TransactionOrigin& origin() const { return origin_; }
   std::string name() const;
 
-  // The statement that runs in it now; none after query_ended().
+  // Sets the current statement; query_ended() clears it.
   void query_begins(std::string text, env::Duration wall, env::Duration monotonic,
                     std::shared_ptr<Canceller> canceller);
   void query_ended();
 
-  // What it holds between statements: its changes.
+  // Records the memory held between statements: the transaction's changes.
   void note_memory(uint64_t bytes) { held_bytes_.store(bytes, std::memory_order_relaxed); }
 
-  // Stops what runs and tells the session. False: it was terminated before.
+  // Cancels running work and notifies the session. Returns false if already terminated.
   bool terminate();
   bool terminated() const;
 
@@ -57,7 +57,7 @@ class RunningTransaction {
     uint64_t bytes = 0;  // memory that it holds
   };
   Query query() const;
-  uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }  // beside those of the query
+  uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }  // excludes the query's
 
  private:
   const std::shared_ptr<TransactionRegistry> registry_;

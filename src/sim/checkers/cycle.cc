@@ -6,7 +6,7 @@
 namespace graft::sim {
 namespace {
 
-// Kahn's algorithm: takes away nodes without incoming edges until there are none. What is left has a cycle.
+// Kahn's algorithm: removes nodes without incoming edges until there are none. What is left has a cycle.
 std::vector<bool> left_over(const Edges& edges) {
   std::vector<size_t> in(edges.size(), 0);
   for (const auto& from : edges) {

@@ -107,7 +107,7 @@ class Checker {
     }
   }
 
-  // completed before invoked: through a chain of moments, so that the edges stay few.
+  // Adds completed-before-invoked edges, through a chain of time points to keep the edge count low.
   void add_real_time() {
     struct Moment {
       env::Duration at;

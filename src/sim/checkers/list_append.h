@@ -1,8 +1,8 @@
 #pragma once
 
-// Is a history of list-append transactions serializable? As in Elle (Kingsbury, Alvaro: "Elle: Inferring Isolation
-// Anomalies from Experimental Observations", 2020): each value is appended once, so a list tells the order of the
-// writes, and every read tells between which of them it stood. A cycle of write-write, write-read, read-write and
+// Checks that a history of list-append transactions is serializable. As in Elle (Kingsbury, Alvaro: "Elle: Inferring
+// Isolation Anomalies from Experimental Observations", 2020): each value is appended once, so a list reveals the order
+// of the writes, and every read reveals its position among them. A cycle of write-write, write-read, read-write and
 // real-time dependencies is an anomaly.
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct ListTransaction {
   enum class Outcome { kCommitted, kFailed, kUnknown } outcome = Outcome::kUnknown;
   std::vector<ListOperation> operations;
   env::Duration invoked{0}, completed{0};
-  bool real_time = false;  // promised to take effect between its two moments
+  bool real_time = false;  // must take effect between invocation and completion
   std::string name;        // for messages
 };
 

@@ -8,12 +8,12 @@
 
 namespace graft::sim {
 
-// Equal state sums at equal log index on all replicas, in all lives.
+// Checks that all replicas have equal state sums at equal log index, across restarts.
 class ReplicaChecker {
  public:
   explicit ReplicaChecker(SimCluster& cluster) : cluster_(cluster) {}
 
-  // Looks at what a running replica has applied. Calls inspect with some of the versions.
+  // Checks what a running replica has applied. Calls inspect with some of the versions.
   using Inspect = std::function<void(const graph::GraphView&, const std::string& where)>;
   void sample(const Inspect& inspect);
 

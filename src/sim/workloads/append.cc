@@ -67,7 +67,7 @@ Status perform(GraphTransaction& transaction, ListOperation& o) {
   return {};
 }
 
-// When it runs again, it fails if a read returns another list than before.
+// A rerun fails if a read returns a different list.
 WriteWork repeatable(std::shared_ptr<ListTransaction> t, size_t i) {
   return [t, i, done = std::make_shared<bool>(false)](GraphTransaction& transaction) -> Status {
     ListOperation o = t->operations[i];

@@ -5,7 +5,7 @@
 
 namespace graft::sim {
 
-// Transactions append to lists and read them, found by an index; the first append creates a list. Must hold: the
+// Transactions append to lists and read them, found by an index; the first append creates a list. Invariant: the
 // history is serializable, and linearizable where that is promised.
 class AppendWorkload final : public Workload {
  public:

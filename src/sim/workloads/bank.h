@@ -7,7 +7,7 @@
 namespace graft::sim {
 
 // Money moves between accounts; each transfer leaves a node with a relationship from one account and one to the other.
-// Must hold: the total never changes; balances agree with the transfers' relationships; an acknowledged transfer is
+// Invariants: the total never changes; balances agree with the transfers' relationships; an acknowledged transfer is
 // there once, a refused one is not; a read with a bookmark, or a linearizable one, sees what was acknowledged before.
 class BankWorkload final : public Workload {
  public:

@@ -4,7 +4,7 @@
 
 namespace graft::sim {
 
-// Clients race for a few names under a unique constraint: create, delete, rename. Must hold: no name exists twice, the
+// Clients race for a few names under a unique constraint: create, delete, rename. Invariants: no name exists twice, the
 // index agrees with the nodes, what was acknowledged happened and what failed did not.
 class UniqueWorkload final : public Workload {
  public:

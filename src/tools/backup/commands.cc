@@ -29,7 +29,7 @@ Result<graph::Value> call_backup(Client& client, std::string_view statement, gra
   return Error{ErrorCode::kUnsupported, "unexpected answer: use the lgraph_backup of the server's version"};
 }
 
-// A member without a majority is still worth a backup.
+// A member without a quorum is still worth backing up.
 Result<graph::Value> begin_backup_session(Client& client) {
   Result<graph::Value> session = call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString);
   if (session.ok() || !is_retryable(session.error().code)) return session;

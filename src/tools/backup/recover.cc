@@ -49,7 +49,7 @@ class Recovery {
   }
   std::string staging() const { return aside_ + "/new"; }
 
-  // The first one that no finished recovery has used. True: it has a seed from an earlier attempt.
+  // Picks the first directory that no finished recovery has used. True: it has a seed from an earlier attempt.
   Result<bool> choose_aside() {
     for (int n = 1;; ++n) {
       aside_ = fmt::format("{}/before-recovery-{}", directory_, n);
@@ -114,7 +114,7 @@ class Recovery {
     return builder.end_pages(manifest);
   }
 
-  // All of it: the leader may have acknowledged an entry that this member does not know to be committed.
+  // Applies the whole log: the leader may have acknowledged an entry that this member does not know to be committed.
   static Status apply_log(const raft::LogFile& log, SeedBuilder& builder) {
     constexpr uint64_t kBatchBytes = 4 << 20;
     while (builder.moment().position.index < log.last_index()) {

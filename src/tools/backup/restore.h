@@ -17,7 +17,7 @@ struct RestoreTarget {
 Result<RestoreTarget> parse_restore_target(const std::string& text);
 
 // Brings the builder to exactly the target, from the last backup before it and the archived log. kNotFound: the
-// repository cannot prove what the state was then; the message names the moments nearby that it has.
+// repository cannot prove what the state was then; the message names the nearest restorable moments.
 Status restore_moment(backup::Repository& repository, const std::vector<backup::Moment>& backups,
                       const RestoreTarget& target, SeedBuilder& builder);
 

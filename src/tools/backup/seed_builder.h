@@ -10,10 +10,10 @@
 
 namespace graft::tools {
 
-// When the leader made the entry. Nothing for Raft's own entries and those of format 1.
+// When the leader created the entry. Returns nullopt for Raft's own entries and those of format 1.
 std::optional<env::Duration> time_of(const raft::LogEntry& entry);
 
-// What a seed was made of.
+// Describes the source of a seed.
 struct SeedContent {
   backup::Moment moment;
   uint64_t nodes = 0, relationships = 0;
@@ -27,7 +27,7 @@ class SeedBuilder {
   Status add_page(const backup::PageKey& key, storage::PageView page);
   // Checks the pages against the manifest, whose slices are not used.
   Status end_pages(const backup::Manifest& manifest);
-  // Has the effect that the next entry has on a member. Compares the state sums that entries carry.
+  // Applies the next entry as a member would. Verifies the state sums that entries carry.
   Status apply(const raft::LogEntry& entry);
   const backup::Moment& moment() const { return moment_; }
   Result<SeedContent> finish(bool alone);

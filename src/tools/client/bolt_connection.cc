@@ -9,7 +9,7 @@
 namespace graft::tools {
 namespace {
 
-// A server that works sends a keep-alive every second.
+// A busy server sends a keep-alive every second.
 constexpr env::Duration kLongestServerSilence = std::chrono::seconds(20);
 
 std::string failure_field(const graph::Value& metadata, std::string_view key) {

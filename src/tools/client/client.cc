@@ -49,7 +49,7 @@ Status Client::learn_members() {
   for (const graph::List& member : members) {
     const env::Address address{std::string(member[0].as_string()), static_cast<uint16_t>(member[1].as_integer())};
     if (std::ranges::count(uri_.addresses, address) == 0) uri_.addresses.push_back(address);
-    // If the leader cannot be reached, the present member carries writes on to it.
+    // If the leader cannot be reached, the current member forwards writes to it.
     if (mode_ == Mode::kWrite && member[2].as_boolean()) (void)log_in(address);
   }
   return {};

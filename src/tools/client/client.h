@@ -1,7 +1,7 @@
 #pragma once
 
-// The programs' session with a server or a cluster. Calls block; one thread at a time. Each transaction sees what the
-// earlier ones did. After an error the next call connects anew, with neo4j:// to any member that is left.
+// A tool's session with a server or a cluster. Calls block; one thread at a time. Each transaction sees what the
+// earlier ones did. After an error the next call reconnects, with neo4j:// to any remaining member.
 
 #include <functional>
 #include <memory>
@@ -22,14 +22,14 @@ class Client {
   static Result<Client> connect(const Target& target, Mode mode);
 
   // Runs a statement, as a transaction of its own unless one is open. Rows are streamed: the server waits for a slow
-  // handler. Never repeated.
+  // handler. Never retried.
   Status run(std::string_view statement, graph::Map parameters = {}, const RowHandler& on_row = {});
   // The same, for few rows.
   Result<std::vector<graph::List>> rows(std::string_view statement, graph::Map parameters = {});
 
   // Calls `work` in one transaction and commits it. kUnknownOutcome: the connection was lost during the commit.
   Status transaction(const std::function<Status()>& work);
-  // The same, repeated for about half a minute after errors that had no effect: a failover, a conflict.
+  // The same, retried for about half a minute after errors that had no effect: a failover, a conflict.
   Status transaction_with_retries(const std::function<Status()>& work);
 
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
@@ -44,7 +44,7 @@ class Client {
   graph::Value transaction_options() const;
 
   Target target_;
-  Uri uri_;  // with the members learnt since
+  Uri uri_;  // includes members discovered later
   std::string password_;
   Mode mode_;
   std::unique_ptr<BoltConnection> connection_;  // null after an error

@@ -5,7 +5,7 @@
 namespace graft::tools {
 namespace {
 
-// Asked apart from the export's transaction, which a refusal would end.
+// Checked outside the export's transaction, which a denial would abort.
 Result<bool> may_export_schema(Client& client) {
   ExportManifest ignored;
   const Status read = read_schema(client, &ignored);

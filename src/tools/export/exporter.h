@@ -16,11 +16,11 @@ struct ExportCounts {
   uint64_t nodes = 0, relationships = 0;
 };
 
-// Writes one version of the database into a new or empty directory. The manifest or script gets its name last.
+// Writes one version of the database into a new or empty directory. The manifest or script is renamed into place last.
 Result<ExportCounts> export_database(env::FileSystem& files, const Target& target, const ExportOptions& options);
 
-// Its two forms, within a transaction. `manifest` has what read_schema sets.
-// A file for each combination of labels and for each type, then the manifest.
+// The two forms of export; call within a transaction. `manifest` comes from read_schema. This one writes a file for
+// each combination of labels and for each type, then the manifest.
 Result<ExportCounts> export_tables(env::FileSystem& files, Client& client, const ExportOptions& options,
                                    ExportManifest manifest);
 // One script, with a statement on each line.

@@ -11,7 +11,7 @@
 namespace graft::tools {
 namespace {
 
-// By JSON, since db.createEdgeLabel demands a field.
+// Uses JSON, since db.createEdgeLabel requires a field.
 std::string label_schema_statement(const graph::Catalog& catalog, const graph::LabelSchema& schema) {
   using graph::Value;
   const bool node = schema.entity == graph::EntityKind::kNode;
@@ -55,7 +55,7 @@ Status read_schema(Client& client, ExportManifest* manifest) {
   GRAFT_TRY_ASSIGN(const auto state, client.rows("CALL db.exportCatalog() YIELD catalog, stateSums"));
   GRAFT_TRY_ASSIGN(manifest->catalog, graph::CatalogData::decode(state.at(0)[0].as_bytes()));
   manifest->state_sums = state[0][1].as_string();
-  std::set<std::string, std::less<>> implied;  // constraints that a typed schema brings along
+  std::set<std::string, std::less<>> implied;  // constraints implied by a typed schema
   for (const graph::LabelSchema& schema : manifest->catalog->schemas()) {
     manifest->schema.push_back(label_schema_statement(*manifest->catalog, schema));
     if (schema.entity == graph::EntityKind::kNode)

@@ -15,7 +15,7 @@ struct ExportedEntity {
   graph::Value properties;         // a map
 };
 
-// Shows progress under that title. Returns how many there are.
+// Shows progress under that title. Returns the number of entities.
 Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const std::string& title,
                                const std::function<Status(const ExportedEntity&)>& visit);
 

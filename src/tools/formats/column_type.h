@@ -28,9 +28,9 @@ struct ColumnType {
 
 inline constexpr char kArrayDelimiter = ';';
 
-// "long", "date[]", "json"; in any case.
+// "long", "date[]", "json"; case-insensitive.
 std::optional<ColumnType> parse_column_type(std::string_view name);
-// One of the options in "vector{coordinateType:float,dimensions:3}". False: it is none.
+// One of the options in "vector{coordinateType:float,dimensions:3}". False: not such an option.
 bool set_vector_option(std::string_view key, std::string_view value, ColumnType* type);
 std::string column_type_name(ColumnType type);
 ColumnType column_type_of(const graph::Value& storable);
@@ -39,14 +39,14 @@ ColumnType column_type_of(const graph::Value& storable);
 Result<graph::Value> parse_field(std::string_view text, ColumnType type, char array_delimiter);
 // The same for a field that has a type of its own, as in JSON. Without a declared type it keeps that.
 Result<graph::Value> convert_field(const graph::Value& value, ColumnType type, char array_delimiter);
-// What parse_field reads back as the same value, unless a list's strings are empty or contain kArrayDelimiter.
+// Text that parse_field reads back as the same value, unless a list's strings are empty or contain kArrayDelimiter.
 std::string field_text(const graph::Value& storable);
 
-// The integer that is written exactly so: "7", but not "07" or "+7".
+// Parses an integer in canonical form: "7", but not "07" or "+7".
 std::optional<int64_t> canonical_integer(std::string_view text);
 std::string_view without_blanks(std::string_view text);
 
-// Finds the narrowest type that all texts of a column have without loss: "007" stays a string.
+// Finds the narrowest type that represents all fields of a column without loss: "007" stays a string.
 class TypeInference {
  public:
   void see(std::string_view text);

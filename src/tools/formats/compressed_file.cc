@@ -12,7 +12,7 @@ namespace graft::tools {
 class Decompressor {
  public:
   virtual ~Decompressor() = default;
-  // Shortens both by what it has read and written. True: a frame ends here.
+  // Advances both buffers past the bytes read and written. Returns true at the end of a frame.
   virtual Result<bool> step(std::string_view* in, std::span<char>* out) = 0;
 };
 

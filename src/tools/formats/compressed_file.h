@@ -14,13 +14,13 @@ class Decompressor;
 
 class InputFile {
  public:
-  // The first bytes tell the compression.
+  // Detects the compression from the first bytes.
   static Result<std::unique_ptr<InputFile>> open(env::FileSystem& files, const std::string& path);
   ~InputFile();
 
-  // Appends `bytes` bytes to *out, or what is left. False: that was the end. kCorruption: damaged or cut off.
+  // Appends `bytes` bytes to *out, or what is left. False: end of file. kCorruption: damaged or truncated.
   Result<bool> read(size_t bytes, std::string* out);
-  uint64_t position() const { return position_; }  // in the file as it is on the disk
+  uint64_t position() const { return position_; }  // offset in the file on disk
   const std::string& path() const { return path_; }
 
  private:

@@ -40,7 +40,7 @@ class CsvBlock final : public TableBlock {
  private:
   const char* end() const { return text_.data() + text_.size(); }
 
-  // Up to the next delimiter or line end, to which it moves *at.
+  // Reads up to the next delimiter or line end, and advances *at to it.
   std::string_view read_unquoted(const char** at) const {
     const char *const begin = *at, *p = begin;
     for (const char first = delimiter_[0];; ++p) {

@@ -22,7 +22,7 @@ graph::List manifest_strings(const std::vector<std::string>& texts) {
   return list;
 }
 
-// An item a line.
+// One item per line.
 void append_manifest_list(std::string_view key, const graph::List& items, std::string* out) {
   *out += fmt::format(",\n  \"{}\": [", key);
   for (const Value& item : items) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// export.json, which an export writes last: what its files are, and what else an exact copy needs.
+// export.json, written last: lists the export's files and the metadata needed for an exact copy.
 
 #include <memory>
 #include <string>
@@ -26,7 +26,7 @@ struct ExportManifest {
   Status write(env::FileSystem& files, const std::string& directory) const;
 };
 
-// The column with the internal ids of relationships, for which Neo4j's headers have no word.
+// The column with the internal ids of relationships, for which Neo4j's headers have no keyword.
 inline constexpr std::string_view kRelationshipIdColumn = "id:IGNORE";
 
 }  // namespace graft::tools

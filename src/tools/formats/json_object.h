@@ -9,8 +9,8 @@
 
 namespace graft::tools {
 
-// An object in a JSON file that people may have written. A member that is missing or of the wrong type reads as empty,
-// and status() tells of the first in the file.
+// An object in a possibly hand-written JSON file. A member that is missing or of the wrong type reads as empty, and
+// status() reports the first such error in the file.
 class JsonObject {
  public:
   static Result<JsonObject> read(env::FileSystem& files, const std::string& path);

@@ -91,7 +91,7 @@ class JsonTableReader final : public TableReader {
  private:
   TextBlocks blocks_;
   std::vector<std::string> header_;
-  JsonColumns columns_;  // places in header_
+  JsonColumns columns_;  // positions in header_
 };
 
 class JsonTableWriter final : public TableWriter {

@@ -14,12 +14,12 @@ namespace graft::tools {
 
 enum class TableFormat : uint8_t { kCsv, kJsonLines, kParquet };
 
-// CSV gives texts, the other formats give values. What is left out is null.
+// CSV yields strings; other formats yield values. Missing fields are null.
 struct TableRow {
   std::vector<std::string_view> texts;  // null: data() is nullptr
   std::vector<graph::Value> values;
   uint64_t line = 0;        // where it begins, from 1; in Parquet the number of the row
-  std::string_view source;  // as it stands in the file
+  std::string_view source;  // the row's raw text
   std::string problem;      // not empty: the row is malformed
 };
 
@@ -42,9 +42,9 @@ class TableReader {
 };
 
 struct TextOptions {
-  std::string delimiter;  // empty: the first row tells
+  std::string delimiter;  // empty: detected from the first row
   uint64_t skip_lines = 0;
-  bool trim = false;  // blanks around unquoted fields do not count
+  bool trim = false;  // strip blanks around unquoted fields
 };
 
 struct TableColumn {
@@ -60,7 +60,7 @@ class TableWriter {
   virtual Status close() = 0;
 };
 
-// RFC 4180 in UTF-8, with any delimiter and line ending. Adds to *options what the first row tells.
+// RFC 4180 in UTF-8, with any delimiter and line ending. Updates *options with settings detected from the first row.
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options);
 Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns);
 void append_csv_field(std::string_view text, std::string* out);

@@ -9,10 +9,10 @@
 
 namespace graft::tools {
 
-// An id of the input as IdSpace wants it: an integer, or else a string. So 7 in one file is "7" in another.
+// Normalizes an input id for IdSpace: an integer, or else a string. So 7 in one file is "7" in another.
 graph::Value id_key(const graph::Value& storable);
 
-// The nodes that the ids of the input stand for. Any thread may read while none writes.
+// Maps input ids to nodes. Any thread may read while none writes.
 class IdSpace {
  public:
   graph::NodeId find(const graph::Value& key) const;  // kNoId: none

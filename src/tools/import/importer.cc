@@ -37,7 +37,7 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
-  spaces_.clear();  // the sink has use for the memory
+  spaces_.clear();  // free the memory for the sink
   GRAFT_TRY(sink_.finish());
   return counts_;
 }
@@ -104,7 +104,7 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
   return with_place(path, columns_from_header(&source, needs_ids));
 }
 
-// From all rows: a sample would let a late row fail the import.
+// Scans all rows: a sample would let a late row fail the import.
 Status Importer::infer_types(ImportSource& source) {
   std::vector<size_t> open;
   for (size_t i = 0; i < source.columns.size(); ++i)
@@ -145,7 +145,7 @@ Status Importer::prepare_ids(const ImportSource& source) {
       fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE", cypher_name(label), cypher_name(id->name)));
 }
 
-// Null: the database has to be asked.
+// Returns null if the database must be queried.
 Result<const IdSpace*> Importer::imported_space(const ImportSource& source, const SourceColumn& end) const {
   std::string known;
   for (const auto& [name, space] : spaces_) {

@@ -50,7 +50,7 @@ class Importer {
   ImportSink& sink_;
   const Options options_;
   std::map<std::string, ImportedIds> spaces_;
-  std::map<LabelAndKey, IdSpace> existing_;  // for ends that no node file has
+  std::map<LabelAndKey, IdSpace> existing_;  // for endpoints that are in no node file
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
 };

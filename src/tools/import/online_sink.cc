@@ -42,7 +42,7 @@ class OnlineSink final : public ImportSink {
     });
   }
 
-  // The server refuses a transaction as a whole: halving finds the rows that are to blame.
+  // The server rejects a transaction as a whole, so bisect to find the offending rows.
   Status add(graph::EntityKind entity, ImportBatch* batch, bool continue_on_error) override {
     for (std::vector<Rows> pending = {batch->rows}; !pending.empty();) {
       const Rows rows = pending.back();
@@ -79,7 +79,7 @@ class OnlineSink final : public ImportSink {
     return error;
   }
 
-  // A row is its place, the ends and the properties.
+  // Each row holds its position, endpoints and properties.
   static std::string statement_for(graph::EntityKind entity, const ImportBatch& batch, uint32_t names) {
     std::string pattern = cypher_labels(batch.names[names]) + " {";
     for (size_t i = 0; i < batch.keys.size(); ++i)

@@ -24,7 +24,7 @@ TableFormat table_format_of(const std::string& path) {
   return name.ends_with(".parquet") ? TableFormat::kParquet : TableFormat::kCsv;
 }
 
-// A directory stands for its files, but for hidden ones and Spark's _SUCCESS.
+// A directory expands to its files, except hidden ones and Spark's _SUCCESS.
 Status add_source_path(env::FileSystem& files, const std::string& path, ImportSource* source) {
   GRAFT_TRY_ASSIGN(const bool exists, files.exists(path));
   if (!exists) return bad_input("there is no file '{}'", path);

@@ -1,6 +1,6 @@
 #pragma once
 
-// The three ways to say what is imported. `defaults` has what the command line says for all files.
+// The three ways to specify an import. `defaults` holds the command-line options that apply to all files.
 
 #include "tools/import/source.h"
 

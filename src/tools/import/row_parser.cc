@@ -71,7 +71,7 @@ Status RowParser::parse_column(const TableRow& in, size_t i, ImportBatch* batch,
 Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const {
   GRAFT_TRY(check_shape(in, source_.columns.size()));
   for (size_t i = 0; i < source_.columns.size(); ++i) {
-    // A short cut for what most fields of a large input are.
+    // Fast path for the most common fields of a large input.
     if (const SourceColumn& column = source_.columns[i];
         column.is_end() && !in.texts.empty() && column.type.element != ValueType::kFloat) {
       if (const auto number = canonical_integer(in.texts[i])) {

@@ -13,7 +13,7 @@ struct ImportBatch {
   struct Row {
     uint64_t line = 0;
     std::string_view source;
-    uint32_t names = 0, first_value = 0;  // places in the batch
+    uint32_t names = 0, first_value = 0;  // offsets into the batch
     graph::Value key;                     // its id in the input, if any
     graph::NodeId node = graph::kNoId;    // the sink sets it
     graph::NodeId start = graph::kNoId, end = graph::kNoId;

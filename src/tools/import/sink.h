@@ -1,6 +1,6 @@
 #pragma once
 
-// Where imported rows go. One thread; the calls come in the order in which they are declared.
+// The destination of imported rows. One thread; methods are called in declaration order.
 
 #include "env/task_runner.h"
 #include "tools/client/target.h"
@@ -14,9 +14,10 @@ class ImportSink {
 
   virtual Status change_schema(const std::string& statement) = 0;
   virtual Result<std::shared_ptr<const graph::CatalogData>> catalog() = 0;
-  // Whether it is a running database: one that may have nodes already, and that keeps each batch whatever follows.
+  // Whether it is a running database: one that may have nodes already, and that keeps each batch even if a later one
+  // fails.
   virtual bool online() const = 0;
-  // Adds the nodes of a label that are there already, by the values of a property.
+  // Adds the existing nodes with a label, keyed by a property.
   virtual Status find_nodes(const std::string& label, const std::string& key, IdSpace* space) = 0;
   // Sets Row::node. It may reject rows; unless continue_on_error is set, it then adds none after the first.
   virtual Status add(graph::EntityKind entity, ImportBatch* batch, bool continue_on_error) = 0;

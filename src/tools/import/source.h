@@ -1,6 +1,6 @@
 #pragma once
 
-// What is to be imported.
+// Describes the input of an import.
 
 #include <memory>
 #include <optional>
@@ -15,11 +15,11 @@ namespace graft::tools {
 struct SourceColumn {
   enum class Role : uint8_t { kProperty, kId, kStart, kEnd, kLabel, kType, kIgnore };
   Role role = Role::kProperty;
-  // The property. An id without a name is not stored. For an end: the property of the node, if known.
+  // The property. An id without a name is not stored. For an endpoint: the property of the node, if known.
   std::string name;
   std::string space;  // ids and ends: the id space, in which ids are unique
   ColumnType type;
-  std::optional<graph::SchemaField> field;  // what a typed schema demands
+  std::optional<graph::SchemaField> field;  // the typed schema's requirements
 
   bool stored() const { return role == Role::kProperty || (role == Role::kId && !name.empty()); }
   bool is_end() const { return role == Role::kStart || role == Role::kEnd; }
@@ -29,13 +29,13 @@ struct SourceColumn {
 struct ImportSource {
   enum class Header : uint8_t {
     kInFile,      // in the first file; the others may repeat it
-    kNone,        // the id or the ends come first
+    kNone,        // the id or the endpoints come first
     kConfigured,  // `header` has TuGraph's column names
     kExported,    // as lgraph_export writes it
   };
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::vector<std::string> names;  // labels, or the type
-  std::string start, end;          // where the ends are: LABEL or LABEL.PROPERTY; empty: the header tells
+  std::string start, end;          // the endpoints: LABEL or LABEL.PROPERTY; empty: taken from the header
   std::vector<std::string> paths;
   TableFormat format = TableFormat::kCsv;
   TextOptions text;
@@ -43,7 +43,7 @@ struct ImportSource {
   bool integer_ids = false;  // for :ID columns
   Header header_kind = Header::kInFile;
 
-  // Found out before the rows are read.
+  // Determined before the rows are read.
   std::vector<std::string> header;
   std::vector<SourceColumn> columns;
   bool plain = false;  // the header has no :ID, :START_ID or :END_ID: roles and types are inferred

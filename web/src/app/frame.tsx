@@ -1,4 +1,4 @@
-// What stands around every page: pages and commands above, the cluster's state below.
+// The frame around every page: navigation and commands above, cluster status below.
 import { shortVerdict } from '../cluster/facts';
 import { ClusterPage } from '../cluster/page';
 import { Mark, Sign } from '../cluster/sign';

@@ -1,4 +1,4 @@
-// The keys that work everywhere. Single ones only outside text fields, and not when they are switched off.
+// Global shortcuts. Single-key shortcuts work only outside text fields, and can be disabled.
 import { focusEditor } from '../query/editor';
 import { chooseView } from '../query/page';
 import { phase, run, stop, type View } from '../query/run';

@@ -1,4 +1,4 @@
-// Everything that can be done can be typed.
+// Every action is available as a typed command.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { addMember, transfer } from '../cluster/dialogs';
 import { alive } from '../cluster/facts';

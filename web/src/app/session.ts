@@ -1,4 +1,4 @@
-// Who is signed in, where, and with which rights.
+// The signed-in user, the server, and the user's rights.
 import { signal } from '@preact/signals';
 import { Connections, type Login } from '../bolt/connections';
 import { readCallables, refreshNames } from '../schema/names';
@@ -38,7 +38,7 @@ export const signIn = async (login: Login, newPassword?: string) => {
   void readCallables(connections).catch(() => {});
 };
 
-// Loads the page anew, so that the next user finds no result of this one.
+// Reloads the page, so that the next user sees none of this user's results.
 export const signOut = () => location.reload();
 
 export const connections = (): Connections => {

@@ -1,10 +1,10 @@
-// What the page remembers between visits: looks, history, saved queries. Never a password.
+// State kept between visits: appearance, history, saved queries. Never a password.
 export const load = <T>(key: string, otherwise: T): T => {
   try {
     const text = localStorage.getItem(`graft.${key}`);
     return text === null ? otherwise : (JSON.parse(text) as T);
   } catch {
-    return otherwise; // a private window, or what another version has written
+    return otherwise; // a private window, or data written by another version
   }
 };
 

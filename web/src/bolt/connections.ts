@@ -54,7 +54,7 @@ export class Connections {
       driver = neo4j.driver(`bolt://${address}`, neo4j.auth.basic(this.login.user, this.login.password), {
         userAgent: 'graft-browser/0.1',
         useBigInt: true,
-        fetchSize: 10_000, // rows for each request: a million come in a hundred
+        fetchSize: 10_000, // rows per request: a million rows take a hundred requests
         connectionTimeout: 2500,
         connectionAcquisitionTimeout: 10_000,
         maxConnectionPoolSize: 8,
@@ -69,7 +69,7 @@ export class Connections {
     return this.driver(address).session({ database: 'default', defaultAccessMode: mode, bookmarks: this.bookmarks });
   }
 
-  // Runs a statement and hands on its rows as they come.
+  // Runs a statement and streams its rows.
   stream(address: string, mode: Mode, text: string, parameters: Parameters, to: Receiver): Stream {
     const session = this.session(address, mode);
     let close: Promise<void> | undefined;
@@ -88,7 +88,7 @@ export class Connections {
     return { done, stop };
   }
 
-  // All rows at once, for the page's own small questions.
+  // All rows at once, for the page's own small queries.
   async ask(
     text: string,
     parameters: Parameters = {},

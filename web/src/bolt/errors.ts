@@ -1,4 +1,4 @@
-// What the server says about a failure, in parts that can be shown each in its place.
+// A server error, split into parts that are displayed separately.
 export interface Failure {
   message: string; // the first sentence, without position
   code: string;
@@ -12,7 +12,7 @@ export interface Failure {
 
 const place = / \(line (\d+), column (\d+) \(offset: (\d+)\)\)/;
 
-// An error whose position counts signs that the page, not the reader, has put before the statement.
+// An error whose position includes characters that the page, not the user, prepended to the statement.
 export class MovedError extends Error {
   constructor(
     readonly original: unknown,
@@ -90,7 +90,7 @@ export const readNotice = ({ code, description }: { code: string; description: s
   return { message, code, status: '', wrong, ...(suggestion && { suggestion }) };
 };
 
-// Did it leave anything behind? A lost connection inside a write is the one case in which nobody can say.
+// Whether the failed statement changed data. This is unknown only if the connection was lost during a write.
 export const consequenceOf = (failure: Failure, wrote: boolean): string => {
   if (/SyntaxError|SemanticError|ProcedureNotFound|ParameterMissing/.test(failure.code))
     return 'Nothing was read or written.';
@@ -101,7 +101,7 @@ export const consequenceOf = (failure: Failure, wrote: boolean): string => {
   return 'Its changes were undone.';
 };
 
-// Members carry writes on to the leader. One that is told not to (server_side_routing) names it instead.
+// Members forward writes to the leader. One configured not to (server_side_routing) names the leader instead.
 export const leaderIn = (error: unknown): string | undefined => {
   const { code, message } = error as { code?: string; message?: string };
   return code?.endsWith('NotALeader') ? /the leader, (\S+)\.$/.exec(message ?? '')?.[1] : undefined;

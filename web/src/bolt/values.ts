@@ -51,7 +51,7 @@ export const toText = (value: unknown): string => {
   return typeof json === 'string' ? json : JSON.stringify(json);
 };
 
-// What somebody types as a parameter: JSON where it is JSON, text otherwise. Whole numbers are integers.
+// Parses a parameter typed by the user: as JSON if valid, otherwise as text. Whole numbers are integers.
 export const fromInput = (text: string): unknown => {
   const trimmed = text.trim();
   if (/^-?\d+$/.test(trimmed)) return BigInt(trimmed);

@@ -1,5 +1,4 @@
-// Changes to the cluster. Each shows the members before and after, what clients will notice, and the statement that
-// does it.
+// Cluster changes. Each dialog shows the members before and after, the effect on clients, and the statement to run.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { connections } from '../app/session';

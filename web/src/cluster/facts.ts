@@ -122,7 +122,7 @@ export const verdictOf = (state: ClusterState): Verdict => {
   };
 };
 
-// What the strip at the bottom of every page says.
+// The text of the status bar at the bottom of every page.
 export const shortVerdict = (state: ClusterState): { tone: Verdict['tone']; text: string } => {
   const facts = factsOf(state.members);
   if (state.leader === null) return { tone: 'bad', text: 'No leader, writes wait' };

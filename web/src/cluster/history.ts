@@ -1,4 +1,4 @@
-// The server's events as stretches of time: who led, and who was away.
+// The server's events as time spans: periods of leadership and of absence.
 import type { ClusterState } from './source';
 
 export interface Span {

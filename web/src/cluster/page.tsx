@@ -1,4 +1,4 @@
-// The cluster page: what state it is in, as a sentence; how far each member is; what happened; what runs.
+// The cluster page: a one-sentence status, each member's progress, events, and running statements.
 import { session } from '../app/session';
 import { Button } from '../ui/controls';
 import { duration, number } from '../ui/text';

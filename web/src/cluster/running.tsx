@@ -18,7 +18,7 @@ interface Running {
   idle: boolean;
 }
 const running = signal<Running[] | null>(null);
-const gaps = signal<string[]>([]); // what the list lacks, and why
+const gaps = signal<string[]>([]); // omissions from the list, with reasons
 const interval = 1500;
 
 const question = 'CALL db.bolt.listTransactions()';

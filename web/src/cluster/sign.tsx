@@ -1,4 +1,4 @@
-// One sign for each kind of member, the same everywhere: leader a full disc, follower a ring, learner a broken ring,
+// One symbol for each kind of member, the same everywhere: leader a full disc, follower a ring, learner a broken ring,
 // away a ring struck through. And the mark, whose three corners are the voters.
 import { alive } from './facts';
 import type { ClusterState, Member } from './source';

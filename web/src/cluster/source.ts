@@ -88,7 +88,7 @@ const ask = async (connections: Connections, address: string): Promise<ClusterSt
   );
 
 // Asks the home member. Another one becomes the home if it does not answer, or has been without a leader since the
-// last look while that one has a leader. Rejects when no member answers.
+// last poll while that one has a leader. Rejects when no member answers.
 export const readCluster = async (connections: Connections, before: ClusterState | null): Promise<ClusterState> => {
   const home = within(patience.home, ask(connections, connections.home));
   const own = await home.catch(() => null);

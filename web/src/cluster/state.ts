@@ -1,4 +1,4 @@
-// Looks at the cluster once a second while somebody is signed in and the page is seen.
+// Polls the cluster once a second while a user is signed in and the page is visible.
 import { effect, signal } from '@preact/signals';
 import { session, signOut } from '../app/session';
 import { readFailure } from '../bolt/errors';

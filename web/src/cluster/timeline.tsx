@@ -1,4 +1,4 @@
-// Who led and what happened.
+// Timeline of leaders and events.
 import { useState } from 'preact/hooks';
 import { Button } from '../ui/controls';
 import { capital, clock, day, sentence } from '../ui/text';

@@ -1,11 +1,11 @@
-// What may stand at the cursor: labels, types, keys, functions, procedures and words, from the schema and the text.
+// Completions at the cursor: labels, types, keys, functions, procedures and words, from the schema and the text.
 import type { Names } from '../schema/names';
 import { number } from '../ui/text';
 import { keywords, quoted, tokenize, unquoted, type Token } from './tokens';
 
 export interface Option {
-  label: string; // what is shown and searched
-  apply: string; // what is written
+  label: string; // displayed and matched
+  apply: string; // inserted
   type: 'label' | 'relationship' | 'key' | 'function' | 'procedure' | 'word' | 'variable';
   detail?: string;
   info?: string;
@@ -15,7 +15,7 @@ export interface Completion {
   options: Option[];
 }
 
-// All options for the word that ends at the end of `before`; the editor filters them by what is typed.
+// All options for the word that ends at the end of `before`; the editor filters them by the typed text.
 export const complete = (before: string, whole: string, names: Names): Completion | null => {
   const procedure = /\bCALL\s+([\w.]*)$/i.exec(before);
   if (procedure)

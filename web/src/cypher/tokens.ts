@@ -1,4 +1,4 @@
-// Cypher's words and signs, for colours and completion. Errors come from the server, which knows the whole language.
+// Cypher's tokens, for colours and completion. Errors come from the server, which knows the whole language.
 export const keywords = `
   ALL AND ANY AS ASC ASCENDING ASSERT BY CALL CASE COLLECT CONCURRENT CONSTRAINT CONSTRAINTS CONTAINS COUNT
   CREATE CSV CURRENT DATABASE DATABASES DELETE DESC DESCENDING DETACH DISTINCT DROP ELSE END ENDS ERROR EXISTS
@@ -34,7 +34,7 @@ const sign = new RegExp(
 export const tokenize = (text: string): Token[] => {
   const tokens: Token[] = [];
   const brackets: string[] = [];
-  let before = ''; // the last sign that is no space
+  let before = ''; // the last non-space character
   let naming = false; // after a colon: A|B:C&!D are all labels
   for (const match of text.matchAll(sign)) {
     const found = match[0];

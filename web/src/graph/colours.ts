@@ -25,7 +25,7 @@ export const readPalette = (): Palette => {
 
 const parts = (colour: string) => [1, 3, 5].map((i) => parseInt(colour.slice(i, i + 2), 16));
 
-// Mixes a colour with the ground, so that it fades without being seen through.
+// Mixes a colour with the background, so that it fades but stays opaque.
 export const fade = (colour: string, ground: string, share = 0.32): string => {
   const [a, b] = [parts(colour), parts(ground)];
   return `#${a

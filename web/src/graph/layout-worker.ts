@@ -4,7 +4,7 @@ export interface Look {
   places: Places;
   last: boolean;
 }
-const often = 500; // ms between two looks that are shown
+const often = 500; // ms between displayed frames
 
 addEventListener('message', ({ data }: MessageEvent<{ boxes: Box[]; lines: Line[]; aspect: number }>) => {
   let places: Places = {};

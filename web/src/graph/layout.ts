@@ -1,4 +1,4 @@
-// Where nodes stand. Small graphs get a careful layout in which captions do not lie on each other or under
+// Node positions. Small graphs get a careful layout in which captions overlap neither each other nor
 // relationships; large ones get ForceAtlas2. Coordinates are pixels at the first zoom, y downwards. Runs in a worker.
 import forceAtlas2 from 'graphology-layout-forceatlas2';
 import Graph from 'graphology';
@@ -104,7 +104,7 @@ const side = (a: Point, b: Point, c: Point) => (b.x - a.x) * (c.y - a.y) - (b.y 
 const cross = (a: Point, b: Point, c: Point, d: Point) =>
   side(a, b, c) * side(a, b, d) < 0 && side(c, d, a) * side(c, d, b) < 0;
 
-// How bad a layout is: relationships that cross, and, worse, those that run through somebody else's caption.
+// Layout penalty: relationships that cross and, worse, those that run through another node's caption.
 const faults = (all: Body[], lines: Pairs): number => {
   let sum = 0;
   lines.forEach(([from, to], i) => {
@@ -136,10 +136,10 @@ const careful = (boxes: Box[], lines: Pairs, aspect: number): Point[] => {
   return best;
 };
 
-const steps = 12; // iterations between two looks at the clock
+const steps = 12; // iterations between clock checks
 const between = 70; // px on average between neighbours in a large graph
 
-// Until the time is up. Each look is shown, so that nobody waits before a blank page.
+// Runs until the time is up. Intermediate layouts are shown, so the user does not wait at a blank page.
 function* large(boxes: Box[], lines: Pairs, ms: number): Generator<Point[]> {
   const graph = new Graph({ multi: true });
   radial(boxes.length, lines).forEach((place, i) => graph.addNode(i, place));
@@ -169,7 +169,7 @@ const scaled = (places: Point[]): Point[] => {
 
 const longest = 5000; // ms that a large graph's layout may take
 
-// Better and better places; the last ones are to stay.
+// Successively better positions; the last ones are final.
 export function* layout(boxes: Box[], lines: Line[], aspect: number, ms = longest): Generator<Places> {
   const index = new Map(boxes.map((box, i) => [box.id, i]));
   const pairs: Pairs = lines.map((line) => [index.get(line.from)!, index.get(line.to)!]);
@@ -181,9 +181,9 @@ export function* layout(boxes: Box[], lines: Line[], aspect: number, ms = longes
 
 const angles = 24;
 const circles = [110, 150, 190, 240];
-const nearby = 450; // px: nobody farther away can be in the way
+const nearby = 450; // px: nodes farther away cannot be in the way
 
-// New nodes find free places around a neighbour; those that were there stay.
+// New nodes find free positions around a neighbour; existing nodes do not move.
 export const grow = (places: Places, boxes: Box[], lines: Line[]): Places => {
   const all: Places = { ...places };
   const near = new Map<string, string[]>();

@@ -124,7 +124,7 @@ export class GraphRenderer {
   private edge(id: string, data: Record<string, unknown>) {
     const { palette, selected } = this;
     const near = selected !== null && this.graph.hasExtremity(id, selected);
-    const plain = this.graph.size > 1000 ? 0.5 : 0.8; // many relationships lie on each other
+    const plain = this.graph.size > 1000 ? 0.5 : 0.8; // many relationships overlap
     const color = near ? palette.ink : fade(palette.line, palette.ground, selected ? plain / 2 : plain);
     const few = this.graph.size <= 12 && !selected;
     return {
@@ -137,7 +137,7 @@ export class GraphRenderer {
     };
   }
 
-  // Takes a result. `keep`: it is the one before and more, so that what is there stays in its place.
+  // Shows a result. `keep`: it extends the previous one, so existing nodes stay in place.
   async show(data: GraphData, keep: boolean): Promise<void> {
     this.palette = readPalette();
     const lines: Line[] = data.drawn().map((r) => ({ from: r.startNodeElementId, to: r.endNodeElementId }));
@@ -156,12 +156,12 @@ export class GraphRenderer {
       if (first) this.fill(data);
       else this.graph.updateEachNodeAttributes((id, node) => ({ ...node, x: places[id].x, y: -places[id].y }));
       if (first) this.fit(false);
-      else this.sigma.setCustomBBox(this.frame()); // the camera stays where somebody has moved it
+      else this.sigma.setCustomBBox(this.frame()); // the camera stays where the user moved it
       first = false;
     });
   }
 
-  // Hands over places, better and better, and resolves with the last ones.
+  // Reports successively better positions, and resolves with the last ones.
   private layout(boxes: Box[], lines: Line[], take: (places: Places) => void): Promise<void> {
     const { clientWidth: width, clientHeight: height } = this.container;
     const aspect = Math.min(1.5, Math.max(0.7, Math.sqrt((width || 800) / (height || 480))));
@@ -181,7 +181,7 @@ export class GraphRenderer {
     });
   }
 
-  // Many nodes are small ones: together they cover an eighth of the view at most.
+  // Nodes shrink as their number grows: together they cover an eighth of the view at most.
   private nodeScale(count: number): number {
     const area = this.container.clientWidth * this.container.clientHeight || 400_000;
     return Math.min(1, Math.max(0.15, Math.sqrt(area / 8 / Math.PI / count) / 11));
@@ -222,7 +222,7 @@ export class GraphRenderer {
     }
   }
 
-  // The first view shows all, but never larger than life.
+  // The first view shows the whole graph, at no more than 100% zoom.
   private frame() {
     const all = Object.values(this.places);
     const { clientWidth: width, clientHeight: height } = this.container;
@@ -266,7 +266,7 @@ export class GraphRenderer {
     if (this.selected && this.container.clientWidth < 640) this.centre(this.selected);
   }
 
-  // On a phone the details lie over the lower part: the node comes to the middle of the upper one, as large as life.
+  // On a phone the details cover the lower part: the node is centred in the upper part, at 100% zoom.
   private centre(id: string) {
     const at = this.sigma.getNodeDisplayData(id);
     const box = this.sigma.getCustomBBox();

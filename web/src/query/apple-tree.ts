@@ -1,4 +1,4 @@
-// The small graph of a first visit: apples, who their parents are, and what they are grafted on.
+// The sample graph for a first visit: apples, their parents and their rootstocks.
 import { quoted } from '../cypher/tokens';
 
 type Apple = [name: string, year: number, country: string, parents?: string[], stock?: string, breeder?: string];

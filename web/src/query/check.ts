@@ -59,7 +59,7 @@ export const watchText = () => {
     timer = window.setTimeout(async () => {
       const answer = await explain(statement).catch(() => null);
       if (asked !== number) return;
-      // Who types at the end has not finished the sentence.
+      // An error at the very end means that the user is still typing.
       const unfinished = answer?.grave && answer.offset >= statement.trimEnd().length;
       finding.value = unfinished ? null : answer;
     }, pause);

@@ -1,4 +1,4 @@
-// What the selected node has: its properties and its neighbours in the graph.
+// Details of the selected node: its properties and its neighbours in the graph.
 import { toJson, toText, type Node } from '../bolt/values';
 import { expandSelected, selected } from '../graph/view';
 import { Label } from '../schema/label';

@@ -78,13 +78,13 @@ const source = (context: CompletionContext) => {
   const whole = context.state.doc.toString();
   const before = whole.slice(0, context.pos);
   const found = complete(before, whole, names.value);
-  // Unasked, words are offered from their second letter on, and names at once after a colon or a dot.
+  // Automatic completion offers words from the second letter, and names at once after a colon or a dot.
   const asked = context.explicit || /[:.]\w*$/.test(before);
   if (!found || (!asked && context.pos - found.from < 2)) return null;
   return { ...found, validFor: /^[\p{L}\p{N}_]*$/u };
 };
 
-// Earlier statements with Alt and the arrows; what was typed comes back at the end.
+// Alt and the arrow keys browse the history; the typed text is restored at the end.
 const earlier = () => {
   let at = -1;
   let typed = '';

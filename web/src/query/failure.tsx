@@ -1,4 +1,4 @@
-// What went wrong, where, what would be right, and what has happened to the data. The code comes last.
+// Shows an error, its position, the suggested fix and the effect on the data. The code comes last.
 import { consequenceOf, titleOf, type Failure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';

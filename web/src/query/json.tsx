@@ -1,4 +1,4 @@
-// The result as JSON, a row at a time; rows differ in height and are measured when they come to the screen.
+// The result as JSON, a row at a time; rows differ in height and are measured when they scroll into view.
 import { toJson } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
 import type { Result } from './run';

@@ -50,7 +50,7 @@ const Parameter = ({ name }: { name: string }) => {
   );
 };
 
-// The error under the text, found by the server's planner while somebody types.
+// The error under the text, found by the server's planner while the user types.
 const Hint = () => {
   const found = finding.value;
   if (!found || phase.value.name === 'failed') return null;

@@ -1,4 +1,4 @@
-// The plan: explained when somebody looks, measured when they ask for it.
+// The plan: explained when viewed, profiled on request.
 import type { Plan as Tree, ProfiledPlan } from 'neo4j-driver-lite';
 import { useEffect, useState } from 'preact/hooks';
 import { connections } from '../app/session';

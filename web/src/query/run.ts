@@ -41,12 +41,12 @@ export const arrived = signal(0); // rows that the result's views know of
 export const view = signal<View>('graph');
 
 let stream: Stream | null = null;
-let current = 0; // counts runs: what a stopped one still sends is not looked at
+let current = 0; // counts runs: late results of a stopped run are ignored
 
 export const parameterValues = (statement: string): Parameters =>
   Object.fromEntries(parametersOf(statement).map((name) => [name, fromInput(inputs.value[name] ?? '')]));
 
-// Reads run on the home member, also without a quorum; it carries writes on to the leader. The planner knows which it is.
+// Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
 const modeOf = async (statement: string, parameters: Parameters): Promise<Mode> => {
   const summary = await connections().explain(statement, parameters);
   const reads = summary.queryType === 'r' || /^\s*(EXPLAIN|SHOW)\b/i.test(statement);
@@ -96,11 +96,11 @@ export const run = async (statement = text.value, show?: View) => {
   if (wrote) void refreshNames(connections()).catch(() => {});
 };
 
-// Shows the result as soon as it has rows, and counts them for the screen some times a second.
+// Shows the result as soon as it has rows, and updates the displayed count several times a second.
 const receive = async (next: Result, mode: Mode, number: number, show?: View): Promise<ResultSummary | undefined> => {
   const paint = () => {
     if (number !== current || !next.rows.length) return;
-    // Lists measure all their rows anew for each that comes: they hear of growth by a quarter at a time.
+    // Lists remeasure all rows on every addition, so they are notified only after 25% growth.
     if (result.value === next && next.rows.length < arrived.value * 1.25) return;
     batch(() => {
       if (result.value !== next) present(next, show);
@@ -133,7 +133,7 @@ const receive = async (next: Result, mode: Mode, number: number, show?: View): P
   }
 };
 
-// A view that the result does not have is left; one that was asked for is taken.
+// Leaves a view that the result does not support; switches to a requested one.
 const present = (next: Result, show?: View) => {
   result.value = next;
   arrived.value = next.rows.length;
@@ -168,7 +168,7 @@ export const stop = async () => {
   stream = null;
 };
 
-// Adds a node's neighbours to the graph; those that were there stay where they are.
+// Adds a node's neighbours to the graph; existing nodes do not move.
 export const expand = async (id: string): Promise<number> => {
   const shown = result.value;
   if (!shown) return 0;

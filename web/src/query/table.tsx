@@ -1,4 +1,4 @@
-// The result as rows and columns. Only what is on the screen is in the page, so that a million rows scroll like ten.
+// The result as rows and columns. Only the visible part is in the DOM, so that a million rows scroll like ten.
 import { useMemo } from 'preact/hooks';
 import { isNode, isPath, isRelationship, toText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
@@ -14,7 +14,7 @@ const width = (value: unknown): number => {
   return toText(value).length;
 };
 
-// By the first and the last rows: columns must not jump while somebody scrolls.
+// Based on the first and last rows: columns must not jump during scrolling.
 const widths = ({ columns, rows }: Result): number[] =>
   columns.map((name, i) => {
     const some = [...rows.slice(0, 100), ...rows.slice(-100)];

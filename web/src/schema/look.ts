@@ -38,7 +38,7 @@ export const colourOf = (label: string | undefined): number => lookOf(label).col
 
 const telling = ['name', 'title', 'label', 'displayName', 'username', 'email', 'id'];
 
-// The property that says best which node it is.
+// The property that best identifies the node.
 export const captionKey = (label: string | undefined, properties: Record<string, unknown>): string | undefined => {
   const chosen = lookOf(label).caption;
   if (chosen && properties[chosen] !== undefined) return chosen;

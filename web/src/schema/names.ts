@@ -1,4 +1,4 @@
-// The names that completion offers and labels' counts, read when somebody signs in and after each write.
+// Names for completion and label counts, loaded at sign-in and after each write.
 import { signal } from '@preact/signals';
 import type { Connections } from '../bolt/connections';
 import { meet } from './look';

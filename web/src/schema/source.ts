@@ -1,5 +1,4 @@
-// What the schema page shows. Counts are exact; keys and patterns are those of a sample, so that a large graph
-// answers at once.
+// Data for the schema page. Counts are exact; keys and patterns are sampled, so that a large graph responds at once.
 import type { Connections, Parameters } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { quoted } from '../cypher/tokens';

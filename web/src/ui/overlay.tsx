@@ -38,7 +38,7 @@ export const openMenu = (event: Event, items: (MenuItem | '-' | false | undefine
 export const say = (text: string) => {
   message.value = { text, shown: false };
 };
-// Seen and heard, for some seconds.
+// Shown for a few seconds and announced to screen readers.
 export const toast = (text: string) => {
   message.value = { text, shown: true };
   clearTimeout(timer);

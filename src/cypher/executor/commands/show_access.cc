@@ -116,7 +116,7 @@ Holders holders(const QueryContext& context, const ShowCommand& command, const s
 std::vector<Map> show_privileges(const QueryContext& context, const ShowCommand& command,
                                  const std::vector<std::string>& names) {
   std::vector<Map> rows;
-  std::set<std::pair<std::string, bool>> commands;  // sorted; what one command grants is one row
+  std::set<std::pair<std::string, bool>> commands;  // sorted; one row per command
   for (const auto& [name, user] : holders(context, command, names)) {
     const std::optional<RoleRecord> role = graph::find_role(context.view(), name);
     if (!role) continue;

@@ -17,7 +17,7 @@ namespace graft::cypher {
 uint64_t checked_product(uint64_t a, uint64_t b);  // throws kArithmetic
 uint64_t checked_sum(uint64_t a, uint64_t b);
 
-// What the join has bound so far: nodes by slot, relationships by edge.
+// The join's bindings so far: nodes by slot, relationships by edge.
 struct MultiwayBindings {
   std::vector<graph::NodeId> nodes;
   std::vector<graph::RelationshipId> relationships;  // by slot, those that are read
@@ -55,7 +55,7 @@ class BranchNode {
   uint64_t total(graph::NodeId from);
   // The number of matches in which this node is `node`, reached over `over`. 0: its filters refuse it.
   uint64_t weight(graph::NodeId node, const Walked& over);
-  // The same whatever relationship led to it. Only if !sees_relationship().
+  // Independent of the relationship that led to the node. Only if !sees_relationship().
   uint64_t weight(graph::NodeId node);
   bool sees_relationship() const { return sees_relationship_; }
   bool plain() const { return children_.empty() && filter_.empty(); }  // every neighbour counts as 1

@@ -1,6 +1,6 @@
 #pragma once
 
-// One step of a multiway join: the candidates for its node, given what is bound before it.
+// One step of a multiway join: the candidates for its node, given the earlier bindings.
 
 #include <vector>
 

@@ -37,7 +37,7 @@ class MultiwayJoin final : public Operator {
     std::vector<uint64_t>* ids;
   };
 
-  // What is copied from the input, what a row shows of the steps, and from which step on nothing is shown.
+  // Finds the slots copied from the input, the steps' output slots, and the step from which nothing more is output.
   void find_slots() {
     SlotSet own;
     if (join_.weight != kNoSlot) own.insert(join_.weight);

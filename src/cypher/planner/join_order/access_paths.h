@@ -17,7 +17,7 @@ class AccessPaths {
   // arena: for the expressions of unions.
   AccessPaths(const CardinalityEstimator& estimates, const graph::Catalog& catalog, Arena* arena, bool use_indexes)
       : statistics_(estimates.statistics()), catalog_(catalog), arena_(arena), use_indexes_(use_indexes) {}
-  // All access paths to what is not bound yet.
+  // All access paths to entities that are not bound yet.
   std::vector<LeafChoice> leaves(const QueryGraph& g, const MatchState& state);
   // Those to one node: the best scan first.
   void node_leaves(const QueryGraph& g, Slot node, const MatchState& state, std::vector<LeafChoice>* out);

@@ -22,7 +22,7 @@ int side(const GraphEdge& e, const SlotSet& bound) {
   return to ? 1 : -1;
 }
 
-// Notes what a step binds and which predicates it takes care of.
+// Records a step's bindings and the predicates it solves.
 void bind(const QueryGraph& g, const MatchStep& step, MatchState* state) {
   const int edge = step.kind == MatchStep::kLeaf ? step.leaf.edge : step.edge;
   if (edge < 0) {

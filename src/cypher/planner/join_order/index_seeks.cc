@@ -70,7 +70,7 @@ bool seek_key(const QueryGraph& g, Slot entity, const std::string& key, const Ma
   return true;
 }
 
-// STARTS WITH, CONTAINS and ENDS WITH: true only for strings, which are what a text index holds.
+// STARTS WITH, CONTAINS and ENDS WITH: true only for strings, the values that a text index holds.
 bool text_key(const QueryGraph& g, Slot entity, const std::string& key, const MatchState& state, SeekKey* out,
               std::vector<int>* solved) {
   bool found = false;

@@ -19,7 +19,7 @@ class JoinOrder {
         inputs_{catalog, estimates, paths_, goal, options.shake} {}
   JoinOrder(const JoinOrder&) = delete;
   JoinOrder& operator=(const JoinOrder&) = delete;
-  // start: what is bound before the MATCH, how many rows there are, and how often it runs.
+  // start: the bindings before the MATCH, the row count, and the number of executions.
   MatchState choose(const QueryGraph& g, MatchState start);
 
  private:

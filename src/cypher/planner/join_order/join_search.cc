@@ -11,7 +11,7 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr double kFewest = 0.01;        // rows; what does not exist now may exist soon
+constexpr double kFewest = 0.01;        // rows; an empty set may not stay empty
 constexpr double kIntoCost = 3;         // of finding the relationships between two nodes; passing a row on costs 1
 constexpr double kPathSearchCost = 50;  // a shortest path
 

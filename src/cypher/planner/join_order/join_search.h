@@ -24,7 +24,7 @@ struct JoinPart {
   std::vector<Slot> nodes;
 };
 
-// What the search for an order is given.
+// Inputs of the join order search.
 struct JoinInputs {
   const graph::Catalog& catalog;
   const CardinalityEstimator& estimates;
@@ -97,7 +97,7 @@ class JoinSearch {
   std::vector<int> edges_;
   std::vector<Slot> nodes_;
   Set bound_ = 0;                // nodes bound before
-  Set fixed_ = 0;                // edges that depend on what is bound before
+  Set fixed_ = 0;                // edges that depend on earlier bindings
   std::vector<Set> step_needs_;  // by edge: nodes that its steps' predicates read
   std::vector<double> node_rows_, edge_factor_;
   std::vector<Predicate> predicates_;

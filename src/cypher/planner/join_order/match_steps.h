@@ -42,7 +42,7 @@ struct MatchStep {
   std::vector<MatchStep> instead;  // which has no join. Empty: a hint asks for the join
 };
 
-// What the steps chosen so far have bound, taken care of and cost.
+// The bindings, solved predicates and cost of the steps chosen so far.
 struct MatchState {
   SlotSet bound;
   std::vector<bool> edge_done, predicate_done;
@@ -54,7 +54,7 @@ struct MatchState {
   std::vector<MatchStep> steps;
 };
 
-// What is asked of the plan of a MATCH.
+// Requirements for the plan of a MATCH.
 struct MatchGoal {
   const std::vector<Hint>* hints = nullptr;  // null: none
   bool few_rows = false;                     // a LIMIT follows: nothing is to be read ahead

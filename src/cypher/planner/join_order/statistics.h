@@ -23,7 +23,7 @@ struct CountUsed {
 bool changed_much(uint64_t then, uint64_t now);
 bool still_hold(const std::vector<CountUsed>& counts, const graph::GraphView& view);
 
-// The counts of a view, also of what the user may not see: they are free only then. Notes each one that is used.
+// The counts of a view, including data hidden from the user: only unrestricted counts are free. Records each one used.
 class Statistics {
  public:
   explicit Statistics(const graph::GraphView& view) : view_(view.everything()) {}

@@ -1,7 +1,7 @@
 #pragma once
 
-// Constant folding: what literals alone decide is decided once. An expression that fails is left for the run, where it
-// may never be reached. Expressions whose value could be large (lists, strings out of functions) are left as well.
+// Constant folding: expressions that depend only on literals are evaluated once. One that fails is left until run time,
+// when it may never be reached. So are those whose value could be large (lists, strings returned by functions).
 
 #include "cypher/parser/arena.h"
 #include "cypher/parser/ast.h"

@@ -1,6 +1,6 @@
-// Which nodes are bound by steps and which are only counted. A node goes into a counted branch when nobody reads it,
-// what it is connected to is known, and the constraints on it can be checked from its parent or, at a branch's root,
-// from bound nodes.
+// Which nodes are bound by steps and which are only counted. A node goes into a counted branch when it is never read,
+// its connections are known, and the constraints on it can be checked from its parent or, at a branch's root, from
+// bound nodes.
 
 #include <algorithm>
 

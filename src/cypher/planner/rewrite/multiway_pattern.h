@@ -31,7 +31,7 @@ struct PatternPredicate {
 };
 
 struct MultiwayPattern {
-  PlanNode* bottom = nullptr;  // what the chain starts from
+  PlanNode* bottom = nullptr;  // the chain's input
   std::vector<Slot> input;     // slots of the rows that it starts from
   std::vector<Slot> nodes;     // bound by the chain, in its order
   std::vector<PatternEdge> edges;
@@ -56,7 +56,7 @@ struct MultiwayOrder {
   std::vector<bool> bound;  // by position in nodes; false: only counted
 };
 
-// Counts every node that nobody needs, as far as branches allow.
+// Counts every node that is not needed, as far as branches allow.
 MultiwayOrder order_multiway(const MultiwayPattern& pattern, const std::vector<Slot>& nodes, const SlotSet& needed);
 void build_multiway(const MultiwayPattern& pattern, const MultiwayOrder& order, const SlotSet& needed,
                     PlanMultiwayJoin* out);

@@ -1,8 +1,8 @@
 #pragma once
 
-// Improves a complete plan from its top down, when it is known which slots are read above and whether duplicates matter
-// there: rows carry nothing that nobody reads, parts of a pattern that nobody reads are only counted, indexes serve
-// ORDER BY, and subqueries that need not run once per row do not.
+// Optimizes a complete plan top-down, knowing which slots are read above and whether duplicates matter there: rows
+// carry no unused slots, unused parts of a pattern are only counted, indexes serve ORDER BY, and subqueries run once
+// per row only if they must.
 
 #include <set>
 

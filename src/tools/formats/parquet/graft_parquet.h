@@ -38,7 +38,7 @@ using ParquetRead = bool (*)(void* file, uint64_t offset, char* out, size_t byte
 using ParquetWrite = bool (*)(void* file, const char* data, size_t bytes);
 using ParquetVisit = void (*)(void* context, size_t column, const ParquetCell* cell);
 
-const char* graft_parquet_error();  // the last of this thread
+const char* graft_parquet_error();  // this thread's last error
 
 // Visits the name of each column. Null: failure.
 ParquetReader* graft_parquet_open(void* file, ParquetRead read, uint64_t size, void* context, ParquetVisit visit,
