@@ -1,4 +1,4 @@
-# Dependencies go one way: base <- env <- storage <- graph <- {cypher, replication <- backup} <- server <- {tools, sim}; raft sees base and env only.
+# The layers, lowest first. tests/tidy/test_tree.py checks that includes go one way.
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -6,11 +6,8 @@ find_package(nlohmann_json REQUIRED)
 find_package(absl REQUIRED)
 find_package(CLI11 REQUIRED)
 
-# Installs Rust's static library target graft_raft_core.
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/raft/core/Cargo.toml)
-  include(${CMAKE_SOURCE_DIR}/cmake/RaftCore.cmake)
-  set(RAFT_CORE graft_raft_core)
-endif()
+graft_crate(graft_raft_core src/raft/core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a)
+graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a dl m)
 
 graft_layer(base LIBS xxhash fmt::fmt)
 graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl)
@@ -18,11 +15,13 @@ graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL
 set_source_files_properties(env/posix/aws_client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it
 graft_layer(storage DEPS env base)
-graft_layer(graph DEPS storage env base LIBS argon2 stemmer icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree)
-graft_layer(raft DEPS env base LIBS ${RAFT_CORE})
+graft_layer(graph DEPS storage env base
+  LIBS argon2 stemmer icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree)
+graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core)
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd absl::strings absl::time)
-graft_layer(cypher DEPS graph storage env base LIBS re2 icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
+graft_layer(cypher DEPS graph storage env base
+  LIBS re2 icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS backup cypher replication graph raft storage env base
   LIBS graft_page nlohmann_json::nlohmann_json absl::strings CLI11::CLI11)

@@ -1,0 +1,43 @@
+# Builds Rust crates. All build directories of a user share cargo's target directories, and so the compiled
+# dependencies. GRAFT_CARGO_TARGET_DIR, a cache or environment variable, puts them elsewhere.
+find_program(CARGO_PROGRAM cargo HINTS $ENV{HOME}/.cargo/bin REQUIRED)
+
+set(cargo_default ${CMAKE_BINARY_DIR}/cargo)
+if(DEFINED ENV{GRAFT_CARGO_TARGET_DIR})
+  set(cargo_default $ENV{GRAFT_CARGO_TARGET_DIR})
+elseif(DEFINED ENV{XDG_CACHE_HOME})
+  set(cargo_default $ENV{XDG_CACHE_HOME}/graft/cargo)
+elseif(DEFINED ENV{HOME})
+  set(cargo_default $ENV{HOME}/.cache/graft/cargo)
+endif()
+set(GRAFT_CARGO_TARGET_DIR ${cargo_default} CACHE PATH "Where cargo builds")
+
+# graft_crate(<package> <folder> <output>)
+# Builds the crate in <folder> and copies the artifact with the file name of <output> there.
+# Sets <package>_CARGO_OPTIONS for further cargo commands.
+function(graft_crate package folder output)
+  set(source ${CMAKE_SOURCE_DIR}/${folder})
+  set(target ${GRAFT_CARGO_TARGET_DIR}/${package})  # one per crate, because cargo locks it
+  set(options --release --locked --quiet --target-dir ${target} --manifest-path ${source}/Cargo.toml)
+  cmake_path(GET output FILENAME artifact)
+  file(GLOB_RECURSE inputs CONFIGURE_DEPENDS ${source}/src/*.rs)
+  add_custom_command(
+    OUTPUT ${output}
+    # Cargo goes by file times, and would take another checkout's crate for ours.
+    COMMAND ${CARGO_PROGRAM} clean ${options} --package ${package}
+    COMMAND ${CARGO_PROGRAM} build ${options}
+    COMMAND ${CMAKE_COMMAND} -E copy ${target}/release/${artifact} ${output}
+    DEPENDS ${inputs} ${source}/Cargo.toml ${source}/Cargo.lock
+    COMMENT "Building ${folder} (Rust)"
+    VERBATIM)
+  set(${package}_CARGO_OPTIONS ${options} PARENT_SCOPE)
+endfunction()
+
+# graft_imported_library(<name> <archive> <libraries...>)
+# A static library that a custom command builds, and the system libraries it needs.
+function(graft_imported_library name archive)
+  add_custom_target(${name}_build DEPENDS ${archive})
+  add_library(${name} STATIC IMPORTED GLOBAL)
+  set_target_properties(${name} PROPERTIES IMPORTED_LOCATION ${archive} INTERFACE_LINK_LIBRARIES "${ARGN}")
+  add_dependencies(${name} ${name}_build)
+endfunction()
