@@ -171,7 +171,8 @@ class Server {
     services.control = &control_;
     services.timers = &watch_;
     services.most_strangers = std::min<size_t>(services.most_strangers, descriptors_ / 4);
-    io_watch_.emplace(bolt_transport_.runner(), watch_, clock_, [this] { on_silence(); });
+    io_watch_.emplace(bolt_transport_.runner(), watch_, clock_,
+                      [this] { replica_->hand_over_because("this member does not answer its clients"); });
     services.io_watch = &*io_watch_;
     information_.emplace(config_, clock_, services.transactions);
     services.information = &*information_;
@@ -293,11 +294,17 @@ class Server {
   }
 
   void watch_for_stalls() {
-    stalls_.add("raft", raft_, "this node neither votes nor replicates");
-    stalls_.add("log", log_, "the disk does not take the Raft log");
-    stalls_.add("lane", lane_, "writes wait");
-    stalls_.add("apply", apply_, "commits do not become visible here");
-    stalls_.add("worker", worker_, "all workers are busy, and statements wait; see SHOW TRANSACTIONS");
+    // Raft does not notice a leader whose lane or apply role is blocked.
+    const auto needed_to_lead = [this](const char* name, env::ThreadRunner& role, const char* effect) {
+      const std::string reason = fmt::format("thread '{}' is blocked, perhaps by the disk", name);
+      return StallWatch::Role{name, role, effect, [&role] { return role.processor_time(); },
+                              [this, reason] { replica_->hand_over_because(reason); }};
+    };
+    stalls_.add({"raft", raft_, "this node neither votes nor replicates"});
+    stalls_.add({"log", log_, "the disk does not take the Raft log"});
+    stalls_.add(needed_to_lead("lane", lane_, "writes wait"));
+    stalls_.add(needed_to_lead("apply", apply_, "commits do not become visible here"));
+    stalls_.add({"worker", worker_, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
     stalls_.start();
   }
 
@@ -313,14 +320,7 @@ class Server {
     };
   }
 
-  // Watch role. This member has stopped responding to clients, but still responds to other members.
-  void on_silence() {
-    env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
-               std::chrono::duration_cast<std::chrono::seconds>(IoWatch::kLimit).count());
-    replica_->hand_over_because("this member does not answer its clients");
-  }
-
-  // Load role. Reads the page file into memory while clients are already being served.
+  // Load role. Reads the page file into memory while clients are served already.
   void load_pages() {
     Result<std::unique_ptr<env::File>> pages = replication::open_page_file_in_use(files_, config_.directory);
     if (!pages.ok()) return;  // the replica reports it

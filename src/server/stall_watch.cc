@@ -14,9 +14,7 @@ constexpr env::Duration kProcessPauseLimit = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void StallWatch::add(std::string name, env::TaskRunner& role, std::string effect) {
-  probes_.push_back({std::move(name), std::move(effect), &role, std::nullopt, false});
-}
+void StallWatch::add(Role role) { probes_.push_back({std::move(role)}); }
 
 void StallWatch::start() {
   watch_.post([this] { look(clock_.monotonic()); });
@@ -31,23 +29,32 @@ void StallWatch::look(env::Duration due) {
                        env::duration_text(late));
   }
   for (Probe& probe : probes_) {
+    if (probe.role.on_blocked) check_blocked(probe);
     if (!probe.sent) {
       probe.sent = now;
-      probe.role->post([this, &probe] { watch_.post([this, &probe] { came_back(probe); }); });
+      probe.role.runner.post([this, &probe] { watch_.post([this, &probe] { came_back(probe); }); });
       continue;
     }
     *probe.sent += late;  // not the role's fault
     if (now - *probe.sent < kLimit || std::exchange(probe.reported, true)) continue;
-    env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' has been stalled for {}: {}", probe.name,
-                       env::duration_text(now - *probe.sent), probe.effect);
+    env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' has been stalled for {}: {}", probe.role.name,
+                       env::duration_text(now - *probe.sent), probe.role.effect);
   }
   watch_.post_after(kStallProbeInterval, [this, now] { look(now + kStallProbeInterval); });
+}
+
+// Counts intervals, not clock time, so that a pause of the process does not count.
+void StallWatch::check_blocked(Probe& probe) {
+  const env::Duration before = std::exchange(probe.processor_time, probe.role.processor_time());
+  const bool blocked = probe.sent && probe.processor_time == before;
+  probe.blocked_for = blocked ? probe.blocked_for + kStallProbeInterval : env::Duration(0);
+  if (probe.blocked_for >= kLimit) probe.role.on_blocked();
 }
 
 void StallWatch::came_back(Probe& probe) {
   const std::optional<env::Duration> sent = std::exchange(probe.sent, std::nullopt);
   if (!sent || !std::exchange(probe.reported, false)) return;
-  env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' runs again after {}", probe.name,
+  env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' runs again after {}", probe.role.name,
                      env::duration_text(clock_.monotonic() - *sent));
 }
 

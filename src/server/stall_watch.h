@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,26 +10,35 @@
 
 namespace graft::server {
 
-// Traces when a role stalls or recovers, and when the whole process was paused. Must outlive its posted tasks: stop the
-// runners first.
+// Traces stalls of roles and pauses of the whole process. A role is stalled when it takes no tasks, and blocked when it
+// uses no processor time either, as in a page fault on a hanging disk. Stop the runners before destroying this object.
 class StallWatch {
  public:
   static constexpr env::Duration kLimit = std::chrono::seconds(2);
 
+  struct Role {
+    std::string name;
+    env::TaskRunner& runner;
+    std::string effect;  // of a stall, for the trace
+    // Both or neither; watch role. on_blocked is called repeatedly once the role has been blocked for kLimit.
+    std::function<env::Duration()> processor_time;
+    std::function<void()> on_blocked;
+  };
+
   StallWatch(env::TaskRunner& watch, const env::Clock& clock) : watch_(watch), clock_(clock) {}
 
-  // Call before start. effect: describes the impact of a stall of this role, for operators.
-  void add(std::string name, env::TaskRunner& role, std::string effect);
+  void add(Role role);  // before start
   void start();
 
  private:
   struct Probe {
-    std::string name, effect;
-    env::TaskRunner* role = nullptr;
-    std::optional<env::Duration> sent;  // nullopt: the probe has returned
+    Role role;
+    std::optional<env::Duration> sent;  // empty once it has come back
     bool reported = false;
+    env::Duration processor_time{0}, blocked_for{0};
   };
   void look(env::Duration due);
+  static void check_blocked(Probe& probe);
   void came_back(Probe& probe);
 
   env::TaskRunner& watch_;

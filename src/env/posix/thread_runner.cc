@@ -59,6 +59,20 @@ size_t ThreadRunner::backlog() const {
   return queue_.size();
 }
 
+Duration ThreadRunner::processor_time() {
+  Duration sum{0};
+  for (std::thread& thread : threads_) {
+    clockid_t clock{};
+    timespec used{};
+    GRAFT_CHECK(pthread_getcpuclockid(thread.native_handle(), &clock) == 0);
+    // Without such clocks, as in some sandboxes, a thread counts as always running.
+    if (clock_gettime(clock, &used) != 0) clock_gettime(CLOCK_MONOTONIC, &used);
+    sum += std::chrono::duration_cast<Duration>(std::chrono::seconds(used.tv_sec) +
+                                                std::chrono::nanoseconds(used.tv_nsec));
+  }
+  return sum;
+}
+
 void ThreadRunner::stop() {
   std::deque<Task> queue;
   std::multimap<Moment, Timer> timers;

@@ -26,6 +26,9 @@ class ThreadRunner final : public TaskRunner {
   bool cancel(TimerId timer) override;
   size_t backlog() const override;
 
+  // The processor time that its threads have used. Any thread, but not during stop().
+  Duration processor_time();
+
   // Waits for running tasks; drops waiting tasks and timers. Must not be called from one of its own tasks.
   void stop();
 

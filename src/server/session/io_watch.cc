@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/trace.h"
+
 namespace graft::server {
 namespace {
 
@@ -36,9 +38,11 @@ void IoWatch::look() {
         guilty = running_;
       }
       if (guilty != nullptr)
-        guilty->cancel(ErrorCode::kTimeout);  // not retried by drivers, so it cannot stall the next leader
-      on_silence_();
+        guilty->cancel(ErrorCode::kTimeout);  // which drivers do not retry: it must not visit the next leader
+      env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
+                 std::chrono::duration_cast<std::chrono::seconds>(kLimit).count());
     }
+    if (silence_ >= kLimit) on_silence_();
   }
   last_look_ = now;
   watch_.post_after(kInterval, [this] { look(); });

@@ -22,7 +22,7 @@ class IoWatchTest : public testing::Test {
   IoWatch io_watch_{io_, watch_, clock_, [this] { ++silences_; }};
 };
 
-TEST_F(IoWatchTest, TellsASilenceOnceAndEndsWhatRuns) {
+TEST_F(IoWatchTest, ReportsASilenceWhileItLastsAndEndsTheStatement) {
   io_watch_.start();
   pass(std::chrono::seconds(10), true);
   EXPECT_EQ(silences_, 0);
@@ -34,12 +34,15 @@ TEST_F(IoWatchTest, TellsASilenceOnceAndEndsWhatRuns) {
     EXPECT_FALSE(canceller->cancelled());
     pass(std::chrono::seconds(10), false);
   }
-  EXPECT_EQ(silences_, 1);
+  EXPECT_GT(silences_, 1);
   ASSERT_TRUE(canceller->cancelled());
   EXPECT_FALSE(is_retryable(canceller->error()->code));
   pass(std::chrono::seconds(1), true);
+  silences_ = 0;
+  pass(std::chrono::seconds(3), true);
+  EXPECT_EQ(silences_, 0);
   pass(std::chrono::seconds(3), false);
-  EXPECT_EQ(silences_, 2);
+  EXPECT_GT(silences_, 0);
 }
 
 TEST_F(IoWatchTest, AProcessThatWasStoppedIsNotSilent) {

@@ -1,0 +1,69 @@
+"""One thread of the leader stands still, as in a page fault on a hanging disk: writes continue on another member."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import re
+import time
+
+import neo4j
+import pytest
+from bolt import PULL, RUN, SUCCESS, Bolt
+from harness import AUTH, wait_for
+
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREADS = 17, 0x4206, 0x4207, 0x40000000
+libc = ctypes.CDLL(None, use_errno=True)
+
+
+@contextlib.contextmanager
+def blocked(server, role):
+    tasks = pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
+    thread = min(int(task.name) for task in tasks if (task / "comm").read_text().strip() == role)
+    if libc.ptrace(PTRACE_SEIZE, thread, None, None) != 0:
+        pytest.skip(f"ptrace is not allowed here: {os.strerror(ctypes.get_errno())}")
+    libc.ptrace(PTRACE_INTERRUPT, thread, None, None)
+    os.waitpid(thread, WAIT_FOR_THREADS)
+    try:
+        yield
+    finally:
+        libc.ptrace(PTRACE_DETACH, thread, None, None)
+
+
+def leads(server):
+    return server.raft_status()["raftState"].lower().endswith("leader")
+
+
+def names(server):
+    return server.query("MATCH (n:Write) RETURN collect(n.name) AS names", access=neo4j.WRITE_ACCESS)[0]["names"]
+
+
+@pytest.mark.parametrize("role", ["bolt-io", "raft-io", "raft", "log", "lane", "apply"])
+def test_a_blocked_leader_is_replaced(cluster, role):
+    old, others = cluster.leader(), cluster.followers()
+    old.write("CREATE (:Write {name: 'before'})")
+    with Bolt(old.address, (5, 8), AUTH) as waiting:
+        with blocked(old, role):
+            started = time.monotonic()
+            waiting.send(RUN, "CREATE (:Write {name: 'meanwhile'})", {}, {})
+            waiting.send(PULL, {"n": -1})
+            new = wait_for(lambda: next(filter(leads, others), None), "another member leads", 20)
+            new.write("CREATE (:Write {name: 'after'})")
+            print(f"\nwritten again {time.monotonic() - started:.1f} s after the leader's {role} thread stopped")
+        acknowledged = waiting.receive().tag == SUCCESS
+    found = wait_for(lambda: names(old), "the old leader is back")
+    assert (
+        sorted(found) == ["after", "before", "meanwhile"] or not acknowledged and sorted(found) == ["after", "before"]
+    )
+
+
+@pytest.mark.parametrize("role", ["bolt-io", "lane", "apply"])
+def test_a_member_that_is_elected_while_blocked_hands_over(cluster, role):
+    leader, (stuck, healthy) = cluster.leader(), cluster.followers()
+    with blocked(stuck, role):
+        wait_for(lambda: re.search("had no answer|has been stalled", stuck.console()), "it notices")
+        leader.write("CALL db.bolt.transferRaftLeader($id)", {"id": stuck.node_id})
+        wait_for(lambda: "leadership is given to" in stuck.console(), "it hands over", 20)
+        new = wait_for(lambda: next(filter(leads, (leader, healthy)), None), "another member leads", 20)
+        new.write("CREATE (:Write {name: 'after'})")
+    assert wait_for(lambda: names(stuck), "it is back") == ["after"]
