@@ -124,7 +124,10 @@ void OutgoingPeer::welcome(const Frame& frame) {
     {
       MutexLock lock(peer->shared_->mutex);
       auto open = peer->shared_->open.find({peer->member_.id, peer->purpose_});
-      if (open != peer->shared_->open.end()) was = std::exchange(open->second.congested, false);
+      // The queue may have filled again while this notice waited.
+      if (open != peer->shared_->open.end() &&
+          open->second.connection->unsent_bytes() <= peer->shared_->options.congested_bytes)
+        was = std::exchange(open->second.congested, false);
     }
     if (was && peer->handler() != nullptr) peer->handler()->on_peer_congested(peer->member_.id, false);
   });

@@ -449,16 +449,21 @@ TEST(PeerTransport, AClientsConnectionIsCarriedOn) {
 
 TEST(PeerTransport, WhatAPeerDoesNotTakeIsBounded) {
   Peer a(1, "c", 0, [](PeerOptions& o) {
-    o.congested_bytes = 8 << 20;  // more than the kernel's buffers take
+    o.congested_bytes = 8 << 20;
     o.max_queued_bytes = 32 << 20;
+    o.silence_limit = 60s;  // b is busy for as long as sending takes
   });
-  Peer b(2, "c", 0, [](PeerOptions& o) { o.max_undelivered_bytes = 1 << 20; });
+  Peer b(2, "c", 0, [](PeerOptions& o) {
+    o.max_undelivered_bytes = 1 << 20;
+    o.silence_limit = 60s;
+  });
   a.know({b.self});
   ASSERT_TRUE(a.connected_to(2));
   std::promise<void> go;
   b.doors.raft.post([f = go.get_future().share()] { f.wait(); });  // b's raft role is busy
   for (int i = 0; i < 200; ++i) a.say(2, std::string(1 << 20, 'x'));
-  ASSERT_TRUE(a.until([](Peer& p) { return p.congestion.ends_with('c'); })) << a.congestion;
+  // The kernel's buffers may grow to take the whole queue, and so end the congestion early.
+  EXPECT_TRUE(a.until([](Peer& p) { return p.congestion.find('c') != std::string::npos; })) << a.congestion;
   go.set_value();
   EXPECT_TRUE(a.until([](Peer& p) { return p.congestion.ends_with('f'); })) << a.congestion;
   a.say(2, "last");
