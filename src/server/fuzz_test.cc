@@ -3,7 +3,7 @@
 #include "testing/fuzz.h"
 #include "server/bolt/handshake.h"
 #include "server/bolt/messages.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/session/test_session.h"
 
 namespace graft::server {

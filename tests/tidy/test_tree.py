@@ -1,4 +1,4 @@
-"""Rules for the source tree: layers depend in one direction, only the doors reach the outside, files stay short enough to read."""
+"""Rules for the source tree: layers depend one way, only the doors reach the outside, files stay short."""
 
 import pathlib
 import re
@@ -45,6 +45,7 @@ ROOMS = {
         "executor/commands",
         ".",
     ],
+    "server": ["config", "bolt", "audit", "auth", "session", "admin", "http", "."],
     "tools": ["client", "formats/parquet", "formats", "import", "export", "backup"],
 }
 
@@ -55,7 +56,8 @@ FRONT_DOORS = {"cypher": {"cypher/query.h"}}
 DOOR_ONLY = re.compile(
     r"std::(?:jthread|thread|async|random_device|mt19937\w*|this_thread)\b"
     r"|std::chrono::(?:system|steady|high_resolution)_clock"
-    r"|\b(?:fopen|fdatasync|fsync|pread|pwrite|mmap|gettimeofday|clock_gettime|getrandom|pthread_create|epoll_wait)\s*\("
+    r"|\b(?:fopen|fdatasync|fsync|pread|pwrite|mmap"
+    r"|gettimeofday|clock_gettime|getrandom|pthread_create|epoll_wait)\s*\("
     r"|#include\s*<(?:thread|fstream|boost/[^>]*|sys/socket\.h|filesystem)>"
 )
 

@@ -4,13 +4,12 @@
 
 #include "graph/pages/column.h"
 #include "graph/write/transaction.h"
+#include "storage/store_flush.h"
 
 namespace graft::graph {
 namespace {
 
 constexpr uint64_t kBulkIndexSlice = 100'000;  // entities
-constexpr uint64_t kBulkWriteBytes = 16 << 20;
-constexpr size_t kBulkReleasePages = 1 << 16;
 
 Result<uint32_t> add_bulk_token(TokenTable& tokens, std::string_view name, uint32_t* next, uint32_t limit) {
   if (*next >= limit)
@@ -28,14 +27,6 @@ uint64_t next_bulk_id(uint64_t last_id, uint64_t free_block) {
 Error unusable_bulk_id(uint64_t id) {
   const char* why = id > BulkLoader::kMaxId ? " is too large for an offline import" : " is taken";
   return {ErrorCode::kInvalidArgument, "the internal id " + std::to_string(id) + why};
-}
-
-Status write_bulk_checkpoint(storage::Store& store) {
-  GRAFT_TRY_ASSIGN(auto checkpoint, store.begin_checkpoint(store.applied(), {}));
-  for (bool done = false; !done;) {
-    GRAFT_TRY_ASSIGN(done, checkpoint->step(kBulkWriteBytes));
-  }
-  return {};
 }
 
 uint64_t entities_to_index(const GraphView& view, const IndexDefinition& index) {
@@ -252,12 +243,8 @@ Status BulkLoader::publish(std::unique_ptr<storage::Fork> fork) {
   store_.advance_applied();
   if (store_.stats().dirty_bytes < options_.checkpoint_bytes / 2) return {};
   if (!checkpoint_.empty()) GRAFT_TRY(checkpoint_.take());
-  for (bool more = true; more;) {
-    const storage::Store::Released released = store_.release_clean_pages(kBulkReleasePages);
-    if (released.version) store_.advance_applied();
-    more = released.more;
-  }
-  checkpoint_.add([this] { return write_bulk_checkpoint(store_); });
+  storage::release_all_clean_pages(store_);
+  checkpoint_.add([this] { return storage::write_checkpoint(store_, {}); });
   return {};
 }
 

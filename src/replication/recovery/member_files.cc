@@ -8,7 +8,7 @@
 #include "base/newer_format.h"
 #include "env/trace.h"
 #include "replication/members/member_records.h"
-#include "replication/snapshot/store_flush.h"
+#include "storage/store_flush.h"
 
 namespace graft::replication {
 
@@ -218,7 +218,7 @@ Status MemberFiles::found(const std::vector<Member>& members, const Founders& fo
   for (const Member& member : members) set_member(transaction, member);
   store_->append_head(transaction.release_fork());
   store_->advance_applied();
-  GRAFT_TRY(write_checkpoint(*store_, {1, 1, encode_checkpoint_extra(ChainMark{})}));
+  GRAFT_TRY(storage::write_checkpoint(*store_, {1, 1, encode_checkpoint_extra(ChainMark{})}));
   GRAFT_TRY(log_->reset(1, 1, raft::HardState{1, 0, 1}));
   Identity identity = identity_;
   identity.founders = founders;

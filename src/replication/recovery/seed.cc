@@ -8,7 +8,7 @@
 #include "graph/write/staged_changes.h"
 #include "replication/members/member_records.h"
 #include "replication/snapshot/snapshot_transfer.h"
-#include "replication/snapshot/store_flush.h"
+#include "storage/store_flush.h"
 
 namespace graft::replication {
 namespace {
@@ -83,7 +83,7 @@ Status SeedWriter::commit(std::unique_ptr<storage::Fork> fork) {
   GRAFT_CHECK(!finished_);
   store_->append_head(std::move(fork));
   store_->advance_applied();
-  return store_->stats().dirty_bytes < kSeedSpillBytes ? store_->health() : spill_pages(*store_);
+  return store_->stats().dirty_bytes < kSeedSpillBytes ? store_->health() : storage::spill_pages(*store_);
 }
 
 Status SeedWriter::finish(bool alone) {
@@ -95,7 +95,7 @@ Status SeedWriter::finish(bool alone) {
     GRAFT_TRY(transaction.replay(graph::drop_staged(0, graph::kMaxStagedId), false));
     GRAFT_TRY(commit(transaction.release_fork()));
   }
-  GRAFT_TRY(write_checkpoint(*store_, {}));
+  GRAFT_TRY(storage::write_checkpoint(*store_, {}));
   GRAFT_TRY(write_seed_note(fs_, directory_, {seed_id(store_->applied()), alone}));
   finished_ = true;
   return {};

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "replication/snapshot/store_flush.h"
+#include "storage/store_flush.h"
 
 namespace graft::replication {
 
@@ -24,7 +24,7 @@ Status SnapshotWriter::write(std::string_view chunk) {
   unflushed_ += chunk.size();
   if (unflushed_ < kFlushBytes) return {};
   seal();
-  GRAFT_TRY(spill_pages(*store_));  // log index 0 marks it as incomplete until the end
+  GRAFT_TRY(storage::spill_pages(*store_));  // log index 0 marks it as incomplete until the end
   fork_ = store_->fork(store_->head());
   return {};
 }
@@ -43,7 +43,7 @@ Result<std::shared_ptr<storage::Store>> SnapshotWriter::finish() {
   }
   if (meta.applied_index == 0) return Error{ErrorCode::kInvalidArgument, "the snapshot lacks its first frame"};
   seal();
-  GRAFT_TRY(write_checkpoint(*store_, std::move(meta)));
+  GRAFT_TRY(storage::write_checkpoint(*store_, std::move(meta)));
   GRAFT_TRY(store_->verify());
   return std::exchange(store_, nullptr);
 }

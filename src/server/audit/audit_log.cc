@@ -9,7 +9,7 @@
 
 #include "env/disk_space.h"
 #include "env/trace.h"
-#include "server/iso_time.h"
+#include "server/audit/iso_time.h"
 
 namespace graft::server {
 namespace {

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/version.h"
+#include "server/admin/reports.h"
 #include "server/http/query_api.h"
-#include "server/reports.h"
 
 namespace graft::server {
 namespace {

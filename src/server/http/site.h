@@ -4,7 +4,7 @@
 // and docs/browser.md describe them.
 
 #include "replication/replica.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/http/http_server.h"
 #include "server/http/metrics.h"
 #include "server/http/page.h"

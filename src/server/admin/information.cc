@@ -1,4 +1,4 @@
-#include "server/information.h"
+#include "server/admin/information.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 #include "env/trace_limited.h"
 #include "graph/access/access_rights.h"
 #include "graph/value/calendar.h"
-#include "server/iso_time.h"
+#include "server/audit/iso_time.h"
 
 namespace graft::server {
 namespace {

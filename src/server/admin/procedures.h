@@ -4,7 +4,7 @@
 
 #include "cypher/query.h"
 #include "replication/replica.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace graft::server {
 

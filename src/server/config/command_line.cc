@@ -1,8 +1,8 @@
-#include "server/command_line.h"
+#include "server/config/command_line.h"
 
 #include <fmt/format.h>
 
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace graft::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/health_procedures.h"
+#include "server/admin/health_procedures.h"
 
 #include "graph/value/calendar.h"
 

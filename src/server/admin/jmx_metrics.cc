@@ -1,4 +1,4 @@
-#include "server/jmx_metrics.h"
+#include "server/admin/jmx_metrics.h"
 
 #include <fnmatch.h>
 

@@ -1,4 +1,4 @@
-#include "server/reports.h"
+#include "server/admin/reports.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -6,7 +6,7 @@
 #include "base/version.h"
 #include "replication/members/bootstrap.h"
 #include "replication/recovery/seed.h"
-#include "server/procedures.h"
+#include "server/admin/procedures.h"
 
 namespace graft::server {
 namespace {

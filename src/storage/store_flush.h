@@ -4,12 +4,15 @@
 
 #include "storage/store.h"
 
-namespace graft::replication {
+namespace graft::storage {
 
 // Makes the applied version durable.
-Status write_checkpoint(storage::Store& store, storage::CheckpointMeta meta);
+Status write_checkpoint(Store& store, CheckpointMeta meta);
+
+// Frees the memory of checkpointed pages. No fork may be open.
+void release_all_clean_pages(Store& store);
 
 // Writes the applied version under log index 0 and frees the memory of its pages. No fork may be open.
-Status spill_pages(storage::Store& store);
+Status spill_pages(Store& store);
 
-}  // namespace graft::replication
+}  // namespace graft::storage

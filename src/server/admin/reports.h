@@ -7,7 +7,7 @@
 
 #include "env/file.h"
 #include "replication/replica.h"
-#include "server/config.h"
+#include "server/config/config.h"
 
 namespace graft::server {
 

@@ -1,11 +1,11 @@
-#include "server/procedures.h"
+#include "server/admin/procedures.h"
 
 #include <nlohmann/json.hpp>
 
 #include "base/version.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
-#include "server/health_procedures.h"
+#include "server/admin/health_procedures.h"
 #include "server/session/cluster_transactions.h"
 #include "server/session/routing_table.h"
 

@@ -6,7 +6,7 @@
 
 #include "cypher/query.h"
 #include "env/clock.h"
-#include "server/config.h"
+#include "server/config/config.h"
 #include "server/session/transaction_registry.h"
 
 namespace graft::server {
