@@ -136,7 +136,7 @@ class Bench {
     compare("degrees by person", "MATCH (p:Person) RETURN sum(COUNT { (p)-[:KNOWS]-() }) AS n",
             [&] { return knows_.targets.size(); });
     compare("group by tag", "MATCH (p:Person)-[:HAS_INTEREST]->(t:Tag) WITH t, count(*) AS n RETURN max(n)",
-            [&] { return most_liked(); });
+            [&] { return max_liked(); });
     compare("filter and group by city",
             "MATCH (p:Person) WHERE p.age > 30 WITH p.city AS city, count(*) AS n, sum(p.score) AS s RETURN max(s)",
             [&] { return best_city(); });
@@ -204,7 +204,7 @@ class Bench {
     }
     return n;
   }
-  uint64_t most_liked() const {
+  uint64_t max_liked() const {
     std::vector<uint64_t> n(d_.tags);
     for (Node t : interests_.targets) ++n[t];
     return *std::max_element(n.begin(), n.end());

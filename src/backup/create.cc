@@ -7,8 +7,8 @@ namespace graft::backup {
 namespace {
 
 // A slice is rewritten beyond these limits. They bound the work of a restore and the space of outdated pages.
-constexpr size_t kMostPacks = 32;
-constexpr uint64_t kMostPackedFactor = 2;
+constexpr size_t kMaxPacks = 32;
+constexpr uint64_t kMaxPackedFactor = 2;
 
 uint64_t bytes_of(const std::vector<ListedPage>& pages) {
   uint64_t bytes = 0;
@@ -83,7 +83,7 @@ class BackupWriter {
     }
     slice.bytes = bytes_of(pages);
     slice.packed_bytes += bytes_of(missing);
-    if (slice.packs.size() >= kMostPacks || slice.packed_bytes > kMostPackedFactor * slice.bytes)
+    if (slice.packs.size() >= kMaxPacks || slice.packed_bytes > kMaxPackedFactor * slice.bytes)
       return store({.first = slice.first}, "", list);
     if (!missing.empty()) {
       GRAFT_TRY_ASSIGN(const std::string pack, source_.pack(missing));

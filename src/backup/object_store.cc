@@ -69,7 +69,7 @@ Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& locati
   if (location.starts_with(kS3Scheme)) return open_s3_store(location, cancelled);
   if (location.empty() || location == "-" || location.find("://") != std::string::npos) {
     return Error{ErrorCode::kInvalidArgument,
-                 fmt::format("'{}' is no place for a repository: give a directory or s3://BUCKET/PREFIX", location)};
+                 fmt::format("'{}' is not a repository location: give a directory or s3://BUCKET/PREFIX", location)};
   }
   return std::unique_ptr<ObjectStore>(std::make_unique<DirectoryStore>(fs, location, random.next()));
 }

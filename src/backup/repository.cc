@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kCompressedMagic = "GRAFTBK1";
 constexpr int kZstdLevel = 1;
-constexpr uint64_t kMostContentBytes = uint64_t{2} << 30;
+constexpr uint64_t kMaxContentBytes = uint64_t{2} << 30;
 constexpr size_t kBlobNameLength = 32;
 
 std::string compress_file(std::string_view content) {
@@ -38,7 +38,7 @@ Result<std::string> decompress_file(std::string_view file) {
   const std::string_view frame = in.raw(in.remaining());
   if (!in.ok() || checksum != checksum64(frame)) return Error{ErrorCode::kCorruption, "wrong checksum"};
   const uint64_t size = ZSTD_getFrameContentSize(frame.data(), frame.size());
-  if (size > kMostContentBytes) return Error{ErrorCode::kCorruption, "impossible size"};
+  if (size > kMaxContentBytes) return Error{ErrorCode::kCorruption, "impossible size"};
   std::string content(size, '\0');
   if (ZSTD_decompress(content.data(), size, frame.data(), frame.size()) != size)
     return Error{ErrorCode::kCorruption, "it cannot be decompressed"};

@@ -27,7 +27,7 @@ namespace graft::cypher {
 class RunningTime {
  public:
   void note(env::Duration elapsed) const {
-    const int64_t now = std::min<int64_t>(elapsed.count(), kMostNoted),
+    const int64_t now = std::min<int64_t>(elapsed.count(), kMaxNoted),
                   before = typical_.load(std::memory_order_relaxed);
     const int64_t after = before < 0 ? now : now < before ? (now + before) / 2 : before + (now - before) / 16;
     typical_.store(after, std::memory_order_relaxed);
@@ -44,8 +44,8 @@ class RunningTime {
   bool writes_too_long() const { return long_writes_.load(std::memory_order_relaxed) == 2; }
 
  private:
-  static constexpr int64_t kShort = 100'000, kMostNoted = 500'000;  // ns
-  mutable std::atomic<int64_t> typical_{-1};                        // -1: never run
+  static constexpr int64_t kShort = 100'000, kMaxNoted = 500'000;  // ns
+  mutable std::atomic<int64_t> typical_{-1};                       // -1: never run
   mutable std::atomic<int> long_writes_{0};
 };
 

@@ -13,8 +13,8 @@ namespace http = boost::beast::http;
 
 struct HttpReader::Parser : http::request_parser<http::string_body> {
   Parser() {
-    header_limit(kMostHeadBytes);
-    body_limit(kMostBodyBytes);
+    header_limit(kMaxHeadBytes);
+    body_limit(kMaxBodyBytes);
   }
 };
 
@@ -63,7 +63,7 @@ std::string HttpReader::host() const { return host_of_header(header("Host")); }
 bool HttpReader::is_whole() const { return parser_->is_done(); }
 bool HttpReader::keeps_alive() const { return is_whole() && parser_->keep_alive(); }
 bool HttpReader::takes_chunks() const { return parser_->get().version() >= 11; }
-bool HttpReader::awaits_consent() const {
+bool HttpReader::expects_continue() const {
   return boost::beast::iequals(parser_->get()[http::field::expect], "100-continue");
 }
 

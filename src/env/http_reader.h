@@ -10,8 +10,8 @@ namespace graft::env {
 // connection whose request has an unread body must be closed after the answer.
 class HttpReader {
  public:
-  static constexpr uint32_t kMostHeadBytes = 16 << 10;
-  static constexpr uint64_t kMostBodyBytes = 64 << 20;
+  static constexpr uint32_t kMaxHeadBytes = 16 << 10;
+  static constexpr uint64_t kMaxBodyBytes = 64 << 20;
   enum class State { kWaiting, kDone, kRefused };
 
   HttpReader();
@@ -32,7 +32,7 @@ class HttpReader {
   bool is_whole() const;                                 // false: a body is still to be read
   bool keeps_alive() const;                              // false if the client asks to close, or the body is unread
   bool takes_chunks() const;                             // the answer's length need not be known: HTTP/1.1
-  bool awaits_consent() const;                           // the client sends its body after "100 Continue"
+  bool expects_continue() const;                         // the client sends its body after "100 Continue"
   int refusal() const { return refusal_; }               // kRefused: the status, 400, 413 or 431
 
  private:

@@ -79,7 +79,7 @@ TEST(HttpReader, RefusesWhatIsNoRequest) {
   EXPECT_EQ(reader.feed(&in), State::kRefused);
   EXPECT_EQ(reader.refusal(), 400);
   HttpReader other;
-  in = "GET / HTTP/1.1\r\nX: " + std::string(2 * HttpReader::kMostHeadBytes, 'x');
+  in = "GET / HTTP/1.1\r\nX: " + std::string(2 * HttpReader::kMaxHeadBytes, 'x');
   EXPECT_EQ(other.feed(&in), State::kRefused);
   EXPECT_EQ(other.refusal(), 431);
 }

@@ -45,7 +45,7 @@ struct ReplicaOptions {
   env::DiskMeter* disk = nullptr;                                // null: a full disk is noticed only when a write fails
   uint64_t disk_reserve_bytes = 8 << 20;                         // kept in a file, for votes when the disk is full
   storage::StoreOptions store;                                   // on_damage is set by the replica
-  uint64_t most_in_index_slice = 1 << 20;                        // entities; less in the simulator
+  uint64_t max_in_index_slice = 1 << 20;                         // entities; less in the simulator
   env::Duration state_sums_interval = std::chrono::seconds(10);  // how often members compare their states
   env::Duration scrub_interval = std::chrono::hours(12);         // how often all pages are checked
   FormatVersion newest_format = kNewestFormat;                   // lower in tests of older programs

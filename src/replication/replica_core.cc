@@ -161,7 +161,7 @@ void ReplicaCore::ask_peers() {
 
 void ReplicaCore::begin_healing() {
   const HealingNote& note = files_->healing_note();
-  board_.set_state(ReplicaState::kHealing, "this node is being filled anew: " + note.reason);
+  board_.set_state(ReplicaState::kHealing, "this node is being rebuilt: " + note.reason);
   snapshots_->receive_into(files_->stores(), store_options());
   std::vector<Member> members = options_.initial_peers;
   complete(&members, files_->identity().founders);
@@ -266,7 +266,7 @@ std::optional<Refusal> ReplicaCore::judge(const Hello& hello) {
   if (!started_) return Refusal{RefusalCode::kNotReady, fmt::format("node {} is starting", options_.self.id)};
   if (hello.purpose == Purpose::kCall) return std::nullopt;  // the call's handler checks the sender
   if (files_->healing())
-    return Refusal{RefusalCode::kNotYet, fmt::format("node {} is being filled anew", options_.self.id)};
+    return Refusal{RefusalCode::kNotYet, fmt::format("node {} is being rebuilt", options_.self.id)};
   if (reinstater_ && !running_)
     return Refusal{RefusalCode::kNotYet, fmt::format("node {} does not take part yet", options_.self.id)};
   if (std::optional<Refusal> refusal = directory_->judge(hello)) return refusal;
@@ -410,13 +410,13 @@ bool ReplicaCore::heal(const Error& error, bool diverged) {
   if (!has_help) return false;
   if (diverged && inheritance_.diverged_lately) {
     halt(ReplicaState::kFailed,
-         fmt::format("{}; it was filled anew for that a short while ago, so it is not tried again: the memory of this "
+         fmt::format("{}; it was rebuilt for that a short while ago, so it is not tried again: the memory of this "
                      "machine is faulty, or the program is; please keep the data directory for a bug report",
                      error.message));
     return true;
   }
   const std::string reason = error.message;
-  halt(ReplicaState::kHealing, "this node is being filled anew: " + reason);
+  halt(ReplicaState::kHealing, "this node is being rebuilt: " + reason);
   running_->leave_files([this, reason, diverged] {
     hand_over([this, reason] { return files_->write_healing_note(reason, directory_->members()); }, diverged);
   });
@@ -446,7 +446,7 @@ void ReplicaCore::hand_over(std::function<Status()> note, bool diverged) {
 }
 
 void ReplicaCore::give_up(const Error& error) {
-  env::trace(env::TraceLevel::kError, "replica", "node {} cannot be filled anew: {}", options_.self.id, error.message);
+  env::trace(env::TraceLevel::kError, "replica", "node {} cannot be rebuilt: {}", options_.self.id, error.message);
   board_.set_state(ReplicaState::kFailed, error.message);
 }
 

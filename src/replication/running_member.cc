@@ -51,7 +51,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       driver_(driver_options(context), context.files.log(), context.files.vote(), context.room, chain_, applier_,
               context.transport, *this, context.raft, context.log, context.clock, context.random),
       lane_(chain_, driver_, context.board, context.lane, context.clock, context.options.max_transaction_bytes),
-      schema_builder_(chain_, lane_, context.background, context.clock, context.options.most_in_index_slice),
+      schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics},
@@ -244,8 +244,8 @@ void RunningMember::measure() {
 void RunningMember::compact_log(raft::LogIndex durable) {
   raft::LogIndex limit = durable;
   if (const raft::LogIndex lowest = context_.snapshots.lowest_index(); lowest != 0) limit = std::min(limit, lowest);
-  const uint64_t most_kept = kKeptLogFactor * context_.options.checkpoint_log_bytes;
-  if (context_.files.log().bytes() < most_kept && !context_.room.tight()) {
+  const uint64_t max_kept = kKeptLogFactor * context_.options.checkpoint_log_bytes;
+  if (context_.files.log().bytes() < max_kept && !context_.room.tight()) {
     for (const raft::Progress& progress : driver_.status().progress) {
       if (progress.recent_active && progress.match != 0) limit = std::min(limit, progress.match);
     }

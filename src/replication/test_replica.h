@@ -102,7 +102,7 @@ class TestNode {
     options.initial_peers = peers_;
     options.raft_listen = env::Address{options.self.ip, options.self.bolt_raft_port};
     options.checkpoint_interval = checkpoint_interval;
-    options.most_in_index_slice = most_in_index_slice;
+    options.max_in_index_slice = max_in_index_slice;
     options.part_bytes = part_bytes;
     options.state_sums_interval = state_sums_interval;
     options.log_segment_bytes = log_segment_bytes;
@@ -176,7 +176,7 @@ class TestNode {
   std::string sums() { return graph::state_sums(graph::GraphView(replica_->applied().version)).to_string(); }
 
   env::Duration checkpoint_interval = std::chrono::seconds(60);
-  uint64_t most_in_index_slice = 1 << 20;
+  uint64_t max_in_index_slice = 1 << 20;
   uint64_t part_bytes = 1 << 20;
   env::Duration state_sums_interval = std::chrono::seconds(10);
   uint64_t log_segment_bytes = 64 << 20;

@@ -28,13 +28,13 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
   uint64_t refusals = 0;  // refused memory requests as of the last sweep
   bool stopped = false;
 
-  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool carried_on = false) {
+  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false) {
     const uint64_t number = next_number++;
     auto session = std::make_shared<Session>(std::shared_ptr<SessionServices>(shared_from_this(), &services),
-                                             std::move(connection), number, carried_on);
+                                             std::move(connection), number, forwarded);
     sessions.emplace(number, session);
     strangers.push_back(session);
-    if (strangers.size() > services.most_strangers) make_room_for_strangers();
+    if (strangers.size() > services.max_unauthenticated) make_room_for_strangers();
     return session;
   }
 
@@ -43,7 +43,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
       const std::shared_ptr<Session> session = stranger.lock();
       return session == nullptr || !session->is_stranger();
     });
-    if (strangers.size() <= services.most_strangers) return;
+    if (strangers.size() <= services.max_unauthenticated) return;
     const std::shared_ptr<Session> oldest = strangers.front().lock();
     strangers.pop_front();
     if (oldest != nullptr) oldest->close();
@@ -160,8 +160,8 @@ void BoltServer::stop() {
 }
 
 std::shared_ptr<env::ConnectionHandler> BoltServer::accept(std::shared_ptr<env::Connection> connection,
-                                                           bool carried_on) {
-  return shared_->accept(std::move(connection), carried_on);
+                                                           bool forwarded) {
+  return shared_->accept(std::move(connection), forwarded);
 }
 
 env::Address BoltServer::address() const { return shared_->listener->address(); }

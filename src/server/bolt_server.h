@@ -29,7 +29,7 @@ class BoltServer {
   // that role must be running, and must not be the caller.
   void stop();
   // Accepts an in-process connection, or one that another member forwards for its client. Io role.
-  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool carried_on = false);
+  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false);
   env::Address address() const;
   size_t connections() const;  // io role
 

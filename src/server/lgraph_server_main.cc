@@ -170,7 +170,7 @@ class Server {
     services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
     services.control = &control_;
     services.timers = &watch_;
-    services.most_strangers = std::min<size_t>(services.most_strangers, descriptors_ / 4);
+    services.max_unauthenticated = std::min<size_t>(services.max_unauthenticated, descriptors_ / 4);
     io_watch_.emplace(bolt_transport_.runner(), watch_, clock_,
                       [this] { replica_->hand_over_because("this member does not answer its clients"); });
     services.io_watch = &*io_watch_;
@@ -301,7 +301,7 @@ class Server {
                               [this, reason] { replica_->hand_over_because(reason); }};
     };
     stalls_.add({"raft", raft_, "this node neither votes nor replicates"});
-    stalls_.add({"log", log_, "the disk does not take the Raft log"});
+    stalls_.add({"log", log_, "writes to the Raft log wait"});
     stalls_.add(needed_to_lead("lane", lane_, "writes wait"));
     stalls_.add(needed_to_lead("apply", apply_, "commits do not become visible here"));
     stalls_.add({"worker", worker_, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
@@ -320,7 +320,7 @@ class Server {
     };
   }
 
-  // Load role. Reads the page file into memory while clients are served already.
+  // Load role. Reads the page file into memory while clients are being served.
   void load_pages() {
     Result<std::unique_ptr<env::File>> pages = replication::open_page_file_in_use(files_, config_.directory);
     if (!pages.ok()) return;  // the replica reports it

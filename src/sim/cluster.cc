@@ -73,7 +73,7 @@ replication::ReplicaOptions SimCluster::options(int i) const {
   o.scrub_interval = seconds(2);
   o.log_segment_bytes = 32 << 10;
   o.store.map_reserve_bytes = uint64_t{1} << 30;
-  o.most_in_index_slice = 4;
+  o.max_in_index_slice = 4;
   // In two of three runs nearly every commit reaches the log in parts.
   constexpr uint64_t kPartBytes[] = {1 << 20, 16, 64};
   o.part_bytes = kPartBytes[seed_ % 3];

@@ -6,7 +6,7 @@ namespace graft::sim {
 namespace {
 
 constexpr size_t kSocketBuffer = 256 << 10;  // bytes the kernel accepts immediately
-constexpr size_t kMostAtOnce = 64 << 10;
+constexpr size_t kMaxAtOnce = 64 << 10;
 
 }  // namespace
 
@@ -171,7 +171,7 @@ void SimLink::deliver_bytes(int from) {
   SimConnection* to = ends_[1 - from].get();
   std::string bytes;
   while (!d.items.empty() && !d.items.front().last && d.items.front().ready <= network_.scheduler().now() &&
-         bytes.size() < kMostAtOnce) {
+         bytes.size() < kMaxAtOnce) {
     d.bytes -= d.items.front().bytes.size();
     if (bytes.empty()) bytes = std::move(d.items.front().bytes);
     else bytes += d.items.front().bytes;

@@ -20,7 +20,7 @@ namespace graft::storage {
 
 namespace {
 
-constexpr uint64_t kLeastReserveBytes = uint64_t{1} << 36;  // of address space
+constexpr uint64_t kMinReserveBytes = uint64_t{1} << 36;  // of address space
 constexpr uint64_t kLookedAtOnce = 64 << 20;
 
 uint64_t superblock_checksum(const Superblock& s) {
@@ -123,7 +123,7 @@ Status PageFile::load() {
                  fmt::format("{}: has {} bytes, more than the {} reserved for it", path_, size, reserve)};
   // Where address space is short (ulimit -v, a sanitizer's shadow memory), reserve less.
   Result<const char*> base = file_->map(reserve);
-  while (!base.ok() && reserve / 2 >= std::max(size, kLeastReserveBytes)) base = file_->map(reserve /= 2);
+  while (!base.ok() && reserve / 2 >= std::max(size, kMinReserveBytes)) base = file_->map(reserve /= 2);
   GRAFT_TRY_ASSIGN(base_, std::move(base));
   options_.map_reserve_bytes = reserve;
   uint64_t words = ((reserve >> kGranuleShift) + 63) / 64;

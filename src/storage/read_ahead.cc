@@ -14,7 +14,7 @@ ReadAhead::Range ReadAhead::touch(uint64_t begin, uint64_t end) {
     return {};
   }
   stream->last = end;
-  if (++stream->touches < kLeastTouches) return {};
+  if (++stream->touches < kMinTouches) return {};
   if (stream->asked > end + stream->window / 2) return {};
   Range range{std::max(stream->asked, end), end + stream->window};
   stream->asked = range.end;

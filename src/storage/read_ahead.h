@@ -17,8 +17,8 @@ class ReadAhead {
   Range touch(uint64_t begin, uint64_t end);
 
  private:
-  static constexpr uint64_t kNear = 32 << 10;   // from one touch to the next
-  static constexpr uint32_t kLeastTouches = 4;  // in a row
+  static constexpr uint64_t kNear = 32 << 10;  // from one touch to the next
+  static constexpr uint32_t kMinTouches = 4;   // in a row
   static constexpr uint64_t kFirstWindow = 64 << 10;
   static constexpr uint64_t kLastWindow = 1 << 20;
 

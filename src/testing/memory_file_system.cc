@@ -120,7 +120,7 @@ void MemoryFileSystem::restart(std::mt19937_64& rng) {
 }
 
 void MemoryFileSystem::put(const std::string& path, std::string_view bytes) {
-  auto content = std::make_shared<Content>(sector_bytes_, most_file_bytes_);
+  auto content = std::make_shared<Content>(sector_bytes_, max_file_bytes_);
   GRAFT_CHECK(bytes.size() <= content->most);
   std::memcpy(content->bytes, bytes.data(), bytes.size());
   content->size = content->durable_size = bytes.size();
@@ -135,7 +135,7 @@ Result<std::unique_ptr<env::File>> MemoryFileSystem::open(const std::string& pat
     if ((mode == env::OpenMode::kMustExist || mode == env::OpenMode::kRead))
       return Error{ErrorCode::kIo, path + ": open: no such file"};
     GRAFT_TRY(changing("create", path));
-    it = files_.emplace(path, std::make_shared<Content>(sector_bytes_, most_file_bytes_)).first;
+    it = files_.emplace(path, std::make_shared<Content>(sector_bytes_, max_file_bytes_)).first;
   } else if (mode == env::OpenMode::kCreateNew) {
     return Error{ErrorCode::kIo, path + ": open: exists"};
   }

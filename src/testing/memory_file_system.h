@@ -20,9 +20,9 @@ class MemoryFileSystem : public env::FileSystem {
  public:
   static constexpr uint64_t kNever = ~uint64_t{0};
 
-  // sector_bytes: the unit that a crash keeps or loses atomically. most_file_bytes: the maximum file size.
-  explicit MemoryFileSystem(uint64_t sector_bytes = 512, uint64_t most_file_bytes = uint64_t{1} << 30)
-      : sector_bytes_(sector_bytes), most_file_bytes_(most_file_bytes) {}
+  // sector_bytes: the unit that a crash keeps or loses atomically. max_file_bytes: the maximum file size.
+  explicit MemoryFileSystem(uint64_t sector_bytes = 512, uint64_t max_file_bytes = uint64_t{1} << 30)
+      : sector_bytes_(sector_bytes), max_file_bytes_(max_file_bytes) {}
 
   // After n more mutating calls (write, sync, truncate, rename, remove, create), all further ones fail. kNever turns
   // this off.
@@ -61,7 +61,7 @@ class MemoryFileSystem : public env::FileSystem {
   friend class MemoryFile;
   Status changing(const char* what, const std::string& path);
 
-  const uint64_t sector_bytes_, most_file_bytes_;
+  const uint64_t sector_bytes_, max_file_bytes_;
   std::map<std::string, std::shared_ptr<Content>> files_;
   std::map<std::string, std::shared_ptr<Content>> durable_names_;
   uint64_t calls_ = 0;

@@ -16,7 +16,7 @@ using graph::UserRecord;
 namespace {
 
 constexpr size_t kLongestName = 128, kLongestPassword = 4096;
-constexpr size_t kMostPrivileges = 10'000;  // of one role
+constexpr size_t kMaxPrivileges = 10'000;  // of one role
 
 template <class... Parts>
 [[noreturn]] void reject(fmt::format_string<Parts...> text, Parts&&... parts) {
@@ -266,7 +266,7 @@ void AccessEditor::grant(Privilege privilege, const std::string& role) {
   std::vector<Privilege>& all = record->privileges;
   const auto is_there = [&](const Privilege& p) { return p.deny == privilege.deny && same_target(p, privilege); };
   if (std::any_of(all.begin(), all.end(), is_there)) return;
-  if (all.size() >= kMostPrivileges) reject("{}: It has {} already, the most there can be.", failure, all.size());
+  if (all.size() >= kMaxPrivileges) reject("{}: It has {} already, the most there can be.", failure, all.size());
   all.push_back(std::move(privilege));
   put_role(role, *record);
 }

@@ -86,14 +86,14 @@ class Portions {
     const uint64_t before = context_.long_bytes();
     each(first, count);
     const uint64_t made = context_.long_bytes() - before;
-    const size_t fit = made == 0 ? kMaxBatchRows : kMostBytes * count / made;
+    const size_t fit = made == 0 ? kMaxBatchRows : kMaxBytes * count / made;
     size_ = std::clamp<size_t>(fit, 1, std::min<size_t>(size_ * 2, kMaxBatchRows));
-    if (made > kMostBytes) context_.check();
+    if (made > kMaxBytes) context_.check();
     return count;
   }
 
  private:
-  static constexpr size_t kMostBytes = size_t{8} << 20;
+  static constexpr size_t kMaxBytes = size_t{8} << 20;
   QueryContext& context_;
   size_t size_ = 64;  // grows while values are short
 };

@@ -104,7 +104,7 @@ class PlanExecution final : public Execution {
     GRAFT_CHECK(!ended_);  // no next() after *done
     size_t wanted = std::max<size_t>(max_rows, 1);
     size_t bytes = 0;  // of long values
-    while (out.rows() < wanted && bytes < kMostBytes) {
+    while (out.rows() < wanted && bytes < kMaxBytes) {
       if (batch_ == nullptr) {
         batch_ = executor_.root().pull();
         position_ = 0;
@@ -120,14 +120,14 @@ class PlanExecution final : public Execution {
   }
 
   // Returns fewer rows than wanted if their values are long, so that a caller that sends them on holds no more at once.
-  static constexpr size_t kMostBytes = size_t{1} << 20;
+  static constexpr size_t kMaxBytes = size_t{1} << 20;
 
   void take(size_t wanted, RowBatch* out, size_t* bytes) {
     auto rows = batch_->rows();
     const auto end = position_ + static_cast<uint32_t>(std::min<size_t>(wanted, rows.size() - position_));
     if (columns_ != nullptr && !columns_->empty()) {
       out->values.reserve(out->values.size() + (end - position_) * columns_->size());
-      for (; position_ < end && *bytes < kMostBytes; ++position_) {
+      for (; position_ < end && *bytes < kMaxBytes; ++position_) {
         for (const auto& column : *columns_) {
           out->values.push_back(batch_->column(column.second).get(rows[position_]));
           *bytes += out->values.back().heap_bytes();

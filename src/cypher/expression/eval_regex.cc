@@ -14,7 +14,7 @@ using graph::ValueType;
 namespace {
 
 // The cost of a match: bytes of text times instructions of the program. Each can take some 20 ns.
-constexpr size_t kMostAtOnce = size_t{1} << 20, kMostBriefly = size_t{1} << 16;
+constexpr size_t kMaxAtOnce = size_t{1} << 20, kMaxBriefly = size_t{1} << 16;
 constexpr size_t kWorkPerStep = 16;
 constexpr int64_t kBriefProgramBytes = int64_t{256} << 10;
 
@@ -70,8 +70,8 @@ class Regex final : public Evaluator {
 
   bool matches(QueryContext& context, std::string_view text) {
     const size_t work = text.size() * static_cast<size_t>(compiled_->ProgramSize());
-    if (work > kMostBriefly) context.refuse_briefly();
-    if (work > kMostAtOnce) return matches_long(context, text);
+    if (work > kMaxBriefly) context.refuse_briefly();
+    if (work > kMaxAtOnce) return matches_long(context, text);
     WorkMeter::steps(work / kWorkPerStep);
     return re2::RE2::FullMatch(re2::StringPiece(text.data(), text.size()), *compiled_);
   }

@@ -13,7 +13,7 @@ using graph::ValueType;
 namespace {
 
 constexpr size_t kShort = 16;  // searched as quickly without an index
-constexpr size_t kMostShapes = 64;
+constexpr size_t kMaxShapes = 64;
 
 bool has_null_inside(const Value& v) {
   if (v.type() == ValueType::kList)
@@ -68,7 +68,7 @@ void ItemSet::add(const Value& item) {
     return;
   }
   const bool open = has_null_inside(item);
-  if (item.type() == ValueType::kList && !has_null_deeper(item.as_list()) && lists_.size() < kMostShapes) {
+  if (item.type() == ValueType::kList && !has_null_deeper(item.as_list()) && lists_.size() < kMaxShapes) {
     memory_.charge(sizeof(Value));
     lists_[shape_of(item.as_list())].push_back(item);
     blanked_.clear();

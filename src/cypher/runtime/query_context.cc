@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kReserveStep = size_t{1} << 20;
 constexpr size_t kFirstReserveStep = size_t{1} << 16;
 // The most bytes that one call may process where others wait for the thread.
-constexpr size_t kMostReadBriefly = size_t{128} << 10;
+constexpr size_t kMaxReadBriefly = size_t{128} << 10;
 constexpr size_t kBytesPerStep = 64;
 
 }  // namespace
@@ -143,7 +143,7 @@ void QueryContext::request_cancel(ErrorCode why) {
 }
 
 void QueryContext::read_long(size_t bytes) {
-  if (bytes > kMostReadBriefly) refuse_briefly();
+  if (bytes > kMaxReadBriefly) refuse_briefly();
   WorkMeter::steps(bytes / kBytesPerStep);
 }
 

@@ -14,7 +14,7 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr size_t kLeastBuildEffort = 200, kFirstCapacity = 1024, kSeed = 100;
+constexpr size_t kMinBuildEffort = 200, kFirstCapacity = 1024, kSeed = 100;
 
 // Normalises vectors to length 1, so that the inner product is the cosine.
 std::vector<float> normalized(std::span<const float> vector) {
@@ -38,7 +38,7 @@ std::unique_ptr<hnswlib::SpaceInterface<float>> space_of(const graph::VectorOpti
 struct HnswGraph::Library {
   explicit Library(const graph::VectorOptions& options)
       : space(space_of(options)),
-        graph(space.get(), kFirstCapacity, options.links, std::max<size_t>(options.build_effort, kLeastBuildEffort),
+        graph(space.get(), kFirstCapacity, options.links, std::max<size_t>(options.build_effort, kMinBuildEffort),
               kSeed),
         capacity(kFirstCapacity) {}
   std::unique_ptr<hnswlib::SpaceInterface<float>> space;

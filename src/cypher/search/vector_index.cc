@@ -18,8 +18,8 @@ namespace graft::cypher {
 namespace {
 
 constexpr uint64_t kScannedBeforeSync = 1024;  // comparing up to this many vectors does not trigger a sync
-constexpr size_t kLeastEffort = 256;           // the least number of candidates of a search
-constexpr size_t kMostEffort = 16384;
+constexpr size_t kMinEffort = 256;             // the least number of candidates of a search
+constexpr size_t kMaxEffort = 16384;
 
 using Blocks = std::vector<std::pair<uint64_t, graph::VectorBlock>>;
 
@@ -56,8 +56,8 @@ class VectorIndex {
     for (const auto& [block, content] : blocks) usable[block] = true;
     for (uint64_t block : *rest) usable[block] = false;
     size_t wanted = std::min<uint64_t>(k, shared);
-    for (size_t effort = std::max(kLeastEffort, k + k / 2);; effort *= 4) {
-      if (effort > kMostEffort && effort < graph_.live()) break;
+    for (size_t effort = std::max(kMinEffort, k + k / 2);; effort *= 4) {
+      if (effort > kMaxEffort && effort < graph_.live()) break;
       ids->clear();
       for (uint64_t id : graph_.nearest(query, std::min(effort, graph_.live()))) {
         auto at = usable.find(graph::vector_block_of(id));

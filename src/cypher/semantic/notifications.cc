@@ -72,7 +72,7 @@ class Notifier {
   void unknown(const char* code, const char* title, const std::string& kind, const std::string& plural,
                const std::string& name, Position position, const char* gql, const std::string& gql_kind,
                const std::string& gql_text, const std::vector<std::string>& known) {
-    if (writes_ || out_.size() == kMostNotifications) return;  // the statement itself may create the name
+    if (writes_ || out_.size() == kMaxNotifications) return;  // the statement itself may create the name
     Notification n{std::string("Neo.ClientNotification.Statement.") + code,
                    title,
                    "One of the " + plural + " " + kMisspelt + kind + " is: " + name + ")",
@@ -83,8 +83,8 @@ class Notifier {
                    ""};
     n.gql_description = "warn: " + gql_kind + " does not exist. The " + gql_text + " `" + name +
                         "` does not exist. Verify that the spelling is correct.";
-    constexpr size_t kMostCompared = 10'000;
-    const std::string near = known.size() <= kMostCompared ? nearest_name(name, known) : "";
+    constexpr size_t kMaxCompared = 10'000;
+    const std::string near = known.size() <= kMaxCompared ? nearest_name(name, known) : "";
     if (!near.empty()) {
       n.description += ". Did you mean `" + near + "`?";
       n.gql_description += " Did you mean `" + near + "`?";
@@ -114,10 +114,10 @@ class Notifier {
          "DEPRECATION", p, std::move(gql), std::move(gql_description)});
   }
   // Limited, since a long list may mention a missing property many times.
-  static constexpr size_t kMostNotifications = 100;
+  static constexpr size_t kMaxNotifications = 100;
 
   void add(Notification n) {
-    if (out_.size() == kMostNotifications) return;
+    if (out_.size() == kMaxNotifications) return;
     const bool known = std::any_of(out_.begin(), out_.end(), [&](const Notification& o) {
       return o.code == n.code && o.position == n.position && o.description == n.description;
     });
@@ -247,8 +247,8 @@ class Notifier {
       }
     }
     std::set<int> told = {group[0]};
-    constexpr size_t kMostTold = 32;
-    for (size_t i = 0; i < group.size() && told.size() < kMostTold; ++i) {
+    constexpr size_t kMaxTold = 32;
+    for (size_t i = 0; i < group.size() && told.size() < kMaxTold; ++i) {
       if (told.insert(group[i]).second) product(c, group, group[i]);
     }
   }

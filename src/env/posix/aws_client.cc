@@ -32,9 +32,9 @@ void AwsClient::reset() {
 Result<AwsClient::Response> AwsClient::perform() {
   using Clock = std::chrono::steady_clock;
   const curl_write_callback receive = [](char* bytes, size_t, size_t count, void* context) -> size_t {
-    constexpr size_t kMostBytes = 1 << 30;
+    constexpr size_t kMaxBytes = 1 << 30;
     auto* body = static_cast<std::string*>(context);
-    return body->append(bytes, count).size() <= kMostBytes ? count : 0;
+    return body->append(bytes, count).size() <= kMaxBytes ? count : 0;
   };
   // A cancelled caller still gets a second for each request, to clean up.
   struct Watch {

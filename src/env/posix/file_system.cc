@@ -40,12 +40,12 @@ bool is_key(std::string_view path) { return path.ends_with(".pem") || path.ends_
 int open_retrying(const std::string& path, int flags, mode_t mode = kUsualMode) {
   // Too many open files is a temporary condition: connections end, and a write is worth waiting some seconds for.
   constexpr timespec kPause{0, 20'000'000};
-  constexpr int kMostPauses = 500;
+  constexpr int kMaxPauses = 500;
   for (int pauses = 0;;) {
     const int fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
     if (fd >= 0) return fd;
     if (errno == EINTR) continue;
-    if ((errno != EMFILE && errno != ENFILE) || pauses == kMostPauses) return fd;
+    if ((errno != EMFILE && errno != ENFILE) || pauses == kMaxPauses) return fd;
     if (pauses++ == 0) trace(TraceLevel::kWarning, "io", "{}: too many open files; trying again for 10 s", path);
     ::nanosleep(&kPause, nullptr);
   }

@@ -21,7 +21,7 @@ uint64_t limit_in(const std::filesystem::path& file) {
 }
 
 // The lowest limit of a group and its ancestors. A container sees its own group as the root, whatever its name.
-uint64_t least_limit(const std::filesystem::path& root, const std::string& group, const char* file) {
+uint64_t min_limit(const std::filesystem::path& root, const std::string& group, const char* file) {
   uint64_t least = limit_in(root / file);
   for (std::filesystem::path path = std::filesystem::path(group).relative_path(); !path.empty();
        path = path.parent_path()) {
@@ -49,9 +49,9 @@ uint64_t memory_bytes(const std::string& groups, const std::string& own) {
     if (second == std::string::npos) continue;
     const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",",
                       group = line.substr(second + 1);
-    if (controllers == ",,") least = std::min(least, least_limit(groups, group, "memory.max"));
+    if (controllers == ",,") least = std::min(least, min_limit(groups, group, "memory.max"));
     if (controllers.find(",memory,") != std::string::npos)
-      least = std::min(least, least_limit(groups + "/memory", group, "memory.limit_in_bytes"));
+      least = std::min(least, min_limit(groups + "/memory", group, "memory.limit_in_bytes"));
   }
   return least;
 }

@@ -6,7 +6,7 @@
 namespace graft::env {
 namespace {
 
-constexpr long kMostCertificateBytes = 4096;  // of a stranger; ours has 300
+constexpr long kMaxCertificateBytes = 4096;  // of a stranger; ours has 300
 constexpr long kForever = 20'000L * 24 * 3600;
 
 struct FreeCertificate {
@@ -53,7 +53,7 @@ std::shared_ptr<TlsContext> TlsContext::of_member(const KeyPair& own) {
   GRAFT_CHECK(SSL_CTX_set1_groups_list(context, "X25519") == 1);
   GRAFT_CHECK(SSL_CTX_set1_sigalgs_list(context, "ed25519") == 1);
   GRAFT_CHECK(SSL_CTX_set1_client_sigalgs_list(context, "ed25519") == 1);
-  SSL_CTX_set_max_cert_list(context, kMostCertificateBytes);
+  SSL_CTX_set_max_cert_list(context, kMaxCertificateBytes);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_cert_verify_callback(context, accept_any_key, nullptr);
   GRAFT_CHECK(SSL_CTX_use_certificate(context, certificate_of(own).get()) == 1);

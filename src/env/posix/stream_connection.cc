@@ -20,7 +20,7 @@ constexpr size_t kGatherMax = 64;
 constexpr size_t kTlsRecordBytes = 16 << 10;
 constexpr size_t kMayBeSecretBytes = 4 << 10;  // at once: a login fits, bulk data need not be wiped
 constexpr int kReadsPerWakeup = 4;             // then others on this thread get their turn
-constexpr size_t kMostSentAtOnce = 1 << 20;
+constexpr size_t kMaxSentAtOnce = 1 << 20;
 
 Error closed_by_peer() { return Error{ErrorCode::kUnavailable, "connection closed by the peer"}; }
 
@@ -305,7 +305,7 @@ void StreamConnection::flush() {
   const bool had_work = !sending_.empty();
   for (size_t total = 0; !sending_.empty();) {
     // A fast reader must not starve the other connections on this thread.
-    if (total > kMostSentAtOnce) return asio::post(thread_.context(), [self = shared_from_this()] { self->flush(); });
+    if (total > kMaxSentAtOnce) return asio::post(thread_.context(), [self = shared_from_this()] { self->flush(); });
     const IoResult result = write_front();
     if (result.outcome == IoOutcome::kDone) {
       sent(result.bytes);

@@ -44,11 +44,11 @@ int no_passphrase(char*, int, int, void*) { return 0; }  // never ask on the ter
 
 // OpenSSL's own function reads with stdio, whose buffers would keep the key.
 EVP_PKEY* read_key(const std::string& path) {
-  constexpr int kMostReads = 256;
+  constexpr int kMaxReads = 256;
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   BIO* bio = BIO_new(BIO_s_mem());
   char buffer[4096];
-  for (int i = 0; i < kMostReads; ++i) {
+  for (int i = 0; i < kMaxReads; ++i) {
     const ssize_t n = ::read(file, buffer, sizeof(buffer));
     if (n <= 0) break;
     BIO_write(bio, buffer, static_cast<int>(n));

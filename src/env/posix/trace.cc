@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kFileBytes = size_t{64} << 20;
 constexpr size_t kFilesKept = 5;
-constexpr uint64_t kMostLinesOfKind = 10;
+constexpr uint64_t kMaxLinesOfKind = 10;
 
 using Sink = std::function<void(TraceLevel, std::string_view, std::string_view)>;
 
@@ -94,7 +94,7 @@ void trace_line_limited(TraceLevel level, std::string_view component, std::strin
     MutexLock lock(s.mutex);
     LinesOfKind& lines = s.limited[std::string(kind)];
     lines = {lines.count + 1, level, std::string(component), std::string(text)};
-    if (lines.count > kMostLinesOfKind) return;
+    if (lines.count > kMaxLinesOfKind) return;
   }
   trace_line(level, component, text);
 }
@@ -107,9 +107,9 @@ void trace_suppressed() {
     limited.swap(s.limited);
   }
   for (const auto& [kind, lines] : limited) {
-    if (lines.count <= kMostLinesOfKind) continue;
+    if (lines.count <= kMaxLinesOfKind) continue;
     trace(lines.level, lines.component, "{} similar lines were left out in the past minute, the last one: {}",
-          lines.count - kMostLinesOfKind, lines.last);
+          lines.count - kMaxLinesOfKind, lines.last);
   }
 }
 

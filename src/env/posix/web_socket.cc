@@ -25,7 +25,7 @@ namespace websocket = beast::websocket;
 
 constexpr Duration kHandshakeTime = std::chrono::seconds(5);  // opening and closing
 constexpr size_t kReadBytes = 16 << 10;
-constexpr size_t kMostWaiting = 256 << 10;  // bytes received that Beast has not taken yet
+constexpr size_t kMaxWaiting = 256 << 10;  // bytes received that Beast has not taken yet
 
 // The stream that Beast reads and writes: received bytes, and the connection's queue. io thread only.
 class Wire {
@@ -245,7 +245,7 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
   }
 
   void hold_back() {
-    if (paused_ || socket_->next_layer().waiting() > kMostWaiting) return connection_->pause_reading();
+    if (paused_ || socket_->next_layer().waiting() > kMaxWaiting) return connection_->pause_reading();
     connection_->resume_reading();
   }
 

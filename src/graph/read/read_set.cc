@@ -33,7 +33,7 @@ enum TermKind : uint64_t {
 
 constexpr size_t kMaxRanges = 64;
 constexpr size_t kMaxIndexKeys = 4096;
-constexpr size_t kMostLookedThrough = 1024;
+constexpr size_t kMaxLookedThrough = 1024;
 
 uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 0) {
   uint64_t words[4] = {kind, a, b, c};
@@ -294,7 +294,7 @@ void WriteSet::write_system_records() {
 
 bool WriteSet::wrote(uint64_t term) const {
   const std::vector<uint64_t>& terms = terms_.fine_terms();
-  return terms.size() <= kMostLookedThrough && std::find(terms.begin(), terms.end(), term) != terms.end();
+  return terms.size() <= kMaxLookedThrough && std::find(terms.begin(), terms.end(), term) != terms.end();
 }
 
 bool conflicts(const ReadSet& read, const WriteSet& written) {

@@ -8,7 +8,7 @@ namespace graft::graph {
 namespace {
 
 constexpr uint32_t kPartBits = 16;
-constexpr uint64_t kMostReserved = uint64_t{256} << 20;  // whatever size the change set claims
+constexpr uint64_t kMaxReserved = uint64_t{256} << 20;  // whatever size the change set claims
 
 template <class... Numbers>
 std::string staged_change(ChangeKind kind, Numbers... numbers) {
@@ -80,7 +80,7 @@ Status GraphTransaction::State::replay_staged(ChangeKind kind, ByteReader* in) {
 // The log records only that the parts take effect; their changes are recorded in the terms and for undo.
 Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
   std::string set;
-  set.reserve(std::min<uint64_t>(staged.bytes, kMostReserved));
+  set.reserve(std::min<uint64_t>(staged.bytes, kMaxReserved));
   uint64_t parts = 0;
   writer.reader().for_each_page(kStagedTable, staged.id << kPartBits, [&](storage::PageNo no, storage::PageView page) {
     if (no != (staged.id << kPartBits | parts)) return false;

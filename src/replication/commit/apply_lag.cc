@@ -21,7 +21,7 @@ env::Duration ApplyLag::observe(env::Duration now, raft::LogIndex own,
   while (!history_.empty() && history_.front().second <= majority) history_.pop_front();
   env::Duration lag = history_.empty() ? env::Duration{0} : now - history_.front().first;
   // Entries that have queued up behind a large one are drained first.
-  if (lag < kGoOnAt) expected_.erase(expected_.begin(), expected_.upper_bound(majority));
+  if (lag < kResumeAt) expected_.erase(expected_.begin(), expected_.upper_bound(majority));
   for (const auto& [index, time] : expected_) lag -= time;
   return std::max(lag, env::Duration{0});
 }

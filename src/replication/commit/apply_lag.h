@@ -18,7 +18,7 @@ class ApplyLag {
   // Members report with Raft's frames, so a report may be a heartbeat and a half old: a smaller lag looks like
   // idleness.
   static constexpr env::Duration kSlowAt = std::chrono::milliseconds(300);
-  static constexpr env::Duration kGoOnAt = std::chrono::milliseconds(150);
+  static constexpr env::Duration kResumeAt = std::chrono::milliseconds(150);
 
   // Once per tick, on the leader. applied: by each known member, the leader included.
   env::Duration observe(env::Duration now, raft::LogIndex own, const std::map<raft::MemberId, raft::LogIndex>& applied,

@@ -10,7 +10,7 @@ env::Duration FlowControl::tick(std::map<raft::MemberId, raft::LogIndex> applied
   const raft::LogIndex own = chain_.applied().index;
   applied[self] = own;
   const env::Duration lag = lag_.observe(clock_.monotonic(), own, applied, voters);
-  const bool throttled = lag >= (throttled_ ? ApplyLag::kGoOnAt : ApplyLag::kSlowAt);
+  const bool throttled = lag >= (throttled_ ? ApplyLag::kResumeAt : ApplyLag::kSlowAt);
   if (std::exchange(throttled_, throttled) != throttled) {
     chain_.set_throttled(throttled);
     if (!throttled) lane_.kick();

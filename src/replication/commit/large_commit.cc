@@ -143,7 +143,7 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
     for (const std::string& change_set : *change_sets) {
       if (!graph::is_part_of(staged_.id, change_set)) bytes += change_set.size();
     }
-    if (bytes > kLeftForLane && rounds_ < kMostRounds) return std::nullopt;
+    if (bytes > kLeftForLane && rounds_ < kMaxRounds) return std::nullopt;
     more = !change_sets->empty();
   }
   if (!later_.at_head(batch)) return std::nullopt;  // the chain was closed just now

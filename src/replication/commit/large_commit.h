@@ -41,7 +41,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   class LastJob;
   // Limits on the work left for the lane, and on the catch-up rounds on a worker to get there.
   static constexpr size_t kLeftForLane = 256 << 10;
-  static constexpr int kMostRounds = 20;
+  static constexpr int kMaxRounds = 20;
   static constexpr size_t kReadBytes = 4 << 20;
 
   void prepare();

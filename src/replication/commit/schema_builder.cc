@@ -11,7 +11,7 @@ namespace {
 using graph::SchemaTask;
 using graph::TaskState;
 
-constexpr size_t kMostFailuresKept = 256;
+constexpr size_t kMaxFailuresKept = 256;
 constexpr env::Duration kRetryPause = std::chrono::milliseconds(50);
 
 std::string failure_key(const SchemaTask& task) {
@@ -54,13 +54,13 @@ class SchemaBuilder::SliceJob final : public LaneJob {
 };
 
 SchemaBuilder::SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock,
-                             uint64_t most_in_slice)
+                             uint64_t max_in_slice)
     : chain_(chain),
       lane_(lane),
       background_(std::move(background)),
       clock_(clock),
-      most_in_slice_(most_in_slice),
-      slice_(std::min(kFirstSlice, most_in_slice)) {}
+      max_in_slice_(max_in_slice),
+      slice_(std::min(kFirstSlice, max_in_slice)) {}
 
 SchemaBuilder::~SchemaBuilder() = default;
 
@@ -95,8 +95,8 @@ void SchemaBuilder::sliced(uint64_t entities, env::Duration took, bool ok) {
   GRAFT_CHECK(background_.is_current());
   GRAFT_CHECK(busy_);
   if (!ok) return go_on(kRetryPause);
-  if (took * 2 < kSliceTime) slice_ = std::min({entities * 2, kMostSlice, most_in_slice_});
-  else if (took > kSliceTime * 3 / 2) slice_ = std::max(entities / 2, std::min(kLeastSlice, most_in_slice_));
+  if (took * 2 < kSliceTime) slice_ = std::min({entities * 2, kMaxSlice, max_in_slice_});
+  else if (took > kSliceTime * 3 / 2) slice_ = std::max(entities / 2, std::min(kMinSlice, max_in_slice_));
   // Clients have the lane for at least two thirds of the time.
   go_on(std::max<env::Duration>(took * 2, std::chrono::microseconds(500)));
 }
@@ -151,7 +151,7 @@ void SchemaBuilder::submit_verdict(const SchemaTask& task, bool kept) {
 void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {
   env::trace(env::TraceLevel::kInfo, "schema", "{} failed: {}", failure_key(task), why);
   MutexLock lock(mutex_);
-  if (failures_.size() >= kMostFailuresKept) failures_.clear();
+  if (failures_.size() >= kMaxFailuresKept) failures_.clear();
   failures_[failure_key(task)] = std::move(why);
 }
 

@@ -27,12 +27,12 @@ namespace graft::replication {
 
 class SchemaBuilder {
  public:
-  static constexpr uint64_t kFirstSlice = 256, kLeastSlice = 32, kMostSlice = 16'384;  // entities
-  static constexpr env::Duration kSliceTime = std::chrono::milliseconds(2);            // target time on the lane
+  static constexpr uint64_t kFirstSlice = 256, kMinSlice = 32, kMaxSlice = 16'384;  // entities
+  static constexpr env::Duration kSliceTime = std::chrono::milliseconds(2);         // target time on the lane
   static constexpr uint64_t kCheckedAtOnce = 4096;
   static constexpr env::Duration kForever = env::Duration::max();
 
-  SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock, uint64_t most_in_slice);
+  SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock, uint64_t max_in_slice);
   ~SchemaBuilder();
 
   // Apply role; whenever `applied` has moved.
@@ -78,7 +78,7 @@ class SchemaBuilder {
   Lane& lane_;
   env::RoleHandle background_;
   const env::Clock& clock_;
-  const uint64_t most_in_slice_;
+  const uint64_t max_in_slice_;
 
   // apply role
   bool seen_catalog_ = false;

@@ -155,7 +155,7 @@ class CancelledWork final : public ClientWrite {
 
 TEST_F(SchemaBuilderTest, AStatementThatIsGivenUpTakesItsConstraintAlong) {
   add(1, members(1));
-  node(0).most_in_index_slice = 8;  // takes seconds
+  node(0).max_in_index_slice = 8;  // takes seconds
   ASSERT_TRUE(node(0).start().ok());
   for (int first = 0; first < kPeople; first += 1000)
     ASSERT_TRUE(leader().write(create_people(first, 1000, kPeople - 1)).ok());

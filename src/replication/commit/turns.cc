@@ -11,9 +11,9 @@ namespace {
 
 constexpr env::Duration kLately = std::chrono::seconds(10);
 constexpr env::Duration kJoinedFor = std::chrono::seconds(60);  // without a clash
-constexpr size_t kMostRemembered = 4096;                        // changes, readings, joined places
-constexpr size_t kMostReads = 1024;                             // of one transaction
-constexpr int kSure = 2, kMostSure = 8;
+constexpr size_t kMaxRemembered = 4096;                         // changes, readings, joined places
+constexpr size_t kMaxReads = 1024;                              // of one transaction
+constexpr int kSure = 2, kMaxSure = 8;
 
 uint64_t reading_of(uint64_t statement, uint64_t kind) {
   const uint64_t words[2] = {statement, kind};
@@ -22,7 +22,7 @@ uint64_t reading_of(uint64_t statement, uint64_t kind) {
 
 template <class Set>
 void make_room(Set* set) {
-  if (set->size() >= kMostRemembered) set->clear();  // at worst, some transactions do not wait
+  if (set->size() >= kMaxRemembered) set->clear();  // at worst, some transactions do not wait
 }
 
 // Adds the place without creating duplicates.
@@ -53,7 +53,7 @@ void Turns::learn(uint64_t reading) {
   MutexLock lock(mutex_);
   if (!learned_.contains(reading)) make_room(&learned_);
   int& sure = learned_[reading];
-  sure = std::min(sure + 1, kMostSure);
+  sure = std::min(sure + 1, kMaxSure);
 }
 
 // After some statements a change follows only occasionally. For those, the place must have been changed recently.
@@ -92,7 +92,7 @@ bool Turns::clash(const std::vector<Place>& a, const std::vector<Place>& b) cons
 void Turns::hold(Transaction& transaction, const std::vector<Place>& places) {
   transaction.last_use = clock_.monotonic();
   for (const Place& place : places) unite(&transaction.held, place);
-  if (transaction.held.size() > kMostPlaces) transaction.held.resize(kMostPlaces);
+  if (transaction.held.size() > kMaxPlaces) transaction.held.resize(kMaxPlaces);
 }
 
 bool Turns::taken(uint64_t transaction, const std::vector<Place>& places, std::vector<Place>* by, bool* waits) const {
@@ -113,11 +113,10 @@ Turns::Answer Turns::take(uint64_t number, const std::vector<Place>& used, uint6
   const bool trial = statement != 0 && (trials == trials_.end() || trials->second < kTrials);
   if (trial) places.push_back({statement, 0, true, false});
   for (const Place& place : used) {
-    if (places.size() < kMostPlaces && (place.changed || expected(place))) unite(&places, place);
+    if (places.size() < kMaxPlaces && (place.changed || expected(place))) unite(&places, place);
   }
   auto mine = transactions_.find(number);
-  if (places.empty() || (mine == transactions_.end() && transactions_.size() >= kMostTransactions))
-    return Answer::kFree;
+  if (places.empty() || (mine == transactions_.end() && transactions_.size() >= kMaxTransactions)) return Answer::kFree;
   if (mine == transactions_.end()) mine = transactions_.emplace(number, Transaction()).first;
   mine->second.wanted.clear();
   if (trial && std::ranges::find(mine->second.tried, statement) == mine->second.tried.end())
@@ -272,7 +271,7 @@ Turns::Answer Turn::take(std::string_view statement, bool shown, std::vector<gra
   for (const graph::Use& use : uses) {
     const uint64_t reading = reading_of(text, use.kind);
     const bool changed = written.wrote(use.term);
-    if (reads_.size() < kMostReads && !changed) reads_.push_back({use.term, reading, use.place, shown, false});
+    if (reads_.size() < kMaxReads && !changed) reads_.push_back({use.term, reading, use.place, shown, false});
     const bool beside =
         !changed && use.change != 0 && written.wrote(use.change);  // another value of the entity was changed
     places.push_back({use.place, reading, (changed && use.exact) || (shown && !beside), changed || beside});

@@ -22,9 +22,9 @@ namespace graft::replication {
 class Turns {
  public:
   static constexpr env::Duration kLongest =
-      std::chrono::seconds(1);                       // limit on waiting, and on blocking others while idle
-  static constexpr size_t kMostTransactions = 1024;  // any further transactions do not take turns
-  static constexpr size_t kMostPlaces = 16;          // per transaction
+      std::chrono::seconds(1);                      // limit on waiting, and on blocking others while idle
+  static constexpr size_t kMaxTransactions = 1024;  // any further transactions do not take turns
+  static constexpr size_t kMaxPlaces = 16;          // per transaction
   static constexpr uint32_t kTrials = 16;
 
   // A data item used by a statement. Exclusive: the client has seen its content. Otherwise the client only knows that a

@@ -52,7 +52,7 @@ void LeadershipTransfer::request(raft::MemberId to, std::function<void(Status)> 
     reports_.listen_for({to}, [this, to, done = std::move(done)](const PeerReports::Silent& silent) {
       if (silent.empty()) return begin(to, done);
       done(Error{ErrorCode::kInvalidArgument,
-                 fmt::format("node {} does not answer, so it cannot lead; this node goes on leading", to)});
+                 fmt::format("node {} does not answer, so it cannot lead; this node remains the leader", to)});
     });
   });
 }
@@ -131,7 +131,7 @@ void LeadershipTransfer::advance() {
   const RaftState state = driver_.state();
   if (state.role != raft::Role::kLeader) {
     if (state.leader != 0) return end(Status());
-    if (late) end(Error{ErrorCode::kUnavailable, "leadership was given up, but nobody has taken it yet"});
+    if (late) end(Error{ErrorCode::kUnavailable, "this node stepped down, but no leader has been elected yet"});
   } else if (!transfer_->asked && (late || chain_.drained())) {
     Status asked = driver_.transfer_leader(transfer_->to);
     if (!asked.ok()) return end(std::move(asked));

@@ -10,8 +10,8 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kSampleEvery = std::chrono::seconds(10);
-constexpr size_t kMostSamples = 30;  // five minutes
-constexpr size_t kLeastSamples = 6;
+constexpr size_t kMaxSamples = 30;  // five minutes
+constexpr size_t kMinSamples = 6;
 
 }  // namespace
 
@@ -45,7 +45,7 @@ void DiskRoom::judge(const env::DiskSpace& space, uint64_t checkpoint_bytes) {
     MutexLock lock(mutex_);
     was_short = short_;
     free_ = space.free;
-    needed_ = std::min(kLeastFree, space.total / 20) + checkpoint_bytes;
+    needed_ = std::min(kMinFree, space.total / 20) + checkpoint_bytes;
     bool failed_lately = ran_out_at_ && clock_.monotonic() - *ran_out_at_ < kBelieveFailure;
     short_ = failed_lately || free_ < (was_short ? needed_ + needed_ / 4 : needed_);
     is_short = short_;
@@ -53,7 +53,7 @@ void DiskRoom::judge(const env::DiskSpace& space, uint64_t checkpoint_bytes) {
   }
   if (is_short && !was_short) say_short(text);
   if (!is_short && was_short)
-    env::trace(env::TraceLevel::kWarning, "disk", "{}: there is room again, writes go on", text);
+    env::trace(env::TraceLevel::kWarning, "disk", "{}: space is available again, writes resume", text);
 }
 
 void DiskRoom::took(uint64_t bytes) {
@@ -68,7 +68,7 @@ void DiskRoom::took(uint64_t bytes) {
 }
 
 void DiskRoom::say_short(const std::string& text) {
-  env::trace(env::TraceLevel::kError, "disk", "{}: writes are refused until there is room, reads go on", text);
+  env::trace(env::TraceLevel::kError, "disk", "{}: writes are refused until space is freed, reads continue", text);
 }
 
 std::string DiskRoom::describe() const {
@@ -80,7 +80,7 @@ std::string DiskRoom::describe() const {
 void DiskRoom::warn(const env::DiskSpace& space) {
   env::Duration now = clock_.monotonic();
   if (history_.empty() || now - history_.back().first >= kSampleEvery) history_.emplace_back(now, space.free);
-  if (history_.size() > kMostSamples) history_.pop_front();
+  if (history_.size() > kMaxSamples) history_.pop_front();
   uint64_t needed = 0;
   {
     MutexLock lock(mutex_);
@@ -90,7 +90,7 @@ void DiskRoom::warn(const env::DiskSpace& space) {
   if (warned_ && now - *warned_ < kWarnAgain) return;
   auto [since, before] = history_.front();
   std::string when;
-  if (history_.size() >= kLeastSamples && before > space.free && space.free > needed) {
+  if (history_.size() >= kMinSamples && before > space.free && space.free > needed) {
     double seconds = std::chrono::duration<double>(now - since).count();
     double left = seconds * static_cast<double>(space.free - needed) / static_cast<double>(before - space.free);
     if (left < std::chrono::duration<double>(kSoon).count())
@@ -141,7 +141,7 @@ void DiskRoom::ran_out() {
     ran_out_at_ = clock_.monotonic();
     if (!short_)
       env::trace(env::TraceLevel::kError, "disk",
-                 "the disk of {} is full: writes are refused until there is room, reads go on", directory_);
+                 "the disk of {} is full: writes are refused until space is freed, reads continue", directory_);
     short_ = true;
   }
   MutexLock lock(reserve_mutex_);

@@ -23,7 +23,7 @@ std::string readable_bytes(uint64_t bytes);  // 512 KB, 1.5 GB
 
 class DiskRoom {
  public:
-  static constexpr uint64_t kLeastFree = 64 << 20;  // a twentieth of the disk if that is less
+  static constexpr uint64_t kMinFree = 64 << 20;  // a twentieth of the disk if that is less
   static constexpr env::Duration kBelieveFailure =
       std::chrono::seconds(3);  // after a failed write, whatever the system reports
   static constexpr env::Duration kWarnAgain = std::chrono::minutes(10);

@@ -29,7 +29,7 @@ TEST(History, IsBoundedAndFitsIntoAnAnswer) {
   History history;
   const std::string text(1000, '\n');
   for (int i = 0; i < 500; ++i) history.add({500'000h + 1s * i, text, ~0ULL, ~0ULL, env::Duration::max(), text, text});
-  ASSERT_EQ(history.events().size(), History::kMostEvents);
+  ASSERT_EQ(history.events().size(), History::kMaxEvents);
   EXPECT_EQ(history.events().front().time, 500'000h + 300s);
   EXPECT_FALSE(history.add(election(1s, 1s)));
   const std::string bytes = encode_history(history, "c");

@@ -43,7 +43,7 @@ bool History::add(ClusterEvent event) {
     if (rival != events_.end() && !is_better_report(event, *rival)) return false;
     if (rival != events_.end()) events_.erase(rival);
   }
-  if (events_.size() == kMostEvents) {
+  if (events_.size() == kMaxEvents) {
     if (event < events_.front()) return false;
     events_.erase(events_.begin());
   }

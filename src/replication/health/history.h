@@ -40,7 +40,7 @@ struct ClusterEvent {
 // The newest events. Histories that were given the same events, in any order, are equal.
 class History {
  public:
-  static constexpr size_t kMostEvents = 200;  // with the limits on texts, they fit into the answer to a call
+  static constexpr size_t kMaxEvents = 200;  // with the limits on texts, they fit into the answer to a call
 
   // Returns false for a duplicate or too old an event. For each election, keeps the first report that includes the
   // pause.

@@ -7,7 +7,7 @@
 namespace graft::replication {
 namespace {
 
-constexpr size_t kMostIdBytes = 64;
+constexpr size_t kMaxIdBytes = 64;
 
 Error malformed_probe(const char* what) {
   return {ErrorCode::kInvalidArgument, std::string("malformed ") + what + " from a node"};
@@ -75,14 +75,14 @@ Result<ProbeAnswer> decode_probe_answer(std::string_view bytes) {
   uint64_t founders = reader.varint();
   for (uint64_t i = 0; i < founders && reader.ok(); ++i) {
     raft::MemberId id = reader.varint();
-    answer.founders[id] = env::printable(reader.bytes(), kMostIdBytes);
+    answer.founders[id] = env::printable(reader.bytes(), kMaxIdBytes);
   }
-  answer.cluster_id = env::printable(reader.bytes(), kMostIdBytes);
+  answer.cluster_id = env::printable(reader.bytes(), kMaxIdBytes);
   if (!get_members(&reader, &answer.members) || !get_optional(&reader, &answer.leader))
     return malformed_probe("answer");
   uint8_t standing = reader.u8();
-  answer.bound_incarnation = env::printable(reader.bytes(), kMostIdBytes);
-  if (!reader.done()) answer.seed = env::printable(reader.bytes(), kMostIdBytes);
+  answer.bound_incarnation = env::printable(reader.bytes(), kMaxIdBytes);
+  if (!reader.done()) answer.seed = env::printable(reader.bytes(), kMaxIdBytes);
   if (!reader.ok() || state < 1 || state > 5 || standing > 3) return malformed_probe("answer");
   answer.state = static_cast<ProbeState>(state);
   answer.standing = static_cast<Standing>(standing);

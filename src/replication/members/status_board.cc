@@ -27,7 +27,7 @@ Error not_leader_error(const std::vector<Member>& members, raft::MemberId leader
 }
 
 Error no_room_error(const std::string& why) {
-  return Error{ErrorCode::kUnavailable, "writes are refused for want of disk space, reads go on: " + why};
+  return Error{ErrorCode::kUnavailable, "writes are refused for lack of disk space, reads continue: " + why};
 }
 
 // ---- queries

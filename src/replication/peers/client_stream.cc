@@ -101,7 +101,7 @@ void ClientStream::pause(bool paused) {
 }
 
 void ClientStream::steer() {
-  const bool pause = handler_pauses_ || undelivered_ > kMostUndelivered;
+  const bool pause = handler_pauses_ || undelivered_ > kMaxUndelivered;
   if (connection_ == nullptr || pause == paused_) return;
   paused_ = pause;
   pause ? connection_->pause_reading() : connection_->resume_reading();

@@ -41,7 +41,7 @@ class ClientStream final : public env::Connection,
   void on_closed(const Error& reason) override;
 
  private:
-  static constexpr size_t kMostUndelivered = 1 << 20;
+  static constexpr size_t kMaxUndelivered = 1 << 20;
 
   std::shared_ptr<env::ConnectionHandler> handler() const;
   std::shared_ptr<env::MemberConnection> connection() const;

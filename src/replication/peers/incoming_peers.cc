@@ -13,7 +13,7 @@ namespace graft::replication {
 
 namespace {
 
-constexpr size_t kMostRefusalsTraced = 100;
+constexpr size_t kMaxRefusalsTraced = 100;
 constexpr env::Duration kRefusalsTracedAgain = std::chrono::hours(1);
 
 std::string host_of(const std::string& peer) { return peer.substr(0, peer.rfind(':')); }
@@ -129,10 +129,10 @@ void IncomingPeers::log_refusal(const Hello& hello, const std::string& host, con
     refusals_.clear();
     refusals_since_ = now;
   }
-  if (refusals_.size() > kMostRefusalsTraced || !refusals_.insert(host + refusal.text).second) return;
+  if (refusals_.size() > kMaxRefusalsTraced || !refusals_.insert(host + refusal.text).second) return;
   env::trace(env::TraceLevel::kWarning, "peers", "{}, from {} with key {}, is refused: {}{}", describe(hello.from),
              host, hello.from.incarnation, refusal.text,
-             refusals_.size() > kMostRefusalsTraced ? "; more refusals are not reported for an hour" : "");
+             refusals_.size() > kMaxRefusalsTraced ? "; more refusals are not reported for an hour" : "");
 }
 
 void IncomingPeers::greet(const std::shared_ptr<FrameConnection>& connection, const Frame& frame) {

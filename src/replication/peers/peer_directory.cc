@@ -10,8 +10,8 @@
 namespace graft::replication {
 namespace {
 
-constexpr size_t kMostIntroduced = 64;
-constexpr size_t kMostChecks = 64;  // concurrent checks per address
+constexpr size_t kMaxIntroduced = 64;
+constexpr size_t kMaxChecks = 64;  // concurrent checks per address
 constexpr env::Duration kAskOthersAgain = std::chrono::seconds(1);
 constexpr env::Duration kFindKeysAgain = std::chrono::milliseconds(200);
 
@@ -139,7 +139,7 @@ void PeerDirectory::learn(const std::vector<Member>& members) {
   for (const Member& member : members) {
     const Member* ours = find_member(known, member.id);
     if (member.incarnation.empty() || (ours != nullptr && !ours->incarnation.empty())) continue;
-    if (board_.is_removed(member.id) || introduced_.size() >= kMostIntroduced) continue;
+    if (board_.is_removed(member.id) || introduced_.size() >= kMaxIntroduced) continue;
     if (!introduced_.emplace(member.id, member).second) continue;
     news = true;
     env::trace(env::TraceLevel::kInfo, "peers", "{} has the key {}, which the state does not say yet", describe(member),
@@ -189,7 +189,7 @@ void PeerDirectory::identify(const Member& sender, Identified done) {
   if (!record || record->incarnation == sender.incarnation) return done(record);
   const env::Address address{record->ip, record->bolt_raft_port};
   std::vector<Check>& checks = checks_[address.to_string()];
-  if (checks.size() >= kMostChecks) return done(std::nullopt);
+  if (checks.size() >= kMaxChecks) return done(std::nullopt);
   checks.push_back({*record, sender.incarnation, std::move(done)});
   if (checks.size() > 1) return;  // the same answer serves all
   transport_->find_key(address,

@@ -177,7 +177,7 @@ Result<std::optional<HealingNote>> DataDirectory::healing_note() const {
   Result<HealingNote> note = decode_healing_note(text);
   if (note.ok() && !note->aside.empty()) return std::optional<HealingNote>(std::move(*note));
   return std::optional<HealingNote>(
-      HealingNote{"the node was being filled anew, and the note that says why is damaged", "damaged-1", {}});
+      HealingNote{"the node was being rebuilt, and the note that says why is damaged", "damaged-1", {}});
 }
 
 Status DataDirectory::write_healing_note(HealingNote* note) {

@@ -75,7 +75,7 @@ void Healer::on_answer(raft::MemberId from, const Result<std::string>& bytes) {
   std::string reason;
   for (const auto& [id, text] : heard_) reason += (reason.empty() ? "" : "; ") + text;
   ++round_number_;
-  board_.set_waiting(ReplicaState::kHealing, fmt::format("this node is being filled anew: {}; waits for a leader: {}",
+  board_.set_waiting(ReplicaState::kHealing, fmt::format("this node is being rebuilt: {}; waits for a leader: {}",
                                                          files_.healing_note().reason, reason));
   next_round();
 }

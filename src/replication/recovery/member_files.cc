@@ -302,8 +302,8 @@ Status MemberFiles::begin_healing(std::string reason) {
   log_ = nullptr;
   GRAFT_TRY(directory_->move_damaged(*healing_));
   env::trace(env::TraceLevel::kError, "replica",
-             "node {} has to be filled anew by the leader: {}; what was there is kept in {}/{}", options_.self.id,
-             reason, directory_->path(), healing_->aside);
+             "node {} has to be rebuilt by the leader: {}; what was there is kept in {}/{}", options_.self.id, reason,
+             directory_->path(), healing_->aside);
   return {};
 }
 
@@ -337,7 +337,7 @@ Result<std::unique_ptr<raft::LogFile>> MemberFiles::begin_log_after(const storag
 void MemberFiles::end_healing(std::unique_ptr<raft::LogFile> log, std::shared_ptr<storage::Store> store) {
   GRAFT_CHECK(healing_.has_value());
   env::trace(env::TraceLevel::kWarning, "replica",
-             "node {} has been filled anew and takes part again; the cause was: {}; its former files are in {}/{}",
+             "node {} has been rebuilt and takes part again; the cause was: {}; its former files are in {}/{}",
              options_.self.id, healing_->reason, directory_->path(), healing_->aside);
   log_ = std::move(log);
   store_ = std::move(store);

@@ -59,7 +59,7 @@ void ReinstatementAnswers::tell_promises(const Respond& respond) const {
     answer.kind = ReinstateAnswer::Kind::kPromises;
     answer.promises = *promises;
   } else {
-    answer.text = "is being filled anew itself";
+    answer.text = "is being rebuilt itself";
   }
   respond(encode_reinstate_answer(answer));
 }

@@ -9,7 +9,7 @@
 namespace graft::replication {
 namespace {
 
-constexpr env::Duration kLeastPause = std::chrono::milliseconds(1);
+constexpr env::Duration kMinPause = std::chrono::milliseconds(1);
 
 }  // namespace
 
@@ -50,7 +50,7 @@ void Scrubber::step() {
     return recount_.reset();  // it kept too much memory pinned; a newer version is read later
   const env::Duration begun = clock_.monotonic();
   if (recount_->step(kSliceItems)) return finish();
-  const env::Duration pause = std::max<env::Duration>(kPauseFactor * (clock_.monotonic() - begun), kLeastPause);
+  const env::Duration pause = std::max<env::Duration>(kPauseFactor * (clock_.monotonic() - begun), kMinPause);
   role_.post_after(pause, [this] { step(); });
 }
 

@@ -69,7 +69,7 @@ Status StartFile::begin(uint64_t start, bool has_promised) {
       record.doubt = fmt::format("the files in {} were copied, or restored from a backup", directory_);
   }
   record.starts.insert(record.starts.begin(), start);
-  record.starts.resize(std::min(record.starts.size(), kMostStarts));
+  record.starts.resize(std::min(record.starts.size(), kMaxStarts));
   return write(std::move(record));
 }
 

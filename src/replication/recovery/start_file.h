@@ -26,7 +26,7 @@ Result<StartRecord> decode_start_record(std::string_view text);
 
 class StartFile {
  public:
-  static constexpr size_t kMostStarts = 64;  // a member that has missed more of them needs the check of a copy
+  static constexpr size_t kMaxStarts = 64;  // a member that has missed more of them needs the check of a copy
 
   // disk: null: copies are not noticed here. A damaged file counts as missing, which is traced. Other errors: the file
   // cannot be read.

@@ -37,7 +37,7 @@ TEST_F(StartFileTest, KeepsTheNewestStartsFirst) {
   EXPECT_EQ(begin("a", 2).starts, (std::vector<uint64_t>{2, 1}));
   for (uint64_t start = 3; start < 100; ++start) begin("a", start);
   const StartRecord record = begin("a", 100);
-  EXPECT_EQ(record.starts.size(), StartFile::kMostStarts);
+  EXPECT_EQ(record.starts.size(), StartFile::kMaxStarts);
   EXPECT_EQ(record.starts[1], 99u);
   EXPECT_EQ(record.doubt, "");
 }

@@ -54,8 +54,8 @@ std::optional<raft::SnapshotDescriptor> SnapshotExchange::offer(raft::MemberId t
 
 void SnapshotExchange::note_no_room(raft::MemberId receiver, const std::string& why) {
   if (patience_.declined(receiver, clock_.monotonic())) {
-    env::trace(env::TraceLevel::kWarning, "snapshot", "node {} cannot be filled: {}; it is asked again now and then",
-               receiver, why);
+    env::trace(env::TraceLevel::kWarning, "snapshot", "node {} cannot be filled: {}; retrying periodically", receiver,
+               why);
   }
   sender_->withdraw(receiver);
 }

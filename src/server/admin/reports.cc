@@ -49,7 +49,7 @@ Result<std::string> start_plan(const Config& config, env::FileSystem& fs) {
   const Result<replication::Identity> identity = replication::decode_identity(text);
   if (!identity.ok()) return Error{identity.error().code, path + ": " + identity.error().message};
   if (identity->id == config.bolt_raft_node_id)
-    return identity->cluster_id.empty() ? first : "goes on as a member of cluster " + identity->cluster_id;
+    return identity->cluster_id.empty() ? first : "resumes as a member of cluster " + identity->cluster_id;
   if (listed > 1) return fmt::format("uses this copy of node {}'s directory once it has been added", identity->id);
   return Error{ErrorCode::kInvalidArgument,
                fmt::format("directory {} is node {}'s: give that as 'bolt_raft_node_id', or another directory",

@@ -12,7 +12,7 @@ std::string AuditFile::path(uint32_t number) const {
 
 Status AuditFile::append(std::string_view lines) {
   if (file_ == nullptr) GRAFT_TRY(open());
-  if (damaged_ || (size_ > 0 && size_ + lines.size() > options_.most_bytes)) GRAFT_TRY(rotate());
+  if (damaged_ || (size_ > 0 && size_ + lines.size() > options_.max_bytes)) GRAFT_TRY(rotate());
   Status status = file_->write_at(size_, lines);
   if (status.ok()) {
     size_ += lines.size();
@@ -48,11 +48,11 @@ Status AuditFile::open() {
 
 Status AuditFile::rotate() {
   file_ = nullptr;
-  for (uint32_t number = options_.most_files - 1;; --number) {
+  for (uint32_t number = options_.max_files - 1;; --number) {
     GRAFT_TRY_ASSIGN(const bool exists, files_.exists(path(number)));
     if (exists)
-      GRAFT_TRY(number + 1 == options_.most_files ? files_.remove(path(number))
-                                                  : files_.rename(path(number), path(number + 1)));
+      GRAFT_TRY(number + 1 == options_.max_files ? files_.remove(path(number))
+                                                 : files_.rename(path(number), path(number + 1)));
     if (number == 0) break;
   }
   return open();

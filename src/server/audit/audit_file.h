@@ -16,8 +16,8 @@ class AuditFile {
  public:
   struct Options {
     std::string directory;  // created if missing
-    uint64_t most_bytes = uint64_t{20} << 20;
-    uint32_t most_files = 10;
+    uint64_t max_bytes = uint64_t{20} << 20;
+    uint32_t max_files = 10;
   };
   AuditFile(env::FileSystem& files, Options options) : files_(files), options_(std::move(options)) {}
 

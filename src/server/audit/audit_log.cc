@@ -16,10 +16,10 @@ namespace {
 
 constexpr env::Duration kPatience = std::chrono::seconds(3), kPatienceOfLogins = std::chrono::milliseconds(100),
                         kRetryInterval = std::chrono::seconds(1), kSyncInterval = std::chrono::seconds(1);
-constexpr size_t kMostWaitingBytes = 4 << 20;
-constexpr size_t kMostTextBytes = 16 << 10;  // of a statement
+constexpr size_t kMaxWaitingBytes = 4 << 20;
+constexpr size_t kMaxTextBytes = 16 << 10;  // of a statement
 // Per second. Unauthenticated clients must not flood the files and rotate out important entries.
-constexpr uint32_t kMostRefusals = 10;
+constexpr uint32_t kMaxRefusals = 10;
 
 const char* event_name(AuditEvent event) {
   switch (event) {
@@ -71,8 +71,8 @@ std::string AuditLog::line_of(const AuditEntry& entry, uint64_t unlisted) const 
   if (!entry.user.empty()) json["user"] = entry.user;
   if (!entry.client.empty()) json["client"] = entry.client;
   if (!entry.text.empty()) {
-    json[entry.event == AuditEvent::kStart ? "configuration" : "statement"] = entry.text.substr(0, kMostTextBytes);
-    if (entry.text.size() > kMostTextBytes) json["statement_bytes"] = entry.text.size();
+    json[entry.event == AuditEvent::kStart ? "configuration" : "statement"] = entry.text.substr(0, kMaxTextBytes);
+    if (entry.text.size() > kMaxTextBytes) json["statement_bytes"] = entry.text.size();
   }
   json["result"] = entry.result;
   if (unlisted > 0) json["unlisted_before"] = unlisted;
@@ -83,7 +83,7 @@ void AuditLog::add(const AuditEntry& entry, std::function<void()> done) {
   bool post = false;
   {
     MutexLock lock(mutex_);
-    if (is_one_refusal_too_many(entry) || next_.lines.size() > kMostWaitingBytes) {
+    if (is_one_refusal_too_many(entry) || next_.lines.size() > kMaxWaitingBytes) {
       ++unlisted_;
     } else {
       next_.lines += line_of(entry, std::exchange(unlisted_, 0));
@@ -105,7 +105,7 @@ bool AuditLog::is_one_refusal_too_many(const AuditEntry& entry) {
     refusals_since_ = now;
     refusals_ = 0;
   }
-  return ++refusals_ > kMostRefusals;
+  return ++refusals_ > kMaxRefusals;
 }
 
 // ---- the writer's role ----

@@ -24,10 +24,10 @@ constexpr env::Duration kRemembered = minutes(10);
 constexpr env::Duration kForgiven = minutes(10);
 constexpr env::Duration kFirstDelay = milliseconds(100);
 constexpr env::Duration kLongestDelay = milliseconds(2000);
-constexpr size_t kMostVerified = 4096;
-constexpr size_t kMostSources = 10000;
-constexpr ptrdiff_t kMostChecks = 256, kMostChecksOfSource = 8;
-constexpr size_t kMostAttemptsOfCheck = 4096;
+constexpr size_t kMaxVerified = 4096;
+constexpr size_t kMaxSources = 10000;
+constexpr ptrdiff_t kMaxChecks = 256, kMaxChecksOfSource = 8;
+constexpr size_t kMaxAttemptsOfCheck = 4096;
 constexpr size_t kLongestPassword = 4096;
 constexpr int kKeyBytes = 32;
 
@@ -75,8 +75,8 @@ constexpr std::string_view kNobody =
 }  // namespace
 
 Authenticator::Authenticator(env::Clock& clock, env::Random& random, env::TaskRunner& io, env::TaskRunner& hashing,
-                             size_t most_at_once, AuditLog* audit)
-    : clock_(clock), io_(io), hashing_(hashing), most_at_once_(most_at_once), audit_(audit), key_(make_key(random)) {}
+                             size_t max_at_once, AuditLog* audit)
+    : clock_(clock), io_(io), hashing_(hashing), max_at_once_(max_at_once), audit_(audit), key_(make_key(random)) {}
 
 std::string Authenticator::keyed_hash(const LoginAttempt& attempt) const {
   std::string text;
@@ -146,7 +146,7 @@ void Authenticator::report_outcome(LoginAttempt* attempt) {
 bool Authenticator::join(const std::string& key, LoginAttempt& attempt) {
   for (Check& check : checks_) {
     // Joining a running check for unknown names would finish early, revealing that the user does not exist.
-    if (check.key != key || (key.empty() && check.running) || check.attempts.size() >= kMostAttemptsOfCheck) continue;
+    if (check.key != key || (key.empty() && check.running) || check.attempts.size() >= kMaxAttemptsOfCheck) continue;
     check.attempts.push_back(std::move(attempt));
     return true;
   }
@@ -156,12 +156,12 @@ bool Authenticator::join(const std::string& key, LoginAttempt& attempt) {
 bool Authenticator::has_room_for(const std::string& source) const {
   const auto of_source =
       std::count_if(checks_.begin(), checks_.end(), [&](const Check& check) { return check.source == source; });
-  return std::ssize(checks_) < kMostChecks && of_source < kMostChecksOfSource;
+  return std::ssize(checks_) < kMaxChecks && of_source < kMaxChecksOfSource;
 }
 
 void Authenticator::start_waiting() {
   const env::Duration now = clock_.monotonic();
-  for (auto it = checks_.begin(); it != checks_.end() && running_ < most_at_once_;) {
+  for (auto it = checks_.begin(); it != checks_.end() && running_ < max_at_once_;) {
     const auto check = it++;
     if (check->running) continue;
     std::erase_if(check->attempts, [](const LoginAttempt& attempt) { return !attempt.wanted(); });
@@ -191,7 +191,7 @@ void Authenticator::finish(Checks::iterator check, bool right) {
   checks_.erase(check);
   --running_;
   if (right) {
-    if (verified_.size() >= kMostVerified) verified_.clear();
+    if (verified_.size() >= kMaxVerified) verified_.clear();
     verified_[ended.key] = clock_.monotonic() + kRemembered;
   }
   std::map<std::string, env::Duration> delays;  // a password sent by many connections counts once
@@ -212,9 +212,9 @@ void Authenticator::finish(Checks::iterator check, bool right) {
 // Returns how long the answer, and the next check from this source, have to wait.
 env::Duration Authenticator::note_failure(const std::string& source_key) {
   const env::Duration now = clock_.monotonic();
-  if (sources_.size() >= kMostSources) {
+  if (sources_.size() >= kMaxSources) {
     std::erase_if(sources_, [&](const auto& entry) { return now - entry.second.last_failure > kForgiven; });
-    if (sources_.size() >= kMostSources) return kLongestDelay;
+    if (sources_.size() >= kMaxSources) return kLongestDelay;
   }
   Source& source = sources_[source_key];
   if (now - source.last_failure > kForgiven) source.failures = 0;

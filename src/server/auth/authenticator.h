@@ -40,10 +40,10 @@ struct LoginAttempt {
 // Used on the io role only; calls back there. Must outlive its posted tasks: stop the runners first.
 class Authenticator {
  public:
-  // hashing: a dedicated runner that runs up to `most_at_once` tasks at a time. audit: where logins are recorded; may
+  // hashing: a dedicated runner that runs up to `max_at_once` tasks at a time. audit: where logins are recorded; may
   // be null.
   Authenticator(env::Clock& clock, env::Random& random, env::TaskRunner& io, env::TaskRunner& hashing,
-                size_t most_at_once = 1, AuditLog* audit = nullptr);
+                size_t max_at_once = 1, AuditLog* audit = nullptr);
 
   void check(LoginAttempt attempt);
 
@@ -74,7 +74,7 @@ class Authenticator {
   env::Clock& clock_;
   env::TaskRunner& io_;
   env::TaskRunner& hashing_;
-  const size_t most_at_once_;
+  const size_t max_at_once_;
   AuditLog* const audit_;
   const std::shared_ptr<unsigned char> key_;  // for the keyed hash; on OpenSSL's heap, so not in core files
   std::unordered_map<std::string, env::Duration> verified_;  // keyed hash -> expiry time

@@ -12,11 +12,11 @@ namespace {
 
 constexpr size_t kMessageLimitBeforeLogin = 64 * 1024;
 // Beyond these, reading pauses until the queue is half empty.
-constexpr size_t kMostQueuedMessages = 256;
-constexpr size_t kMostQueuedBytes = size_t{1} << 20;
-constexpr size_t kMostUnsentBytes = size_t{1} << 20;
+constexpr size_t kMaxQueuedMessages = 256;
+constexpr size_t kMaxQueuedBytes = size_t{1} << 20;
+constexpr size_t kMaxUnsentBytes = size_t{1} << 20;
 // A higher limit, so that a RESET and the messages it causes to be ignored get through sooner.
-constexpr size_t kMostUnsentBytesBeforeReset = size_t{4} << 20;
+constexpr size_t kMaxUnsentBytesBeforeReset = size_t{4} << 20;
 constexpr env::Duration kKeepAliveAfter = std::chrono::seconds(1);
 
 }  // namespace
@@ -53,7 +53,7 @@ BoltChannel::Input BoltChannel::feed_messages(std::string_view bytes) {
   }
   if (!account_memory()) return Input::kNoMemory;
   if (!status.ok()) return Input::kTooLong;
-  if (!reading_paused_ && (queue_.size() > kMostQueuedMessages || queued_bytes_ > kMostQueuedBytes)) {
+  if (!reading_paused_ && (queue_.size() > kMaxQueuedMessages || queued_bytes_ > kMaxQueuedBytes)) {
     reading_paused_ = true;
     connection_->pause_reading();
   }
@@ -62,7 +62,7 @@ BoltChannel::Input BoltChannel::feed_messages(std::string_view bytes) {
 
 bool BoltChannel::account_memory() {
   const size_t bytes = queued_bytes_ + reader_.buffered();
-  return memory_.resize(bytes > kMostQueuedBytes ? bytes : 0);
+  return memory_.resize(bytes > kMaxQueuedBytes ? bytes : 0);
 }
 
 std::string BoltChannel::next_message() {
@@ -86,7 +86,7 @@ void BoltChannel::flush() {
 }
 
 bool BoltChannel::is_clogged() const {
-  const size_t most = resets_waiting_ == 0 ? kMostUnsentBytes : kMostUnsentBytesBeforeReset;
+  const size_t most = resets_waiting_ == 0 ? kMaxUnsentBytes : kMaxUnsentBytesBeforeReset;
   return connection_->unsent_bytes() + out_.size() > most;
 }
 
@@ -99,7 +99,7 @@ void BoltChannel::keep_alive(env::Duration now) {
 void BoltChannel::settle() {
   account_memory();
   flush();
-  if (reading_paused_ && queue_.size() <= kMostQueuedMessages / 2 && queued_bytes_ <= kMostQueuedBytes / 2) {
+  if (reading_paused_ && queue_.size() <= kMaxQueuedMessages / 2 && queued_bytes_ <= kMaxQueuedBytes / 2) {
     reading_paused_ = false;
     connection_->resume_reading();
   }

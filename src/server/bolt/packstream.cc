@@ -71,8 +71,8 @@ bool PackReader::unsigned_big_endian(int bytes, uint64_t* out) {
 
 PackItem PackReader::sized_value(PackType type, uint64_t size) {
   PackItem item;
-  const uint64_t least_bytes = type == PackType::kMap ? size * 2 : size;
-  if (least_bytes > in_.size()) return item;
+  const uint64_t min_bytes = type == PackType::kMap ? size * 2 : size;
+  if (min_bytes > in_.size()) return item;
   item.type = type;
   item.size = static_cast<uint32_t>(size);
   if (type == PackType::kString || type == PackType::kBytes || type == PackType::kUuid) {

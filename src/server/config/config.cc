@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kLeastSecretBytes = 16;
+constexpr size_t kMinSecretBytes = 16;
 
 // TuGraph keys that have no effect here. Source: TuGraph's documentation of its configuration.
 constexpr std::string_view kTuGraphKeys[] = {"durable",
@@ -324,11 +324,11 @@ Status check_config(const Config& c) {
   if (c.log_format != "text" && c.log_format != "json")
     return bad_value(fmt::format("'log_format' is \"{}\": give text or json.", c.log_format));
   GRAFT_TRY(check_ports(c));
-  if (!c.cluster_secret.empty() && c.cluster_secret.size() < kLeastSecretBytes) {
+  if (!c.cluster_secret.empty() && c.cluster_secret.size() < kMinSecretBytes) {
     return bad_value(
         fmt::format("'cluster_secret' has {} characters: give at least {}, for example what `openssl rand "
                     "-hex 32` prints.",
-                    c.cluster_secret.size(), kLeastSecretBytes));
+                    c.cluster_secret.size(), kMinSecretBytes));
   }
   if (c.bolt_raft_election_tick < 3 * c.bolt_raft_heartbeat_tick) {
     return bad_value(fmt::format(

@@ -5,8 +5,8 @@
 namespace graft::server {
 namespace {
 
-constexpr size_t kMostUnsent = 256 << 10;           // response bytes; beyond this, wait for the client to read
-constexpr size_t kMostRead = 64 << 10;              // of later requests, while one is being answered
+constexpr size_t kMaxUnsent = 256 << 10;            // response bytes; beyond this, wait for the client to read
+constexpr size_t kMaxRead = 64 << 10;               // of later requests, while one is being answered
 constexpr size_t kFreeBodyBytes = size_t{1} << 20;  // larger bodies are charged to the statement memory pool
 
 std::string_view reason_of(int status) {
@@ -78,7 +78,7 @@ void HttpConnection::on_closed(const Error&) {
 }
 
 void HttpConnection::serve() {
-  while (!over_ && responder_ == nullptr && connection_->unsent_bytes() < kMostUnsent) {
+  while (!over_ && responder_ == nullptr && connection_->unsent_bytes() < kMaxUnsent) {
     const auto state = reader_.feed(&in_);
     if (state == env::HttpReader::State::kWaiting) return connection_->resume_reading();
     if (state == env::HttpReader::State::kRefused) return refuse();
@@ -86,7 +86,7 @@ void HttpConnection::serve() {
   }
   if (reading_body_) return take_body();
   // Keep reading while the client waits: it is the only way to detect a disconnect.
-  const bool full = responder_ == nullptr || in_.size() > kMostRead;
+  const bool full = responder_ == nullptr || in_.size() > kMaxRead;
   if (!over_) full ? connection_->pause_reading() : connection_->resume_reading();
 }
 
@@ -100,7 +100,7 @@ void HttpConnection::take_body() {
   if (has_room) return responder_->on_body(reader_.take_body());
   responder_->on_body(Error{ErrorCode::kOutOfMemory,
                             "All queries together need more memory than their limit (total_query_memory_mb): there is "
-                            "no room for a request as long as this one."});
+                            "not enough for a request of this size."});
 }
 
 // ---- answers
@@ -121,14 +121,14 @@ void HttpConnection::start_answer() {
 void HttpConnection::refuse() {
   const HttpAnswer answer{reader_.refusal(), "text/plain; charset=utf-8",
                           reader_.refusal() == 413
-                              ? fmt::format("A request's body may have {} MB.\n", env::HttpReader::kMostBodyBytes >> 20)
+                              ? fmt::format("A request's body may have {} MB.\n", env::HttpReader::kMaxBodyBytes >> 20)
                               : "This is not a request that this server understands.\n"};
   connection_->send(head_of(answer, false, length_of(answer)) + answer.body);
   close();
 }
 
 void HttpConnection::read_body() {
-  if (reader_.awaits_consent() && !reader_.is_whole()) connection_->send("HTTP/1.1 100 Continue\r\n\r\n");
+  if (reader_.expects_continue() && !reader_.is_whole()) connection_->send("HTTP/1.1 100 Continue\r\n\r\n");
   reading_body_ = true;
   services_->io.post([weak = weak_from_this()] {
     const auto self = weak.lock();

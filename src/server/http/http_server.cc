@@ -11,8 +11,8 @@ namespace graft::server {
 namespace {
 
 constexpr env::Duration kHttpSweepInterval = std::chrono::seconds(1);
-constexpr env::Duration kMostIdle = std::chrono::seconds(30);  // for a request, a client that reads, keep-alive
-constexpr size_t kMostConnections = 1024;                      // beyond this, the longest-idle connection is closed
+constexpr env::Duration kMaxIdle = std::chrono::seconds(30);  // for a request, a client that reads, keep-alive
+constexpr size_t kMaxConnections = 1024;                      // beyond this, the longest-idle connection is closed
 
 }  // namespace
 
@@ -27,7 +27,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
   bool stopped = false;
 
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection) {
-    if (connections.size() >= kMostConnections && !end_idlest()) {
+    if (connections.size() >= kMaxConnections && !end_idlest()) {
       connection->abort();
       return nullptr;
     }
@@ -64,7 +64,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
       if (self->stopped) return;
       const env::Duration now = self->services->clock.monotonic();
       for (const auto& connection : self->open()) {
-        if (connection->idle(now) > kMostIdle) connection->abort();
+        if (connection->idle(now) > kMaxIdle) connection->abort();
       }
       self->sweep_later();
     });

@@ -172,7 +172,7 @@ Result<Value> value_of_typed(const Value& typed) {
     if (std::optional<Value> read = value_of_text(name, std::string(value->as_string()))) return *std::move(read);
   }
   return bad_body(
-      fmt::format("{} is no value of type {}, or that type cannot be a parameter.", graph::to_text(*value), name));
+      fmt::format("{} is not a value of type {}, or that type cannot be a parameter.", graph::to_text(*value), name));
 }
 
 }  // namespace graft::server

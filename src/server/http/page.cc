@@ -28,7 +28,7 @@ Page::Page(env::FileSystem& files, const std::string& folder) {
   if (!folder.empty()) {
     if (read_folder(files, folder)) return;
     env::trace(env::TraceLevel::kWarning, "http",
-               "'web' is {}, where there is no page of Graft's; the one in the program is served", folder);
+               "'web' is {}, which does not contain Graft's page; serving the built-in one", folder);
   }
   for (const PageFile& file : embedded_page())
     add(std::string(file.name), std::string(file.content), file.name != kIndex);

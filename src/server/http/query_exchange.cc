@@ -16,7 +16,7 @@ using graph::Value;
 constexpr size_t kShortBody = 16 << 10;     // longer ones are read on a worker
 constexpr size_t kShortAnswers = 16 << 10;  // longer ones are converted on a worker
 constexpr size_t kHeldBack = 64 << 10;      // a shorter response is sent whole, with the status that fits
-constexpr size_t kMostUnsentJson = 256 << 10;
+constexpr size_t kMaxUnsentJson = 256 << 10;
 
 std::string digest(const std::string& text) {
   std::string sum(SHA256_DIGEST_LENGTH, '\0');
@@ -138,7 +138,7 @@ void QueryExchange::on_sent() {
 }
 
 void QueryExchange::pump() {
-  while (!converting_ && !over_ && reply_.unsent_bytes() <= kMostUnsentJson) {
+  while (!converting_ && !over_ && reply_.unsent_bytes() <= kMaxUnsentJson) {
     std::string answers = client().take_answers();
     if (answers.empty()) {
       if (client().has_ended()) fail({ErrorCode::kUnavailable, "The server ended the session: it is stopping."});
@@ -173,7 +173,7 @@ void QueryExchange::pass_on() {
     if (!std::exchange(streaming_, true)) reply_.begin({202, head_.response.type, "", headers()});
     reply_.write(response_->take_text());
   }
-  if (reply_.unsent_bytes() <= kMostUnsentJson) client().read_on();
+  if (reply_.unsent_bytes() <= kMaxUnsentJson) client().read_on();
 }
 
 // Returns false after the last reply.

@@ -8,7 +8,7 @@
 namespace graft::server {
 namespace {
 
-constexpr int kMostRenewals = 3;  // of one statement
+constexpr int kMaxRenewals = 3;  // of one statement
 // Time limit for a non-leader to begin a transaction that may write. Its disk may hang, and the client should soon try
 // another member.
 constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
@@ -235,7 +235,7 @@ void ClientTransaction::await_indexes(std::shared_ptr<Step> step) {
 
 // No open result may be reading the transaction's current version.
 bool ClientTransaction::can_renew(const Step& step) const {
-  return step.renewals < kMostRenewals && results_.empty() && history_->complete();
+  return step.renewals < kMaxRenewals && results_.empty() && history_->complete();
 }
 
 // Other transactions are changing data that the statement used, and none of its output has been sent yet. The

@@ -17,8 +17,8 @@ class IoWatch {
  public:
   static constexpr env::Duration kLimit = std::chrono::seconds(2);
 
-  // watch: a role that nothing holds up. on_silence runs there, repeatedly while the silence lasts. Both roles stop
-  // before this object ends.
+  // watch: a role that never blocks. on_silence runs there, repeatedly while the silence lasts. Both roles stop
+  // before this object is destroyed.
   IoWatch(env::TaskRunner& io, env::TaskRunner& watch, const env::Clock& clock, std::function<void()> on_silence);
   void start();
 

@@ -63,7 +63,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::execute(cypher::Executi
     GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
     GRAFT_TRY(execution.run_within([&] { return rows_.append(batch, setting_.format, transaction.view()); }));
     if (with_budget && rows_.rows() > kLaneRows) return Outcome::kOverBudget;
-    if (rows_.bytes() > kMostKeptBytes) return too_many_rows();
+    if (rows_.bytes() > kMaxKeptBytes) return too_many_rows();
   }
   if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();
   GRAFT_TRY(transaction.check_constraints());

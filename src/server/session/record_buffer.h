@@ -23,7 +23,7 @@ struct RowDigest {
 };
 
 // Limit on the bytes of rows that a write buffers until it commits.
-inline constexpr size_t kMostKeptBytes = size_t{256} << 20;
+inline constexpr size_t kMaxKeptBytes = size_t{256} << 20;
 Error too_many_rows();
 
 // Rows as RECORD messages, ready to send, in order. One thread at a time. Above kFreeBytes, they are charged to the

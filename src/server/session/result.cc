@@ -116,7 +116,7 @@ Status StatementResult::run_write(const Statement& statement, graph::GraphTransa
   cypher::ExecutionOptions options = execution_options(setting_, statement, *view_, &transaction);
   options.memory_budget_bytes -= std::min(options.memory_budget_bytes, held->bytes());
   execute(view_, &transaction, std::move(options));
-  Status status = produce(SIZE_MAX, kMostKeptBytes);
+  Status status = produce(SIZE_MAX, kMaxKeptBytes);
   if (status.ok() && !done()) status = too_many_rows();
   counters_ = transaction.counters() - before;
   if (!status.ok()) {
@@ -184,7 +184,7 @@ Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
 
 Status StatementResult::produce_all(Canceller* also) {
   if (also != nullptr) also->attach(execution_);
-  Status status = produce(SIZE_MAX, kMostKeptBytes);
+  Status status = produce(SIZE_MAX, kMaxKeptBytes);
   if (also != nullptr) also->detach();
   GRAFT_TRY(std::move(status));
   if (done()) return {};

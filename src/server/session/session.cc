@@ -50,14 +50,14 @@ bool is_allowed(const Request& request, Session::State state, bool has_results) 
 }  // namespace
 
 Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env::Connection> connection,
-                 uint64_t number, bool carried_on)
+                 uint64_t number, bool forwarded)
     : RequestFlow(services->io, services->worker),
       services_owner_(std::move(services)),
       services_(*services_owner_),
       number_(number),
       channel_(std::move(connection), services_.clock, services_.limits.memory_pool),
       stranger_since_(services_.clock.monotonic()),
-      routes_itself_(carried_on || !services_.server_side_routing) {
+      routes_itself_(forwarded || !services_.server_side_routing) {
   setting_.services = services_owner_;
 }
 
@@ -82,7 +82,7 @@ void Session::on_data(std::string_view bytes) {
       case BoltChannel::Input::kNoMemory:
         return fail_and_close({ErrorCode::kOutOfMemory,
                                "All queries together need more memory than their limit (total_query_memory_mb): there "
-                               "is no room for a message as long as this one."});
+                               "is not enough for a message of this size."});
     }
   });
 }

@@ -40,14 +40,14 @@ struct SessionServices : StatementServices {
   // one that the client used.
   bool route_to_client_address = false;
   std::function<void(uint64_t session)> on_closed;
-  size_t most_strangers = 4096;  // connections that have not logged in; the oldest is closed for a new one
+  size_t max_unauthenticated = 4096;  // connections that have not logged in; the oldest is closed for a new one
 };
 
 class Session final : public env::ConnectionHandler, public RequestFlow {
  public:
-  // carried_on: another member forwards this connection for its client.
+  // forwarded: another member forwards this connection for its client.
   Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env::Connection> connection, uint64_t number,
-          bool carried_on = false);
+          bool forwarded = false);
 
   void on_data(std::string_view bytes) override;
   void on_sent() override;

@@ -10,7 +10,7 @@ namespace graft::server {
 namespace {
 
 // Limit on statements queued for a worker; beyond it, clients are asked to retry later.
-constexpr size_t kMostWaitingForWorkers = 4096;
+constexpr size_t kMaxWaitingForWorkers = 4096;
 
 }  // namespace
 
@@ -33,7 +33,7 @@ void Session::handle_run(RunRequest& request) {
 
 void Session::run_autocommit(RunRequest& request) {
   if (Status status = choose_database(request.extra); !status.ok()) return fail(status.error());
-  if (services_.worker.backlog() > kMostWaitingForWorkers) {
+  if (services_.worker.backlog() > kMaxWaitingForWorkers) {
     return fail({ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run. Try again."});
   }
   const TimeLimit limit = time_limit(request.extra.timeout, services_.limits.transaction_timeout);

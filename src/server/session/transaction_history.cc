@@ -25,7 +25,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   if (!complete_) return;
   bytes_ += bytes_of(*statement);
   took_ += took;
-  complete_ = statement->sources->complete() && bytes_ <= kMostBytes && took_ <= kLongest &&
+  complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
               share_.resize(bytes_ > kFreeBytes ? bytes_ : 0);
   if (complete_) {
     entries_.push_back({std::move(statement), result.told(), result.counters(),

@@ -13,7 +13,7 @@ namespace graft::server {
 // first run. Notifications, plans and times are not compared.
 class TransactionHistory final : public replication::ClientWrite {
  public:
-  static constexpr size_t kMostBytes = size_t{4} << 20;               // of statements and parameters
+  static constexpr size_t kMaxBytes = size_t{4} << 20;                // of statements and parameters
   static constexpr env::Duration kLongest = std::chrono::seconds(1);  // limit on the first run's duration
 
   explicit TransactionHistory(StatementSetting setting)

@@ -27,7 +27,7 @@ class Recovery {
 
   Result<std::string> run() {
     GRAFT_TRY_ASSIGN(const bool used, fs_.exists(directory_ + "/lock"));
-    if (!used) return refusal("it is no data directory. Give the 'directory' of the survivor's lgraph.json");
+    if (!used) return refusal("it is not a data directory. Give the 'directory' of the survivor's lgraph.json");
     const Result<std::shared_ptr<void>> lock = fs_.lock(directory_ + "/lock");
     if (!lock.ok())
       return lock.error().code == ErrorCode::kUnavailable ? refusal("it is in use. Stop the server first")

@@ -48,7 +48,7 @@ class Restoration {
     }
     if (best != nullptr) return *best;
     return Error{ErrorCode::kNotFound,
-                 fmt::format("there is no backup {}from before that moment; the oldest one is of {}",
+                 fmt::format("there is no backup {}from before that moment; the oldest is from {}",
                              target_.position ? "of that cluster " : "", describe(backups_.front()))};
   }
 

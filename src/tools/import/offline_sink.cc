@@ -77,8 +77,7 @@ class OfflineSink final : public ImportSink {
   Status run(const std::string& statement, graph::GraphTransaction& transaction) {
     const auto prepared = engine_->prepare(statement, transaction.view());
     if (const auto* error = std::get_if<cypher::QueryError>(&prepared)) return Error{error->code, error->message};
-    if (std::get<0>(prepared)->type() != cypher::QueryType::kSchema)
-      return bad_input("this is no change of the schema");
+    if (std::get<0>(prepared)->type() != cypher::QueryType::kSchema) return bad_input("this is not a schema statement");
     const env::PosixClock clock;
     env::KernelRandom random;
     const auto execution =

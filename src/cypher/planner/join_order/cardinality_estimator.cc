@@ -13,7 +13,7 @@ void CardinalityEstimator::note_labels(const QueryGraph& g) {
 
 // A label that every node at this end of the type's relationships has; empty: there is none.
 const std::string& CardinalityEstimator::label_at_end(const std::string& type, graph::Direction end) const {
-  constexpr size_t kMostLabels = 200;
+  constexpr size_t kMaxLabels = 200;
   const auto [known, fresh] = labels_at_ends_.try_emplace({type, end == graph::Direction::kOutgoing});
   if (!fresh) return known->second;
   const auto id = catalog_.type(type);
@@ -23,7 +23,7 @@ const std::string& CardinalityEstimator::label_at_end(const std::string& type, g
   uint64_t fewest = ~uint64_t{0};
   for (const std::string& name : names) {
     const graph::LabelId label = *catalog_.label(name);
-    if (names.size() > kMostLabels || view.node_count(label) >= fewest ||
+    if (names.size() > kMaxLabels || view.node_count(label) >= fewest ||
         view.relationship_count(label, *id, end) != all)
       continue;
     fewest = view.node_count(label);

@@ -9,7 +9,7 @@ uint32_t hints_followed(const LeafChoice& leaf, const QueryGraph& g, const std::
   uint32_t followed = 0;
   if (hints == nullptr) return followed;
   for (const LeafChoice& branch : leaf.either) followed |= hints_followed(branch, g, hints, catalog);
-  for (size_t i = 0; i < std::min(hints->size(), kMostHints); ++i) {
+  for (size_t i = 0; i < std::min(hints->size(), kMaxHints); ++i) {
     const Hint& hint = (*hints)[i];
     if (hint.kind == Hint::kJoin) continue;
     const Slot slot = hint.variables[0]->slot;
@@ -34,7 +34,7 @@ uint32_t hints_followed(const LeafChoice& leaf, const QueryGraph& g, const std::
 }
 
 void note_missed_joins(const std::vector<Hint>* hints, uint32_t followed, std::vector<Notification>* out) {
-  for (size_t i = 0; hints != nullptr && i < std::min(hints->size(), kMostHints); ++i) {
+  for (size_t i = 0; hints != nullptr && i < std::min(hints->size(), kMaxHints); ++i) {
     const Hint& hint = (*hints)[i];
     if (hint.kind != Hint::kJoin || (followed >> i & 1) != 0) continue;
     std::string names;

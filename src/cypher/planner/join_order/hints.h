@@ -11,7 +11,7 @@
 
 namespace graft::cypher {
 
-inline constexpr size_t kMostHints = 32;  // of a MATCH; further ones are ignored
+inline constexpr size_t kMaxHints = 32;  // of a MATCH; further ones are ignored
 
 // Which hints of the MATCH an access path follows, by bit. hints may be null.
 uint32_t hints_followed(const LeafChoice& leaf, const QueryGraph& g, const std::vector<Hint>* hints,

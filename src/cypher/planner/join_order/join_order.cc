@@ -115,7 +115,7 @@ void JoinOrder::consider_apart(const QueryGraph& g, const MatchState& before, co
   const bool tied = !take_equalities(g, before.bound, alone.bound, &done).empty();
   const bool build_part = tied && (before.runs > 1 || alone.rows < before.rows);
   const double held = tied && !build_part ? before.rows : alone.rows;
-  if ((!tied && !before.has_input) || held > kMostBuilt || (!tied && inputs_.goal.few_rows && held > kFewHeld)) return;
+  if ((!tied && !before.has_input) || held > kMaxBuilt || (!tied && inputs_.goal.few_rows && held > kFewHeld)) return;
   double cost = (alone.cost + kBuildCost * held) / (build_part ? before.runs : 1);
   cost += tied ? kProbeCost * (build_part ? before.rows : alone.rows) : kProductCost * before.rows * alone.rows;
   cost = inputs_.shaken(before.cost + cost, alone.steps.size());

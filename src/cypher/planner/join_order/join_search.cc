@@ -298,7 +298,7 @@ void JoinSearch::consider_join(Table* table, Set set, Set left, Set right, int r
   way.right_node = right_node;
   if (right_node >= 0) way.under = std::make_shared<const Way>(here);
   way.hints = here.hints | there.hints;
-  for (size_t i = 0; inputs_.goal.hints != nullptr && i < std::min(inputs_.goal.hints->size(), kMostHints); ++i) {
+  for (size_t i = 0; inputs_.goal.hints != nullptr && i < std::min(inputs_.goal.hints->size(), kMaxHints); ++i) {
     const Hint& hint = (*inputs_.goal.hints)[i];
     const bool all =
         hint.kind == Hint::kJoin && std::all_of(hint.variables.begin(), hint.variables.end(), [&](const Expr* v) {
@@ -310,7 +310,7 @@ void JoinSearch::consider_join(Table* table, Set set, Set left, Set right, int r
   const double rows_left = table->rows * table->set_rows[left],
                rows_right = right_node < 0 ? others.set_rows[right] : rows_of(0, there.nodes);
   const double fewer = std::min(rows_left, rows_right), more = std::max(rows_left, rows_right);
-  if (fewer > kMostBuilt) return;
+  if (fewer > kMaxBuilt) return;
   way.cost = here.cost + there.cost + kBuildCost * fewer + kProbeCost * more +
              kJoinedCost * table->rows * table->set_rows[set];
   consider(&table->sets[set], way, uint64_t{1} << 40 | uint64_t{set} << 20 | right);

@@ -10,7 +10,7 @@
 namespace graft::cypher {
 namespace {
 
-constexpr size_t kMostAlternatives = 64, kMostPredicates = 100;
+constexpr size_t kMaxAlternatives = 64, kMaxPredicates = 100;
 
 void split_disjunction(Expr* e, std::vector<Expr*>* out) {
   if (e->kind != ExprKind::kOr) return out->push_back(e);
@@ -92,7 +92,7 @@ bool is_scan(const LeafChoice& leaf) {
 void AccessPaths::union_leaves(const QueryGraph& g, Slot entity, int edge, const MatchState& state,
                                std::vector<LeafChoice>* out) {
   constexpr int kDeepest = 2;
-  if (!use_indexes_ || unions_open_ == kDeepest || g.predicates.size() > kMostPredicates) return;
+  if (!use_indexes_ || unions_open_ == kDeepest || g.predicates.size() > kMaxPredicates) return;
   const auto consider = [&](const std::vector<QueryGraph>& branches, size_t predicate) {
     LeafChoice leaf;
     if (union_leaf(g, branches, predicate, entity, edge, state, &leaf)) out->push_back(std::move(leaf));
@@ -100,7 +100,7 @@ void AccessPaths::union_leaves(const QueryGraph& g, Slot entity, int edge, const
   for (size_t i = 0; i < g.predicates.size(); ++i) {
     if (state.predicate_done[i]) continue;
     const std::vector<Expr*> alternatives = alternatives_of(g.predicates[i].expression, entity, arena_);
-    if (alternatives.empty() || alternatives.size() > kMostAlternatives) continue;
+    if (alternatives.empty() || alternatives.size() > kMaxAlternatives) continue;
     std::vector<QueryGraph> branches(alternatives.size(), g);
     for (size_t k = 0; k < branches.size(); ++k) {
       std::vector<Expr*> conjuncts;
@@ -112,7 +112,7 @@ void AccessPaths::union_leaves(const QueryGraph& g, Slot entity, int edge, const
   }
   const std::vector<std::string> types =
       edge < 0 ? std::vector<std::string>() : g.edges[static_cast<size_t>(edge)].types;
-  if (types.size() < 2 || types.size() > kMostAlternatives) return;
+  if (types.size() < 2 || types.size() > kMaxAlternatives) return;
   std::vector<QueryGraph> branches(types.size(), g);
   for (size_t k = 0; k < types.size(); ++k) branches[k].edges[static_cast<size_t>(edge)].types = {types[k]};
   consider(branches, g.predicates.size());

@@ -175,10 +175,10 @@ class Taker {
     return false;
   }
 
-  static constexpr size_t kMostEdges = 100;  // every pair is compared
+  static constexpr size_t kMaxEdges = 100;  // every pair is compared
 
   bool settle() {
-    if (out_.edges.size() > kMostEdges) return false;
+    if (out_.edges.size() > kMaxEdges) return false;
     for (size_t i = 0; i < unique_.size(); ++i) {
       for (Slot slot : unique_[i]) must_differ(static_cast<int>(i), slot);
     }
