@@ -274,6 +274,7 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
   }
   DecodeLimits limits;
   graph::List fields;
+  fields.reserve(head.size);
   for (uint32_t i = 0; i < head.size; ++i) {
     GRAFT_TRY_ASSIGN(Value field, decode_value(&in, &limits));
     fields.push_back(std::move(field));

@@ -19,14 +19,18 @@ constexpr env::Duration kTooLong = std::chrono::seconds(1);
 class MemoryOnly {
  public:
   bool may_run(env::Duration now) const { return now >= until_; }
-  void ran(env::Duration now, bool waited) {
+  void ran(env::Duration begun, env::Duration now) {
+    const int64_t waits = now - begun < kShortestDiskWait ? waits_ : env::thread_disk_waits();  // a system call
+    const bool waited = std::exchange(waits_, waits) != waits;
     pause_ = waited ? std::min(2 * pause_, kLongest) : std::max(pause_ / 2, kFirst);
     if (waited) until_ = now + pause_;
   }
 
  private:
   static constexpr env::Duration kFirst = std::chrono::milliseconds(10), kLongest = std::chrono::seconds(1);
+  static constexpr env::Duration kShortestDiskWait = std::chrono::microseconds(50);
   env::Duration until_{0}, pause_ = kFirst;
+  int64_t waits_ = 0;
 };
 
 thread_local MemoryOnly memory_only;
@@ -68,14 +72,13 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
     options.brief = true;
   }
   const IoWatch::Running running(on_io ? services.io_watch : nullptr, canceller_);
-  const int64_t waits = on_io ? env::thread_disk_waits() : 0;
   execute(std::move(view), nullptr, std::move(options));
   const Status status = produce(kFirstRows, kFirstBytes);
   const bool whole = status.ok() && done();
   const env::Duration ended = services.clock.monotonic();
   prepared_->running_time().note(whole ? ended - begun : kTooLong);
   if (on_io) {
-    memory_only.ran(ended, env::thread_disk_waits() != waits);
+    memory_only.ran(begun, ended);
     if (!whole) abandon();
     return whole;
   }

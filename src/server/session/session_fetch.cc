@@ -29,6 +29,7 @@ graph::Map summary(const StatementResult& result, const char* database, env::Dur
   using graph::Value;
   const cypher::PreparedQuery& prepared = *result.prepared();
   graph::Map metadata;
+  metadata.reserve(6);
   metadata.emplace_back("type", Value::string(type_text(prepared.type())));
   metadata.emplace_back("db", Value::string(database));
   metadata.emplace_back("t_last", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));

@@ -79,6 +79,7 @@ void Session::answer_run(const StatementResult& result, std::optional<int64_t> q
   graph::List fields;
   for (const std::string& column : result.prepared()->columns()) fields.push_back(Value::string(column));
   graph::Map metadata;
+  metadata.reserve(3);
   metadata.emplace_back("fields", Value::list(std::move(fields)));
   const env::Duration took = services_.clock.monotonic() - statement_started_;
   services_.metrics->answered(result.prepared()->type(), took);
