@@ -253,7 +253,7 @@ class QueryMutator {
     return out;
   }
   static void replace(Tokens* query, Range range, const Tokens& by) {
-    if (query->size() + by.size() > kMaxSeenTokens) return;
+    if (query->size() + by.size() > kMaxQueryTokens) return;
     query->erase(query->begin() + static_cast<ptrdiff_t>(range.first),
                  query->begin() + static_cast<ptrdiff_t>(range.second));
     query->insert(query->begin() + static_cast<ptrdiff_t>(range.first), by.begin(), by.end());
@@ -396,7 +396,7 @@ class QueryMutator {
     }
   }
 
-  static constexpr size_t kMaxSeenTokens = 600;
+  static constexpr size_t kMaxQueryTokens = 600;
 
   std::vector<std::string> corpus_;
   std::vector<std::string> functions_;

@@ -87,7 +87,7 @@ class Catalog {
   virtual const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const = 0;
 };
 
-// All unfinished tasks, in a fixed order.
+// All unfinished tasks, in a fixed order. Here and below, the catalog must be neither restricted nor recorded.
 std::vector<SchemaTask> schema_tasks(const Catalog& catalog);
 // kFailed: the index failed, or the constraint or schema was removed.
 enum class TaskState : uint8_t { kUnderWay, kDone, kFailed };
