@@ -12,7 +12,7 @@ bool fits(const PlanBasis& basis, const PlanBasis& now) {
 }  // namespace
 
 std::shared_ptr<const PreparedQuery> PlanCache::find(std::string_view text, const PlanBasis& now) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto found = by_key_.find(Key(text, now.access));
   if (found == by_key_.end() || !fits(found->second->basis, now)) return nullptr;
   entries_.splice(entries_.begin(), entries_, found->second);
@@ -21,7 +21,7 @@ std::shared_ptr<const PreparedQuery> PlanCache::find(std::string_view text, cons
 
 void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query) {
   if (text.size() > kMaxTextBytes) return;
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   if (auto found = by_key_.find(Key(text, basis.access)); found != by_key_.end()) {
     auto entry = found->second;
     by_key_.erase(found);

@@ -8,11 +8,11 @@
 #include <cstdint>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/mutex.h"
 #include "cypher/query.h"
 
 namespace graft::cypher {
@@ -39,9 +39,9 @@ class PlanCache {
     PlanBasis basis;
     std::shared_ptr<const PreparedQuery> query;
   };
-  std::mutex mutex_;
-  std::list<Entry> entries_;  // most recently used first
-  absl::flat_hash_map<Key, std::list<Entry>::iterator> by_key_;
+  Mutex mutex_;
+  std::list<Entry> entries_ ABSL_GUARDED_BY(mutex_);  // most recently used first
+  absl::flat_hash_map<Key, std::list<Entry>::iterator> by_key_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::cypher

@@ -105,7 +105,7 @@ void ProcedureRegistry::add_reading(std::string name, std::vector<ProcedureInput
 void ProcedureRegistry::add(ProcedureInfo procedure) {
   GRAFT_CHECK(!procedure.name.empty() && (!procedure.variadic || !procedure.inputs.empty()));
   if (procedure.signature.empty()) procedure.signature = signature_of(procedure);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   owned_.push_back(std::make_unique<ProcedureInfo>(std::move(procedure)));
   const ProcedureInfo* added = owned_.back().get();
   auto less = [](const ProcedureInfo* a, const ProcedureInfo* b) { return a->name < b->name; };
@@ -119,7 +119,7 @@ void ProcedureRegistry::add(ProcedureInfo procedure) {
 }
 
 const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   const ProcedureInfo* alike = nullptr;
   std::string lower = to_lower(name);
   for (const ProcedureInfo* p : sorted_) {
@@ -130,7 +130,7 @@ const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
 }
 
 std::vector<const ProcedureInfo*> ProcedureRegistry::all() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return sorted_;
 }
 
@@ -141,7 +141,7 @@ std::vector<std::string> ProcedureRegistry::names() const {
 }
 
 uint64_t ProcedureRegistry::version() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return version_;
 }
 

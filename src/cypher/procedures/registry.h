@@ -5,12 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "cypher/procedures/batched_change.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
@@ -81,10 +81,10 @@ class ProcedureRegistry {
   uint64_t version() const;  // grows when a procedure is added; part of the plan cache's key
 
  private:
-  mutable std::mutex mutex_;
-  std::vector<std::unique_ptr<ProcedureInfo>> owned_;
-  std::vector<const ProcedureInfo*> sorted_;
-  uint64_t version_ = 0;
+  mutable Mutex mutex_;
+  std::vector<std::unique_ptr<ProcedureInfo>> owned_ ABSL_GUARDED_BY(mutex_);
+  std::vector<const ProcedureInfo*> sorted_ ABSL_GUARDED_BY(mutex_);
+  uint64_t version_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 // With all built-in procedures. vector_indexes: speeds up vector search; null: every vector is compared.

@@ -1,12 +1,12 @@
 #include "cypher/runtime/query_context.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include <absl/cleanup/cleanup.h>
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
+#include "base/mutex.h"
 #include "env/heap.h"
 #include "env/memory_shortage.h"
 
@@ -29,23 +29,23 @@ struct QueryContext::Deleted {
 
 // The library call that is running, so that another thread can stop it.
 struct QueryContext::Stoppable {
-  std::mutex mutex;
-  std::function<void()> stop;  // null: no call is running
-  bool stopped = false;
+  Mutex mutex;
+  std::function<void()> stop ABSL_GUARDED_BY(mutex);  // null: no call is running
+  bool stopped ABSL_GUARDED_BY(mutex) = false;
 
   void begin(std::function<void()> how) {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     stop = std::move(how);
     stopped = false;
   }
   void end() {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     if (stop == nullptr) return;
     stop();
     stopped = true;
   }
   bool over() {
-    std::lock_guard lock(mutex);
+    MutexLock lock(mutex);
     stop = nullptr;
     return stopped;
   }

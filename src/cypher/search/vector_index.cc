@@ -166,13 +166,13 @@ VectorIndexes::VectorIndexes(env::TaskRunner& background, CurrentView current, u
 VectorIndexes::~VectorIndexes() = default;
 
 std::shared_ptr<VectorIndex> VectorIndexes::find(graph::IndexId index) const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto at = indexes_.find(index);
   return at == indexes_.end() ? nullptr : at->second;
 }
 
 std::shared_ptr<VectorIndex> VectorIndexes::find_or_make(const graph::IndexDefinition& index) {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   auto& found = indexes_[index.id];
   if (found == nullptr) found = std::make_shared<VectorIndex>(index);
   return found;
@@ -184,7 +184,7 @@ size_t VectorIndexes::indexed(graph::IndexId index) const {
 }
 
 uint64_t VectorIndexes::bytes() const {
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   uint64_t total = 0;
   for (const auto& [id, index] : indexes_) total += index->bytes();
   return total;
@@ -236,7 +236,7 @@ bool VectorIndexes::sync_some(graph::IndexId id) {
   if (derived == nullptr || !view) return false;
   const auto& definitions = view->catalog().indexes();
   {
-    std::lock_guard lock(mutex_);  // indexes that were dropped
+    MutexLock lock(mutex_);  // indexes that were dropped
     std::erase_if(indexes_, [&](const auto& entry) {
       return std::none_of(definitions.begin(), definitions.end(), [&](const auto& d) { return d.id == entry.first; });
     });
@@ -245,7 +245,7 @@ bool VectorIndexes::sync_some(graph::IndexId id) {
   if (definition == definitions.end()) return false;
   Blocks blocks = blocks_of_version(*view, *definition);
   if (derived->worn_out()) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     derived = indexes_[id] = std::make_shared<VectorIndex>(*definition);
     derived->syncing = true;
   }

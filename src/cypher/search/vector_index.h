@@ -13,11 +13,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <vector>
 
+#include "base/mutex.h"
 #include "cypher/search/vector_search.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"
@@ -54,8 +54,8 @@ class VectorIndexes : public std::enable_shared_from_this<VectorIndexes> {
   CurrentView current_;
   uint64_t budget_;
   bool complained_ = false;  // background only
-  mutable std::mutex mutex_;
-  std::map<graph::IndexId, std::shared_ptr<VectorIndex>> indexes_;
+  mutable Mutex mutex_;
+  std::map<graph::IndexId, std::shared_ptr<VectorIndex>> indexes_ ABSL_GUARDED_BY(mutex_);
 };
 
 // The k nearest vectors in the statement's version. indexes may be null.

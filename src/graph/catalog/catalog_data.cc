@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "base/check.h"
+#include "base/mutex.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -113,7 +114,7 @@ bool CatalogData::empty() const {
 }
 
 Sum128 CatalogData::hash() const {
-  std::lock_guard lock(hash_mutex_);
+  MutexLock lock(hash_mutex_);
   if (!hashed_) {
     hash_ = empty() ? Sum128{} : hash128(encode());
     hashed_ = true;
@@ -170,13 +171,13 @@ template <class T>
 class DecodedCache {
  public:
   std::shared_ptr<const T> find(const Sum128& hash) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     for (auto& [h, object] : entries_)
       if (h == hash) return object;
     return nullptr;
   }
   void add(const Sum128& hash, std::shared_ptr<const T> object) {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     for (auto& [h, o] : entries_)
       if (h == hash) return;
     entries_.emplace_front(hash, std::move(object));
@@ -185,8 +186,8 @@ class DecodedCache {
 
  private:
   static constexpr size_t kEntries = 32;
-  std::mutex mutex_;
-  std::deque<std::pair<Sum128, std::shared_ptr<const T>>> entries_;
+  Mutex mutex_;
+  std::deque<std::pair<Sum128, std::shared_ptr<const T>>> entries_ ABSL_GUARDED_BY(mutex_);
 };
 
 DecodedCache<CatalogData>& catalogs() {

@@ -4,11 +4,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/checksum.h"
+#include "base/mutex.h"
 #include "base/result.h"
 #include "graph/catalog/catalog.h"
 #include "storage/store.h"
@@ -114,9 +114,9 @@ class CatalogData final : public Catalog {
   std::vector<LabelSchema> schemas_;
   bool node_indexes_ = false, relationship_indexes_ = false;
   uint64_t revision_ = next_revision();
-  mutable std::mutex hash_mutex_;
-  mutable bool hashed_ = false;
-  mutable Sum128 hash_;
+  mutable Mutex hash_mutex_;
+  mutable bool hashed_ ABSL_GUARDED_BY(hash_mutex_) = false;
+  mutable Sum128 hash_ ABSL_GUARDED_BY(hash_mutex_);
 };
 
 // Distinct sets of labels, numbered per store in order of appearance. Set 0 is the empty set.

@@ -91,11 +91,11 @@ ReadAccess::ReadAccess(AccessRules rules) : rules_(std::move(rules)), id_(id_of(
 
 std::shared_ptr<const AccessFilter> ReadAccess::filter(const CatalogData& catalog) const {
   {
-    std::lock_guard lock(mutex_);
+    MutexLock lock(mutex_);
     if (latest_ != nullptr && latest_->revision() == catalog.revision()) return latest_;
   }
   auto made = std::make_shared<const AccessFilter>(rules_, catalog);
-  std::lock_guard lock(mutex_);
+  MutexLock lock(mutex_);
   return latest_ = std::move(made);
 }
 

@@ -12,11 +12,11 @@
 
 #include <array>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <vector>
 
+#include "base/mutex.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/read/access_rule.h"
 
@@ -81,8 +81,8 @@ class ReadAccess {
  private:
   const AccessRules rules_;
   const uint64_t id_;
-  mutable std::mutex mutex_;
-  mutable std::shared_ptr<const AccessFilter> latest_;
+  mutable Mutex mutex_;
+  mutable std::shared_ptr<const AccessFilter> latest_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::graph

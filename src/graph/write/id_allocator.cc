@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <functional>
-#include <mutex>
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/layout.h"
 #include "graph/write/transaction.h"
@@ -55,12 +55,12 @@ uint64_t take(OpenBlock* open, uint64_t* next_block) {
 using namespace id_allocator;
 
 struct IdAllocator::State {
-  std::mutex mutex;
-  ByText<OpenBlock> node_blocks;  // by the bytes of the label set
-  std::unordered_map<TypeId, OpenBlock> relationship_blocks;
-  uint64_t next_node_block = 0, next_relationship_block = 0;
-  Tokens labels, types, keys;
-  uint32_t next_index = 0;
+  Mutex mutex;
+  ByText<OpenBlock> node_blocks ABSL_GUARDED_BY(mutex);  // by the bytes of the label set
+  std::unordered_map<TypeId, OpenBlock> relationship_blocks ABSL_GUARDED_BY(mutex);
+  uint64_t next_node_block ABSL_GUARDED_BY(mutex) = 0, next_relationship_block ABSL_GUARDED_BY(mutex) = 0;
+  Tokens labels ABSL_GUARDED_BY(mutex), types ABSL_GUARDED_BY(mutex), keys ABSL_GUARDED_BY(mutex);
+  uint32_t next_index ABSL_GUARDED_BY(mutex) = 0;
 };
 
 IdAllocator::IdAllocator(const GraphView& view) : state_(std::make_shared<State>()) {
@@ -76,34 +76,34 @@ IdAllocator::IdAllocator(const GraphView& view) : state_(std::make_shared<State>
 
 NodeId IdAllocator::allocate_node(std::span<const LabelId> sorted_labels) {
   std::string_view key(reinterpret_cast<const char*>(sorted_labels.data()), sorted_labels.size_bytes());
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   auto open = state_->node_blocks.find(key);
   if (open == state_->node_blocks.end()) open = state_->node_blocks.emplace(std::string(key), OpenBlock()).first;
   return take(&open->second, &state_->next_node_block);
 }
 
 RelationshipId IdAllocator::allocate_relationship(TypeId type) {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return take(&state_->relationship_blocks[type], &state_->next_relationship_block);
 }
 
 uint32_t IdAllocator::label(std::string_view name) {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->labels.get(name, kMaxTokens);
 }
 
 uint32_t IdAllocator::type(std::string_view name) {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->types.get(name, kMaxTokens);
 }
 
 uint32_t IdAllocator::property_key(std::string_view name) {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->keys.get(name, kMaxPropertyKeys);
 }
 
 IndexId IdAllocator::index() {
-  std::lock_guard lock(state_->mutex);
+  MutexLock lock(state_->mutex);
   return state_->next_index < kMaxIndexes ? state_->next_index++ : kNoToken;
 }
 
