@@ -98,7 +98,7 @@ class Prepared final : public PreparedQuery {
   const std::vector<std::string>& columns() const override { return columns_; }
   QueryMode mode() const override { return mode_; }
   QueryType type() const override { return planned_.type; }
-  bool is_cluster_procedure() const override { return server_side_ != nullptr; }
+  bool is_server_call() const override { return server_side_ != nullptr; }
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
   PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }

@@ -55,9 +55,9 @@ class PreparedQuery {
   virtual ~PreparedQuery() = default;
   virtual const std::vector<std::string>& columns() const = 0;
   virtual QueryMode mode() const = 0;
-  virtual QueryType type() const = 0;             // kRead: never writes
-  virtual bool is_cluster_procedure() const = 0;  // a standalone CALL of a server_side procedure: see server_call
-  virtual bool expects_large_write() const = 0;   // the planner's guess: run it beside the lane
+  virtual QueryType type() const = 0;            // kRead: never writes
+  virtual bool is_server_call() const = 0;       // a standalone CALL of a server_side procedure: see server_call
+  virtual bool expects_large_write() const = 0;  // the planner's guess: run it beside the lane
   virtual bool commits_in_batches() const { return false; }  // has CALL { } IN TRANSACTIONS: see BatchTransactions
   virtual bool asks_server() const { return false; }         // SHOW TRANSACTIONS and the like: see ServerInformation
   virtual bool administers() const { return false; }         // about users, roles and privileges
@@ -90,7 +90,7 @@ class QueryEngine {
   // view: the graph to read; transaction: null for a read, else the one whose view() it is.
   virtual std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                            graph::GraphTransaction* transaction, ExecutionOptions options) = 0;
-  // The call with its arguments evaluated. Only for a query whose is_cluster_procedure() is true.
+  // The call with its arguments evaluated. Only for a query whose is_server_call() is true.
   virtual std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                            const ExecutionOptions& options) = 0;
 };

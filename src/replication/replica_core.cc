@@ -39,7 +39,7 @@ Status ReplicaCore::start() {
   GRAFT_TRY(start_peers());
   if (!files_->copied()) room_.look(0);  // a full disk gets the reserve back before anything is written
   GRAFT_TRY(files_->open_log_and_store());
-  GRAFT_TRY(begin());
+  GRAFT_TRY(reinstate_if_needed());
   started_ = true;
   role(roles_.raft).post([this] { monitor_->start(); });
   return {};
@@ -101,10 +101,10 @@ Status ReplicaCore::start_peers() {
   return {};
 }
 
-Status ReplicaCore::begin() {
-  if (files_->copied()) return begin_with_promises();
+Status ReplicaCore::reinstate_if_needed() {
+  if (files_->copied()) return obtain_state();
   starts_->use_file();
-  if (files_->doubt().empty()) return begin_with_promises();
+  if (files_->doubt().empty()) return obtain_state();
   const raft::LogIndex applied = files_->has_state() ? files_->applied_index() : 0;
   std::vector<Member> known = files_->known_members();
   forget_formers(files_->identity(), &known);
@@ -117,7 +117,7 @@ Status ReplicaCore::begin() {
     return {};
   }
   GRAFT_TRY(files_->set_doubt(""));
-  return begin_with_promises();
+  return obtain_state();
 }
 
 void ReplicaCore::ask_promises(Reinstatement reinstatement) {
@@ -131,24 +131,24 @@ void ReplicaCore::ask_promises(Reinstatement reinstatement) {
 
 void ReplicaCore::on_reinstated(const Promises& forgotten) {
   Status begun = files_->reinstate(forgotten);
-  if (begun.ok()) begun = begin_with_promises();
+  if (begun.ok()) begun = obtain_state();
   if (!begun.ok()) fail(std::move(begun).error());
 }
 
 // Starts from the existing state, or obtains one: from the leader, by founding, or by joining.
-Status ReplicaCore::begin_with_promises() {
+Status ReplicaCore::obtain_state() {
   if (files_->healing()) {
     begin_healing();
     return {};
   }
-  if (files_->has_state()) return run();
+  if (files_->has_state()) return start_member();
   const bool alone = options_.initial_peers.size() <= 1 && files_->identity().cluster_id.empty() && !files_->copied();
   if (!alone && !files_->seed().alone) {
     ask_peers();
     return {};
   }
   GRAFT_TRY(files_->found({options_.self}, {}));
-  return run();
+  return start_member();
 }
 
 void ReplicaCore::ask_peers() {
@@ -186,15 +186,15 @@ void ReplicaCore::on_started(const std::vector<Member>& members) {
   directory_->join(members);
   starts_->use_file();
   peers_->set_cluster_id(files_->identity().cluster_id);
-  if (Status running = run(); !running.ok()) fail(std::move(running).error());
+  if (Status running = start_member(); !running.ok()) fail(std::move(running).error());
 }
 
 void ReplicaCore::on_healed() {
-  if (Status running = run(); !running.ok()) fail(std::move(running).error());
+  if (Status running = start_member(); !running.ok()) fail(std::move(running).error());
 }
 
 // Log and store are open and consistent. Without any state the leader fills this member.
-Status ReplicaCore::run() {
+Status ReplicaCore::start_member() {
   GRAFT_CHECK(running_ == nullptr);
   GRAFT_TRY_ASSIGN(const AppliedPoint point, files_->recover());
   if (!healer_) snapshots_->receive_into(files_->stores(), store_options());
@@ -302,7 +302,7 @@ void ReplicaCore::on_peer_refused(raft::MemberId id, const Refusal& refusal) {
   } else if (refusal.code == RefusalCode::kSecondProcess) {
     on_second_process(id, refusal.text);
   } else if (refusal.code == RefusalCode::kOutdated) {
-    doubt(refusal.text);
+    on_outdated(refusal.text);
   }
 }
 
@@ -418,23 +418,23 @@ bool ReplicaCore::heal(const Error& error, bool diverged) {
   const std::string reason = error.message;
   halt(ReplicaState::kHealing, "this node is being rebuilt: " + reason);
   running_->leave_files([this, reason, diverged] {
-    hand_over([this, reason] { return files_->write_healing_note(reason, directory_->members()); }, diverged);
+    replace_core([this, reason] { return files_->write_healing_note(reason, directory_->members()); }, diverged);
   });
   return true;
 }
 
-void ReplicaCore::doubt(const std::string& reason) {
+void ReplicaCore::on_outdated(const std::string& reason) {
   if (!inheritance_.reopen || !running_ || board_.halted()) return;
   halt(ReplicaState::kHealing, reason);
-  running_->leave_files([this, reason] { hand_over([this, reason] { return files_->set_doubt(reason); }, false); });
+  running_->leave_files([this, reason] { replace_core([this, reason] { return files_->set_doubt(reason); }, false); });
 }
 
-void ReplicaCore::hand_over(std::function<Status()> note, bool diverged) {
+void ReplicaCore::replace_core(std::function<Status()> note, bool diverged) {
   const Status noted = note();
   if (env::lacks_room(noted)) {
     room_.ran_out();
     role(roles_.raft).post_after(kNoteAgain, [this, note = std::move(note), diverged]() mutable {
-      hand_over(std::move(note), diverged);
+      replace_core(std::move(note), diverged);
     });
     return;
   }

@@ -19,6 +19,7 @@
 
 namespace graft::replication {
 
+// Over 40 methods: half of them implement its parts' callback interfaces, and pass an event to the part that is active.
 class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
                           public PeerHandler,
                           public StartupHost,
@@ -84,23 +85,23 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void make_monitor();
   Status start_peers();
   void answer_probe(const Member& from, Respond respond);
-  Status begin();
-  Status begin_with_promises();
+  Status reinstate_if_needed();
+  Status obtain_state();
   void ask_peers();
   void ask_promises(Reinstatement reinstatement);
   void begin_healing();
   void expire_while_starting();
-  Status run();
+  Status start_member();
   // Stops serving.
   void halt(ReplicaState state, const std::string& reason);
   bool heal(const Error& error, bool diverged);
   // Other members know a newer state of this member than its files hold.
-  void doubt(const std::string& reason);
+  void on_outdated(const std::string& reason);
   // Another process speaks for this member, or it was removed.
   void leave_to_other(ReplicaState state, const std::string& reason);
   void on_second_process(raft::MemberId heard_by, const std::string& text);
   // After serving has stopped: writes the note, then lets a new core take over.
-  void hand_over(std::function<Status()> note, bool diverged);
+  void replace_core(std::function<Status()> note, bool diverged);
 
   const ReplicaOptions options_;
   const Roles roles_;

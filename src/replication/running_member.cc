@@ -89,7 +89,7 @@ std::function<void(Error)> RunningMember::failure_callback() {
 
 void RunningMember::start() {
   const AppliedPoint point = chain_.applied();
-  show(point);
+  publish_applied(point);
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
   context_.raft.post([this, index = point.index, configuration = std::move(configuration)] {
     Status started = driver_.start(index, configuration);
@@ -104,7 +104,7 @@ void RunningMember::start() {
 // ---- applied state
 
 // Apply role, or before it runs.
-void RunningMember::show(const AppliedPoint& point) {
+void RunningMember::publish_applied(const AppliedPoint& point) {
   if (cluster_watch_.refresh(point)) {
     context_.raft.post([this] {
       host_.on_cluster_changed();
@@ -119,7 +119,7 @@ void RunningMember::show(const AppliedPoint& point) {
 
 void RunningMember::on_applied(const AppliedPoint& point, std::vector<AppliedChange> changes) {
   GRAFT_CHECK(context_.apply.is_current());
-  show(point);
+  publish_applied(point);
   std::shared_ptr<Leadership> leadership = chain_.leadership();
   if (leadership && leadership != last_leadership_) {
     last_leadership_ = leadership;
@@ -292,13 +292,13 @@ void RunningMember::on_room_report(raft::MemberId from, const std::string& bytes
 
 // During the transfer, another leader may have advanced this member through the log. From here on nothing more is
 // committed, so what is applied cannot pass the snapshot.
-bool RunningMember::make_way(const storage::CheckpointMeta& snapshot) {
+bool RunningMember::suspend_for_snapshot(const storage::CheckpointMeta& snapshot) {
   if (driver_.status().commit >= snapshot.applied_index) return false;
   driver_.suspend();
   return true;
 }
 
-void RunningMember::go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) {
+void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) {
   const storage::CheckpointMeta meta = store->durable_meta();
   const Result<ChainMark> mark = decode_checkpoint_extra(meta.extra);
   if (!mark.ok()) return done(mark.error());
@@ -307,7 +307,7 @@ void RunningMember::go_on_with(std::shared_ptr<storage::Store> store, std::funct
     applier_.clear();
     context_.snapshots.retire(chain_.store());
     chain_.replace_store(store, point);
-    show(point);
+    publish_applied(point);
     raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
     context_.raft.post([this, index = point.index, term = point.term, configuration = std::move(configuration), done] {
       outgrow_forgotten(term);

@@ -96,11 +96,11 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
     return context_.snapshots.offer(to, at_least, chain_.standing());
   }
 
-  bool make_way(const storage::CheckpointMeta& snapshot) override;
-  void go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) override;
+  bool suspend_for_snapshot(const storage::CheckpointMeta& snapshot) override;
+  void install_snapshot(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) override;
   void on_snapshot_failed(Error error) override { host_.fail(std::move(error)); }
 
-  void show(const AppliedPoint& point);
+  void publish_applied(const AppliedPoint& point);
   void outgrow_forgotten(raft::Term applied);
   void lead();
   void poll_background();

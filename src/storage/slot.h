@@ -34,7 +34,7 @@ inline uint64_t slot_length_field(uint64_t slot) { return slot >> kSlotLengthShi
 // Stored directly before the bytes of a page or map node in memory.
 struct alignas(16) PageHeader {
   VersionNo born = 0;              // stamp of the fork that made it
-  std::atomic<uint64_t> disk = 0;  // file slot of the extent that holds its first slot_length bytes, or 0
+  std::atomic<uint64_t> disk = 0;  // file slot of the extent that holds its checkpointed bytes, or 0
   std::atomic<uint32_t> used = 0;  // bytes claimed in the buffer: the longest version's length
   uint32_t capacity = 0;
   uint32_t made_index = 0;  // its place in the `made` list of the fork or unapplied version that made it

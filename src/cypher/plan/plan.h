@@ -204,7 +204,7 @@ struct PlanVarLengthExpand : PlanNode {  // kVarLengthExpandAll, kVarLengthExpan
   // Predicates on each step, evaluated with these slots set to the step's relationship
   Slot step_relationship = kNoSlot;
   std::vector<Expr*> step_predicates;
-  // kPruning: each distinct end node once per input row, without the list; min is 0 or 1
+  // kPruningVarLengthExpand: each distinct end node once per input row, without the list; min is 0 or 1
 };
 // shortestPath((from)-[:T*..n]-(to)) and allShortestPaths, both ends bound.
 struct PlanShortestPath : PlanNode {

@@ -25,6 +25,7 @@
 
 namespace graft::cypher {
 
+// Over 40 methods, mostly accessors: it is the one object that every operator and function receives.
 class QueryContext {
  public:
   // view may be null (constant folding): then view() throws.

@@ -1,7 +1,7 @@
 #pragma once
 
-// How a graph is stored in pages: table numbers, page numbers and the fixed parts of pages. Internal to src/graph/,
-// except for tests. All structures are little-endian and 8-byte aligned.
+// How a graph is stored in pages: table numbers, page numbers and the fixed parts of pages.
+// All structures are little-endian and 8-byte aligned.
 //
 //   table                     page number                page
 //   kMetaTable                0                          Meta

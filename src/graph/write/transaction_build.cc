@@ -59,10 +59,10 @@ Status GraphTransaction::State::index_existing(const IndexDefinition& index, uin
 
 Status GraphTransaction::State::build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next) {
   uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
-  writer.note_terms_in(nullptr);  // covered by the term for rules
+  writer.note_writes_in(nullptr);  // covered by the term for rules
   Status status = walk_entities(view, index.entity, token, max_entities, next,
                                 [&](uint64_t id) { return index_existing(index, id); });
-  writer.note_terms_in(recording ? &terms : nullptr);
+  writer.note_writes_in(recording ? &terms : nullptr);
   return status;
 }
 

@@ -50,13 +50,13 @@ Status GraphTransaction::replay(std::string_view change_set, bool check) {
   if (in.u8() != kChangeSetFormat) return Error{ErrorCode::kCorruption, "change set: unknown format"};
   State::Mark mark = s.here();
   s.recording = check;
-  s.writer.note_terms_in(check ? &s.terms : nullptr);
+  s.writer.note_writes_in(check ? &s.terms : nullptr);
   Status status;
   while (status.ok() && !in.done()) status = s.replay_one(&in);
   if (status.ok() && check) status = s.check_pending();
   if (!status.ok() && check) s.back_to(mark);
   s.recording = true;
-  s.writer.note_terms_in(&s.terms);
+  s.writer.note_writes_in(&s.terms);
   if (status.ok()) return status;
   Error error = status.error();
   if (error.code == ErrorCode::kCorruption || (check && error.code == ErrorCode::kConstraintViolation)) return error;

@@ -96,7 +96,7 @@ struct GivenIds {
 struct GraphTransaction::State {  // many methods: each kind of change is checked, applied, replayed and undone
   State(std::unique_ptr<storage::Fork> fork, IdAllocator& allocator, std::shared_ptr<ReadSet> reads)
       : writer(std::move(fork)), ids(allocator), read_set(std::move(reads)), view(writer.graph(), read_set) {
-    writer.note_terms_in(&terms);
+    writer.note_writes_in(&terms);
     if (read_set != nullptr) given = std::make_shared<GivenIds>();
   }
 

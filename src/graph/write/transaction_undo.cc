@@ -5,12 +5,12 @@
 namespace graft::graph {
 
 void GraphTransaction::State::back_to(const Mark& mark) {
-  writer.note_terms_in(nullptr);
+  writer.note_writes_in(nullptr);
   while (undo.size() > mark.undo) {
     undo_one(undo.back());
     undo.pop_back();
   }
-  writer.note_terms_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
+  writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   changes.resize(mark.changes);
   if (pending.size() > mark.pending)
     pending.erase(pending.begin() + static_cast<ptrdiff_t>(mark.pending), pending.end());

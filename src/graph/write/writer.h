@@ -37,7 +37,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   storage::Fork& fork() { return *graph_.fork; }
   bool cancelled() const { return graph_.fork->cancelled(); }
   // Records the keys of added and removed index entries there; null: nowhere.
-  void note_terms_in(WriteSet* terms) { terms_ = terms; }
+  void note_writes_in(WriteSet* terms) { terms_ = terms; }
   const CatalogData& catalog() const { return *graph_.catalog; }
   std::shared_ptr<const CatalogData> shared_catalog() const { return graph_.catalog; }
   const LabelSets& label_sets() const { return *graph_.label_sets; }

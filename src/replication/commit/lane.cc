@@ -99,7 +99,7 @@ void Lane::run_batch() {
   }
   if (leadership_ != batch.leadership) {
     leadership_ = batch.leadership;
-    window_ = std::make_unique<RecentWrites>(batch.head.number());
+    recent_writes_ = std::make_unique<RecentWrites>(batch.head.number());
   }
   if (sums_wanted_.exchange(false)) propose_sums(batch);
   Made made;
@@ -113,12 +113,12 @@ void Lane::run_batch() {
   if (Status health = batch.store->health(); !health.ok()) {
     // Damaged pages read as absent, so nothing computed from them may leave this member. It stops serving.
     chain_.end_batch(batch);
-    window_->drop_batch();
+    recent_writes_->drop_batch();
     for (Ran& ran : made.ran)
       ran.job->finish(Error{ErrorCode::kUnavailable, "the statement had no effect: " + health.error().message});
   } else if (made.spoilt) {
     chain_.end_batch(batch);
-    window_->drop_batch();
+    recent_writes_->drop_batch();
     run_again(std::move(made.ran));
   } else if (made.change_sets.empty()) {
     chain_.end_batch(batch);
@@ -132,9 +132,9 @@ void Lane::run_batch() {
 // The job's own fork, if it is based on the current head. Then the job has the batch to itself.
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
-  std::optional<LaneJob::Ready> ready = job->ready(batch, *window_, queued() > 0);
+  std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0);
   if (!ready) return nullptr;
-  window_->add(std::move(ready->terms));
+  recent_writes_->add(std::move(ready->write_set));
   made->change_sets.push_back(std::move(ready->change_set));
   made->origins.push_back({job->user, 0});
   made->ran.push_back(Ran{job, std::nullopt});
@@ -162,7 +162,7 @@ void Lane::fill(const Chain::Batch& batch, graph::GraphTransaction& transaction,
 void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transaction, std::shared_ptr<LaneJob> job,
                    Made* made) {
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
-  Result<LaneJob::Next> next = job->run(transaction, batch, *window_);
+  Result<LaneJob::Next> next = job->run(transaction, batch, *recent_writes_);
   if (next.ok() && *next == LaneJob::Next::kHandedOn) {
     transaction.rollback_to(savepoint);
     return;
@@ -184,7 +184,7 @@ void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transacti
                                                              change_set.size(), max_transaction_bytes_)});
       return;
     }
-    window_->add(transaction.take_write_set());
+    recent_writes_->add(transaction.take_write_set());
     made->bytes += change_set.size();
     made->change_sets.push_back(std::move(change_set));
     made->origins.push_back({job->user, 0});
@@ -216,14 +216,14 @@ void Lane::seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, 
   auto version =
       chain_.append(batch, std::move(fork), std::make_shared<const std::string>(proposal.bytes), std::move(waiters));
   if (!version) {
-    window_->drop_batch();
+    recent_writes_->drop_batch();
     for (Ran& ran : made.ran) {
       ran.job->finish(
           Error{ErrorCode::kLeadershipLost, "leadership moved before the commit was proposed; it had no effect"});
     }
     return;
   }
-  window_->seal_batch(*version, clock_.monotonic());
+  recent_writes_->seal_batch(*version, clock_.monotonic());
   consensus_.propose(std::move(proposal));
 }
 

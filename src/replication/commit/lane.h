@@ -31,13 +31,13 @@ class LaneJob {
   // kFinish: `finish` follows. kHandedOn: the job continues elsewhere; the lane undoes its effects and forgets it.
   enum class Next { kFinish, kHandedOn };
   virtual Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                           const RecentWrites& window) = 0;
+                           const RecentWrites& recent_writes) = 0;
   // Work that was done on a fork of the current head: the lane seals that fork, alone in its batch, and does not call
   // `run`.
   struct Ready {
     std::unique_ptr<storage::Fork> fork;
     std::string change_set;
-    graph::WriteSet terms;
+    graph::WriteSet write_set;
   };
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/) {
     return std::nullopt;
@@ -110,8 +110,8 @@ class Lane {
   // lane role
   uint64_t last_time_us_ = 0;               // of the newest entry; never decreases
   storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
-  std::shared_ptr<Leadership> leadership_;  // that window_ belongs to
-  std::unique_ptr<RecentWrites> window_;
+  std::shared_ptr<Leadership> leadership_;  // that recent_writes_ belongs to
+  std::unique_ptr<RecentWrites> recent_writes_;
 };
 
 }  // namespace graft::replication

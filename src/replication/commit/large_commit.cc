@@ -12,9 +12,9 @@ class LargeCommit::PartJob final : public LaneJob {
  public:
   explicit PartJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {}
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                   const RecentWrites& window) override {
+                   const RecentWrites& recent_writes) override {
     LargeCommit& c = *commit_;
-    GRAFT_TRY(c.check(batch, window));
+    GRAFT_TRY(c.check(batch, recent_writes));
     uint64_t part = c.parts_sent_;
     std::string_view bytes = std::string_view(c.change_set_).substr(part * c.around_.part_bytes, c.around_.part_bytes);
     GRAFT_TRY(transaction.replay(graph::stage_part(c.staged_.id, part, bytes), true));
@@ -33,14 +33,14 @@ class LargeCommit::LastJob final : public LaneJob {
   }
   bool stands_alone() const override { return true; }
 
-  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& window, bool) override {
-    if (!commit_->on_fork_ || !commit_->check(batch, window).ok()) return std::nullopt;
+  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool) override {
+    if (!commit_->on_fork_ || !commit_->check(batch, recent_writes).ok()) return std::nullopt;
     return commit_->take_fork(batch);
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                   const RecentWrites& window) override {
+                   const RecentWrites& recent_writes) override {
     LargeCommit& c = *commit_;
-    GRAFT_TRY(c.check(batch, window));
+    GRAFT_TRY(c.check(batch, recent_writes));
     if (c.on_fork_) {  // others write faster than this catches up
       c.around_.worker.post([commit = commit_] { commit->catch_up(); });
       return Next::kHandedOn;
@@ -86,16 +86,16 @@ void LargeCommit::start() {
 }
 
 void LargeCommit::prepare() {
-  terms_ = transaction_->graph().take_write_set();
+  write_set_ = transaction_->graph().take_write_set();
   next_part();
 }
 
-Status LargeCommit::check(const Chain::Batch& batch, const RecentWrites& window) {
+Status LargeCommit::check(const Chain::Batch& batch, const RecentWrites& recent_writes) {
   if (transaction_->leadership() != batch.leadership) {
     return Error{ErrorCode::kLeadershipLost,
                  "leadership moved since the transaction began; it was rolled back and may be run again"};
   }
-  GRAFT_TRY(window.validate(read_set_, validated_));
+  GRAFT_TRY(recent_writes.validate(read_set_, validated_));
   validated_ = batch.head.number();
   return {};
 }
@@ -151,7 +151,7 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
   storage::rebase(*fork, batch.head);
   env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is taken as it stands, after {} rounds",
              staged_.bytes, rounds_);
-  return LaneJob::Ready{std::move(fork), graph::apply_staged(staged_), std::move(terms_)};
+  return LaneJob::Ready{std::move(fork), graph::apply_staged(staged_), std::move(write_set_)};
 }
 
 void LargeCommit::finish(const Result<raft::LogIndex>& result) {

@@ -51,7 +51,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   bool add_to_fork(const std::vector<std::string>& change_sets);
   std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch);
   void finish(const Result<raft::LogIndex>& result);
-  Status check(const Chain::Batch& batch, const RecentWrites& window);
+  Status check(const Chain::Batch& batch, const RecentWrites& recent_writes);
 
   const Surroundings around_;
   graph::StagedChanges staged_;
@@ -63,7 +63,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   // One role at a time, in the order of the calls above.
   graph::ReadSet read_set_;       // of the transaction itself
   storage::VersionNo validated_;  // no conflict up to this version
-  graph::WriteSet terms_;
+  graph::WriteSet write_set_;
   const graph::ChangeTargets targets_;  // see any_order()
   LaterChanges later_;
   uint64_t parts_sent_ = 0;

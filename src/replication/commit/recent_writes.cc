@@ -14,7 +14,7 @@ Error conflict_error() {
 
 void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   GRAFT_CHECK(sealed_.empty() || sealed_.back().version < version);
-  for (graph::WriteSet& terms : batch_) sealed_.push_back(Sealed{version, now, std::move(terms)});
+  for (graph::WriteSet& write_set : batch_) sealed_.push_back(Sealed{version, now, std::move(write_set)});
   batch_.clear();
   while (!sealed_.empty() && (now - sealed_.front().at > kKept || sealed_.size() > kMaxCommits)) {
     floor_ = sealed_.front().version;
@@ -32,10 +32,10 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
       std::upper_bound(sealed_.begin(), sealed_.end(), base,
                        [](storage::VersionNo version, const Sealed& sealed) { return version < sealed.version; });
   for (auto it = later; it != sealed_.end(); ++it) {
-    if (conflicts(read_set, it->terms)) return conflict_error();
+    if (conflicts(read_set, it->write_set)) return conflict_error();
   }
-  for (const graph::WriteSet& terms : batch_) {
-    if (conflicts(read_set, terms)) return conflict_error();
+  for (const graph::WriteSet& write_set : batch_) {
+    if (conflicts(read_set, write_set)) return conflict_error();
   }
   return {};
 }

@@ -20,7 +20,7 @@ class RecentWrites {
   explicit RecentWrites(storage::VersionNo since) : floor_(since) {}
 
   // Adds a commit of the current batch.
-  void add(graph::WriteSet terms) { batch_.push_back(std::move(terms)); }
+  void add(graph::WriteSet write_set) { batch_.push_back(std::move(write_set)); }
   void drop_batch() { batch_.clear(); }
   void seal_batch(storage::VersionNo version, env::Duration now);
 
@@ -31,7 +31,7 @@ class RecentWrites {
   struct Sealed {
     storage::VersionNo version;
     env::Duration at;
-    graph::WriteSet terms;
+    graph::WriteSet write_set;
   };
   storage::VersionNo floor_;  // all writes after this version are here
   std::deque<Sealed> sealed_;

@@ -38,12 +38,12 @@ Error commit_error(Error error) {
 }
 
 Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                                     const RecentWrites& window) {
+                                     const RecentWrites& recent_writes) {
   if (transaction_->leadership() != batch.leadership) {
     return Error{ErrorCode::kLeadershipLost,
                  "leadership moved since the transaction began; it was rolled back and may be run again"};
   }
-  Status replayed = replay(transaction, window);
+  Status replayed = replay(transaction, recent_writes);
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict || again_ == nullptr) return std::move(replayed).error();
   Result<ClientWrite::Outcome> outcome = again_->run(transaction, true);
@@ -54,8 +54,8 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   return Next::kHandedOn;
 }
 
-Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& window) const {
-  GRAFT_TRY(window.validate(transaction_->read_set(), transaction_->base()));
+Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) const {
+  GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base()));
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   return replayed.ok() ? replayed : Status(commit_error(std::move(replayed).error()));
@@ -73,8 +73,8 @@ std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const 
   if (others_wait && change_set_.size() < kReadyBytes) return std::nullopt;
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
-  graph::WriteSet terms = transaction_->graph().take_write_set();
-  return Ready{transaction_->graph().release_fork(), std::move(change_set_), std::move(terms)};
+  graph::WriteSet write_set = transaction_->graph().take_write_set();
+  return Ready{transaction_->graph().release_fork(), std::move(change_set_), std::move(write_set)};
 }
 
 Result<LaneJob::Next> SystemJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {

@@ -1,6 +1,6 @@
 #pragma once
 
-// The lane's jobs for clients' writes, and transactions that run beside the lane.
+// The lane's jobs, and transactions that run beside the lane.
 
 #include <functional>
 #include <memory>
@@ -60,7 +60,7 @@ class AutocommitJob final : public LaneJob {
     user = write_->user();
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                   const RecentWrites& window) override;
+                   const RecentWrites& recent_writes) override;
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
  private:
@@ -102,15 +102,15 @@ class CommitJob final : public LaneJob {
     user = transaction_->user;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                   const RecentWrites& window) override;
+                   const RecentWrites& recent_writes) override;
   // If other jobs are waiting, applies only from kReadyBytes up, where a replay costs more than a separate batch.
-  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& window, bool others_wait) override;
+  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool others_wait) override;
   void finish(const Result<raft::LogIndex>& result) override { done_(result, repeated_ ? counters : written_); }
 
   static constexpr size_t kReadyBytes = 64 << 10;
 
  private:
-  Status replay(graph::GraphTransaction& transaction, const RecentWrites& window) const;
+  Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) const;
 
   std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;
@@ -121,7 +121,7 @@ class CommitJob final : public LaneJob {
   bool repeated_ = false;
 };
 
-// A change of the cluster's own records: genesis, registration, membership.
+// A write that the cluster makes itself: membership records, the end of a schema task, dropping staged parts.
 class SystemJob final : public LaneJob {
  public:
   using Work = std::function<Status(graph::GraphTransaction&)>;
@@ -129,7 +129,7 @@ class SystemJob final : public LaneJob {
             std::function<void(const Result<raft::LogIndex>&)> done)
       : work_(std::move(work)), change_(change), done_(std::move(done)) {}
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
-                   const RecentWrites& window) override;
+                   const RecentWrites& recent_writes) override;
   std::optional<ConfigurationChange> configuration_change() const override { return change_; }
   void finish(const Result<raft::LogIndex>& result) override { done_(result); }
 

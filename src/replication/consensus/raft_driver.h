@@ -54,6 +54,7 @@ struct RaftDriverOptions {
   std::shared_ptr<MemberMetrics> metrics;
 };
 
+// Over 40 methods: it is the only caller of the Raft core, so it offers each of the core's operations.
 class RaftDriver final : public Consensus, public raft::LogReader {
  public:
   static constexpr size_t kMaxProposalBytes = 1 << 20;

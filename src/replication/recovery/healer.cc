@@ -89,19 +89,19 @@ void Healer::take(const HealAnswer& offer) {
   snapshots_.receive(offer.self, descriptor, *this);  // without room it is offered again
 }
 
-bool Healer::make_way(const storage::CheckpointMeta&) {
+bool Healer::suspend_for_snapshot(const storage::CheckpointMeta&) {
   GRAFT_CHECK(!finished_);
   finished_ = true;
   return true;
 }
 
-void Healer::go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) {
+void Healer::install_snapshot(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) {
   log_role_.post([this, store = std::move(store), done = std::move(done)]() mutable {
     Result<std::unique_ptr<raft::LogFile>> log = files_.begin_log_after(store->durable_meta());
     if (!log.ok() && log.error().code == env::kNoRoom) {
       room_.ran_out();
       log_role_.post_after(kAgainWithoutRoom, [this, store = std::move(store), done = std::move(done)]() mutable {
-        go_on_with(std::move(store), std::move(done));
+        install_snapshot(std::move(store), std::move(done));
       });
       return;
     }

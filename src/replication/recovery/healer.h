@@ -38,8 +38,8 @@ class Healer final : public SnapshotHost {
   void take(const HealAnswer& offer);
   void learn(const std::vector<Member>& members);
 
-  bool make_way(const storage::CheckpointMeta& snapshot) override;
-  void go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) override;
+  bool suspend_for_snapshot(const storage::CheckpointMeta& snapshot) override;
+  void install_snapshot(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) override;
   void on_snapshot_failed(Error error) override;
 
   const Member self_;

@@ -23,6 +23,8 @@ namespace graft::replication {
 // start after i. A log that begins after i + 1 lacks entries. A member whose log or store is damaged, missing or
 // inconsistent has to heal (healing.h).
 //
+// Over 40 methods, a third of them accessors: identity, vote, log and store are only valid together.
+//
 // Called first by the thread that starts the member, then on the raft role.
 class MemberFiles {
  public:

@@ -87,10 +87,10 @@ std::optional<std::string> SnapshotExchange::receive(const Member& from, const r
 }
 
 void SnapshotExchange::received(ReceivedSnapshot snapshot, SnapshotHost& host, std::function<void()> done) {
-  if (!host.make_way(snapshot.store->durable_meta())) return receiver_->finish(true);
+  if (!host.suspend_for_snapshot(snapshot.store->durable_meta())) return receiver_->finish(true);
   receiver_->make_current([this, &host, store = std::move(snapshot.store), done = std::move(done)](Status switched) {
     if (!switched.ok()) return host.on_snapshot_failed(std::move(switched).error());
-    host.go_on_with(store, [this, &host, done](Status installed) {
+    host.install_snapshot(store, [this, &host, done](Status installed) {
       receiver_->finish(installed.ok());
       installed.ok() ? done() : host.on_snapshot_failed(std::move(installed).error());
     });

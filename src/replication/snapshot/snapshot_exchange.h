@@ -21,9 +21,9 @@ class SnapshotHost {
  public:
   virtual ~SnapshotHost() = default;
   // Commits and applies nothing more to the old store. False: the snapshot is not needed any more.
-  virtual bool make_way(const storage::CheckpointMeta& snapshot) = 0;
+  virtual bool suspend_for_snapshot(const storage::CheckpointMeta& snapshot) = 0;
   // Resumes with the snapshot, which is now the current store. done: on the raft role; an error stops the node.
-  virtual void go_on_with(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) = 0;
+  virtual void install_snapshot(std::shared_ptr<storage::Store> store, std::function<void(Status)> done) = 0;
   // Neither store is usable.
   virtual void on_snapshot_failed(Error error) = 0;
 };

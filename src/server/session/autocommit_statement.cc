@@ -24,19 +24,19 @@ void AutocommitStatement::run(Done done) {
 // Runs on the io role if possible: handing a short statement to a worker and back costs more than running it.
 void AutocommitStatement::start(replication::ReadVersion version) {
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // the client's callback may release it
-  const Result<bool> here = start_at(version, RunOn::kIo);
+  const Result<bool> here = plan_and_try_read(version, RunOn::kIo);
   if (!here.ok()) return finish(here.error());
-  if (*here) return started();
+  if (*here) return dispatch();
   env::TaskRunner& runner =
       services_.control != nullptr && is_server_command(statement_.text) ? *services_.control : services_.worker;
   flow_.on_runner(
       runner, statement_.canceller,
-      [self, version = std::move(version)] { return self->start_at(version, RunOn::kWorker); },
-      [self](const Result<bool>& result) { result.ok() ? self->started() : self->finish(result.error()); });
+      [self, version = std::move(version)] { return self->plan_and_try_read(version, RunOn::kWorker); },
+      [self](const Result<bool>& result) { result.ok() ? self->dispatch() : self->finish(result.error()); });
 }
 
 // Plans the statement, and begins to read if `version` has all that the client must see. False: it needs a worker.
-Result<bool> AutocommitStatement::start_at(const replication::ReadVersion& version, RunOn role) {
+Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersion& version, RunOn role) {
   if (!version.version) return unavailable_error(services_.replica);
   bool may_read = awaited_;
   if (!awaited_) {
@@ -60,7 +60,7 @@ Result<bool> AutocommitStatement::start_at(const replication::ReadVersion& versi
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
     return true;
   }
-  if (query.is_cluster_procedure()) {
+  if (query.is_server_call()) {
     auto call = services_.engine.server_call(query, *view, execution_options(setting_, statement_, *view, nullptr));
     if (auto* error = std::get_if<cypher::QueryError>(&call)) return to_error(*error);
     call_ = std::get<cypher::ServerCall>(std::move(call));
@@ -73,7 +73,7 @@ Result<bool> AutocommitStatement::start_at(const replication::ReadVersion& versi
   return true;
 }
 
-void AutocommitStatement::started() {
+void AutocommitStatement::dispatch() {
   if (const Status status = check_allowed(); !status.ok()) return finish(status);
   if (result_ != nullptr) return finish({});
   if (call_) return run_server_call();

@@ -50,8 +50,8 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
 
  private:
   void start(replication::ReadVersion version);
-  Result<bool> start_at(const replication::ReadVersion& version, RunOn role);
-  void started();
+  Result<bool> plan_and_try_read(const replication::ReadVersion& version, RunOn role);
+  void dispatch();
   void finish(Status status);
   std::optional<AuditEvent> audited() const;
   Status check_allowed() const;

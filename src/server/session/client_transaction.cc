@@ -148,7 +148,7 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   if (leaderless_ && !prepared->asks_server()) return Error(*leaderless_);
   step.result = std::make_shared<StatementResult>(setting_, prepared, statement.canceller);
   if (prepared->mode() == cypher::QueryMode::kExplain) return true;
-  if (prepared->is_cluster_procedure()) GRAFT_TRY(run_call(step, prepared));
+  if (prepared->is_server_call()) GRAFT_TRY(run_call(step, prepared));
   if (step.wait) return true;
   if (reads) {
     GRAFT_TRY_ASSIGN(step.result, StatementResult::read(setting_, statement, prepared, view, role));

@@ -193,8 +193,7 @@ Status StatementResult::produce_all(Canceller* also) {
   if (done()) return {};
   return Error{ErrorCode::kQueryMemory,
                "A result that is still open has more than 256 MiB of rows, which have to be kept when something is "
-               "written: read it to its "
-               "end, or close it, before."};
+               "written: consume or close it first."};
 }
 
 void StatementResult::abandon() {

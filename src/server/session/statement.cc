@@ -33,7 +33,7 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
   if (role == RunOn::kIo) {
     Prepared known = engine.find_prepared(statement.text, view);
     const bool runs_alone = known != nullptr && known->mode() != cypher::QueryMode::kExplain &&
-                            !known->is_cluster_procedure() && !known->asks_server();
+                            !known->is_server_call() && !known->asks_server();
     return runs_alone ? std::move(known) : nullptr;
   }
   auto prepared = engine.prepare(statement.text, view);

@@ -35,7 +35,7 @@ class FakePrepared final : public cypher::PreparedQuery {
   cypher::QueryType type() const override {
     return text.starts_with("WRITE") ? cypher::QueryType::kWrite : cypher::QueryType::kRead;
   }
-  bool is_cluster_procedure() const override { return false; }
+  bool is_server_call() const override { return false; }
   bool expects_large_write() const override { return false; }
   const std::vector<cypher::Notification>& notifications() const override { return notifications_; }
   cypher::PlanDescription plan() const override { return {"ProduceResults", {}, {}, {}}; }

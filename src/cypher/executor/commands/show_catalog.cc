@@ -112,7 +112,7 @@ std::vector<Map> show_functions() {
   return rows;
 }
 
-// The graph and the system database, which server/session/session_system.cc answers for.
+// The graph and the system database, which server/session/refusals.cc answers for.
 std::vector<Map> show_databases(QueryContext& context) {
   const auto row = [](std::string_view name, std::string_view type, bool home) -> Map {
     return {
