@@ -490,9 +490,10 @@ int run_command(Command command, const ParsedConfig& parsed) {
   }
   const std::unique_ptr<env::Launch> launch = command == Command::kRun ? nullptr : env::go_to_background();
   const Status status = serve(parsed, launch.get());
+  if (!status.ok() && launch != nullptr) env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
+  env::trace_flush();
   if (status.ok()) return 0;
   if (launch == nullptr) return complain(status.error().message);
-  env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
   launch->failed("lgraph_server: " + status.error().message);
   return 1;
 }

@@ -19,7 +19,16 @@ libc = ctypes.CDLL(None, use_errno=True)
 @contextlib.contextmanager
 def blocked(server, role):
     tasks = pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
-    thread = min(int(task.name) for task in tasks if (task / "comm").read_text().strip() == role)
+    threads = [int(task.name) for task in tasks if (task / "comm").read_text().strip() == role]
+    assert threads
+    with contextlib.ExitStack() as stack:
+        for thread in threads:
+            stack.enter_context(stopped(thread))
+        yield
+
+
+@contextlib.contextmanager
+def stopped(thread):
     if libc.ptrace(PTRACE_SEIZE, thread, None, None) != 0:
         pytest.skip(f"ptrace is not allowed here: {os.strerror(ctypes.get_errno())}")
     libc.ptrace(PTRACE_INTERRUPT, thread, None, None)
@@ -67,3 +76,13 @@ def test_a_member_that_is_elected_while_blocked_hands_over(cluster, role):
         new = wait_for(lambda: next(filter(leads, (leader, healthy)), None), "another member leads", 20)
         new.write("CREATE (:Write {name: 'after'})")
     assert wait_for(lambda: names(stuck), "it is back") == ["after"]
+
+
+def test_a_blocked_trace_stops_no_election(cluster):
+    leader, (first, second) = cluster.leader(), cluster.followers()
+    with blocked(first, "trace"), blocked(second, "trace"):
+        before = first.console()
+        leader.kill()
+        cluster.leader().write("CREATE (:Write {name: 'after'})")
+        assert first.console() == before
+    wait_for(lambda: first.console() != before, "the queued lines are written")

@@ -110,6 +110,7 @@ def test_tugraphs_other_keys_are_one_warning(tmp_path):
         tmp_path, durable=True, optimistic_txn=False, enable_rpc=False, bolt_io_thread_num=1
     ) as server:
         server.wait_serving()
+        server.stop()
         lines = [line for line in server.console().splitlines() if "optimistic_txn" in line]
         assert len(lines) == 1 and all(k in lines[0] for k in ("durable", "enable_rpc", "bolt_io_thread_num"))
 

@@ -79,6 +79,7 @@ def test_a_paused_leader_and_changes_of_members_are_told(cluster):
         wait_event(witness, f"node 4 {summary}")
     witness.write("CALL db.bolt.removeRaftNode(4)")
     wait_trace(paused, r"\[cluster\] node 4 was removed")
+    wait_for(lambda: any("ran: CALL db.bolt.removeRaftNode" in s.console() for s in cluster.alive()), "it is traced")
     traces = "".join(server.console() for server in cluster.alive())
     assert len(re.findall(r"admin from 127\S+ ran: CALL db.bolt.removeRaftNode\(4\)", traces)) == 1
 

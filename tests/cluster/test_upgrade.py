@@ -125,7 +125,8 @@ def test_without_a_hold_the_last_member_decides(cluster):
     third.program = PROGRAM
     third.start()
     wait_for(lambda: not third.running() or third.command("-d", "status").stdout.split()[1] == "failed", "it gives up")
-    assert "install the version" in third.console() and not list(third.directory.glob("data/damaged-*"))
+    wait_for(lambda: "install the version" in third.console(), "the trace names the remedy")
+    assert not list(third.directory.glob("data/damaged-*"))
     third.kill()
     third.program = NEXT
     third.start().wait_serving(60)

@@ -175,7 +175,7 @@ def test_a_folder_of_ones_own(tmp_path):
     with Server.standalone(tmp_path / "b", web=str(tmp_path / "missing")) as server:
         server.wait_serving()
         assert b"<title>Graft</title>" in get(server, "/")[2]
-        assert "'web' is" in server.console()
+        wait_for(lambda: "'web' is" in server.console(), "the warning")
 
 
 def test_without_authentication_pages_of_other_sites_are_refused(standalone, tmp_path):

@@ -48,7 +48,7 @@ def test_required_tls_refuses_plain_logins_and_strangers_without_a_certificate(t
         assert answer.status == 403 and b"https" in answer.read()
         with pytest.raises(websocket.WebSocketBadStatusException):
             websocket.create_connection(f"ws://127.0.0.1:{server.config['bolt_port']}", timeout=PATIENCE)
-        assert "a plain connection was refused" in server.console()
+        wait_for(lambda: "a plain connection was refused" in server.console(), "the warning")
 
 
 def test_certificates_are_taken_anew_without_a_restart(tmp_path):

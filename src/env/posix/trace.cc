@@ -1,11 +1,15 @@
 #include "env/posix/trace.h"
 
+#include <pthread.h>
+#include <spdlog/async.h>
 #include <spdlog/logger.h>
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
 #include <atomic>
 #include <map>
+#include <optional>
+#include <thread>
 
 #include <nlohmann/json.hpp>
 
@@ -18,6 +22,8 @@ namespace {
 constexpr size_t kFileBytes = size_t{64} << 20;
 constexpr size_t kFilesKept = 5;
 constexpr uint64_t kMaxLinesOfKind = 10;
+constexpr size_t kMaxQueuedLines = 4096;
+constexpr auto kFlushTimeout = std::chrono::seconds(2);
 
 using Sink = std::function<void(TraceLevel, std::string_view, std::string_view)>;
 
@@ -27,13 +33,21 @@ struct LinesOfKind {
   std::string component, last;
 };
 
+// The terminal or the files, with a thread and a queue of its own: a full pipe or a hanging disk blocks no role. A full
+// queue drops its oldest lines.
+struct Output {
+  std::shared_ptr<spdlog::details::thread_pool> writer;
+  std::shared_ptr<spdlog::logger> logger;
+};
+
 struct State {
   std::atomic<TraceLevel> level{TraceLevel::kWarning};
-  std::shared_ptr<spdlog::logger> logger;  // set once, at program start
-  Sink sink;                               // the simulator's
+  std::optional<std::vector<Output>> outputs;  // set once, at program start
+  Sink sink;                                   // the simulator's
   std::atomic<bool> has_sink{false};
   TraceLevel sink_level = TraceLevel::kInfo;
   bool json = false;  // set at program start
+  std::atomic<size_t> drops_reported{0};
   Mutex mutex;
   std::map<std::string, LinesOfKind> limited ABSL_GUARDED_BY(mutex);
 };
@@ -53,13 +67,19 @@ spdlog::level::level_enum to_spdlog(TraceLevel level) {
   return spdlog::level::err;
 }
 
-std::shared_ptr<spdlog::logger> make_logger(std::vector<spdlog::sink_ptr> sinks) {
-  auto logger = std::make_shared<spdlog::logger>("graft", sinks.begin(), sinks.end());
+std::shared_ptr<spdlog::logger> configured(std::shared_ptr<spdlog::logger> logger) {
   logger->set_level(spdlog::level::debug);
   logger->set_pattern(state().json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%f%z","level":"%l",%v})"
                                    : "%Y-%m-%dT%H:%M:%S.%f%z %L %v");
   logger->flush_on(spdlog::level::info);
   return logger;
+}
+
+Output make_output(spdlog::sink_ptr sink) {
+  auto writer = std::make_shared<spdlog::details::thread_pool>(kMaxQueuedLines, 1,
+                                                               [] { pthread_setname_np(pthread_self(), "trace"); });
+  return {writer, configured(std::make_shared<spdlog::async_logger>("graft", std::move(sink), writer,
+                                                                    spdlog::async_overflow_policy::overrun_oldest))};
 }
 
 }  // namespace
@@ -77,15 +97,17 @@ void trace_line(TraceLevel level, std::string_view component, std::string_view t
     s.sink(level, component, text);
     return;
   }
-  if (s.logger == nullptr) {  // no trace_setup, as in a test
+  if (!s.outputs) {  // no trace_setup, as in a test
     static const std::shared_ptr<spdlog::logger> fallback =
-        make_logger({std::make_shared<spdlog::sinks::stderr_sink_mt>()});
+        configured(std::make_shared<spdlog::logger>("graft", std::make_shared<spdlog::sinks::stderr_sink_mt>()));
     fallback->log(to_spdlog(level), "[{}] {}", component, text);
     return;
   }
-  if (!s.json) return s.logger->log(to_spdlog(level), "[{}] {}", component, text);
-  s.logger->log(to_spdlog(level), R"("component":"{}","message":{})", component,
-                nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  const std::string line =
+      !s.json ? fmt::format("[{}] {}", component, text)
+              : fmt::format(R"("component":"{}","message":{})", component,
+                            nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  for (const Output& output : *s.outputs) output.logger->log(to_spdlog(level), "{}", line);
 }
 
 void trace_line_limited(TraceLevel level, std::string_view component, std::string_view kind, std::string_view text) {
@@ -111,6 +133,23 @@ void trace_suppressed() {
     trace(lines.level, lines.component, "{} similar lines were left out in the past minute, the last one: {}",
           lines.count - kMaxLinesOfKind, lines.last);
   }
+  if (!s.outputs) return;
+  size_t drops = 0;
+  for (const Output& output : *s.outputs) drops += output.writer->overrun_counter();
+  if (const size_t before = s.drops_reported.exchange(drops); drops > before)
+    trace(TraceLevel::kWarning, "server", "{} lines were dropped: the terminal or log_dir was too slow",
+          drops - before);
+}
+
+void trace_flush() {
+  const State& s = state();
+  if (!s.outputs) return;
+  for (const Output& output : *s.outputs) {
+    output.logger->flush();  // once this request leaves the queue, all earlier lines are written
+    const auto deadline = std::chrono::steady_clock::now() + kFlushTimeout;
+    while (output.writer->queue_size() > 0 && std::chrono::steady_clock::now() < deadline)
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
 }
 
 void trace_as_json() { state().json = true; }
@@ -127,7 +166,8 @@ Status trace_setup(const TraceOptions& options) {
     }
   }
   State& s = state();
-  s.logger = make_logger(std::move(sinks));
+  s.outputs.emplace();
+  for (spdlog::sink_ptr& sink : sinks) s.outputs->push_back(make_output(std::move(sink)));
   s.level.store(options.level);
   return {};
 }

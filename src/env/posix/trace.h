@@ -10,4 +10,7 @@ void trace_as_json();
 // Reports how many lines trace_limited has suppressed, and resets its limits. Call once a minute and at shutdown.
 void trace_suppressed();
 
+// Waits until queued lines are written, but only briefly for a blocked output. Call before the program ends.
+void trace_flush();
+
 }  // namespace graft::env
