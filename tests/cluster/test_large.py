@@ -54,6 +54,37 @@ def test_sixty_megabytes_beside_small_writes(cluster, writers):
     print("\nbeside them:", described(took))
 
 
+SHAPES = {
+    "400,000 nodes and relationships": ["CREATE (h:hub) WITH h UNWIND range(1, 400000) AS i CREATE (h)-[:R]->(:leaf)"],
+    "800,000 properties": ["MATCH (n:leaf) SET n.flag = true, n.at = 'today'"],
+    "deleting a hub": ["MATCH (h:hub) DETACH DELETE h"],
+    "deleting 400,000 nodes": ["MATCH (n:leaf) DELETE n"],
+    "50 MB and an index": ["CREATE INDEX FOR (n:other) ON (n.number)", LARGE],
+}
+
+
+@pytest.mark.timeout(300)
+def test_large_transactions_of_other_shapes(cluster, writers):
+    leader = cluster.leader()
+    term = leader.raft_status()["term"]
+    with leader.driver() as driver, driver.session() as session:
+        for shape, statements in SHAPES.items():
+            first = len(writers[0].took)
+            with session.begin_transaction() as transaction:
+                for statement in statements:
+                    transaction.run(statement, n=50_000, of=shape, text=TEXT).consume()
+            cluster.wait_applied(120)
+            last = len(writers[0].took)
+            wait_for(lambda: len(writers[0].took) > last, "small writes continue")
+            print(f"\nbeside {shape}:", described(writers[0].took[first:]), end="")
+    for writer in writers:
+        writer.finish()
+    assert leader.raft_status()["term"] == term
+    assert count(leader, "50 MB and an index") == 50_000
+    assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
+    assert equal_sums(cluster)
+
+
 @pytest.mark.timeout(300)
 def test_a_leader_killed_in_the_middle_leaves_all_or_nothing(cluster):
     cluster.leader().write("CREATE (:big {of: 'nobody', number: 0, text: ''})")

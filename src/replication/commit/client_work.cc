@@ -15,9 +15,22 @@ constexpr int kAttemptsBesideLane = 3;
 constexpr uint32_t kLargeCountBits = 20;
 // The caller may be the io role, which has no time to check more than this.
 constexpr size_t kCommitAtOnceBytes = 64 << 10;
-// An upper bound, even on a busy machine.
+// Creating or deleting an entity takes few bytes but much work. More of them make a transaction large.
+constexpr uint64_t kMaxEntitiesOnLane = 20'000;
+// Upper bounds, even on a busy machine.
 constexpr env::Duration kApplyTimePerByte = std::chrono::nanoseconds(200);
+constexpr env::Duration kApplyTimePerChange = std::chrono::microseconds(20);
 constexpr env::Duration kLookWhoLeads = std::chrono::milliseconds(250);
+
+uint64_t entities_changed(const graph::WriteCounters& c) {
+  return c.nodes_created + c.nodes_deleted + c.relationships_created + c.relationships_deleted;
+}
+
+// How long a follower may need to apply a transaction.
+env::Duration apply_time(size_t bytes, const graph::WriteCounters& c) {
+  const uint64_t changes = entities_changed(c) + c.properties_set + c.labels_added + c.labels_removed;
+  return std::max<env::Duration>(bytes * kApplyTimePerByte, changes * kApplyTimePerChange);
+}
 
 // The version on which a client's transaction is to begin. Waiting for it ends when another member leads: the disk of
 // the old leader may hang, and then no version ever comes.
@@ -198,7 +211,10 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
                   } else if (quick) {
                     lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write, done)));
                   } else {
-                    done(result);
+                    done(Error{ErrorCode::kConflict,
+                               fmt::format("the statement ran {} times, and each time others changed data that it had "
+                                           "read; match less, or split it with CALL {{ ... }} IN TRANSACTIONS ({})",
+                                           attempt, result.error().message)});
                   }
                 });
 }
@@ -286,17 +302,16 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
     beside = [this, again, done] { worker_.post([this, again, done] { run_beside_lane(again, done, 1); }); };
   }
   JobCallback deliver_to = deliver(std::move(write), std::move(done));
-  if (change_set.size() > 2 * limits_.part_bytes && board_.format() >= kFormatWithParts) {
+  const bool large = change_set.size() > 2 * limits_.part_bytes || entities_changed(counters) > kMaxEntitiesOnLane;
+  if (large && board_.format() >= kFormatWithParts) {
     graph::ChangeTargets targets(change_set);
     auto deliver_large = [beside, deliver_to](const Result<raft::LogIndex>& result,
                                               const graph::WriteCounters& counters) {
       if (beside != nullptr && !result.ok() && result.error().code == ErrorCode::kConflict) return beside();
       deliver_to(result, counters);
     };
-    if (targets.any_order()) {
-      return commit_large(std::move(transaction), std::move(change_set), std::move(targets), std::move(counters),
-                          std::move(deliver_large));
-    }
+    return commit_large(std::move(transaction), std::move(change_set), std::move(targets), std::move(counters),
+                        std::move(deliver_large));
   }
   lane_.submit(std::make_shared<CommitJob>(std::move(transaction), std::move(change_set), std::move(counters),
                                            std::move(again), std::move(beside), std::move(deliver_to)));
@@ -308,7 +323,7 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
       transaction->leadership()->term << kLargeCountBits | (large_commits_++ & ((1u << kLargeCountBits) - 1));
   auto tell = [this, bytes = change_set.size(), done = std::move(done)](const Result<raft::LogIndex>& result,
                                                                         const graph::WriteCounters& counters) {
-    if (result.ok()) flow_.expect(*result, bytes * kApplyTimePerByte);
+    if (result.ok()) flow_.expect(*result, apply_time(bytes, counters));
     done(result, counters);
   };
   LargeCommit::Surroundings around{lane_, chain_, log_, worker_, limits_.part_bytes};

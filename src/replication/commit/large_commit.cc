@@ -46,6 +46,7 @@ class LargeCommit::LastJob final : public LaneJob {
       return Next::kHandedOn;
     }
     env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is replayed", c.staged_.bytes);
+    const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
     Status replayed = transaction.replay(graph::apply_staged(c.staged_), true);
     if (replayed.ok()) return Next::kFinish;
     return commit_error(std::move(replayed).error());
@@ -67,7 +68,8 @@ LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::uni
       read_set_(transaction_->read_set()),
       validated_(transaction_->base()),
       targets_(std::move(targets)),
-      later_(around_.log, around_.chain, transaction_->base_point()) {
+      later_(around_.log, around_.chain, transaction_->base_point()),
+      on_fork_(targets_.any_order()) {
   staged_.id = id;
   staged_.bytes = change_set_.size();
   staged_.parts = (change_set_.size() + around_.part_bytes - 1) / around_.part_bytes;

@@ -6,7 +6,7 @@
 //   (lane, between the others' work)      (worker)                           (entry: "the parts take effect")
 //
 // The fork already has the transaction's effects, so they are not replayed on the lane: its fork becomes the next
-// version. Where that cannot be done (schema changes by others, a compacted log) the parts are replayed there.
+// version. Where that cannot be done (schema changes, a compacted log) the parts are replayed there.
 
 #include <memory>
 #include <optional>
@@ -68,7 +68,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   LaterChanges later_;
   uint64_t parts_sent_ = 0;
   int rounds_ = 0;
-  bool on_fork_ = true;  // false: the parts are replayed on the lane
+  bool on_fork_;  // false: the parts are replayed on the lane
 };
 
 }  // namespace graft::replication
