@@ -2,6 +2,7 @@
 cluster recovers by itself."""
 
 import pathlib
+import shutil
 import subprocess
 import threading
 import time
@@ -140,12 +141,22 @@ def test_a_full_disk_refuses_writes_and_nothing_else(tmp_path, small_disk):
         count = "MATCH (n:person) RETURN count(n) AS n"
         assert server.query(count) == [{"n": 1000}]
         assert server.query(count, access=neo4j.WRITE_ACCESS) == [{"n": 1000}]
-        server.kill()
-        server.start()
-        wait_for(lambda: server.query(count) == [{"n": 1000}], "reads after a restart on a full disk")
+        for _ in range(3):
+            server.kill()
+            fill(server)  # including the released reserve
+            server.start()
+            wait_for(lambda: server.query(count) == [{"n": 1000}], "reads after a restart on a full disk")
         assert wait_for(lambda: refused(server), "writes are refused after a restart too")
         filler.unlink()
         wait_for(lambda: server.write("CREATE (:person {id: 1001}) RETURN 1 AS one"), "writes go on")
+
+
+def test_a_filling_disk_is_reported_early(tmp_path, small_disk):
+    with Server.standalone(small_disk(tmp_path / "small")) as server:
+        server.wait_serving()
+        (server.directory / "filler").write_bytes(bytes(shutil.disk_usage(server.directory).free - (25 << 20)))
+        wait_for(lambda: "writes are refused below" in server.console(), "the warning")
+        assert not refused(server)
 
 
 def test_a_graph_that_outgrows_its_disk_is_refused_in_time(tmp_path, small_disk):

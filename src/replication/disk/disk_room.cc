@@ -130,8 +130,15 @@ Status DiskRoom::set_reserve(uint64_t bytes) {
   return {};
 }
 
+// A start has to write too, and another program may take all that is released. So each release leaves some for the
+// next.
 void DiskRoom::give_up_reserve() {
-  if (may_hold_room_ && set_reserve(0).ok()) reserved_ = may_hold_room_ = false;
+  constexpr uint64_t kKeptForStarts = 512 << 10;
+  if (!may_hold_room_) return;
+  const auto file = fs_.open(directory_ + "/reserve", env::OpenMode::kCreate);
+  if (!file.ok()) return;
+  const Result<uint64_t> size = (*file)->size();
+  if (size.ok() && (*file)->truncate(std::min(*size / 2, kKeptForStarts)).ok()) reserved_ = may_hold_room_ = false;
 }
 
 void DiskRoom::ran_out() {

@@ -72,15 +72,15 @@ TEST_F(DiskRoomTest, ReserveIsGivenUpWhenThereIsNoneAndTakenAgain) {
   EXPECT_EQ(reserve(), 100'000u);
   disk_.free = 0;
   room_.look(0);
-  EXPECT_EQ(reserve(), 0u);
+  EXPECT_EQ(reserve(), 50'000u);
   disk_.free = 70 * kMegabyte;
   room_.look(0);
-  EXPECT_EQ(reserve(), 0u);
+  EXPECT_EQ(reserve(), 50'000u);
   disk_.free = 1000 * kMegabyte;
   room_.look(0);
   EXPECT_EQ(reserve(), 100'000u);
   room_.ran_out();
-  EXPECT_EQ(reserve(), 0u);
+  EXPECT_EQ(reserve(), 50'000u);
   room_.look(0);
   EXPECT_TRUE(room_.shortage());
   clock_.now += 4s;
