@@ -86,3 +86,14 @@ def test_a_blocked_trace_stops_no_election(cluster):
         cluster.leader().write("CREATE (:Write {name: 'after'})")
         assert first.console() == before
     wait_for(lambda: first.console() != before, "the queued lines are written")
+
+
+def test_a_member_that_cannot_write_its_log_is_not_relied_on(cluster):
+    leader, (stuck, healthy) = cluster.leader(), cluster.followers()
+    with blocked(stuck, "log"):
+        leader.write("CREATE (:Write {name: 'before'})")
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="no majority"):
+            leader.write(f"CALL db.bolt.removeRaftNode({healthy.node_id})")
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="cannot lead"):
+            leader.write(f"CALL db.bolt.transferRaftLeader({stuck.node_id})")
+        leader.write("CREATE (:Write {name: 'after'})")

@@ -176,6 +176,18 @@ def test_a_member_that_has_moved_says_how_to_tell(cluster):
     assert "reason" not in moved.raft_status()
 
 
+def test_a_mistyped_address_is_refused(cluster):
+    leader = cluster.leader()
+    before = leader.raft_nodes()
+    for server in cluster.servers.values():
+        call = f"CALL db.bolt.updateRaftNode({server.node_id}, '{server.host}', {server.address[1]}, 9)"
+        assert "start it there first" in refusal(leader, call)
+    bolt, raft, _ = cluster.ports
+    assert "must differ" in refusal(leader, "CALL db.bolt.addRaftNode(4, '127.0.0.5', 7000, 7000)")
+    assert "address already" in refusal(leader, f"CALL db.bolt.addRaftNode(4, '{leader.host}', {raft}, {bolt})")
+    assert leader.raft_nodes() == before
+
+
 def test_a_lone_server_may_move(tmp_path):
     with Cluster(tmp_path, size=1) as cluster:
         server = cluster.servers[1]

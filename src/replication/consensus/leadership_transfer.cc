@@ -49,11 +49,13 @@ void LeadershipTransfer::request(raft::MemberId to, std::function<void(Status)> 
     if (member->learner || member->promoting)
       return done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} is a learner: it cannot lead", to)});
     // Writes pause during a transfer, so do not start one to a member that would not take over.
-    reports_.listen_for({to}, [this, to, done = std::move(done)](const PeerReports::Silent& silent) {
-      if (silent.empty()) return begin(to, done);
-      done(Error{ErrorCode::kInvalidArgument,
-                 fmt::format("node {} does not answer, so it cannot lead; this node remains the leader", to)});
-    });
+    reports_.listen_for(
+        {to}, keeps_up(), [this, to, done = std::move(done)](const PeerReports::Unavailable& unavailable) {
+          if (unavailable.empty()) return begin(to, done);
+          done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} does not answer or cannot keep its log up to "
+                                                              "date, so it cannot lead; this node remains the leader",
+                                                              to)});
+        });
   });
 }
 
@@ -98,6 +100,14 @@ raft::MemberId LeadershipTransfer::best_successor() const {
     best_rank = rank;
   }
   return best;
+}
+
+PeerReports::Ready LeadershipTransfer::keeps_up() const {
+  return [this, commit = driver_.status().commit](raft::MemberId id) {
+    if (!driver_.leads()) return true;  // the caller's next step fails for that reason
+    const auto stored = [&](const raft::Progress& progress) { return progress.id == id && progress.match >= commit; };
+    return !admission_.is_short(id, clock_.monotonic()) && std::ranges::any_of(driver_.status().progress, stored);
+  };
 }
 
 // ---- the transfer

@@ -37,6 +37,8 @@ class LeadershipTransfer {
   void on_tick(const raft::RaftStatus& status);
   void on_raft_state() { advance(); }
   void abandon(const Error& error) { end(error); }
+  // Tests whether a member has disk space and has stored everything that is committed at this call.
+  PeerReports::Ready keeps_up() const;
   bool under_way() const { return transfer_.has_value(); }
 
  private:

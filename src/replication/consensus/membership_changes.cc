@@ -30,9 +30,11 @@ Error change_in_flight_error() {
 }
 
 Status check_free_address(const graph::GraphView& view, const Member& member) {
+  if (member.bolt_port == member.bolt_raft_port)
+    return Error{ErrorCode::kInvalidArgument, "bolt_port and bolt_raft_port must differ"};
+  const auto wanted = [&](uint16_t port) { return port == member.bolt_port || port == member.bolt_raft_port; };
   for (const Member& other : members_of(view)) {
-    if (other.id != member.id && other.ip == member.ip &&
-        (other.bolt_raft_port == member.bolt_raft_port || other.bolt_port == member.bolt_port)) {
+    if (other.id != member.id && other.ip == member.ip && (wanted(other.bolt_port) || wanted(other.bolt_raft_port))) {
       return Error{ErrorCode::kInvalidArgument, fmt::format("{} has this address already", describe(other))};
     }
   }
@@ -179,11 +181,12 @@ void MembershipChanges::remove(raft::MemberId id, bool force, Done done) {
   role_.post([this, id, done, remove] {
     std::vector<raft::MemberId> others = driver_.configuration().voters;
     std::erase(others, id);
-    reports_.listen_for(std::move(others), [this, id, done, remove](const PeerReports::Silent& silent) {
-      Status enough = check_majority_without(id, silent);
-      if (!enough.ok()) return done(std::move(enough));
-      remove();
-    });
+    reports_.listen_for(std::move(others), transfer_.keeps_up(),
+                        [this, id, done, remove](const PeerReports::Unavailable& unavailable) {
+                          Status enough = check_majority_without(id, unavailable);
+                          if (!enough.ok()) return done(std::move(enough));
+                          remove();
+                        });
   });
 }
 
@@ -196,18 +199,19 @@ void MembershipChanges::remove_other(raft::MemberId id, Done done) {
   submit_change(std::move(remove), ConfigurationChange{raft::ChangeKind::kRemove, id}, std::move(done));
 }
 
-Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerReports::Silent& silent) const {
+Status MembershipChanges::check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const {
   std::vector<raft::MemberId> left = driver_.configuration().voters;
   if (std::erase(left, id) == 0) return {};  // a learner
   std::vector<raft::MemberId> missed;
   for (raft::MemberId voter : left) {
-    if (std::ranges::find(silent, voter) != silent.end()) missed.push_back(voter);
+    if (std::ranges::find(unavailable, voter) != unavailable.end()) missed.push_back(voter);
   }
   if ((left.size() - missed.size()) * 2 > left.size()) return {};
   return Error{
       ErrorCode::kInvalidArgument,
       fmt::format(
-          "without node {0} there would be no majority: of the {1} voters left {2} would not answer (node {3}), "
+          "without node {0} there would be no majority: of the {1} voters left {2} would not answer or could not write "
+          "(node {3}), "
           "and nothing could be written any more. Bring node {3} back, or remove it first: "
           "CALL db.bolt.removeRaftNode({4}). CALL db.bolt.removeRaftNode({0}, true) removes it without this check",
           id, left.size(), missed.size(), fmt::join(missed, ", "), missed.empty() ? 0 : missed.front())};
@@ -251,7 +255,13 @@ void MembershipChanges::change_address(Member member, Done done) {
     set_member(transaction, *known);
     return {};
   };
-  submit_change(std::move(change), std::nullopt, std::move(done));
+  // A wrong address would cut the member off, perhaps with the majority that the correction needs.
+  role_.post([this, member, change = std::move(change), done = std::move(done)] {
+    if (!driver_.leads() || directory_.members().size() == 1) return submit_change(change, std::nullopt, done);
+    directory_.check_address(member, [this, change, done](const Status& there) {
+      there.ok() ? submit_change(change, std::nullopt, done) : done(there);
+    });
+  });
 }
 
 // ---- registration

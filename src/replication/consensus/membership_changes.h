@@ -43,7 +43,7 @@ class MembershipChanges {
   bool last_change_settled() const;
   void submit_change(SystemJob::Work work, std::optional<ConfigurationChange> change, Done done);
   void try_change(SystemJob::Work work, std::optional<ConfigurationChange> change, env::Duration deadline, Done done);
-  Status check_majority_without(raft::MemberId id, const PeerReports::Silent& silent) const;
+  Status check_majority_without(raft::MemberId id, const PeerReports::Unavailable& unavailable) const;
   void remove_self(bool force, Done done);
   void remove_other(raft::MemberId id, Done done);
   void promote(raft::MemberId id);

@@ -196,6 +196,19 @@ void PeerDirectory::identify(const Member& sender, Identified done) {
                        [this, name = address.to_string()](const Result<std::string>& key) { checked(name, key); });
 }
 
+void PeerDirectory::check_address(const Member& moved, std::function<void(Status)> done) {
+  GRAFT_CHECK(role_.is_current());
+  const std::optional<Member> record = find(moved.id);
+  if (!record || record->incarnation.empty()) return done({});
+  const env::Address address{moved.ip, moved.bolt_raft_port};
+  transport_->find_key(address, [record, address, done = std::move(done)](const Result<std::string>& key) {
+    if (key.ok() && *key == record->incarnation) return done({});
+    done(Error{ErrorCode::kInvalidArgument,
+               fmt::format("node {} does not answer at {} ({}); start it there first", record->id, address.to_string(),
+                           key.ok() ? "another node does" : key.error().message)});
+  });
+}
+
 void PeerDirectory::checked(const std::string& address, const Result<std::string>& key) {
   const auto checks = checks_.extract(address);
   for (const Check& check : checks.mapped()) {

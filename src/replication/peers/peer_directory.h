@@ -43,6 +43,8 @@ class PeerDirectory {
   // key listens at the recorded address. So a node that was added is known before it has registered.
   using Identified = std::function<void(const std::optional<Member>& record)>;
   void identify(const Member& sender, Identified done);
+  // kInvalidArgument if a key is recorded for this id, and no node with that key listens at the given Raft address.
+  void check_address(const Member& moved, std::function<void(Status)> done);
   // Answers a node that asks how to start, once this member has founded or joined.
   ProbeAnswer answer_probe(raft::MemberId asker, bool identified) const;
   // For a cluster that predates member keys: all keys, once known. See docs/adr/0013-members-and-keys.md

@@ -22,13 +22,15 @@ class PeerReports {
   const std::map<raft::MemberId, raft::LogIndex>& applied() const { return applied_; }
   env::Duration silence_of(raft::MemberId id) const;
 
-  // Calls back once each listed member (except this one) has been heard from since the call. On timeout, passes the
-  // silent ones.
-  using Silent = std::vector<raft::MemberId>;
-  void listen_for(std::vector<raft::MemberId> ids, std::function<void(const Silent&)> done);
+  // Calls back once each listed member (except this one) has been heard from since the call and is ready. On
+  // timeout, passes the others.
+  using Unavailable = std::vector<raft::MemberId>;
+  using Ready = std::function<bool(raft::MemberId)>;
+  void listen_for(std::vector<raft::MemberId> ids, Ready ready, std::function<void(const Unavailable&)> done);
 
  private:
-  void listen_on(std::vector<raft::MemberId> ids, env::Duration since, std::function<void(const Silent&)> done);
+  void listen_on(std::vector<raft::MemberId> ids, Ready ready, env::Duration since,
+                 std::function<void(const Unavailable&)> done);
 
   const raft::MemberId self_;
   const env::Duration interval_;
