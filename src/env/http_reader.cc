@@ -16,6 +16,7 @@ struct HttpReader::Parser : http::request_parser<http::string_body> {
     header_limit(kMaxHeadBytes);
     body_limit(kMaxBodyBytes);
   }
+  size_t head_bytes = 0;  // Beast's limit misses a head that arrives line by line
 };
 
 HttpReader::HttpReader() = default;
@@ -24,27 +25,41 @@ HttpReader::~HttpReader() = default;
 HttpReader::State HttpReader::feed(std::string* in) {
   if (parser_ == nullptr || done_) parser_ = std::make_unique<Parser>();
   done_ = false;
-  if (put(in) == State::kRefused) return State::kRefused;
+  std::string_view rest = *in;
+  if (put(&rest) == State::kRefused) return State::kRefused;
+  parser_->head_bytes += in->size() - rest.size();
+  if (parser_->head_bytes > kMaxHeadBytes) return refuse(431);
+  in->erase(0, in->size() - rest.size());
   done_ = parser_->is_header_done();
   return done_ ? State::kDone : State::kWaiting;
 }
 
 HttpReader::State HttpReader::feed_body(std::string* in) {
   parser_->eager(true);
-  while (!parser_->is_done() && !in->empty()) {
-    const size_t before = in->size();
-    if (put(in) == State::kRefused) return State::kRefused;
-    if (in->size() == before) break;
+  std::string_view rest = *in;
+  while (!parser_->is_done() && !rest.empty()) {
+    const size_t before = rest.size();
+    if (put(&rest) == State::kRefused) return State::kRefused;
+    if (rest.size() == before) break;
   }
+  in->erase(0, in->size() - rest.size());
   return parser_->is_done() ? State::kDone : State::kWaiting;
 }
 
-HttpReader::State HttpReader::put(std::string* in) {
+// Beast does not limit chunk headers or trailers, but it only consumes them whole. Limiting what it sees limits them.
+HttpReader::State HttpReader::put(std::string_view* in) {
   if (in->empty()) return State::kWaiting;
+  const std::string_view window = in->substr(0, kMaxHeadBytes);
   SystemError error;
-  in->erase(0, parser_->put(asio::buffer(*in), error));
-  if (!error || error == http::error::need_more) return State::kWaiting;
-  refusal_ = error == http::error::header_limit ? 431 : error == http::error::body_limit ? 413 : 400;
+  const size_t taken = parser_->put(asio::buffer(window.data(), window.size()), error);
+  in->remove_prefix(taken);
+  if (error && error != http::error::need_more)
+    return refuse(error == http::error::header_limit ? 431 : error == http::error::body_limit ? 413 : 400);
+  return taken == 0 && window.size() == kMaxHeadBytes ? refuse(431) : State::kWaiting;
+}
+
+HttpReader::State HttpReader::refuse(int status) {
+  refusal_ = status;
   return State::kRefused;
 }
 

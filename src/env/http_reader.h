@@ -10,7 +10,7 @@ namespace graft::env {
 // connection whose request has an unread body must be closed after the answer.
 class HttpReader {
  public:
-  static constexpr uint32_t kMaxHeadBytes = 16 << 10;
+  static constexpr uint32_t kMaxHeadBytes = 16 << 10;  // also for each chunk header, and for the trailers
   static constexpr uint64_t kMaxBodyBytes = 64 << 20;
   enum class State { kWaiting, kDone, kRefused };
 
@@ -37,7 +37,8 @@ class HttpReader {
 
  private:
   struct Parser;
-  State put(std::string* in);
+  State put(std::string_view* in);
+  State refuse(int status);
   std::unique_ptr<Parser> parser_;
   bool done_ = false;
   int refusal_ = 0;

@@ -26,6 +26,7 @@ namespace websocket = beast::websocket;
 constexpr Duration kHandshakeTime = std::chrono::seconds(5);  // opening and closing
 constexpr size_t kReadBytes = 16 << 10;
 constexpr size_t kMaxWaiting = 256 << 10;  // bytes received that Beast has not taken yet
+constexpr size_t kMaxUnsentPongs = 4096;
 
 // The stream that Beast reads and writes: received bytes, and the connection's queue. io thread only.
 class Wire {
@@ -153,6 +154,7 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
     hold_back();
   }
   void sent(ConnectionHandler& handler) {
+    unsent_pongs_ = 0;
     if (unsent_ == 0) handler.on_sent();
   }
   void ended() {
@@ -184,7 +186,10 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
     }
     head_.append(bytes);
     SystemError error;
-    head_.erase(0, parser_->put(asio::buffer(head_), error));
+    const size_t taken = parser_->put(asio::buffer(head_), error);
+    head_.erase(0, taken);
+    head_bytes_ += taken;
+    if (head_bytes_ > HttpReader::kMaxHeadBytes) return explain(false);
     if (error == beast::http::error::need_more) return;
     if (!error && websocket::is_upgrade(parser_->get())) return upgrade();
     explain(!error);
@@ -200,6 +205,12 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
     socket_->read_message_max(0);  // Bolt has its own limits, and messages are passed on in pieces
     socket_->auto_fragment(false);
     socket_->binary(true);
+    // Beast answers every ping, even if the client reads nothing.
+    socket_->control_callback([weak = weak_from_this()](websocket::frame_type type, beast::string_view) {
+      const auto self = weak.lock();
+      if (self != nullptr && type == websocket::frame_type::ping && ++self->unsent_pongs_ == kMaxUnsentPongs)
+        self->abort();
+    });
     socket_->async_accept(parser_->get(), then([](ClientStream& self, const SystemError& error, size_t) {
                             if (error) return self.connection_->close();
                             self.open_ = true;
@@ -282,6 +293,8 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
   // io thread only.
   std::weak_ptr<ConnectionHandler> handler_;
   std::string head_;
+  size_t head_bytes_ = 0;  // Beast's limit misses a head that arrives line by line
+  size_t unsent_pongs_ = 0;
   std::unique_ptr<Parser> parser_;
   std::optional<websocket::stream<Wire, false>> socket_;  // false: no compression
   std::vector<char> buffer_;

@@ -30,6 +30,13 @@ std::string_view reason_of(int status) {
   }
 }
 
+std::string refusal_text(int status) {
+  if (status == 413) return fmt::format("A request's body may have {} MB.\n", env::HttpReader::kMaxBodyBytes >> 20);
+  if (status != 431) return "This is not a request that this server understands.\n";
+  return fmt::format("A request's head, each chunk header and the trailers may have {} kB each.\n",
+                     env::HttpReader::kMaxHeadBytes >> 10);
+}
+
 // length: the header that tells where the body ends.
 std::string head_of(const HttpAnswer& answer, bool keeps_alive, const std::string& length) {
   std::string out =
@@ -119,10 +126,7 @@ void HttpConnection::start_answer() {
 }
 
 void HttpConnection::refuse() {
-  const HttpAnswer answer{reader_.refusal(), "text/plain; charset=utf-8",
-                          reader_.refusal() == 413
-                              ? fmt::format("A request's body may have {} MB.\n", env::HttpReader::kMaxBodyBytes >> 20)
-                              : "This is not a request that this server understands.\n"};
+  const HttpAnswer answer{reader_.refusal(), "text/plain; charset=utf-8", refusal_text(reader_.refusal())};
   connection_->send(head_of(answer, false, length_of(answer)) + answer.body);
   close();
 }
