@@ -87,6 +87,8 @@ std::string host_of_header(std::string_view header) {
   const std::string_view host = header.substr(0, v6 ? header.find(']') + 1 : header.find(':'));
   const std::string_view bare = v6 && !host.empty() ? host.substr(1, host.size() - 2) : host;
   const bool zone = bare.find('%') != std::string_view::npos;  // is_host accepts anything after it
+  const std::string_view port = header.substr(host.size());
+  if (!port.empty() && (port[0] != ':' || port.find_first_not_of("0123456789", 1) != std::string_view::npos)) return {};
   return is_host(bare) && !zone ? std::string(host) : std::string();
 }
 

@@ -67,15 +67,16 @@ env::Duration HttpConnection::idle(env::Duration now) const {
 
 void HttpConnection::on_data(std::string_view bytes) {
   if (over_) return;
-  in_.append(bytes);
   if (reading_body_) active_ = services_->clock.monotonic();
-  serve();
+  run_or_abort(*this, [&] {
+    in_.append(bytes);
+    serve();
+  });
 }
 
 void HttpConnection::on_sent() {
   active_ = services_->clock.monotonic();
-  if (responder_ != nullptr && !over_) return responder_->on_sent();
-  serve();
+  if (!over_) run_or_abort(*this, [&] { responder_ != nullptr ? responder_->on_sent() : serve(); });
 }
 
 void HttpConnection::on_closed(const Error&) {
@@ -136,7 +137,7 @@ void HttpConnection::read_body() {
   reading_body_ = true;
   services_->io.post([weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self != nullptr && !self->over_) self->serve();
+    if (self != nullptr && !self->over_) run_or_abort(*self, [&] { self->serve(); });
   });
 }
 
@@ -171,7 +172,7 @@ void HttpConnection::answered() {
     self->responder_.reset();
     self->body_memory_.resize(0);
     self->active_ = self->services_->clock.monotonic();
-    self->stays_ ? self->serve() : self->close();
+    run_or_abort(*self, [&] { self->stays_ ? self->serve() : self->close(); });
   });
 }
 

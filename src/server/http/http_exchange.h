@@ -3,10 +3,14 @@
 // HTTP responses. A response is either immediate, or comes from a responder that reads the request body, waits, and
 // streams its output. All on the io role.
 
+#include <exception>
 #include <memory>
 #include <string>
 
 #include "base/result.h"
+#include "env/memory_shortage.h"
+#include "env/printable.h"
+#include "env/trace_limited.h"
 
 namespace graft::server {
 
@@ -31,6 +35,21 @@ class HttpReply {
   virtual size_t unsent_bytes() const = 0;
   virtual std::string peer() const = 0;  // "address:port"
 };
+
+// Runs work for one connection. If it throws or runs out of memory, aborts that connection and returns false.
+template <class Work>
+bool run_or_abort(HttpReply& reply, Work&& work) {
+  try {
+    const env::Expendable expendable;
+    work();
+    return true;
+  } catch (const std::exception& e) {
+    env::trace_limited(env::TraceLevel::kWarning, "http", "{}: closing: {}", reply.peer(),
+                       env::printable(e.what(), 200));
+    reply.abort();
+    return false;
+  }
+}
 
 // Destroyed when the response is complete or the client disconnects.
 class HttpResponder {

@@ -80,9 +80,7 @@ void QueryExchange::take_transaction() {
 }
 
 void QueryExchange::listen() {
-  client().set_listener([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->pump();
-  });
+  client().set_listener([weak = weak_from_this()] { resume(weak, [](QueryExchange& self) { self.pump(); }); });
 }
 
 void QueryExchange::ask(Step step, std::string_view name, const graph::List& fields) {

@@ -55,6 +55,13 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   using Kind = QueryRoute::Kind;
   enum class Step : uint8_t { kHello, kLogon, kBegin, kRun, kPull, kEnd };  // the request that a reply belongs to
 
+  // The entry point for tasks on the io role. Does nothing if the exchange has ended.
+  template <class Work>
+  static void resume(const std::weak_ptr<QueryExchange>& weak, Work work) {
+    const auto self = weak.lock();
+    if (self != nullptr && !self->over_ && !run_or_abort(self->reply_, [&] { work(*self); })) self->over_ = true;
+  }
+
   void log_in();
   void take_transaction();
   void listen();

@@ -13,7 +13,8 @@ namespace {
 using nlohmann::ordered_json;
 
 HttpAnswer json_answer(int status, const ordered_json& document) {
-  return {status, "application/json", document.dump() + "\n", "Cache-Control: no-store\r\n"};
+  return {status, "application/json", document.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n",
+          "Cache-Control: no-store\r\n"};
 }
 
 bool wants_document(const env::HttpReader& request) {
