@@ -445,26 +445,31 @@ class Decoder {
            in_range(nanos, 0, kNanosPerSecond - 1);
   }
 
+  // The year range applies to local time, so an instant may lie outside it by as much as its offset.
+  static bool valid_in_some_zone(int64_t seconds, int64_t nanos) {
+    return valid_moment(seconds < 0 ? seconds + kLongestOffset : seconds - kLongestOffset, nanos);
+  }
+
   static Result<Value> offset_date_time(bool utc, const std::vector<PackItem>& f) {
-    if (f.size() != 3 || !integers(f, 3) || !valid_moment(f[0].integer, f[1].integer) ||
+    if (f.size() != 3 || !integers(f, 3) || !valid_in_some_zone(f[0].integer, f[1].integer) ||
         !in_range(f[2].integer, -kLongestOffset, kLongestOffset)) {
       return bad_temporal();
     }
     const auto offset = static_cast<int32_t>(f[2].integer);
-    if (utc && !valid_moment(f[0].integer + offset, 0)) return bad_temporal();
+    if (!valid_moment(f[0].integer + (utc ? offset : 0), 0)) return bad_temporal();
     const int64_t seconds = utc ? f[0].integer : f[0].integer - offset;
     return Value::date_time({seconds, static_cast<int32_t>(f[1].integer), offset, ""});
   }
 
   static Result<Value> zoned_date_time(bool utc, const std::vector<PackItem>& f) {
     if (f.size() != 3 || !integers(f, 2) || f[2].type != PackType::kString ||
-        !valid_moment(f[0].integer, f[1].integer)) {
+        !valid_in_some_zone(f[0].integer, f[1].integer)) {
       return bad_temporal();
     }
     const std::optional<int32_t> offset = utc ? cypher::named_offset_at_instant(f[2].text, f[0].integer)
                                               : cypher::named_offset_at_local(f[2].text, f[0].integer);
     if (!offset) return malformed("A date-time names a time zone that is not known here.");
-    if (utc && !valid_moment(f[0].integer + *offset, 0)) return bad_temporal();
+    if (!valid_moment(f[0].integer + (utc ? *offset : 0), 0)) return bad_temporal();
     const int64_t seconds = utc ? f[0].integer : f[0].integer - *offset;
     return Value::date_time({seconds, static_cast<int32_t>(f[1].integer), *offset, std::string(f[2].text)});
   }
