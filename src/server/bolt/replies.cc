@@ -52,6 +52,18 @@ constexpr StatusRow kStatusRows[] = {
 
 void append(const std::string& message, std::string* out) { append_message(message, out); }
 
+// Replaces each byte that is not part of a valid character with U+FFFD.
+std::string repaired_utf8(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    size_t length = 1;
+    while (length <= 4 && !is_valid_utf8(text.substr(0, length))) ++length;
+    out += length <= 4 ? text.substr(0, length) : "\xEF\xBF\xBD";
+    text.remove_prefix(length <= 4 ? length : 1);
+  }
+  return out;
+}
+
 std::string_view classification(std::string_view status) {
   if (status.starts_with("Neo.ClientError")) return "CLIENT_ERROR";
   if (status.starts_with("Neo.TransientError")) return "TRANSIENT_ERROR";
@@ -166,23 +178,31 @@ void append_success(const graph::Map& metadata, std::string* out) {
   append(message, out);
 }
 
+std::string failure_text(std::string_view message) {
+  constexpr size_t kBytesAtEachEnd = 8 << 10;
+  if (message.size() <= 2 * kBytesAtEachEnd) return repaired_utf8(message);
+  return repaired_utf8(message.substr(0, kBytesAtEachEnd)) + " [...] " +
+         repaired_utf8(message.substr(message.size() - kBytesAtEachEnd));
+}
+
 void append_failure(const Error& error, BoltVersion version, std::string* out) {
   std::string message;
   PackWriter writer(&message);
+  const std::string text = failure_text(error.message);
   const std::string_view status = neo4j_status(error.code);
   writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kFailure));
   if (!version.has_gql_failures()) {
     writer.map_header(2);
     writer.entry("code", status);
-    writer.entry("message", error.message);
+    writer.entry("message", text);
     return append(message, out);
   }
   const GqlStatus gql = gql_status(error.code);
-  const Place place = place_of(error.message);
+  const Place place = place_of(text);
   const CauseRow* cause = cause_of(place, gql);
   writer.map_header(cause == nullptr ? 5 : 6);
   writer.entry("neo4j_code", status);
-  writer.entry("message", error.message);
+  writer.entry("message", text);
   write_status(&writer, gql, place);
   write_diagnostics(&writer, place, classification(status));
   if (cause != nullptr) {

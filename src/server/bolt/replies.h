@@ -20,6 +20,10 @@ void append_success(const graph::Map& metadata, std::string* out);
 void append_failure(const Error& error, BoltVersion version, std::string* out);
 void append_ignored(std::string* out);
 
+// An error message as clients get it. Messages quote client input, so this repairs invalid UTF-8 and cuts the middle
+// out of a long one.
+std::string failure_text(std::string_view message);
+
 // The GQL status of an error code.
 struct GqlStatus {
   std::string_view code;         // five characters

@@ -61,7 +61,7 @@ Value plan(const Value& bolt) {
 }
 
 Map error_of(std::string_view code, std::string_view message) {
-  return {{"code", Value::string(code)}, {"message", Value::string(message)}};
+  return {{"code", Value::string(code)}, {"message", Value::string(failure_text(message))}};
 }
 
 }  // namespace
