@@ -286,6 +286,14 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
   return build(head.tag, fields, version);
 }
 
+Status check_before_login(std::string_view message, BoltVersion version) {
+  const MessageShape* shape = shape_of(PackReader(message).next().tag, version);
+  if (shape == nullptr) return {};  // decode_request says what is wrong
+  if (shape->tag == kHello || shape->tag == kLogon || shape->tag == kGoodbye) return {};
+  return invalid(fmt::format("{} is not expected before login: send {} first.", shape->name,
+                             version.has_logon() ? "HELLO and LOGON" : "HELLO"));
+}
+
 bool has_secret(const Request& request) {
   if (const auto* run = std::get_if<RunRequest>(&request)) return run->secrets != nullptr;
   return std::holds_alternative<HelloRequest>(request) || std::holds_alternative<LogonRequest>(request);

@@ -86,6 +86,9 @@ std::string_view request_name(const Request& request);
 // Errors (kRequestInvalid): malformed bytes, an unknown message, a field of the wrong type.
 Result<Request> decode_request(std::string_view message, BoltVersion version);
 
+// Refuses a request that needs a login by its tag alone, so that strangers cannot make the server decode a statement.
+Status check_before_login(std::string_view message, BoltVersion version);
+
 // Whether the request contains a password.
 bool has_secret(const Request& request);
 

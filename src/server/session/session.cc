@@ -113,7 +113,13 @@ void Session::handle(std::string message) {
       (state_ == State::kFailed || channel_.resets_waiting() > 0))
     return channel_.ignore();
   if (state_ == State::kOnLeader && !is_reset(message) && !is_goodbye(message)) return ask_leader(std::move(message));
-  if (!logged_in) note_login(message);
+  if (!logged_in) {
+    if (const Status allowed = check_before_login(message, channel_.version()); !allowed.ok()) {
+      wipe(&message);
+      return fail_and_close(allowed.error());
+    }
+    note_login(message);
+  }
   if (logged_in && !routes_itself_) keep_for_leader(message);
   if (message.size() <= kLongMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
