@@ -62,6 +62,12 @@ void RemoteBoltClient::hang_up() {
   if (const auto connection = std::exchange(connection_, nullptr)) connection->abort();
 }
 
+void RemoteBoltClient::pause_reading(bool pause) {
+  if (std::exchange(paused_, pause) == pause) return;
+  last_heard_ = clock_.monotonic();
+  pause ? connection_->pause_reading() : connection_->resume_reading();
+}
+
 void RemoteBoltClient::on_data(std::string_view bytes) {
   if (connection_ == nullptr) return;
   last_heard_ = clock_.monotonic();

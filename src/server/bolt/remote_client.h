@@ -38,9 +38,11 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   // No callback follows.
   void hang_up();
   bool has_ended() const { return connection_ == nullptr; }
-  void pause_reading(bool pause) { pause ? connection_->pause_reading() : connection_->resume_reading(); }
-  // How long the peer has been silent while a reply is pending.
-  env::Duration silence(env::Duration now) const { return answers_.empty() ? env::Duration(0) : now - last_heard_; }
+  void pause_reading(bool pause);
+  // How long the peer has been silent while a reply is pending and reading is not paused.
+  env::Duration silence(env::Duration now) const {
+    return answers_.empty() || paused_ ? env::Duration(0) : now - last_heard_;
+  }
 
  private:
   void on_data(std::string_view bytes) override;
@@ -57,6 +59,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   MessageReader reader_;
   std::deque<Answered> answers_;  // awaited, in order
   env::Duration last_heard_{0};
+  bool paused_ = false;
 };
 
 }  // namespace graft::server
