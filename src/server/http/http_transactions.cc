@@ -3,16 +3,29 @@
 #include <fmt/format.h>
 #include <openssl/crypto.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace graft::server {
 
-Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string login, std::string database,
+Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user, std::string login,
+                                                               std::string database,
                                                                std::unique_ptr<LocalBoltClient> client) {
-  if (open_.size() >= kMost)
-    return Error{ErrorCode::kOverloaded, fmt::format("{} transactions are open over HTTP already. Try again.", kMost)};
+  if (open_.size() >= kMaxOpen)
+    return Error{ErrorCode::kOverloaded,
+                 fmt::format("{} transactions are open over HTTP already. Try again.", kMaxOpen)};
+  if (open_.size() >= kMaxOpen - kReserved) {
+    const auto own = std::ranges::count_if(open_, [&](const auto& entry) { return entry.second->user == user; });
+    if (std::cmp_greater_equal(own, kFew)) {
+      return Error{ErrorCode::kOverloaded,
+                   fmt::format("You have {} transactions open over HTTP, and the last {} of {} are reserved for other "
+                               "users. Commit or roll back some, and try again.",
+                               own, kReserved, kMaxOpen)};
+    }
+  }
   auto made = std::make_shared<HttpTransaction>();
   made->id = fmt::format("{:016x}{:016x}", random_.next(), random_.next());
+  made->user = std::move(user);
   made->login = std::move(login);
   made->database = std::move(database);
   made->client = std::move(client);

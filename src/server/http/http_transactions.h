@@ -16,6 +16,7 @@ namespace graft::server {
 
 struct HttpTransaction {
   std::string id;
+  std::string user;
   std::string login;  // a digest of the client's credentials
   std::string database;
   std::unique_ptr<LocalBoltClient> client;
@@ -26,13 +27,15 @@ struct HttpTransaction {
 class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
  public:
   static constexpr env::Duration kLongestIdle = std::chrono::seconds(60);
-  static constexpr size_t kMost = 1000;
+  static constexpr size_t kMaxOpen = 1000;
+  // The last places are reserved for users who have only a few transactions open.
+  static constexpr size_t kReserved = 100, kFew = 10;
 
   HttpTransactions(env::TaskRunner& io, const env::Clock& clock, env::Random& random)
       : io_(io), clock_(clock), random_(random) {}
 
   // Creates a transaction, marked busy. kOverloaded: too many are open.
-  Result<std::shared_ptr<HttpTransaction>> add(std::string login, std::string database,
+  Result<std::shared_ptr<HttpTransaction>> add(std::string user, std::string login, std::string database,
                                                std::unique_ptr<LocalBoltClient> client);
   // Marks it busy. kTransactionNotFound: unknown, or owned by another client. kRequestInvalid: already busy.
   Result<std::shared_ptr<HttpTransaction>> take(const std::string& id, const std::string& login,

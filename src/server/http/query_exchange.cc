@@ -63,6 +63,7 @@ void QueryExchange::log_in() {
   const Result<graph::Map> login = read_authorization(head_.authorization);
   wipe(&head_.authorization);
   if (!login.ok()) return fail(login.error());
+  user_ = text_in(*login, "principal");
   client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer());
   listen();
   ask(Step::kHello, "HELLO", {Value::map({{"user_agent", Value::string(head_.user_agent)}})});
@@ -187,7 +188,7 @@ bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
     case Step::kRun: return true;
     case Step::kLogon: reply_.read_body(); return true;
     case Step::kBegin: {
-      auto made = services_.transactions->add(login_, head_.route.database, std::move(client_));
+      auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_));
       if (!made.ok()) {
         fail(made.error());
         return false;

@@ -80,6 +80,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   const QueryApiServices& services_;
   QueryHead head_;
   const std::string login_;  // a digest of the authorization
+  std::string user_;         // set by log_in()
   HttpReply& reply_;
   std::unique_ptr<LocalBoltClient> client_;       // until it belongs to a transaction
   std::shared_ptr<HttpTransaction> transaction_;  // marked busy by this exchange
