@@ -1,6 +1,7 @@
 #include "server/bolt/local_client.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "base/check.h"
@@ -14,6 +15,7 @@ namespace {
 // Magic, and 5.4 as the only proposal: the last version whose notifications and failures have no GQL statuses.
 constexpr std::string_view kHandshake{"\x60\x60\xB0\x17\0\0\x04\x05\0\0\0\0\0\0\0\0\0\0\0\0", 20};
 constexpr size_t kHandshakeAnswer = 4;
+constexpr size_t kBytesPerDelivery = 256 << 10;
 
 }  // namespace
 
@@ -26,23 +28,16 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   void open(const Accept& accept) {
     handler_ = accept(shared_from_this());
     ended_ = handler_ == nullptr;
-    requests_ = kHandshake;
+    ask(std::string(kHandshake));
   }
   void set_listener(std::function<void()> listener) {
     listener_ = std::move(listener);
     if (!answers_.empty() || ended_) notify();
   }
 
-  void ask(std::string message) {
-    append_message(message, &requests_);
-    wipe(&message);
-    if (std::exchange(asking_, true)) return;
-    io_.post([self = shared_from_this()] {
-      self->asking_ = false;
-      std::string requests = std::exchange(self->requests_, {});
-      if (const auto handler = self->handler_) handler->on_data(requests);
-      wipe(&requests);  // a password may be among them
-    });
+  void ask(std::string request) {
+    if (requests_.empty()) deliver_later();
+    requests_.push_back(std::move(request));
   }
   std::string take() {
     std::string answers = std::exchange(answers_, {});
@@ -83,6 +78,23 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   std::string peer() const override { return peer_; }
 
  private:
+  void deliver_later() {
+    io_.post([self = shared_from_this()] { self->deliver(); });
+  }
+  // Hands a long request over in pieces, so that other clients are served in between.
+  void deliver() {
+    while (!requests_.empty()) {
+      std::string& request = requests_.front();
+      const size_t size = std::min(request.size() - delivered_, kBytesPerDelivery);
+      if (const auto handler = handler_) handler->on_data({request.data() + delivered_, size});
+      wipe(request.data() + delivered_, size);  // it may hold a password
+      delivered_ += size;
+      if (delivered_ < request.size()) return deliver_later();
+      delivered_ = 0;
+      requests_.pop_front();
+    }
+  }
+
   void notify() {
     if (listener_ == nullptr || std::exchange(notifying_, true)) return;
     io_.post([self = shared_from_this()] {
@@ -95,10 +107,12 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   const std::string peer_;
   std::shared_ptr<env::ConnectionHandler> handler_;
   std::function<void()> listener_;
-  std::string requests_, answers_;
+  std::deque<std::string> requests_;
+  size_t delivered_ = 0;  // bytes of the first request
+  std::string answers_;
   size_t unread_ = 0;   // bytes taken, and not read yet
   size_t skipped_ = 0;  // of the handshake's answer
-  bool asking_ = false, notifying_ = false, ended_ = false;
+  bool notifying_ = false, ended_ = false;
 };
 
 LocalBoltClient::LocalBoltClient(env::TaskRunner& io, const Accept& accept, std::string peer)
@@ -108,10 +122,16 @@ LocalBoltClient::LocalBoltClient(env::TaskRunner& io, const Accept& accept, std:
 
 LocalBoltClient::~LocalBoltClient() { wire_->hang_up(); }
 
-void LocalBoltClient::set_listener(std::function<void()> on_answers) { wire_->set_listener(std::move(on_answers)); }
-void LocalBoltClient::ask(std::string_view name, const graph::List& fields) {
-  wire_->ask(encode_request(name, fields));
+std::string LocalBoltClient::request(std::string_view name, const graph::List& fields) {
+  std::string message = encode_request(name, fields), framed;
+  framed.reserve(message.size() + message.size() / 1024 + 4);  // growing would leave copies of a password behind
+  append_message(message, &framed);
+  wipe(message.data(), message.size());
+  return framed;
 }
+
+void LocalBoltClient::set_listener(std::function<void()> on_answers) { wire_->set_listener(std::move(on_answers)); }
+void LocalBoltClient::ask(std::string request) { wire_->ask(std::move(request)); }
 std::string LocalBoltClient::take_answers() { return wire_->take(); }
 void LocalBoltClient::read_on() { wire_->read_on(); }
 bool LocalBoltClient::has_ended() const { return wire_->has_ended(); }

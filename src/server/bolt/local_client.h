@@ -27,8 +27,10 @@ class LocalBoltClient {
 
   // Called when replies arrive or the session disconnects. Never called from within a method of this class.
   void set_listener(std::function<void()> on_answers);
-  // Requests may be pipelined. See encode_request.
-  void ask(std::string_view name, const graph::List& fields = {});
+  // Encodes and frames a request for ask(); see encode_request. Any thread.
+  static std::string request(std::string_view name, const graph::List& fields = {});
+  // Requests may be pipelined.
+  void ask(std::string request);
   // Returns the replies received since the last call, chunked (framing.h). They count as unread until read_on().
   std::string take_answers();
   void read_on();

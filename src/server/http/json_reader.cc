@@ -25,6 +25,8 @@ Error bad_body(std::string message) { return {ErrorCode::kRequestInvalid, std::m
 // Builds the value while the text is read.
 class ValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
  public:
+  explicit ValueBuilder(size_t max_values) : max_values_(max_values) {}
+
   bool null() override { return add(Value()); }
   bool boolean(bool value) override { return add(Value::boolean(value)); }
   bool number_integer(int64_t value) override { return add(Value::integer(value)); }
@@ -79,6 +81,8 @@ class ValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
     return add(done.is_map ? Value::map(std::move(done.map)) : Value::list(std::move(done.list)));
   }
   bool add(Value value) {
+    if (++values_ > max_values_)
+      return fail(fmt::format("The body holds more than {} values: send the data in several requests.", max_values_));
     if (open_.empty()) {
       whole_ = std::move(value);
     } else if (Open& in = open_.back(); in.is_map) {
@@ -89,6 +93,8 @@ class ValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
 
+  const size_t max_values_;
+  size_t values_ = 0;
   std::vector<Open> open_;
   Value whole_;
   std::optional<Error> error_;
@@ -138,8 +144,8 @@ std::optional<Value> value_of_text(std::string_view type, const std::string& tex
 
 }  // namespace
 
-Result<Value> parse_json(std::string_view text) {
-  ValueBuilder builder;
+Result<Value> parse_json(std::string_view text, size_t max_values) {
+  ValueBuilder builder(max_values);
   nlohmann::json::sax_parse(text, &builder);
   return builder.result();
 }

@@ -20,8 +20,8 @@ void append_json(PackReader* in, JsonForm form, std::string* out);
 // Appends a quoted JSON string.
 void append_json_text(std::string_view text, std::string* out);
 
-// Parses JSON; objects become maps. kRequestInvalid: the message gives the position.
-Result<graph::Value> parse_json(std::string_view text);
+// Parses JSON; objects become maps. kRequestInvalid: the message gives the position, or the limit exceeded.
+Result<graph::Value> parse_json(std::string_view text, size_t max_values = SIZE_MAX);
 // The value that typed JSON stands for, after parse_json. kRequestInvalid.
 Result<graph::Value> value_of_typed(const graph::Value& typed);
 

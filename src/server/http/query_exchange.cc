@@ -85,8 +85,12 @@ void QueryExchange::listen() {
 }
 
 void QueryExchange::ask(Step step, std::string_view name, const graph::List& fields) {
+  ask_encoded(step, LocalBoltClient::request(name, fields));
+}
+
+void QueryExchange::ask_encoded(Step step, std::string request) {
   asked_.push_back(step);
-  client().ask(name, fields);
+  client().ask(std::move(request));
 }
 
 // ---- the request
@@ -94,37 +98,48 @@ void QueryExchange::ask(Step step, std::string_view name, const graph::List& fie
 void QueryExchange::on_body(Result<std::string> body) {
   if (!body.ok()) return fail(body.error());
   const bool is_short = body->size() <= kShortBody;
-  auto read = [text = std::move(*body), form = head_.body, database = head_.route.database] {
-    return with_memory_errors([&] { return read_query_request(text, form, database); });
+  auto read = [text = std::move(*body), form = head_.body, route = head_.route] {
+    return with_memory_errors([&] { return translate(text, form, route); });
   };
-  auto then = [weak = weak_from_this()](const Result<QueryRequest>& request) {
-    const auto self = weak.lock();
-    if (self == nullptr || self->over_) return;
-    request.ok() ? self->run(*request) : self->fail(request.error());
-  };
-  if (is_short) return then(read());
-  services_.worker.post([&io = services_.io, read = std::move(read), then = std::move(then)] {
-    io.post([request = read(), then] { then(request); });
+  if (is_short) return run(read());
+  services_.worker.post([&io = services_.io, read = std::move(read), weak = weak_from_this()] {
+    if (weak.expired()) return;
+    io.post([messages = read(), weak]() mutable {
+      resume(weak, [&](QueryExchange& self) { self.run(std::move(messages)); });
+    });
   });
 }
 
-void QueryExchange::run(const QueryRequest& request) {
-  const Kind kind = head_.route.kind;
-  const bool alone = kind == Kind::kQuery;
+Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, JsonForm form,
+                                                         const QueryRoute& route) {
+  GRAFT_TRY_ASSIGN(QueryRequest request, read_query_request(body, form, route.database));
+  const bool alone = route.kind == Kind::kQuery;
   if (alone && request.statement.empty()) {
-    return fail({ErrorCode::kRequestInvalid,
+    return Error{ErrorCode::kRequestInvalid,
                  "The body must be a JSON object with the query as its 'statement', for example {\"statement\": "
-                 "\"RETURN 1\"}."});
+                 "\"RETURN 1\"}."};
   }
-  with_counters_ = request.with_counters;
-  if (kind == Kind::kBegin) ask(Step::kBegin, "BEGIN", {Value::map(request.extra)});
+  Messages messages;
+  messages.with_counters = request.with_counters;
+  if (route.kind == Kind::kBegin) messages.begin = LocalBoltClient::request("BEGIN", {Value::map(request.extra)});
   if (!request.statement.empty()) {
-    ask(Step::kRun, "RUN",
-        {Value::string(request.statement), Value::map(request.parameters),
-         Value::map(alone ? request.extra : graph::Map{})});
+    messages.run =
+        LocalBoltClient::request("RUN", {Value::string(request.statement), Value::map(std::move(request.parameters)),
+                                         Value::map(alone ? request.extra : graph::Map{})});
+  }
+  return messages;
+}
+
+void QueryExchange::run(Result<Messages> messages) {
+  if (over_) return;
+  if (!messages.ok()) return fail(messages.error());
+  with_counters_ = messages->with_counters;
+  if (!messages->begin.empty()) ask_encoded(Step::kBegin, std::move(messages->begin));
+  if (!messages->run.empty()) {
+    ask_encoded(Step::kRun, std::move(messages->run));
     ask(Step::kPull, "PULL", {Value::map({{"n", Value::integer(-1)}})});
   }
-  if (kind == Kind::kCommit) ask(Step::kEnd, "COMMIT");
+  if (head_.route.kind == Kind::kCommit) ask(Step::kEnd, "COMMIT");
   if (asked_.empty()) finish();  // it only keeps the transaction open
 }
 

@@ -55,6 +55,13 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   using Kind = QueryRoute::Kind;
   enum class Step : uint8_t { kHello, kLogon, kBegin, kRun, kPull, kEnd };  // the request that a reply belongs to
 
+  // A request's body as Bolt messages, each empty if it is not needed.
+  struct Messages {
+    std::string begin, run;
+    bool with_counters = false;
+  };
+  static Result<Messages> translate(std::string_view body, JsonForm form, const QueryRoute& route);  // any thread
+
   // The entry point for tasks on the io role. Does nothing if the exchange has ended.
   template <class Work>
   static void resume(const std::weak_ptr<QueryExchange>& weak, Work work) {
@@ -66,7 +73,8 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   void take_transaction();
   void listen();
   void ask(Step step, std::string_view name, const graph::List& fields = {});
-  void run(const QueryRequest& request);
+  void ask_encoded(Step step, std::string request);
+  void run(Result<Messages> messages);
   void pump();
   void pass_on();
   bool take_answer(const QueryResponse::Answer& answer);
