@@ -286,7 +286,7 @@ class Server {
   HttpServices http_services() {
     const env::Address address{own_member(config_).ip, config_.port};
     query_api_.emplace(
-        bolt_transport_.runner(), worker_, clock_, random_, address.to_string(),
+        bolt_transport_.runner(), worker_, clock_, random_, &query_memory_, address.to_string(),
         [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); }, origin_check());
     return {bolt_transport_.runner(), clock_, &query_memory_,
             [this](const env::HttpReader& request) { return site_->answer(request); },

@@ -19,7 +19,7 @@ std::string version_bytes(BoltVersion version) {
 graph::Value only_field(std::string_view message) {
   PackReader in(message);
   in.next();
-  DecodeLimits limits;
+  DecodeLimits limits{.depth = kReplyLimits.depth};
   Result<graph::Value> field = decode_value(&in, &limits);
   return field.ok() ? std::move(*field) : graph::Value();
 }

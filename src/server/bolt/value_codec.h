@@ -30,6 +30,9 @@ struct DecodeLimits {
   uint32_t values = 4u << 20;  // in one message, of any kind
 };
 
+// For a server's replies: room for the deepest value inside a row, and for a plan about 500 operators deep.
+inline constexpr DecodeLimits kReplyLimits{graph::kMaxValueDepth + 24, UINT32_MAX};
+
 // Reads one value. Accepts both forms of zoned date-times. Errors (kRequestInvalid): malformed, too deep, too many
 // values, a repeated map key, text that is not UTF-8, a structure not allowed as a parameter.
 Result<graph::Value> decode_value(PackReader* in, DecodeLimits* limits);

@@ -7,6 +7,7 @@ namespace {
 
 constexpr size_t kMaxUnsent = 256 << 10;            // response bytes; beyond this, wait for the client to read
 constexpr size_t kMaxRead = 64 << 10;               // of later requests, while one is being answered
+constexpr size_t kMaxCopied = 512 << 10;            // copying a longer piece would hold up the io role
 constexpr size_t kFreeBodyBytes = size_t{1} << 20;  // larger bodies are charged to the statement memory pool
 
 std::string_view reason_of(int status) {
@@ -154,9 +155,13 @@ void HttpConnection::begin(const HttpAnswer& head) {
   connection_->send(head_of(head, stays_, chunked_ ? "Transfer-Encoding: chunked\r\n" : ""));
 }
 
-void HttpConnection::write(std::string_view piece) {
+void HttpConnection::write(std::string piece) {
   if (piece.empty()) return;
-  connection_->send(chunked_ ? fmt::format("{:x}\r\n{}\r\n", piece.size(), piece) : std::string(piece));
+  if (!chunked_) return connection_->send(std::move(piece));
+  if (piece.size() < kMaxCopied) return connection_->send(fmt::format("{:x}\r\n{}\r\n", piece.size(), piece));
+  connection_->send(fmt::format("{:x}\r\n", piece.size()));
+  connection_->send(std::move(piece));
+  connection_->send("\r\n");
 }
 
 void HttpConnection::end() {

@@ -33,7 +33,7 @@ class HttpConnection final : public env::ConnectionHandler,
   void read_body() override;
   void send(const HttpAnswer& answer) override;
   void begin(const HttpAnswer& head) override;
-  void write(std::string_view piece) override;
+  void write(std::string piece) override;
   void end() override;
   size_t unsent_bytes() const override { return connection_->unsent_bytes(); }
   std::string peer() const override { return connection_->peer(); }

@@ -29,7 +29,7 @@ class HttpReply {
   // Call one of these: send the whole response, or only its head, followed by write() and end().
   virtual void send(const HttpAnswer& answer) = 0;
   virtual void begin(const HttpAnswer& head) = 0;
-  virtual void write(std::string_view piece) = 0;
+  virtual void write(std::string piece) = 0;
   virtual void end() = 0;
   virtual void abort() = 0;  // the client sees a truncated response
   virtual size_t unsent_bytes() const = 0;

@@ -15,8 +15,9 @@ namespace graft::server {
 
 enum class JsonForm : uint8_t { kPlain, kTyped };
 
-// Appends the next value of `in`, as a RECORD holds it, to *out.
-void append_json(PackReader* in, JsonForm form, std::string* out);
+// Appends the next value of `in`, as a RECORD holds it, to *out. JSON can be far longer than PackStream, so this stops
+// soon after *out exceeds max_bytes, which the caller must check. Fails if the value cannot be decoded.
+Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string* out);
 // Appends a quoted JSON string.
 void append_json_text(std::string_view text, std::string* out);
 

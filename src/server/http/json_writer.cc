@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <vector>
 
-#include "base/check.h"
 #include "graph/value/calendar.h"
 #include "server/bolt/value_codec.h"
 #include "server/http/json_values.h"
@@ -58,9 +57,35 @@ void skip(PackReader* in) {
   for (uint64_t i = 0; nested && i < parts; ++i) skip(in);
 }
 
+// Stops soon after *out exceeds max_bytes.
+void append_escaped(std::string_view text, size_t max_bytes, std::string* out) {
+  if (text.size() > max_bytes) text = text.substr(0, max_bytes + 1);
+  size_t plain = 0;  // from here on nothing has to be escaped
+  for (size_t i = 0; i < text.size(); ++i) {
+    const auto c = static_cast<unsigned char>(text[i]);
+    if (c >= 0x20 && c != '"' && c != '\\') continue;
+    if (out->size() > max_bytes) return;
+    out->append(text, plain, i - plain);
+    plain = i + 1;
+    if (c == '\n') {
+      *out += "\\n";
+    } else if (c < 0x20) {
+      *out += c < 0x10 ? "\\u000" : "\\u001";
+      *out += "0123456789abcdef"[c & 0xF];
+    } else {
+      *out += '\\';
+      *out += text[i];
+    }
+  }
+  out->append(text, plain);
+}
+
 class JsonWriter {
  public:
-  JsonWriter(JsonForm form, std::string* out) : typed_(form == JsonForm::kTyped), out_(*out) {}
+  JsonWriter(JsonForm form, size_t max_bytes, std::string* out)
+      : typed_(form == JsonForm::kTyped), max_bytes_(max_bytes), out_(*out) {}
+
+  const Status& status() const { return status_; }
 
   void value(PackReader* in) {
     PackReader whole = *in;
@@ -78,8 +103,8 @@ class JsonWriter {
         members(item.size, in);
         return close();
       case PackType::kStructure: return structure(item, in, &whole);
-      case PackType::kUuid:                         // not in the version of Bolt that the API speaks
-      case PackType::kInvalid: GRAFT_CHECK(false);  // the session wrote it
+      case PackType::kUuid:  // not in the version of Bolt that the API speaks
+      case PackType::kInvalid: status_ = Error{ErrorCode::kRequestInvalid, "A value is of an unknown type."};
     }
   }
 
@@ -93,6 +118,13 @@ class JsonWriter {
                                         "_end_node_element_id", "_properties"};
   const Names& names() const { return typed_ ? kTypedNames : kPlainNames; }
 
+  bool stopped() const { return out_.size() > max_bytes_ || !status_.ok(); }
+
+  void quoted(std::string_view text) {
+    out_ += '"';
+    append_escaped(text, max_bytes_, &out_);
+    out_ += '"';
+  }
   void open(const char* type) {
     if (typed_) out_ += fmt::format(R"({{"$type":"{}","_value":)", type);
   }
@@ -106,7 +138,7 @@ class JsonWriter {
   }
   void text(const char* type, std::string_view text) {
     open(type);
-    append_json_text(text, &out_);
+    quoted(text);
     close();
   }
   // Typed numbers are text, so that no reader rounds them. fits: it is a JSON number.
@@ -114,14 +146,14 @@ class JsonWriter {
     typed_ || !fits ? text(type, digits) : typed(type, digits);
   }
   void key(std::string_view name) {
-    append_json_text(name, &out_);
+    quoted(name);
     out_ += ':';
   }
 
   void list(uint32_t size, PackReader* in) {
     open("List");
     out_ += '[';
-    for (uint32_t i = 0; i < size; ++i) {
+    for (uint32_t i = 0; i < size && !stopped(); ++i) {
       if (i > 0) out_ += ',';
       value(in);
     }
@@ -130,7 +162,7 @@ class JsonWriter {
   }
   void members(uint32_t size, PackReader* in) {
     out_ += '{';
-    for (uint32_t i = 0; i < size; ++i) {
+    for (uint32_t i = 0; i < size && !stopped(); ++i) {
       if (i > 0) out_ += ',';
       key(in->next().text);
       value(in);
@@ -144,7 +176,10 @@ class JsonWriter {
     if (item.tag == 'P') return path(in);
     DecodeLimits limits;
     const Result<Value> decoded = decode_value(whole, &limits);
-    GRAFT_CHECK(decoded.ok());
+    if (!decoded.ok()) {
+      status_ = decoded.error();
+      return;
+    }
     *in = *whole;
     const NamedText named = named_text(*decoded);
     text(named.type, named.text);
@@ -160,14 +195,14 @@ class JsonWriter {
     open("Node");
     out_ += '{';
     key(names().id);
-    append_json_text(in->next().text, &out_);
+    quoted(in->next().text);
     out_ += ',';
     key(names().labels);
     out_ += '[';
     const uint32_t count = labels.next().size;
     for (uint32_t i = 0; i < count; ++i) {
       if (i > 0) out_ += ',';
-      append_json_text(labels.next().text, &out_);
+      quoted(labels.next().text);
     }
     out_ += "],";
     key(names().properties);
@@ -192,11 +227,11 @@ class JsonWriter {
     for (const auto& [name, text] :
          {std::pair{names().id, id}, std::pair{names().start, start}, std::pair{names().end, end}}) {
       key(name);
-      append_json_text(text, &out_);
+      quoted(text);
       out_ += ',';
     }
     key(names().type);
-    append_json_text(type->next().text, &out_);
+    quoted(type->next().text);
     out_ += ',';
     key(names().properties);
     members(type->next().size, type);
@@ -229,7 +264,7 @@ class JsonWriter {
     out_ += '[';
     size_t at = 0;
     write_node(nodes, at);
-    for (uint32_t left = in->next().size; left > 0; left -= 2) {
+    for (uint32_t left = in->next().size; left > 0 && !stopped(); left -= 2) {
       const int64_t step = in->next().integer;
       const size_t to = static_cast<size_t>(in->next().integer);
       Part part = relationships[static_cast<size_t>(std::abs(step) - 1)];
@@ -248,31 +283,22 @@ class JsonWriter {
   }
 
   const bool typed_;
+  const size_t max_bytes_;
   std::string& out_;
+  Status status_;
 };
 
 }  // namespace
 
-void append_json(PackReader* in, JsonForm form, std::string* out) { JsonWriter(form, out).value(in); }
+Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string* out) {
+  JsonWriter writer(form, max_bytes, out);
+  writer.value(in);
+  return writer.status();
+}
 
 void append_json_text(std::string_view text, std::string* out) {
   *out += '"';
-  size_t plain = 0;  // from here on nothing has to be escaped
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\') continue;
-    out->append(text, plain, i - plain);
-    plain = i + 1;
-    if (c == '\n') {
-      *out += "\\n";
-    } else if (c < 0x20) {
-      *out += fmt::format("\\u{:04x}", c);
-    } else {
-      *out += '\\';
-      *out += text[i];
-    }
-  }
-  out->append(text, plain);
+  append_escaped(text, SIZE_MAX, out);
   *out += '"';
 }
 

@@ -81,10 +81,12 @@ HttpAnswer refusal(int status, std::string_view message, std::string headers = {
 }  // namespace
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
-                   const std::string& address, LocalBoltClient::Accept accept, env::OriginCheck check_origin)
+                   cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
+                   env::OriginCheck check_origin)
     : services_{io,
                 worker,
                 clock,
+                memory,
                 std::move(accept),
                 std::make_shared<HttpTransactions>(io, clock, random),
                 absl::Base64Escape(address)},

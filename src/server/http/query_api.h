@@ -21,7 +21,8 @@ class QueryApi {
  public:
   // address: of this member's HTTP port. The roles outlive the API. accept: see LocalBoltClient.
   QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
-           const std::string& address, LocalBoltClient::Accept accept, env::OriginCheck check_origin);
+           cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
+           env::OriginCheck check_origin);
 
   // Null: the request is not for this API. Io role.
   std::shared_ptr<HttpResponder> respond(const env::HttpReader& request, HttpReply& reply) const;

@@ -47,7 +47,7 @@ QueryExchange::QueryExchange(const QueryApiServices& services, QueryHead head, H
       head_(std::move(head)),
       login_(digest(head_.authorization)),
       reply_(reply),
-      response_(std::make_shared<QueryResponse>(head_.response)) {}
+      response_(std::make_shared<QueryResponse>(head_.response, services.memory)) {}
 
 // A client that disconnects mid-request cannot know the request's effects, so its transaction is rolled back.
 QueryExchange::~QueryExchange() {
@@ -153,32 +153,42 @@ void QueryExchange::on_sent() {
 
 void QueryExchange::pump() {
   while (!converting_ && !over_ && reply_.unsent_bytes() <= kMaxUnsentJson) {
-    std::string answers = client().take_answers();
-    if (answers.empty()) {
+    const bool left_over = response_->has_more();
+    std::string answers = left_over ? std::string() : client().take_answers();
+    if (!left_over && answers.empty()) {
       if (client().has_ended()) fail({ErrorCode::kUnavailable, "The server ended the session: it is stopping."});
       return;
     }
-    if (answers.size() <= kShortAnswers) {
-      response_->read(answers);
-      pass_on();
+    if (!left_over && answers.size() <= kShortAnswers) {
+      pass_on(response_->read(answers, QueryResponse::Effort::kBrief));
       continue;
     }
     converting_ = true;
     services_.worker.post(
         [&io = services_.io, response = response_, answers = std::move(answers), weak = weak_from_this()] {
-          response->read(answers);
-          io.post([weak] {
-            const auto self = weak.lock();
-            if (self == nullptr) return;
-            self->converting_ = false;
-            self->pass_on();
-            self->pump();
+          io.post([weak, converted = response->read(answers, QueryResponse::Effort::kFull)] {
+            resume(weak, [&](QueryExchange& self) {
+              self.converting_ = false;
+              self.pass_on(converted);
+              self.pump();
+            });
           });
         });
   }
 }
 
-void QueryExchange::pass_on() {
+// The session knows nothing of this failure and may have committed, so the error must not invite a retry.
+void QueryExchange::fail_conversion(Error error) {
+  error.message = "The result cannot be sent as JSON. " + error.message;
+  if (head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kCommit) {
+    error.message += " Any changes may have been committed.";
+    if (error.code == ErrorCode::kOutOfMemory) error.code = ErrorCode::kUnknownOutcome;
+  }
+  fail(error);
+}
+
+void QueryExchange::pass_on(const Status& converted) {
+  if (!converted.ok()) return fail_conversion(converted.error());
   for (const QueryResponse::Answer& answer : response_->take_answers()) {
     if (over_ || !take_answer(answer)) return;
   }

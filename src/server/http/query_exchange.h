@@ -21,6 +21,7 @@ struct QueryApiServices {
   env::TaskRunner& io;
   env::TaskRunner& worker;
   const env::Clock& clock;
+  cypher::MemoryPool* memory;
   LocalBoltClient::Accept accept;
   std::shared_ptr<HttpTransactions> transactions;
   std::string affinity;  // identifies this member in the neo4j-cluster-affinity header
@@ -76,7 +77,8 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   void ask_encoded(Step step, std::string request);
   void run(Result<Messages> messages);
   void pump();
-  void pass_on();
+  void pass_on(const Status& converted);
+  void fail_conversion(Error error);
   bool take_answer(const QueryResponse::Answer& answer);
   void finish();
   void fail(std::string_view code, const std::string& message);

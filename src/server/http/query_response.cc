@@ -1,11 +1,13 @@
 #include "server/http/query_response.h"
 
+#include <fmt/format.h>
+
 #include <limits>
 #include <utility>
 
-#include "base/check.h"
 #include "server/bolt/summary.h"
 #include "server/bolt/value_codec.h"
+#include "server/session/statement.h"
 
 namespace graft::server {
 namespace {
@@ -13,6 +15,10 @@ namespace {
 using graph::Map;
 using graph::Value;
 using graph::ValueType;
+
+constexpr size_t kJsonBatchBytes = 256 << 10;
+constexpr size_t kMaxJsonRowBytes = 64 << 20;
+constexpr size_t kFreeJsonBytes = 2 << 20;  // more is charged to the pool
 
 const Value* find(const Map& map, std::string_view key) {
   for (const auto& [name, value] : map) {
@@ -77,31 +83,73 @@ Map response_summary(const Map& metadata, bool with_counters) {
   return summary;
 }
 
-void QueryResponse::read(std::string_view answers) {
+Status QueryResponse::read(std::string_view answers, Effort effort) {
+  const size_t size_before = text_.size();
+  const bool begun_before = begun_;
+  const Status status = with_memory_errors([&] { return convert(answers, effort); });
+  if (status.ok()) return status;
+  // Drop the whole batch, so that the response stays valid JSON.
+  text_.resize(size_before);
+  text_.shrink_to_fit();
+  begun_ = begun_before;
+  waiting_.clear();
+  return status;
+}
+
+Status QueryResponse::convert(std::string_view answers, Effort effort) {
   reader_.set_limit(std::numeric_limits<size_t>::max() / 2);  // our own session's messages
   std::vector<std::string> messages;
-  GRAFT_CHECK(reader_.feed(answers, &messages).ok());
-  for (const std::string& message : messages) {
-    PackReader in(message);
-    const auto tag = static_cast<ReplyTag>(in.next().tag);
-    if (tag == ReplyTag::kRecord) {
-      if (events_) begin_event("Record");
-      if (!events_ && std::exchange(had_rows_, true)) text_ += ',';
-      // A row is a list of values, not a value itself.
-      text_ += '[';
-      const uint32_t columns = in.next().size;
-      for (uint32_t i = 0; i < columns; ++i) {
-        if (i > 0) text_ += ',';
-        append_json(&in, form_, &text_);
-      }
-      text_ += events_ ? "]}\n" : "]";
-      continue;
+  GRAFT_TRY(reader_.feed(answers, &messages));
+  for (std::string& message : messages) waiting_bytes_ += waiting_.emplace_back(std::move(message)).size();
+  while (has_more() && text_.size() < kJsonBatchBytes) {
+    PackReader in(waiting_.front());
+    if (const auto tag = static_cast<ReplyTag>(in.next().tag); tag != ReplyTag::kRecord) {
+      GRAFT_TRY(keep_answer(tag, &in));
+    } else if (effort == Effort::kFull) {
+      GRAFT_TRY(append_row(&in, text_.size() + kMaxJsonRowBytes));
+    } else if (const size_t start = text_.size(); !append_row(&in, kJsonBatchBytes).ok()) {
+      text_.resize(start);
+      break;
     }
-    Answer& answer = answers_.emplace_back(Answer{tag, {}});
-    DecodeLimits limits;
-    if (!in.done()) answer.metadata = decode_value(&in, &limits).value().as_map();
-    if (const Value* fields = find(answer.metadata, "fields")) begin(*fields);
+    waiting_bytes_ -= waiting_.front().size();
+    waiting_.pop_front();
   }
+  const size_t held = text_.size() + waiting_bytes_;
+  if (memory_.resize(held > kFreeJsonBytes ? held : 0)) return {};
+  return Error{ErrorCode::kOutOfMemory,
+               "All queries together need more memory than their limit (total_query_memory_mb): there is not enough "
+               "for a row of this size."};
+}
+
+// max_bytes: for all of text_.
+Status QueryResponse::append_row(PackReader* in, size_t max_bytes) {
+  if (events_) begin_event("Record");
+  if (!events_ && had_rows_) text_ += ',';
+  // A row is a list of values, not a value itself.
+  text_ += '[';
+  const uint32_t columns = in->next().size;
+  for (uint32_t i = 0; i < columns; ++i) {
+    if (i > 0) text_ += ',';
+    GRAFT_TRY(append_json(in, form_, max_bytes, &text_));
+    if (text_.size() > max_bytes) {
+      return Error{
+          ErrorCode::kRequestInvalid,
+          fmt::format("A row takes more than {} MB: return smaller rows, or use a driver.", kMaxJsonRowBytes >> 20)};
+    }
+  }
+  text_ += events_ ? "]}\n" : "]";
+  had_rows_ = true;
+  return {};
+}
+
+Status QueryResponse::keep_answer(ReplyTag tag, PackReader* in) {
+  DecodeLimits limits = kReplyLimits;
+  const Result<Value> metadata = in->done() ? Value::map({}) : decode_value(in, &limits);
+  if (!metadata.ok())
+    return Error{ErrorCode::kRequestInvalid, metadata.error().message + " Use a driver to get this plan or summary."};
+  answers_.push_back({tag, metadata->as_map()});
+  if (const Value* fields = metadata->find("fields")) begin(*fields);
+  return {};
 }
 
 void QueryResponse::begin(const Value& fields) {
@@ -156,7 +204,7 @@ void QueryResponse::append_value(const Value& value) {
   PackWriter writer(&packed);
   encode_value(value, {}, nullptr, &writer);
   PackReader in(packed);
-  append_json(&in, JsonForm::kPlain, &text_);
+  static_cast<void>(append_json(&in, JsonForm::kPlain, SIZE_MAX, &text_));  // it has been decoded once already
 }
 
 void QueryResponse::append_members(const Map& members, bool first) {

@@ -3,10 +3,12 @@
 // Builds a Query API response body from a session's replies as they arrive: one JSON object, or a line for each event.
 // One thread at a time. Source: neo4j.com/docs/query-api, "Query the database" and "Streaming results".
 
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cypher/query.h"
 #include "graph/value/value.h"
 #include "server/bolt/framing.h"
 #include "server/bolt/replies.h"
@@ -22,10 +24,15 @@ struct ResponseFormat {
 
 class QueryResponse {
  public:
-  explicit QueryResponse(const ResponseFormat& format) : form_(format.form), events_(format.events) {}
+  // memory: the pool charged for large rows; null: no limit.
+  explicit QueryResponse(const ResponseFormat& format, cypher::MemoryPool* memory = nullptr)
+      : form_(format.form), events_(format.events), memory_(memory) {}
 
-  // Consumes chunked Bolt replies. Rows are converted to text; other replies are kept.
-  void read(std::string_view answers);
+  enum class Effort : uint8_t { kBrief, kFull };  // kBrief suits the io role: it leaves long rows for a later call
+  // Consumes chunked Bolt replies. Converts one batch of rows to text, and keeps other replies. The text is charged to
+  // the pool until the next call. After an error, end the response with fail().
+  Status read(std::string_view answers, Effort effort);
+  bool has_more() const { return !waiting_.empty(); }  // for the next read()
   struct Answer {
     ReplyTag tag = ReplyTag::kSuccess;
     graph::Map metadata;
@@ -40,6 +47,9 @@ class QueryResponse {
   std::string take_text() { return std::exchange(text_, {}); }
 
  private:
+  Status convert(std::string_view answers, Effort effort);
+  Status append_row(PackReader* in, size_t max_bytes);
+  Status keep_answer(ReplyTag tag, PackReader* in);
   void begin(const graph::Value& fields);
   void begin_event(std::string_view name);
   void append_value(const graph::Value& value);
@@ -48,6 +58,9 @@ class QueryResponse {
   const JsonForm form_;
   const bool events_;
   MessageReader reader_;
+  std::deque<std::string> waiting_;  // messages not converted yet
+  size_t waiting_bytes_ = 0;
+  cypher::MemoryShare memory_;
   std::vector<Answer> answers_;
   std::string text_;
   bool begun_ = false;  // the names of the fields are written

@@ -54,7 +54,7 @@ Result<graph::Value> BoltConnection::ask(std::string_view name, const graph::Lis
     if (!message.ok()) return lose(message.error());
     server::PackReader in(*message);
     const auto tag = static_cast<server::ReplyTag>(in.next().tag);
-    server::DecodeLimits limits{.values = UINT32_MAX};
+    server::DecodeLimits limits = server::kReplyLimits;
     GRAFT_TRY_ASSIGN(graph::Value body, server::decode_value(&in, &limits));
     if (body.type() != (tag == server::ReplyTag::kRecord ? graph::ValueType::kList : graph::ValueType::kMap))
       return lose({ErrorCode::kUnavailable, "a malformed answer"});
