@@ -19,6 +19,7 @@ sys.path.insert(0, str(ROOT / "tests" / "cluster"))
 from harness import AUTH, SHELL, Cluster, wait_for  # noqa: E402
 
 HOME = ROOT / "cluster"
+PORTS = 7687, 7688, 7070  # Bolt, Raft, HTTP
 WIKI_VOTE = ROOT.parent / "shared" / "datasets" / "wiki-vote"
 
 
@@ -154,7 +155,7 @@ def say_how_to_go_on(cluster):
 def main():
     logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver's retries are not of interest here
     kept = (HOME / "node1" / "data" / "identity").exists()
-    cluster = Cluster(HOME, bolt_port=7687, raft_port=7688, http_port=7070)
+    cluster = Cluster(HOME, 3, *PORTS)
     say(f"Starting three nodes; configuration, data and logs are in {HOME}/node1, node2, node3.")
     try:
         cluster.start().wait_serving()

@@ -198,3 +198,18 @@ def test_one_full_disk_of_three_and_then_all(tmp_path, small_disk):
             filler.unlink()
         write(driver, 20)
         wait_for(lambda: all(written(server) == set(range(21)) for server in cluster.alive()), "all are up to date", 60)
+
+
+def test_a_member_without_space_for_the_snapshot_gets_it_later(tmp_path, small_disk):
+    with Cluster(tmp_path, size=1) as cluster:
+        leader = cluster.leader()
+        leader.write("UNWIND range(1, 40000) AS i CREATE (:written {id: i, text: $text})", {"text": "x" * 1000})
+        filler = small_disk(tmp_path / "node2") / "filler"
+        filler.write_bytes(bytes((SIZE_MB - 30) << 20))
+        new = cluster.add(2)
+        leader.write("CALL db.bolt.addRaftNode(2, $ip, $bolt_port, $bolt_raft_port)", cluster.peer(2))
+        new.start()
+        wait_for(lambda: "node 2 cannot be filled: the disk of" in leader.console(), "the leader says why")
+        leader.write("CREATE (:written {id: 0})")
+        filler.unlink()
+        wait_for(lambda: len(written(new)) == 40001, "it is filled", 60)
