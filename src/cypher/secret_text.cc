@@ -70,8 +70,11 @@ class PasswordFinder {
     note_name(word);
   }
 
-  void note_name(const std::string& name) {
-    name_ = after_dot_ ? name_ + "." + name : name;
+  void note_name(std::string_view name) {
+    constexpr size_t kMaxKept = 128;  // more than any procedure's name
+    if (!after_dot_) name_.clear();
+    else if (name_.size() < kMaxKept) name_ += '.';
+    for (char c : name.substr(0, kMaxKept - name_.size())) name_ += small_letter(c);
     after_dot_ = false;
   }
 
@@ -90,35 +93,50 @@ class PasswordFinder {
   }
 
   void begin_call() {
-    std::string name = name_;
-    std::transform(name.begin(), name.end(), name.begin(), small_letter);
-    if (!name.starts_with("dbms.security.")) return;
-    const bool of_another = name.ends_with(".createuser") || name.ends_with(".changeuserpassword");
-    if (!of_another && name.find("password") == std::string::npos) return;
+    if (!name_.starts_with("dbms.security.")) return;
+    const bool of_another = name_.ends_with(".createuser") || name_.ends_with(".changeuserpassword");
+    if (!of_another && name_.find("password") == std::string::npos) return;
     found_ = in_call_ = true;
     call_depth_ = depth_;
     argument_ = 0;
     first_secret_ = of_another ? 1 : 0;  // before it: whose password it is
   }
 
-  std::string name_;  // the last one, with its dots
+  std::string name_;  // the last one, in lower case, with its dots
   int depth_ = 0, call_depth_ = 0, argument_ = 0, first_secret_ = 0;
   bool after_dot_ = false, in_call_ = false, begins_command_ = false, is_user_command_ = false, after_password_ = false,
        found_ = false;
 };
 
+// The byte offset `count` UTF-8 characters after `at`.
+size_t after_characters(std::string_view text, size_t at, uint32_t count) {
+  for (; count > 0 && at < text.size(); --count) {
+    do ++at;
+    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80);
+  }
+  return at;
+}
+
 // For a text that cannot be tokenized: its prefix up to the first string, and the error.
 std::string malformed_beginning(const std::string& text, const Position& wrong) {
   const size_t quote = text.find_first_of("'\"");
   if (quote == std::string::npos) return text;
-  size_t at = 0;
-  for (uint32_t i = 0; i < wrong.offset && at < text.size(); ++i) {
-    do ++at;
-    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80);
-  }
+  const size_t at = after_characters(text, 0, wrong.offset);
   std::string out = text.substr(0, quote) + "'" + std::string(kHiddenSecret);
   if (at <= quote || at >= text.size() || text[at] == '\'' || text[at] == '"') return out;  // the string is not closed
-  return out + (text[at] == '\\' ? "" : "' ") + text.substr(at, 2);
+  return out + (text[at] == '\\' ? "" : "' ") + text.substr(at, after_characters(text, at, 2) - at);
+}
+
+// Replaces a text that cannot be tokenized. The result has no passwords, and fails too: a part must never run.
+std::string malformed_substitute(const std::string& text, const QueryError& error) {
+  if (!error.position) return std::string(kMaxStatementTokens + 1, '*');
+  std::string out = malformed_beginning(text, *error.position);
+  try {
+    tokenize(out);
+    return out + "\n'";  // the cut has removed the fault, for instance at a quote in a comment
+  } catch (const QueryError&) {
+    return out;
+  }
 }
 
 bool is_word_among(const LexToken& token, std::initializer_list<std::string_view> lower_case) {
@@ -150,21 +168,21 @@ bool take_secrets(std::string* text, std::vector<std::pair<std::string, graph::V
   try {
     tokens = tokenize(*text);
   } catch (const QueryError& error) {
-    out = malformed_beginning(*text, error.position.value_or(Position()));
+    out = malformed_substitute(*text, error);
     wipe(text);
     *text = std::move(out);
     return true;
   }
   PasswordFinder finder;
   std::string name(kHiddenSecret);
-  size_t kept = 0;
+  size_t kept = 0, number = 1;
   for (size_t i = 0; i < tokens.size() && kept < text->size(); ++i) {
     const LexToken& token = tokens[i];
     if (finder.is_secret(token)) {
       out.append(*text, kept, token.begin_byte - kept).append("$`").append(name).append("`");
       kept = token.end_byte;
       parameters->emplace_back(name, graph::Value::string(token.value));
-      name += '*';  // the next one needs a name of its own
+      name = std::string(kHiddenSecret) + std::to_string(++number);  // the next one needs a name of its own
     } else if (is_stray_password(tokens, i)) {
       out.append(*text, kept, token.begin_byte - kept).append(kHiddenSecret);
       kept = text->size();

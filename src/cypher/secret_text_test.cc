@@ -15,13 +15,13 @@ std::string taken(std::string text) {
 
 TEST(SecretText, PasswordsBecomeParameters) {
   EXPECT_EQ(taken("CALL dbms.security.changePassword('a b', \"it\\'s\")"),
-            "CALL dbms.security.changePassword($`******`, $`*******`)|a b|it's");
+            "CALL dbms.security.changePassword($`******`, $`******2`)|a b|it's");
   EXPECT_EQ(taken("call DBMS.security.`createUser`('bob', 'x', 'a clerk') YIELD *"),
-            "call DBMS.security.`createUser`('bob', $`******`, $`*******`) YIELD *|x|a clerk");
+            "call DBMS.security.`createUser`('bob', $`******`, $`******2`) YIELD *|x|a clerk");
   EXPECT_EQ(taken("CREATE OR REPLACE USER bob SET PLAINTEXT PASSWORD 'x' CHANGE NOT REQUIRED"),
             "CREATE OR REPLACE USER bob SET PLAINTEXT PASSWORD $`******` CHANGE NOT REQUIRED|x");
   EXPECT_EQ(taken("EXPLAIN ALTER CURRENT USER SET PASSWORD FROM 'x' TO 'y'"),
-            "EXPLAIN ALTER CURRENT USER SET PASSWORD FROM $`******` TO $`*******`|x|y");
+            "EXPLAIN ALTER CURRENT USER SET PASSWORD FROM $`******` TO $`******2`|x|y");
 }
 
 TEST(SecretText, ParametersMayBePasswordsToo) {
@@ -49,6 +49,7 @@ TEST(SecretText, MistypedCommandsEndAtTheirPassword) {
 TEST(SecretText, MalformedTextsLoseTheirStringsAndStayMalformed) {
   EXPECT_EQ(taken("ALTER USER bob SET PASSWORD 'x"), "ALTER USER bob SET PASSWORD '******");
   EXPECT_EQ(taken("ALTER USER bob SET PASSWORD 'x' ? 'y'"), "ALTER USER bob SET PASSWORD '******' ? ");
+  EXPECT_EQ(taken("RETURN 'password' “ 1"), "RETURN '******' “ ");
   EXPECT_EQ(taken("ALTER USER bob SET PASSWORD 'x\\u00'"), "ALTER USER bob SET PASSWORD '******\\u");
 }
 

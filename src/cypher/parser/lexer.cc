@@ -14,13 +14,14 @@ class Lexer {
 
   std::vector<LexToken> run() {
     std::vector<LexToken> out;
-    out.reserve(text_.size() / 4 + 2);
+    out.reserve(std::min(text_.size() / 4, kMaxStatementTokens) + 2);
     for (;;) {
       skip_blank();
       LexToken token;
       token.position = at_;
       token.begin_byte = static_cast<uint32_t>(byte_);
       const bool end = byte_ >= text_.size();
+      if (!end && out.size() == kMaxStatementTokens) fail_too_long();
       if (!end) scan(&token);
       token.end_offset = at_.offset;
       token.end_byte = static_cast<uint32_t>(byte_);
@@ -34,6 +35,13 @@ class Lexer {
  private:
   [[noreturn]] void fail(std::string message, Position position) const {
     throw QueryError{ErrorCode::kSyntax, std::move(message), position};
+  }
+
+  [[noreturn]] static void fail_too_long() {
+    throw QueryError{ErrorCode::kSyntax,
+                     "The query has more than " + std::to_string(kMaxStatementTokens) +
+                         " words, values and symbols; pass its data as parameters, or split it",
+                     std::nullopt};
   }
 
   // The code point at byte offset `b`, or -1 at the end.

@@ -32,6 +32,10 @@ struct LexToken {
   std::string value;
 };
 
+// Bounds the memory for parsing, which no other limit covers. The error for more tokens is the only one without a
+// position.
+inline constexpr size_t kMaxStatementTokens = 1'000'000;
+
 // The last token is kEnd. `text` must be valid UTF-8 (else an error) and outlive the tokens.
 std::vector<LexToken> tokenize(std::string_view text);
 

@@ -110,6 +110,15 @@ void Parser::fail(std::string message, Position position) const {
 
 namespace {
 
+// At most `n` code points from byte `from` on.
+size_t skip_points(std::string_view text, size_t from, uint32_t n) {
+  while (n-- > 0 && from < text.size()) {
+    ++from;
+    while (from < text.size() && (static_cast<unsigned char>(text[from]) & 0xC0) == 0x80) ++from;
+  }
+  return from;
+}
+
 std::string quoted(std::string_view what) {
   // Quotes words and symbols, but not descriptions ("an expression").
   const bool description = what.find(' ') != std::string_view::npos && what[0] >= 'a' && what[0] <= 'z';
@@ -120,8 +129,9 @@ std::string quoted(std::string_view what) {
 
 void Parser::unexpected() {
   const LexToken& t = token();
-  std::string message = t.kind == TokenKind::kEnd ? "Invalid input: the query ends too early"
-                                                  : "Invalid input '" + std::string(t.raw.substr(0, 80)) + "'";
+  std::string message = t.kind == TokenKind::kEnd
+                            ? "Invalid input: the query ends too early"
+                            : "Invalid input '" + std::string(t.raw.substr(0, skip_points(t.raw, 0, 80))) + "'";
   std::vector<std::string_view> wanted;
   if (expected_at_ == next_) wanted = expected_;
   std::sort(wanted.begin(), wanted.end());
@@ -168,15 +178,6 @@ std::pair<size_t, size_t> line_of(std::string_view text, uint32_t offset) {
   }
   size_t end = text.find('\n', std::max(at, start));
   return {start, end == std::string_view::npos ? text.size() : end};
-}
-
-// At most `n` code points from byte `from` on.
-size_t skip_points(std::string_view text, size_t from, uint32_t n) {
-  while (n-- > 0 && from < text.size()) {
-    ++from;
-    while (from < text.size() && (static_cast<unsigned char>(text[from]) & 0xC0) == 0x80) ++from;
-  }
-  return from;
 }
 
 }  // namespace
