@@ -1,9 +1,11 @@
 """Users with limited rights, on sessions that are open while their rights change."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import neo4j
 import neo4j.exceptions
 import pytest
-from harness import wait_for
+from harness import Server, wait_for
 
 PASSWORD = "secret password"
 Forbidden = neo4j.exceptions.Forbidden
@@ -115,6 +117,73 @@ def test_a_user_changes_the_own_password(standalone, bob):
         session.run("ALTER CURRENT USER SET PASSWORD FROM $old TO $new", old=PASSWORD, new="another password").consume()
     with neo4j.GraphDatabase.driver(standalone.bolt_uri, auth=("bob", "another password")) as again:
         again.verify_connectivity()
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "DROP ROLE admin",
+        "CREATE OR REPLACE ROLE admin",
+        "REVOKE ROLE admin FROM admin",
+        "REVOKE ALL ON DBMS FROM admin",
+        "DENY ALL ON DBMS TO PUBLIC",
+        "DENY REMOVE PRIVILEGE ON DBMS TO admin",
+        "CALL dbms.security.disableRole('admin', true)",
+        "CALL dbms.security.deleteRole('admin')",
+        "CALL dbms.security.rebuildUserRoles('admin', ['reader'])",
+    ],
+)
+def test_the_last_administrator_stays(admin, command):
+    before = admin("SHOW USER PRIVILEGES")
+    with pytest.raises(neo4j.exceptions.ClientError, match="lock out all administrators.*another role"):
+        admin(command)
+    assert admin("SHOW USER PRIVILEGES") == before
+
+
+def test_administration_can_be_handed_to_an_active_user(tmp_path):
+    with Server.standalone(tmp_path) as server, server.wait_serving().driver() as d, d.session() as session:
+        ask(session, "CREATE USER heir SET PASSWORD 'secret password' SET STATUS SUSPENDED")
+        ask(session, "CREATE ROLE heirs AS COPY OF admin")
+        ask(session, "GRANT ROLE heirs TO heir")
+        with pytest.raises(neo4j.exceptions.ClientError, match="lock out"):
+            ask(session, "DROP ROLE admin")
+        ask(session, "ALTER USER heir SET STATUS ACTIVE")
+        ask(session, "DROP ROLE admin")
+
+
+def test_roles_and_descriptions_are_bounded(admin):
+    def privileges(count, prefix="n"):
+        names = ", ".join(f"{prefix}{i}" for i in range(count))
+        return f"READ {{{names}}} ON GRAPH * NODES {names}"
+
+    admin("CREATE ROLE wide")
+    for _ in range(2):
+        admin(f"GRANT {privileges(100)} TO wide")
+    for command in (
+        f"DENY {privileges(1)} TO wide",
+        f"EXPLAIN GRANT {privileges(2000)} TO wide",
+        f"EXPLAIN GRANT {privileges(50, 'n' * 1000)} TO wide",
+        "CALL dbms.security.setCurrentDesc($long)",
+        "CALL dbms.security.setUserDesc('admin', $long)",
+        "CALL dbms.security.modRoleDesc('wide', $long)",
+        "CALL dbms.security.createRole('wordy', $long)",
+    ):
+        with pytest.raises(neo4j.exceptions.ClientError, match="at most"):
+            admin(command, long="x" * 4097)
+    admin(f"REVOKE {privileges(99)} FROM wide")
+    assert len(admin("SHOW ROLE wide PRIVILEGES")) == 100 * 100 - 99 * 99
+    admin("DROP ROLE wide")
+
+
+def test_concurrent_grants_all_take_effect(standalone, admin):
+    def grant(i):
+        with driver.session() as session:
+            ask(session, f"GRANT TRAVERSE ON GRAPH * NODES L{i} TO busy")
+
+    admin("CREATE ROLE busy")
+    with standalone.driver() as driver, ThreadPoolExecutor(16) as pool:
+        list(pool.map(grant, range(400)))
+    assert len(admin("SHOW ROLE busy PRIVILEGES")) == 400
 
 
 def test_users_and_rights_are_the_same_on_all_members(cluster):

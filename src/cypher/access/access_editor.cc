@@ -1,9 +1,12 @@
 #include "cypher/access/access_editor.h"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 
 #include <fmt/format.h>
 
+#include "cypher/parser/access_command.h"
 #include "graph/access/password.h"
 
 namespace graft::cypher {
@@ -16,7 +19,6 @@ using graph::UserRecord;
 namespace {
 
 constexpr size_t kLongestName = 128, kLongestPassword = 4096;
-constexpr size_t kMaxPrivileges = 10'000;  // of one role
 
 template <class... Parts>
 [[noreturn]] void reject(fmt::format_string<Parts...> text, Parts&&... parts) {
@@ -53,12 +55,43 @@ std::string checked_database(const std::string& name, const std::string& failure
   throw_error(ErrorCode::kDatabaseNotFound, fmt::format("{}: Database '{}' does not exist.", failure, name));
 }
 
-bool same_target(const Privilege& a, const Privilege& b) {
-  return a.action == b.action && a.kind == b.kind && a.database == b.database && a.element == b.element &&
-         a.detail == b.detail;
+Privilege with_checked_database(Privilege privilege, const std::string& failure) {
+  if (!privilege.database.empty() && privilege.database != "*" && privilege.database != "HOME")
+    privilege.database = checked_database(privilege.database, failure);
+  return privilege;
+}
+
+struct ByPrivilegeTarget {
+  bool operator()(const Privilege& a, const Privilege& b) const {
+    return std::tie(a.action, a.kind, a.database, a.element, a.detail) <
+           std::tie(b.action, b.kind, b.database, b.element, b.detail);
+  }
+};
+using PrivilegeTargets = std::set<Privilege, ByPrivilegeTarget>;
+
+bool has_administrator(QueryContext& context) {
+  const auto administers = [&](const std::string& user) {
+    context.check();
+    const graph::AccessRights rights(context.view(), user);
+    return rights.allows(PrivilegeAction::kAssignPrivilege) && rights.allows(PrivilegeAction::kRemovePrivilege);
+  };
+  return administers(context.options().procedure_context.user) ||
+         std::ranges::any_of(graph::all_users(context.view()),
+                             [&](const auto& user) { return administers(user.first); });
 }
 
 }  // namespace
+
+void change_access(QueryContext& context, const std::function<void()>& change) {
+  // Without authentication any change can be undone.
+  const bool guarded = context.options().procedure_context.rights != nullptr && has_administrator(context);
+  change();
+  if (!guarded || has_administrator(context)) return;
+  reject(
+      "This change would lock out all administrators: no active user could assign and remove privileges any more. "
+      "First give a user another role with ALL ON DBMS, and deny privileges only to roles that this user does not "
+      "have.");
+}
 
 void require_privilege(const QueryContext& context, PrivilegeAction action, std::string_view command) {
   const graph::AccessRights* rights = context.options().procedure_context.rights;
@@ -217,6 +250,7 @@ void AccessEditor::put_role(const std::string& name, const RoleRecord& role) {
 
 void AccessEditor::replace_in_users(const std::string& role, const std::string& by) {
   for (auto& [name, user] : graph::all_users(view())) {
+    context_.tick();
     UserRecord changed = user;
     if (std::erase(changed.roles, role) == 0) continue;
     if (!by.empty()) changed.roles.push_back(by);
@@ -254,34 +288,39 @@ void AccessEditor::refuse_immutable(const Privilege& privilege) const {
     reject("Immutable privileges can only be changed while authentication is disabled.");
 }
 
-void AccessEditor::grant(Privilege privilege, const std::string& role) {
-  require(PrivilegeAction::kAssignPrivilege, privilege.deny ? "DENY" : "GRANT");
-  refuse_immutable(privilege);
-  const std::string failure =
-      fmt::format("Failed to {} privilege to role '{}'", privilege.deny ? "deny" : "grant", role);
+void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::string& role) {
+  const bool deny = privileges.front().deny;
+  require(PrivilegeAction::kAssignPrivilege, deny ? "DENY" : "GRANT");
+  refuse_immutable(privileges.front());
+  const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);
-  if (!privilege.database.empty() && privilege.database != "*" && privilege.database != "HOME")
-    privilege.database = checked_database(privilege.database, failure);
   std::vector<Privilege>& all = record->privileges;
-  const auto is_there = [&](const Privilege& p) { return p.deny == privilege.deny && same_target(p, privilege); };
-  if (std::any_of(all.begin(), all.end(), is_there)) return;
-  if (all.size() >= kMaxPrivileges) reject("{}: It has {} already, the most there can be.", failure, all.size());
-  all.push_back(std::move(privilege));
+  const size_t before = all.size();
+  PrivilegeTargets present;
+  for (const Privilege& p : all)
+    if (p.deny == deny) present.insert(p);
+  for (const Privilege& p : privileges)
+    if (const auto [at, is_new] = present.insert(with_checked_database(p, failure)); is_new) all.push_back(*at);
+  if (all.size() == before) return;
+  if (all.size() > kMaxPrivileges || graph::encode_role(*record).size() > kMaxPrivilegeBytes) {
+    reject("{}: A role can have at most {} privileges, of {} MiB in all. Use * or a second role.", failure,
+           kMaxPrivileges, kMaxPrivilegeBytes >> 20);
+  }
   put_role(role, *record);
 }
 
-void AccessEditor::revoke(Privilege privilege, const std::string& role, bool grants, bool denials) {
+void AccessEditor::revoke(const std::vector<Privilege>& privileges, const std::string& role, bool grants,
+                          bool denials) {
   require(PrivilegeAction::kRemovePrivilege, "REVOKE");
+  const std::string failure = fmt::format("Failed to revoke privilege from role '{}'", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
-  if (!record) reject("Failed to revoke privilege from role '{}': Role does not exist.", role);
-  if (!privilege.database.empty() && privilege.database != "*" && privilege.database != "HOME") {
-    privilege.database =
-        checked_database(privilege.database, fmt::format("Failed to revoke privilege from role '{}'", role));
-  }
+  if (!record) reject("{}: Role does not exist.", failure);
+  PrivilegeTargets named;
+  for (const Privilege& p : privileges) named.insert(with_checked_database(p, failure));
   const size_t taken = std::erase_if(record->privileges, [&](const Privilege& p) {
     const bool meant =
-        same_target(p, privilege) && (p.deny ? denials : grants) && (p.immutable || !privilege.immutable);
+        named.contains(p) && (p.deny ? denials : grants) && (p.immutable || !privileges.front().immutable);
     if (meant) refuse_immutable(p);
     return meant;
   });

@@ -3,9 +3,11 @@
 // Changes users, roles and privileges in a statement's transaction, for commands and for TuGraph's procedures. Checks
 // that the caller may do it. Throws QueryError with Neo4j's codes and texts.
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_records.h"
@@ -15,6 +17,10 @@ namespace graft::cypher {
 
 // kForbidden unless the statement's user may do this.
 void require_privilege(const QueryContext& context, graph::PrivilegeAction action, std::string_view command);
+
+// Runs `change`, a whole command or procedure call. Throws if it has removed the last administrator: an active user who
+// may assign and remove privileges, and so can restore all others.
+void change_access(QueryContext& context, const std::function<void()>& change);
 
 class AccessEditor {
  public:
@@ -41,8 +47,9 @@ class AccessEditor {
   void grant_role(const std::string& role, const std::string& user);
   void revoke_role(const std::string& role, const std::string& user);
 
-  void grant(graph::Privilege privilege, const std::string& role);  // or deny
-  void revoke(graph::Privilege privilege, const std::string& role, bool grants, bool denials);
+  // privileges: those of one command; at least one, and all alike in `deny` and `immutable`.
+  void grant(const std::vector<graph::Privilege>& privileges, const std::string& role);  // or deny
+  void revoke(const std::vector<graph::Privilege>& privileges, const std::string& role, bool grants, bool denials);
 
   // For fields that commands do not set: descriptions, disabled roles. The record must exist.
   void put_user(const std::string& name, const graph::UserRecord& user);
@@ -52,6 +59,7 @@ class AccessEditor {
   const graph::GraphView& view() const { return context_.view(); }
   const std::string& caller() const { return context_.options().procedure_context.user; }
   void require(graph::PrivilegeAction action, std::string_view command) const {
+    context_.check();  // every edit starts here, and a command can make many
     require_privilege(context_, action, command);
   }
   void apply(const UserSettings& settings, graph::UserRecord* user);

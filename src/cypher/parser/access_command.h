@@ -10,6 +10,9 @@
 
 namespace graft::cypher {
 
+// Limits on the privileges of one role, and thus of one command.
+inline constexpr size_t kMaxPrivileges = 10'000, kMaxPrivilegeBytes = size_t{1} << 20;
+
 enum class AccessVerb : uint8_t {
   kCreateUser,
   kAlterUser,

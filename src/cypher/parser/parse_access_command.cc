@@ -11,6 +11,16 @@ using graph::PrivilegeDetail;
 using graph::PrivilegeInfo;
 using graph::PrivilegeScope;
 
+namespace {
+
+std::string too_many_privileges() {
+  return "A command can name at most " + std::to_string(kMaxPrivileges) + " privileges, of " +
+         std::to_string(kMaxPrivilegeBytes >> 20) +
+         " MiB in all, and each combination of its names is one; use * or fewer names";
+}
+
+}  // namespace
+
 Command* Parser::access_command() {
   const size_t replace = is_word("CREATE") && is_word("OR", 1) && is_word("REPLACE", 2) ? 2 : 0;
   const bool user = is_word("USER", 1 + replace), role = is_word("ROLE", 1 + replace);
@@ -302,10 +312,14 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
   } else if (privilege.action == PrivilegeAction::kWrite || privilege.action == PrivilegeAction::kAllOnGraph) {
     kinds.push_back(EntityKind::kRelationship);
   }
+  size_t bytes = 0;
   for (const std::string& database : databases) {
     for (EntityKind kind : kinds) {
       for (const std::string& element : elements) {
         for (const std::string& detail : details) {
+          bytes += database.size() + element.size() + detail.size();
+          if (out->privileges.size() == kMaxPrivileges || bytes > kMaxPrivilegeBytes)
+            fail(too_many_privileges(), position);
           privilege.database = database;
           privilege.kind = kind;
           privilege.element = element;

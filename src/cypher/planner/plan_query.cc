@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "cypher/parser/access_command.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -257,8 +256,8 @@ PlanNode* PlanBuilder::command(const Command& c, PlanStream* s, std::vector<std:
     return s->top;
   }
   note_writes(QueryType::kSchema);
-  // Hashing passwords takes the lane too long.
-  large_write_ = c.kind == CommandKind::kAccess && static_cast<const AccessCommand&>(c).password != nullptr;
+  // Hashing passwords, rewriting roles and reading all users take too long for the lane.
+  large_write_ = c.kind == CommandKind::kAccess;
   PlanSchemaCommand* leaf = draft_.node<PlanSchemaCommand>();
   leaf->command = &c;
   draft_.push_leaf(s, leaf, 0);

@@ -19,10 +19,19 @@ using graph::Value;
 
 std::string string_at(const ProcedureCall& call, size_t i) { return std::string(call.arguments[i].as_string()); }
 
+std::string description_at(const ProcedureCall& call, size_t i) {
+  constexpr size_t kMaxBytes = 4096;
+  if (call.arguments[i].as_string().size() > kMaxBytes)
+    throw_error(ErrorCode::kArgument, "A description can have at most " + std::to_string(kMaxBytes) + " bytes.");
+  return string_at(call, i);
+}
+
 std::vector<std::string> strings_at(const ProcedureCall& call, size_t i) {
   std::vector<std::string> out;
   for (const Value& item : call.arguments[i].as_list()) {
     if (item.type() != graph::ValueType::kString) throw_type("List<String>", call.arguments[i]);
+    call.query.room_for(item.as_string().size());
+    call.query.tick();
     out.emplace_back(item.as_string());
   }
   return out;
@@ -138,6 +147,7 @@ Value user_info(const ProcedureCall& call, const UserRecord& user) {
   graph::List roles;
   Level level = Level::kNone;
   for (const std::string& name : user.roles) {
+    call.query.check();
     roles.push_back(Value::string(name));
     const std::optional<RoleRecord> role = graph::find_role(call.query.view(), name);
     if (role && !role->disabled) level = std::max(level, level_of(*role));
@@ -202,6 +212,7 @@ void set_roles(const ProcedureCall& call) {
   const std::string name = string_at(call, 0);
   const std::vector<std::string> wanted = strings_at(call, 1);
   for (const std::string& role : known_user(call, name).roles) {
+    call.query.check();
     if (std::find(wanted.begin(), wanted.end(), role) == wanted.end()) editor.revoke_role(role, name);
   }
   for (const std::string& role : wanted) editor.grant_role(role, name);
@@ -216,17 +227,16 @@ class SecurityAdder {
     registry_.add_reading(std::move(name), std::move(inputs), std::move(outputs), std::move(description),
                           std::move(call));
   }
-  // hashes: a password, which takes too long for the lane.
   void changes(std::string name, std::vector<ProcedureInput> inputs, std::string description,
-               std::function<void(const ProcedureCall&)> change, bool hashes = false) {
+               std::function<void(const ProcedureCall&)> change) {
     ProcedureInfo info;
     info.name = std::move(name);
     info.inputs = std::move(inputs);
     info.mode = ProcedureMode::kWrite;
-    info.takes_long = hashes;
+    info.takes_long = true;  // like the commands
     info.description = std::move(description);
     info.call = [change = std::move(change)](const ProcedureCall& call) {
-      change(call);
+      change_access(call.query, [&] { change(call); });
       return make_rows({});
     };
     registry_.add(std::move(info));
@@ -242,29 +252,25 @@ const ProcedureInput kUser{"user_name", "STRING", {}}, kRole{"role_name", "STRIN
 
 void add_user_procedures(SecurityAdder add) {
   add.changes("dbms.security.createUser", {kUser, {"password", "STRING", {}}},
-              "Creates a user, and a role of the same name.", create_user, true);
+              "Creates a user, and a role of the same name.", create_user);
   add.changes("dbms.security.deleteUser", {kUser}, "Removes a user, and the role of the same name.", delete_user);
   add.changes(
       "dbms.security.changePassword", {{"current_password", "STRING", {}}, {"new_password", "STRING", {}}},
-      "Changes the password of the user who calls it.",
-      [](const ProcedureCall& call) {
+      "Changes the password of the user who calls it.", [](const ProcedureCall& call) {
         AccessEditor(call.query).change_own_password(call.arguments[0].as_string(), call.arguments[1].as_string());
-      },
-      true);
-  add.changes(
-      "dbms.security.changeUserPassword", {kUser, {"new_password", "STRING", {}}}, "Changes a user's password.",
-      [](const ProcedureCall& call) {
-        AccessEditor(call.query).alter_user(string_at(call, 0), {.password = call.arguments[1].as_string()});
-      },
-      true);
+      });
+  add.changes("dbms.security.changeUserPassword", {kUser, {"new_password", "STRING", {}}}, "Changes a user's password.",
+              [](const ProcedureCall& call) {
+                AccessEditor(call.query).alter_user(string_at(call, 0), {.password = call.arguments[1].as_string()});
+              });
   add.changes("dbms.security.disableUser", {kUser, kDisable},
               "Keeps a user from logging in, or lets the user in again.", [](const ProcedureCall& call) {
                 AccessEditor(call.query).alter_user(string_at(call, 0), {.suspended = call.arguments[1].as_boolean()});
               });
   add.changes("dbms.security.setUserDesc", {kUser, kDescription}, "Describes a user.",
-              [](const ProcedureCall& call) { describe_user(call, string_at(call, 0), string_at(call, 1)); });
+              [](const ProcedureCall& call) { describe_user(call, string_at(call, 0), description_at(call, 1)); });
   add.changes("dbms.security.setCurrentDesc", {kDescription}, "Describes the user who calls it.",
-              [](const ProcedureCall& call) { describe_user(call, call.caller.user, string_at(call, 0)); });
+              [](const ProcedureCall& call) { describe_user(call, call.caller.user, description_at(call, 0)); });
   add.reads("dbms.security.listUsers", {}, {{"user_name", "STRING"}, {"user_info", "MAP"}}, "All users.", list_users);
   add.reads("dbms.security.getUserInfo", {kUser}, {{"user_info", "MAP"}}, "One user.", get_user);
   add.reads("dbms.security.getUserPermissions", {kUser}, {{"user_info", "MAP"}}, "One user.", get_user);
@@ -276,7 +282,7 @@ void add_role_procedures(SecurityAdder add) {
   add.changes("dbms.security.createRole", {kRole, kDescription}, "Creates a role without privileges.",
               [](const ProcedureCall& call) {
                 AccessEditor(call.query).create_role(string_at(call, 0));
-                change_role(call, [&](RoleRecord& role) { role.description = string_at(call, 1); });
+                change_role(call, [&](RoleRecord& role) { role.description = description_at(call, 1); });
               });
   add.changes("dbms.security.deleteRole", {kRole}, "Removes a role.",
               [](const ProcedureCall& call) { AccessEditor(call.query).drop_role(string_at(call, 0)); });
@@ -285,7 +291,7 @@ void add_role_procedures(SecurityAdder add) {
                 change_role(call, [&](RoleRecord& role) { role.disabled = call.arguments[1].as_boolean(); });
               });
   add.changes("dbms.security.modRoleDesc", {kRole, kDescription}, "Describes a role.", [](const ProcedureCall& call) {
-    change_role(call, [&](RoleRecord& role) { role.description = string_at(call, 1); });
+    change_role(call, [&](RoleRecord& role) { role.description = description_at(call, 1); });
   });
   add.changes("dbms.security.modRoleAccessLevel", {kRole, kAccessLevel},
               "Sets what a role may do with the graph: {default: 'NONE' | 'READ' | 'WRITE' | 'FULL'}.",

@@ -3,6 +3,7 @@
 #include <argon2.h>
 
 #include <cstring>
+#include <new>
 
 #include "base/check.h"
 
@@ -21,6 +22,7 @@ std::string hash_password(std::string_view password, env::Random& random) {
   std::string encoded(argon2_encodedlen(kPasses, kMemoryKib, kLanes, kSaltBytes, kHashBytes, Argon2_id), '\0');
   const int result = argon2id_hash_encoded(kPasses, kMemoryKib, kLanes, password.data(), password.size(), salt,
                                            kSaltBytes, kHashBytes, encoded.data(), encoded.size());
+  if (result == ARGON2_MEMORY_ALLOCATION_ERROR) throw std::bad_alloc();  // ends the statement, not the server
   GRAFT_CHECK(result == ARGON2_OK);
   encoded.resize(std::strlen(encoded.c_str()));
   return encoded;

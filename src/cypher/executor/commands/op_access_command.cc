@@ -25,7 +25,7 @@ class AccessCommandOperator final : public Operator {
   Batch* next() override {
     if (done_) return nullptr;
     done_ = true;
-    run(AccessEditor(context()));
+    change_access(context(), [this] { run(AccessEditor(context())); });
     return nullptr;
   }
 
@@ -79,11 +79,9 @@ class AccessCommandOperator final : public Operator {
         command_.verb == AccessVerb::kGrantRoles ? editor.grant_role(role, text(user))
                                                  : editor.revoke_role(role, text(user));
       }
-      for (const graph::Privilege& privilege : command_.privileges) {
-        command_.verb == AccessVerb::kGrant
-            ? editor.grant(privilege, role)
-            : editor.revoke(privilege, role, command_.revoke_grants, command_.revoke_denials);
-      }
+      if (command_.verb == AccessVerb::kGrant) editor.grant(command_.privileges, role);
+      if (command_.verb == AccessVerb::kRevoke)
+        editor.revoke(command_.privileges, role, command_.revoke_grants, command_.revoke_denials);
     }
   }
 

@@ -96,6 +96,7 @@ Holders holders(const QueryContext& context, const ShowCommand& command, const s
   if (!command.of_users) {
     require_privilege(context, PrivilegeAction::kShowPrivilege, "SHOW PRIVILEGE");
     for (const auto& [role, record] : graph::all_roles(view)) {
+      WorkMeter::steps(names.size());
       if (names.empty() || std::find(names.begin(), names.end(), role) != names.end()) out.emplace_back(role, "");
     }
     return out;
@@ -107,6 +108,7 @@ Holders holders(const QueryContext& context, const ShowCommand& command, const s
     }
     const std::optional<UserRecord> user = graph::find_user(view, name);
     if (!user) continue;
+    WorkMeter::steps(1 + user->roles.size());
     out.emplace_back(graph::kPublicRole, name);
     for (const std::string& role : user->roles) out.emplace_back(role, name);
   }
@@ -120,6 +122,7 @@ std::vector<Map> show_privileges(const QueryContext& context, const ShowCommand&
   for (const auto& [name, user] : holders(context, command, names)) {
     const std::optional<RoleRecord> role = graph::find_role(context.view(), name);
     if (!role) continue;
+    WorkMeter::steps(1 + role->privileges.size());
     for (const Privilege& privilege : role->privileges) {
       if (command.show == ShowKind::kPrivilegeCommands) {
         commands.emplace(graph::command_text(privilege, name, command.as_revoke), privilege.immutable);
@@ -137,6 +140,7 @@ std::vector<Map> show_privileges(const QueryContext& context, const ShowCommand&
 
 std::vector<Map> show_access(const QueryContext& context, const ShowCommand& command,
                              const std::vector<std::string>& names) {
+  context.refuse_briefly();  // users and roles are read whole
   switch (command.show) {
     case ShowKind::kUsers: return show_users(context);
     case ShowKind::kCurrentUser: return show_current_user(context);
