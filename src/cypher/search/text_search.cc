@@ -1,12 +1,11 @@
 #include "cypher/search/text_search.h"
 
 #include <absl/container/flat_hash_map.h>
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <cmath>
 #include <optional>
 
+#include "cypher/expression/regex.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/search/phrase_frequency.h"
 #include "cypher/search/text_distance.h"
@@ -252,14 +251,12 @@ class TextSearch {
   }
 
   void regex(const TextQuery& query, uint8_t field, Scores* scores) {
-    RE2::Options options;
-    options.set_log_errors(false);
-    RE2 expression(query.text, options);
-    if (!expression.ok())
+    const auto expression = compile_regex(context_, query.text);
+    if (!expression->ok())
       throw_error(ErrorCode::kProcedureCallFailed, "Cannot parse the regular expression /" + query.text +
-                                                       "/ in the full text query: " + expression.error());
+                                                       "/ in the full text query: " + expression->error());
     constant(field, "", scores, [&](std::string_view term, bool* matches) {
-      *matches = RE2::FullMatch(re2::StringPiece(term.data(), term.size()), expression);
+      *matches = matches_regex(context_, *expression, term);
       return true;
     });
   }
