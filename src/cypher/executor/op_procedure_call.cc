@@ -81,6 +81,9 @@ class ProcedureCallOperator final : public Operator {
       throw_error(ErrorCode::kProcedureCallFailed, "Procedure " + procedure.name + " can only be called on its own");
     std::vector<Value> values;
     for (const EvaluatorPtr& e : arguments_) values.push_back(e->eval(frame(batch, row)));
+    // One call can take as long as thousands of ticks.
+    context().check();
+    for (const Value& value : values) context().reads(value.heap_bytes());
     hit();
     return procedure.call(ProcedureCall{caller_, context(), check_arguments(procedure, std::move(values))});
   }

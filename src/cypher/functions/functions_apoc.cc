@@ -27,18 +27,17 @@ Value apoc_to_set(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
-void flatten_into(QueryContext& context, const List& list, bool deeply, List* out) {
+void flatten_into(QueryContext& context, const List& list, uint32_t levels, List* out) {
   for (const Value& item : list) {
     context.tick();
-    if (item.type() != ValueType::kList) out->push_back(item);
-    else if (deeply) flatten_into(context, item.as_list(), true, out);
-    else append_items(context, out, item.as_list().begin(), item.as_list().end());
+    if (item.type() == ValueType::kList && levels > 0) flatten_into(context, item.as_list(), levels - 1, out);
+    else out->push_back(item);
   }
 }
 
 Value apoc_flatten(QueryContext& context, Arguments args) {
   List out;
-  flatten_into(context, list_argument(args[0]), args.size() > 1 && args[1].as_boolean(), &out);
+  flatten_into(context, list_argument(args[0]), args.size() > 1 && args[1].as_boolean() ? UINT32_MAX : 1, &out);
   return Value::list(std::move(out));
 }
 
@@ -81,11 +80,12 @@ Value apoc_types(QueryContext& context, Arguments args) {
   return Value::map(std::move(out));
 }
 
-// Java's String.format as far as messages use it: each %d, %s ... takes the next value.
+// Java's String.format as far as messages use it: each %d, %s ... takes the next value. A long result is cut.
 std::string filled_in(std::string_view text, const List& values) {
+  constexpr size_t kMaxBytes = 8192;
   std::string out;
   size_t next = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
+  for (size_t i = 0; i < text.size() && out.size() <= kMaxBytes; ++i) {
     if (text[i] != '%') {
       out += text[i];
       continue;
@@ -97,10 +97,13 @@ std::string filled_in(std::string_view text, const List& values) {
     else if (text[i] == 'n') out += '\n';
     else if (next < values.size()) {
       const Value& v = values[next++];
-      out += v.type() == ValueType::kString ? std::string(v.as_string()) : graph::to_text(v);
+      out += v.type() == ValueType::kString ? std::string(v.as_string().substr(0, kMaxBytes + 1)) : graph::to_text(v);
     }
   }
-  return out;
+  if (out.size() <= kMaxBytes) return out;
+  size_t end = kMaxBytes;
+  while (end > 0 && (static_cast<unsigned char>(out[end]) & 0xC0) == 0x80) --end;  // not within a character
+  return out.substr(0, end) + "...";
 }
 
 Value apoc_validate(QueryContext&, Arguments args) {

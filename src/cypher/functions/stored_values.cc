@@ -45,6 +45,7 @@ graph::PropertyList to_properties(QueryContext& context, const Value& map) {
     return to_properties(context, properties_of(context, map));
   }
   for (const auto& [key, value] : map.as_map()) {
+    context.tick();
     if (value.is_null()) continue;
     properties.emplace_back(LateToken(LateToken::kPropertyKey, key).make(context), stored_value(value, key));
   }

@@ -12,7 +12,8 @@ std::unique_ptr<ProcedureRows> add_labels(const ProcedureCall& call) {
   const std::vector<graph::LabelId> labels = make_labels(call, call.arguments[1]);
   std::vector<Row> rows;
   for (graph::NodeId id : nodes_in(call, call.arguments[0])) {
-    for (graph::LabelId label : labels) unwrap(writer_of(call).add_label(id, label));
+    call.query.tick();
+    set_labels(call, id, labels);
     rows.push_back({Value::node(id)});
   }
   return make_rows(std::move(rows));

@@ -34,6 +34,7 @@ std::optional<std::vector<graph::LabelId>> existing_labels(const GraphView& view
   std::vector<graph::LabelId> labels;
   for (const Value& name : names) {
     if (name.type() != graph::ValueType::kString) throw_type("String", name);
+    WorkMeter::steps(name.as_string().size());
     const auto label = view.catalog().label(name.as_string());
     if (!label) return std::nullopt;
     labels.push_back(*label);
@@ -83,6 +84,7 @@ std::vector<graph::NodeId> matching_nodes(const ProcedureCall& call, const graph
   std::vector<graph::NodeId> found;
   if (!identity || !labels) return found;
   auto matches = [&](graph::NodeId id) {
+    WorkMeter::steps(labels->size() + identity->size());
     return std::all_of(labels->begin(), labels->end(), [&](auto label) { return view.has_label(id, label); }) &&
            std::all_of(identity->begin(), identity->end(),
                        [&](const auto& p) { return compare_equal(view.node_property(id, p.first), p.second) == 1; });
@@ -102,6 +104,7 @@ std::vector<graph::NodeId> matching_nodes(const ProcedureCall& call, const graph
 Value new_properties(const Map& identity, const Map& more) {
   Map all = more;
   for (const auto& entry : identity) {
+    WorkMeter::steps(more.size());
     if (std::none_of(more.begin(), more.end(), [&](const auto& m) { return m.first == entry.first; }))
       all.push_back(entry);
   }

@@ -19,6 +19,7 @@ Value apoc_count(uint64_t n) { return Value::integer(static_cast<int64_t>(n)); }
 
 Value text_list(const std::set<std::string>& texts) {
   List out;
+  WorkMeter::steps(texts.size());
   for (const std::string& text : texts) out.push_back(Value::string(text));
   return Value::list(std::move(out));
 }
@@ -26,6 +27,7 @@ Value text_list(const std::set<std::string>& texts) {
 // The schema rules for one property of a label or relationship type.
 struct PropertyRules {
   PropertyRules(const graph::Catalog& catalog, EntityKind entity, uint32_t token, const std::string& property) {
+    WorkMeter::steps(1 + catalog.indexes().size() + catalog.constraints().size());
     const std::vector<graph::PropertyKeyId> keys{*catalog.property_key(property)};
     for (const graph::IndexDefinition& i : catalog.indexes()) {
       indexed |= i.entity == entity && i.keys == keys &&
@@ -52,6 +54,7 @@ class MetaData {
       add_properties(name, EntityKind::kRelationship, type.id, type.properties, "relationship", {});
     }
     for (const auto& [name, label] : summary_.labels) {
+      WorkMeter::steps(summary_.types.size());
       for (const auto& [type_name, type] : summary_.types) {
         const auto ends = type.ends.find(name);
         if (ends != type.ends.end()) add_relationships(name, type_name, type, name, ends->second, "node");
@@ -128,6 +131,7 @@ Value described_relationships(const graph::GraphView& view, const GraphSummary& 
   const graph::LabelId id = *view.catalog().label(label);
   Map out;
   for (const auto& [name, type] : summary.types) {
+    WorkMeter::steps(1 + type.ends.size());
     std::set<std::string> others;
     const auto leaving = type.ends.find(label);
     const bool leaves = leaving != type.ends.end();
@@ -180,6 +184,7 @@ std::unique_ptr<ProcedureRows> meta_graph(const ProcedureCall& call) {
   for (const auto& [name, type] : summary.types)
     for (const auto& [start, ends] : type.ends)
       for (const std::string& end : ends) {
+        call.query.tick();
         const graph::VirtualRelationship r{type.id, *catalog.label(start), *catalog.label(end)};
         relationships.push_back(Value::relationship(graph::virtual_relationship(r, kCounts)));
       }

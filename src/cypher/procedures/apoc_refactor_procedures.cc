@@ -1,10 +1,9 @@
 // apoc.refactor.mergeNodes.
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <map>
 #include <tuple>
 
+#include "cypher/expression/regex.h"
 #include "cypher/functions/entities.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
@@ -32,7 +31,7 @@ Keep parse_keep(const Value& v) {
 }
 
 struct MergeConfig {
-  explicit MergeConfig(const Value& config) {
+  MergeConfig(QueryContext& query, const Value& config) : context(query) {
     auto flag = [&](const char* key, bool otherwise) {
       const Value* v = config.find(key);
       if (v == nullptr || v->is_null()) return otherwise;
@@ -55,15 +54,16 @@ struct MergeConfig {
 
   // Keys are names or regular expressions.
   Keep keep(const std::string& key, bool node) const {
+    WorkMeter::steps(rules.size());
     for (const Rule& rule : rules)
       if (rule.pattern->pattern() == key) return rule.keep;
     for (const Rule& rule : rules)
-      if (re2::RE2::FullMatch(key, *rule.pattern)) return rule.keep;
+      if (matches_regex(context, *rule.pattern, key)) return rule.keep;
     return node ? otherwise : relationships_otherwise;
   }
 
   void add_rule(const std::string& key, Keep keep) {
-    rules.push_back({std::make_unique<re2::RE2>(key, re2::RE2::Quiet), keep});
+    rules.push_back({compile_regex(context, key), keep});
     const re2::RE2& pattern = *rules.back().pattern;
     if (!pattern.ok())
       throw_error(ErrorCode::kArgument, "'" + key + "' in 'properties' is not a valid pattern: " + pattern.error());
@@ -73,24 +73,26 @@ struct MergeConfig {
     std::unique_ptr<re2::RE2> pattern;
     Keep keep;
   };
+  QueryContext& context;
   bool merge_relationships, makes_loops, keeps_loops, single_as_list;
   std::vector<Rule> rules;
   Keep otherwise = Keep::kLast, relationships_otherwise = Keep::kLast;
 };
 
-// The distinct values of both. Lists hold one type, so others become text.
-Value combined(const Value& a, const Value& b, bool single_as_list) {
+// The distinct values, with those in lists. Lists hold one type, so others become text.
+Value combined(const MergeConfig& config, const graph::List& values) {
   DistinctValues seen;
   graph::List all;
   auto add = [&](const Value& v) {
+    config.context.tick();
     if (seen.insert(v)) all.push_back(v);
   };
-  for (const Value* side : {&a, &b}) {
-    if (side->type() != ValueType::kList) add(*side);
+  for (const Value& value : values) {
+    if (value.type() != ValueType::kList) add(value);
     else
-      for (const Value& item : side->as_list()) add(item);
+      for (const Value& item : value.as_list()) add(item);
   }
-  if (all.size() == 1 && !single_as_list) return all[0];
+  if (all.size() == 1 && !config.single_as_list) return all[0];
   const bool numbers = std::all_of(all.begin(), all.end(), [](const Value& v) { return v.is_number(); });
   Value list = Value::list(all);
   if (numbers || is_storable(list)) return list;
@@ -99,24 +101,29 @@ Value combined(const Value& a, const Value& b, bool single_as_list) {
   return Value::list(std::move(all));
 }
 
-using Properties = std::map<std::string, Value>;
+using Properties = std::map<std::string, graph::List>;  // several values are yet to be combined
 
 void merge_into(const MergeConfig& config, bool node, const Value& more, Properties* properties) {
+  config.context.check();
   for (const auto& [key, value] : more.as_map()) {
-    const auto [at, is_new] = properties->emplace(key, value);
-    if (is_new) continue;
-    const Keep keep = config.keep(key, node);
-    if (keep == Keep::kLast) at->second = value;
-    if (keep == Keep::kAll) at->second = combined(at->second, value, config.single_as_list);
+    graph::List& values = (*properties)[key];
+    const Keep keep = values.empty() ? Keep::kAll : config.keep(key, node);
+    if (keep == Keep::kLast) values.back() = value;
+    if (keep == Keep::kAll) values.push_back(value);
   }
 }
 
-Map to_value_map(Properties properties) { return {properties.begin(), properties.end()}; }
+Map to_value_map(const MergeConfig& config, const Properties& properties) {
+  Map out;
+  for (const auto& [key, values] : properties)
+    out.emplace_back(key, values.size() == 1 ? values[0] : combined(config, values));
+  return out;
+}
 
 class NodeMerger {
  public:
   NodeMerger(const ProcedureCall& call, NodeId target)
-      : call_(call), transaction_(writer_of(call)), config_(call.arguments[1]), target_(target) {}
+      : call_(call), transaction_(writer_of(call)), config_(call.query, call.arguments[1]), target_(target) {}
 
   void merge(const std::vector<NodeId>& others) {
     Properties properties;
@@ -131,8 +138,8 @@ class NodeMerger {
       call_.query.mark_deleted_node(other);
     }
     // Only now: the others may have held the only allowed occurrence of a value.
-    for (graph::LabelId label : labels) unwrap(transaction_.add_label(target_, label));
-    set_properties(call_, Value::node(target_), to_value_map(std::move(properties)));
+    set_labels(call_, target_, labels);
+    set_properties(call_, Value::node(target_), to_value_map(config_, properties));
     if (config_.merge_relationships) merge_parallel();
   }
 
@@ -188,7 +195,7 @@ class NodeMerger {
         merge_into(config_, false, relationship_properties(call_.query, id), &properties);
         if (id != ids[0]) delete_relationship(call_, id);
       }
-      set_properties(call_, Value::relationship(ids[0]), to_value_map(std::move(properties)));
+      set_properties(call_, Value::relationship(ids[0]), to_value_map(config_, properties));
     }
   }
 
@@ -200,8 +207,9 @@ class NodeMerger {
 
 std::unique_ptr<ProcedureRows> merge_nodes(const ProcedureCall& call) {
   std::vector<NodeId> nodes;
+  DistinctValues seen;
   for (NodeId id : nodes_in(call, call.arguments[0]))
-    if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) nodes.push_back(id);
+    if (seen.insert(Value::node(id))) nodes.push_back(id);
   if (nodes.empty()) return make_rows({});
   const NodeId target = nodes[0];
   nodes.erase(nodes.begin());

@@ -91,6 +91,7 @@ std::unique_ptr<ProcedureRows> schema_nodes(const ProcedureCall& call) {
   if (!labels.empty() && !excluded.empty())
     throw_error(ErrorCode::kArgument, "Give either labels or excludeLabels, not both");
   auto is_in = [](const List& names, const Value& label) {
+    WorkMeter::steps(names.size());
     if (label.type() != graph::ValueType::kList)
       return std::any_of(names.begin(), names.end(), [&](const Value& name) { return equivalent(name, label); });
     return std::any_of(label.as_list().begin(), label.as_list().end(), [&](const Value& one) {
@@ -119,6 +120,7 @@ std::unique_ptr<ProcedureRows> distinct_properties(const ProcedureCall& call) {
   DistinctValues seen;
   List values;
   auto add = [&](const Value& v) {
+    call.query.tick();
     if (!v.is_null() && seen.insert(v)) values.push_back(v);
   };
   const auto cursor = label ? view.scan_nodes(*label) : view.scan_nodes();

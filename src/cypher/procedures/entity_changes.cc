@@ -17,6 +17,7 @@ std::vector<graph::LabelId> make_labels(const ProcedureCall& call, const Value& 
   for (const Value& name : names.as_list()) {
     if (name.type() != ValueType::kString || name.as_string().empty())
       throw_error(ErrorCode::kArgument, "A label must be a string that is not empty, but was " + graph::to_text(name));
+    call.query.check();
     const graph::LabelId label = writer_of(call).label(name.as_string());
     if (std::find(labels.begin(), labels.end(), label) == labels.end()) labels.push_back(label);
   }
@@ -51,9 +52,17 @@ std::vector<graph::NodeId> nodes_in(const ProcedureCall& call, const Value& argu
   return nodes;
 }
 
+void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector<graph::LabelId>& labels) {
+  for (graph::LabelId label : labels) {
+    call.query.check();
+    unwrap(writer_of(call).add_label(node, label));
+  }
+}
+
 void set_properties(const ProcedureCall& call, const Value& entity, const graph::Map& map) {
   graph::GraphTransaction& transaction = writer_of(call);
   for (const auto& [name, value] : map) {
+    call.query.check();
     const graph::PropertyKeyId key = transaction.property_key(name);
     const Value stored = value.is_null() ? Value() : stored_value(value, name);
     unwrap(entity.type() == ValueType::kNode
@@ -65,6 +74,7 @@ void set_properties(const ProcedureCall& call, const Value& entity, const graph:
 void delete_relationship(const ProcedureCall& call, graph::RelationshipId id) {
   const graph::TypeId type = call.caller.view->relationship(id).type;
   unwrap(writer_of(call).delete_relationship(id));
+  call.query.tick();
   call.query.mark_deleted_relationship(id, type);
 }
 

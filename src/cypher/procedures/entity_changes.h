@@ -15,5 +15,7 @@ std::vector<graph::NodeId> nodes_in(const ProcedureCall& call, const graph::Valu
 // As SET entity += map: null removes a property. entity: a node or relationship.
 void set_properties(const ProcedureCall& call, const graph::Value& entity, const graph::Map& map);
 void delete_relationship(const ProcedureCall& call, graph::RelationshipId id);
+// Like SET n:A:B.
+void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector<graph::LabelId>& labels);
 
 }  // namespace graft::cypher

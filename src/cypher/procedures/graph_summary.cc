@@ -20,13 +20,17 @@ void add_names(const Value& config, const char* key, std::set<std::string>* name
   if (!list || std::any_of(given->as_list().begin(), given->as_list().end(),
                            [](const Value& v) { return v.type() != ValueType::kString; }))
     throw_error(ErrorCode::kArgument, std::string(key) + " must be a list of strings");
-  for (const Value& name : given->as_list()) names->emplace(name.as_string());
+  for (const Value& name : given->as_list()) {
+    WorkMeter::steps(name.as_string().size());
+    names->emplace(name.as_string());
+  }
 }
 
 // Which types the values of each property have, and how often.
 class PropertyTally {
  public:
   void add(const graph::PropertyList& properties) {
+    WorkMeter::steps(properties.size());
     for (const auto& [key, value] : properties) ++seen_[key][value.type()];
   }
   GraphSummary::PropertyTypes types(const graph::Catalog& catalog) const {
@@ -91,6 +95,7 @@ class Summarizer {
         for (graph::LabelId other : view_.labels(some[i])) others.insert(other);
       }
     }
+    WorkMeter::steps(others.size());
     others.erase(id);
     for (graph::LabelId other : others) out.others.insert(catalog_.label_name(other));
     out.properties = properties.types(catalog_);
@@ -111,11 +116,14 @@ class Summarizer {
         context_.tick();
         properties.add(view_.relationship_properties(some[i].id));
         const std::vector<graph::LabelId> end_labels = view_.labels(some[i].end);
-        for (graph::LabelId start : view_.labels(some[i].start))
+        for (graph::LabelId start : view_.labels(some[i].start)) {
+          WorkMeter::steps(end_labels.size());
           for (graph::LabelId end : end_labels) ends.emplace(start, end);
+        }
       }
     }
     for (const auto& [start, end] : ends) {
+      context_.tick();
       const std::string &from = catalog_.label_name(start), &to = catalog_.label_name(end);
       if (config_.wants_label(from) && config_.wants_label(to)) out.ends[from].insert(to);
     }
@@ -145,6 +153,7 @@ SummaryConfig::SummaryConfig(const Value& config) {
 }
 
 GraphSummary summarize_graph(const ProcedureCall& call, const SummaryConfig& config) {
+  call.query.refuse_briefly();
   return Summarizer(call, config).run();
 }
 

@@ -128,9 +128,11 @@ std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   for (const std::string& type_name : catalog.types()) {
     graph::TypeId type = *catalog.type(type_name);
     for (const std::string& start_name : catalog.labels()) {
+      call.query.tick();
       const graph::LabelId start = *catalog.label(start_name);
       if (view.relationship_count(start, type, graph::Direction::kOutgoing) == 0) continue;
       for (const std::string& end_name : catalog.labels()) {
+        call.query.tick();
         const graph::LabelId end = *catalog.label(end_name);
         if (view.relationship_count(end, type, graph::Direction::kIncoming) == 0) continue;
         relationships.push_back(

@@ -44,6 +44,7 @@ void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string
   const graph::LabelSchema* schema = tx.view().everything().catalog().schema(entity, token);
   std::vector<graph::PropertyKeyId> keys;
   for (const std::string& field : fields) {
+    WorkMeter::steps(schema == nullptr ? 1 : schema->fields.size());
     bool declared = schema == nullptr || std::any_of(schema->fields.begin(), schema->fields.end(),
                                                      [&](const auto& f) { return f.name == field; });
     if (!declared) bad_argument("'" + label + "' has no field '" + field + "'");
@@ -197,6 +198,7 @@ std::unique_ptr<ProcedureRows> add_composite_index(const ProcedureCall& call) {
   for (const Value& v : call.arguments[1].as_list()) {
     if (v.type() != ValueType::kString || v.as_string().empty())
       bad_argument("A field must be a string that is not empty");
+    call.query.room_for(v.as_string().size());
     fields.emplace_back(v.as_string());
   }
   if (fields.size() < 2) bad_argument("A composite index needs two fields or more");

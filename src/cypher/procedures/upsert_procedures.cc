@@ -58,6 +58,7 @@ std::optional<graph::NodeId> find_vertex(const GraphTransaction& t, graph::Index
 std::optional<graph::PropertyList> fields_of(GraphTransaction& t, const LabelSchema& schema, const Value& row) {
   graph::PropertyList out;
   for (const auto& [name, value] : row.as_map()) {
+    WorkMeter::steps(schema.fields.size());
     bool known = std::any_of(schema.fields.begin(), schema.fields.end(),
                              [&, n = std::string_view(name)](const auto& f) { return f.name == n; });
     if (!known) continue;
