@@ -111,7 +111,7 @@ def ends(bolt, statement, n=60):
             RUN,
             statement,
             {"n": size},
-            {"tx_timeout": 100, "mode": "w" if re.search("CREATE|MERGE|SET", statement) else "r"},
+            {"tx_timeout": 100, "mode": "w" if re.search("CREATE|MERGE|SET|CALL", statement) else "r"},
         )
         bolt.send(DISCARD, {"n": -1})
         if FAILURE in [bolt.receive().tag, bolt.receive().tag]:
@@ -157,6 +157,104 @@ def test_functions_end(server):
         for statement in statements:
             print(statement, flush=True)
             ends(bolt, statement)
+
+
+NAMES = "[i IN range(1, $n * $n * 10) | 'n' + i]"
+# By type: a small argument, then large ones.
+ARGUMENTS = {
+    "STRING": ["'a'", TEXT],
+    "LIST<NODE>": ["[node]", f"[i IN {LIST} | node]"],
+    "LIST": ["['a']", TREE, NAMES],
+    "MAP": ["{a: 1}", MAPS, f"{{labels: {NAMES}}}"],
+    "ANY": ["'a'", TREE, TEXT, NAMES],
+    "INTEGER": ["1", "toInteger(2 ^ $n)"],
+    "FLOAT": ["1.0"],
+    "BOOLEAN": ["false"],
+    "NODE": ["node"],
+}
+
+
+def procedure_calls(server):
+    """Each procedure with one large argument at a time, except those that are meant to wait or to change members."""
+    for row in server.query("SHOW PROCEDURES YIELD name, signature"):
+        if row["name"].startswith(("db.bolt.", "db.await")):
+            continue
+        inputs, _, outputs = row["signature"].partition(") :: (")
+        choices = [
+            next((values for prefix, values in ARGUMENTS.items() if type_.startswith(prefix)), ["null"])
+            for type_ in re.findall(r":: (\S+)", inputs)
+        ]
+        for i, values in enumerate(choices):
+            for large in values[1:]:
+                given = ", ".join(large if j == i else other[0] for j, other in enumerate(choices))
+                call = f"CALL {row['name']}({given})"
+                if "node" in given:
+                    yields = f"YIELD {outputs.split()[0]} AS x" if outputs else ""
+                    call = f"CREATE (node) WITH node {call} {yields} RETURN 1"
+                yield call
+
+
+def test_procedures_end(tmp_path):
+    with (
+        Server.standalone(tmp_path, query_memory_mb=64) as server,
+        others_are_answered(server.wait_serving()),
+        Bolt(server.address, (5, 8), AUTH) as bolt,
+    ):
+        bolt.socket.settimeout(SECONDS)
+        statements = list(procedure_calls(server))
+        assert len(statements) > 100
+        for statement in statements:
+            print(statement, flush=True)
+            ends(bolt, statement)
+
+
+# The statement, and a part of its error.
+REFUSED = {
+    "passwords": ("CREATE USER a SET PASSWORD " + "'' " * 80_000, "Invalid input"),
+    "dots": ("RETURN password" + ".a()" * 200_000 + ")", "Invalid input"),
+    "cut character": ("RETURN 'password' “ ", "Invalid input '“'"),
+    "cut token": ("RETURN 1 '" + "€" * 100 + "'", "Invalid input"),
+    "cut comment": ("RETURN 1 // it's\n AS password ?", "not closed"),
+    "tokens": ("RETURN " + "," * 2_000_000, "as parameters"),
+    "tokens and password": ("RETURN 'password'" + "+1" * 600_000, "as parameters"),
+    "message": (f"RETURN apoc.util.validatePredicate(true, '%s%s', ['{'€' * 10_000}', 1])", "€..."),
+    "classes": ("RETURN 'a' =~ '" + r"\\pL" * 2000 + "'", "Unicode classes"),
+}
+
+
+@pytest.mark.parametrize("kind", REFUSED)
+def test_hostile_texts_get_a_short_error(server, kind):
+    statement, error = REFUSED[kind]
+    with Bolt(server.address, (5, 8), AUTH) as bolt, pytest.raises(Failure) as failure:
+        bolt.socket.settimeout(SECONDS)
+        bolt.run(statement)
+    message = failure.value.metadata["message"]
+    assert error in message and len(message) < 10_000
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "CREATE (n) WITH n CALL apoc.refactor.mergeNodes([n], {properties: $rules}) YIELD node RETURN 1",
+        "UNWIND range(1, 5000) AS i CALL dbms.security.createUser('u' + i, 'secret') RETURN count(*)",
+    ],
+)
+def test_costly_procedures_keep_the_time_limit(server, statement):
+    rules = {rf"\pL{{200}}{i}": "discard" for i in range(1000)}
+    with Bolt(server.address, (5, 8), AUTH) as bolt, pytest.raises(Failure) as failure:
+        bolt.socket.settimeout(SECONDS)
+        bolt.run(statement, {"rules": rules}, {"tx_timeout": 100})
+    assert "TimedOut" in failure.value.metadata["neo4j_code"]
+
+
+def test_many_nodes_are_combined(server):
+    with Bolt(server.address, (5, 8), AUTH) as bolt:
+        bolt.socket.settimeout(SECONDS)
+        rows, _ = bolt.run(
+            "UNWIND range(1, 30000) AS i CREATE (n {i: i}) WITH collect(n) AS nodes "
+            "CALL apoc.refactor.mergeNodes(nodes, {properties: 'combine'}) YIELD node RETURN size(node.i)"
+        )
+    assert rows == [[30000]]
 
 
 @pytest.mark.parametrize("kind", VALUES)
