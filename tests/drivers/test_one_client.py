@@ -386,3 +386,22 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
         )
         with pytest.raises(neo4j.exceptions.TransientError):
             idle.run("RETURN 1").consume()
+
+
+DOUBLING = [
+    "(1 < @ < 2)",
+    "CASE @ WHEN 1, 2 THEN 1 END",
+    "CASE @ WHEN > 1 THEN 1 WHEN < 0 THEN 2 END",
+    "[x IN @, 1]",
+    "(1 < COUNT { RETURN @ AS y } < 2)",
+    "[(x {a: @}), 1]",
+]
+
+
+@pytest.mark.parametrize("shape", DOUBLING)
+def test_nesting_does_not_take_exponential_time_to_plan(server, shape):
+    expression = "x"
+    for _ in range(60):
+        expression = shape.replace("@", expression)
+    with Bolt(server.address, (5, 8), AUTH) as bolt:
+        ends(bolt, f"WITH rand() AS x RETURN {expression} AS y")

@@ -35,6 +35,7 @@ void CsvReader::fail(const std::string& what, uint64_t line) const {
 
 void CsvReader::fill() {
   const size_t n = std::min<uint64_t>(kChunkBytes, size_ - offset_);
+  WorkMeter::steps(n);
   buffer_.resize(n);
   position_ = 0;
   if (n == 0) return;

@@ -173,6 +173,7 @@ void SetWriter::set_dynamic(const Value& entity, const Value& key, const Value& 
 }
 
 void SetWriter::write(const Value& entity, graph::PropertyKeyId key, const Value& value) {
+  context_.tick();
   if (entity.type() == ValueType::kNode) {
     unwrap(context_.writer().set_node_property(entity.as_node(), key, value));
   } else {
@@ -212,7 +213,10 @@ void SetWriter::set_labels(const Frame& frame, const Value& entity, Item& item) 
       unwrap(context_.writer().remove_label(entity.as_node(), label));
     return;
   }
-  for (graph::LabelId label : item.labels.make(frame)) unwrap(context_.writer().add_label(entity.as_node(), label));
+  for (graph::LabelId label : item.labels.make(frame)) {
+    context_.tick();
+    unwrap(context_.writer().add_label(entity.as_node(), label));
+  }
 }
 
 }  // namespace graft::cypher

@@ -50,6 +50,7 @@ uint32_t LateToken::look_up(const QueryContext& context) {
 
 uint32_t LateToken::make(QueryContext& context) {
   if (id_ != graph::kNoToken) return id_;
+  context.tick();
   graph::GraphTransaction& writer = context.writer();
   id_ = kind_ == kLabel ? writer.label(name_) : kind_ == kType ? writer.type(name_) : writer.property_key(name_);
   if (id_ == graph::kNoToken) throw_error(writer.name_error());

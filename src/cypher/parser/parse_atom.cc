@@ -104,7 +104,7 @@ Expr* Parser::list_or_comprehension() {
       if (Expr* e = list_comprehension()) return e;
     }
     no_comprehension_.insert(start);  // nested lists are tried once instead of 2^depth times
-    next_ = start;                    // a list whose first element is a test: [x IN xs, ...]
+    back_to(start);                   // a list whose first element is a test: [x IN xs, ...]
   }
   const bool named_path = is_name(1) && is_symbol("=", 2) && is_symbol("(", 3);
   next_ += named_path ? 3 : 1;
@@ -116,7 +116,7 @@ Expr* Parser::list_or_comprehension() {
       if (Expr* e = pattern_comprehension()) return e;
     }
     no_comprehension_.insert(start);
-    next_ = start;
+    back_to(start);
   }
   expect_symbol("[");
   const bool bar = std::exchange(no_bar_, false);
@@ -243,7 +243,9 @@ Expr* Parser::case_condition(Expr* subject, bool* extended) {
 Expr* Parser::case_expression() {
   Expr* e = make(ExprKind::kCase, here());
   expect_word("CASE");
+  const size_t before_subject = work_done();
   Expr* subject = is_word("WHEN") ? nullptr : expression();
+  const size_t subject_size = work_done() - before_subject;
   std::vector<std::vector<Expr*>> conditions;
   std::vector<std::vector<bool>> tests;  // the condition compares with the subject itself
   std::vector<Expr*> results;
@@ -267,6 +269,7 @@ Expr* Parser::case_expression() {
   for (size_t i = 0; i < results.size(); ++i) {
     std::vector<Expr*> alternatives;
     for (size_t j = 0; j < conditions[i].size(); ++j) {
+      if (any_extended) repeat(subject_size);
       Expr* c = conditions[i][j];
       alternatives.push_back(any_extended && !tests[i][j] ? make(ExprKind::kEqual, c->position, {subject, c}) : c);
     }

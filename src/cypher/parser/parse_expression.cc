@@ -42,6 +42,17 @@ Expr* Parser::finish(Expr* e) {
   return e;
 }
 
+void Parser::repeat(size_t tokens) {
+  constexpr size_t kMaxRepeated = 200'000;
+  if ((repeated_ += tokens) > kMaxRepeated)
+    fail("The expression is too complex: name some of its parts in a WITH clause", here());
+}
+
+void Parser::back_to(size_t token) {
+  repeat(next_ - token);
+  next_ = token;
+}
+
 Expr* Parser::variable(const std::string& name, Position position) {
   Expr* e = make(ExprKind::kVariable, position);
   e->name = name;
@@ -136,7 +147,10 @@ Expr* Parser::comparison_chain(Expr* left) {
   std::vector<Expr*> parts;
   const Position position = here();
   ExprKind kind;
+  size_t operand = work_done();
   while (binary_operator(&kind) == kComparisonLevel) {
+    repeat(work_done() - operand);
+    operand = work_done();
     const Position at = here();
     take_operator(kind);
     Expr* right = binary(kPredicateLevel);

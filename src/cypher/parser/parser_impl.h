@@ -43,6 +43,11 @@ class Parser {
   bool expected(std::string_view what) const;  // remembers it for unexpected(); returns false
   std::string text_since(size_t first_token) const;
 
+  // Operands that stand in the tree twice, and tokens that are read twice, double the work at each level of nesting.
+  size_t work_done() const { return next_ + repeated_; }  // in tokens
+  void repeat(size_t tokens);                             // throws above a limit
+  void back_to(size_t token);
+
   struct Depth {
     explicit Depth(Parser* p);
     ~Depth() { --parser->depth_; }
@@ -192,6 +197,7 @@ class Parser {
   Arena* arena_;
   std::vector<LexToken> tokens_;
   size_t next_ = 0;
+  size_t repeated_ = 0;
   int depth_ = 0;
   bool no_bar_ = false;                // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list

@@ -18,6 +18,7 @@ bool is_small(const graph::Value& v) {
     case graph::ValueType::kNode:
     case graph::ValueType::kRelationship:
     case graph::ValueType::kPath: return false;
+    case graph::ValueType::kString: return v.as_string().size() <= 4096;
     default: return true;
   }
 }
