@@ -42,11 +42,16 @@ class RunningTime {
                        std::memory_order_relaxed);
   }
   bool writes_too_long() const { return long_writes_.load(std::memory_order_relaxed) == 2; }
+  void note_planning(env::Duration elapsed) const {
+    if (elapsed > std::chrono::milliseconds(20)) slow_to_plan_.store(true, std::memory_order_relaxed);
+  }
+  bool is_slow_to_plan() const { return slow_to_plan_.load(std::memory_order_relaxed); }
 
  private:
   static constexpr int64_t kShort = 100'000, kMaxNoted = 500'000;  // ns
   mutable std::atomic<int64_t> typical_{-1};                       // -1: never run
   mutable std::atomic<int> long_writes_{0};
+  mutable std::atomic<bool> slow_to_plan_{false};
 };
 
 // A parsed, checked and planned statement. Immutable, shared through the plan cache, thread-safe.

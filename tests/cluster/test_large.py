@@ -85,6 +85,23 @@ def test_large_transactions_of_other_shapes(cluster, writers):
     assert equal_sums(cluster)
 
 
+def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
+    leader = cluster.leader()
+    text = " ".join(f"w{i}" for i in range(200_000))
+    leader.write("UNWIND range(1, 100) AS i CREATE (:doc {text: $text})", {"text": text[:20_000]})
+    for statement, found in [
+        ("CREATE FULLTEXT INDEX docs FOR (d:doc) ON EACH [d.text]", 100),
+        ("CREATE (:doc:long {text: $text})", 101),
+        ("MATCH (d:long) REMOVE d:doc", 100),
+        ("MATCH (d:doc) DELETE d", 0),
+    ]:
+        leader.write(statement, {"text": text})
+        leader.write("CALL db.awaitIndexes(120)")
+        assert len(leader.query("CALL db.index.fulltext.queryNodes('docs', 'w7') YIELD score RETURN score")) == found
+    print("\nbeside full-text indexing:", described([seconds for writer in writers for seconds in writer.finish()]))
+    assert equal_sums(cluster)
+
+
 @pytest.mark.timeout(300)
 def test_a_leader_killed_in_the_middle_leaves_all_or_nothing(cluster):
     cluster.leader().write("CREATE (:big {of: 'nobody', number: 0, text: ''})")

@@ -110,6 +110,14 @@ class GraphTransaction {  // many methods: one for each kind of change
   // becomes kFailed, or is removed with its constraint: *failure says why. The same on every replica. Returns false
   // when nothing is left to do.
   Result<bool> index_build_slice(IndexId index, uint64_t max_entities, std::string* failure = nullptr);
+  // Lowers max_entities for the next slice if they hold more than kBriefTextBytes. At least 1.
+  uint64_t brief_slice(IndexId index, uint64_t max_entities) const;
+
+  // Full-text indexing is slow per byte, and cannot be interrupted. This much may hold up other writers.
+  static constexpr uint64_t kBriefTextBytes = 128 << 10;
+  uint64_t indexed_text_bytes() const;  // an upper bound, removals included
+  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all.
+  void limit_indexed_text(bool on);
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;
   // writes nothing. Returns the entity to continue with, kNoId at the end. kConstraintCreationFailed: one violates it.
   Result<uint64_t> check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities);

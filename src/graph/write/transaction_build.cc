@@ -20,6 +20,8 @@ std::string joined(const CatalogData& catalog, const std::vector<PropertyKeyId>&
   return text;
 }
 
+Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
+
 }  // namespace
 
 bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
@@ -28,6 +30,32 @@ bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint
   uint64_t all = nodes ? everything.node_count() : everything.relationship_count();
   if (tokens.size() != 1) return all > kBuiltAtOnce;  // the build visits them all
   return (nodes ? everything.node_count(tokens[0]) : everything.relationship_count(tokens[0])) > kBuiltAtOnce;
+}
+
+uint64_t GraphTransaction::State::entities_indexed_briefly(const IndexDefinition& index, uint64_t from,
+                                                           uint64_t max_entities) const {
+  if (index.kind != IndexKind::kFulltext) return max_entities;
+  const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
+  uint64_t entities = 0, bytes = 0;
+  const Status all = walk_entities(view, index.entity, token, max_entities, &from, [&](uint64_t id) -> Status {
+    ++entities;
+    for (PropertyKeyId key : index.keys) bytes += writer.property(index.entity, id, key).heap_bytes();
+    return bytes <= kBriefTextBytes ? Status() : too_much_text();
+  });
+  return all.ok() ? max_entities : entities;
+}
+
+Status GraphTransaction::State::count_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key,
+                                                   const Value& added) {
+  if (!recording) return {};
+  for (const IndexDefinition& index : writer.catalog().indexes()) {
+    if (index.kind != IndexKind::kFulltext || index.entity != kind) continue;
+    for (PropertyKeyId indexed : index.keys) {
+      if (key == kNoToken || key == indexed)
+        indexed_text += writer.property(kind, id, indexed).heap_bytes() + added.heap_bytes();
+    }
+  }
+  return indexed_text <= max_indexed_text ? Status() : too_much_text();
 }
 
 // Adds the entity's entries to the index, unless they are already there.
@@ -242,6 +270,18 @@ Status GraphTransaction::State::finish_check(const SchemaTask& task) {
 
 Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_entities, std::string* failure) {
   return state_->build_slice(index, max_entities, failure);
+}
+
+uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) const {
+  const IndexDefinition* found = state_->writer.catalog().index(index);
+  if (found == nullptr) return max_entities;
+  return state_->entities_indexed_briefly(*found, state_->writer.index_progress(index), max_entities);
+}
+
+uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }
+
+void GraphTransaction::limit_indexed_text(bool on) {
+  state_->max_indexed_text = on ? state_->indexed_text + kBriefTextBytes : UINT64_MAX;
 }
 
 Result<uint64_t> GraphTransaction::check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities) {

@@ -128,6 +128,7 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
+    GRAFT_TRY(count_indexed_text(kind, id, key, *value));
     if (!value->is_null() && writer.catalog().any_index(kind)) GRAFT_TRY(check_unique(kind, id, key, *value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
@@ -178,6 +179,7 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   if (has == add) return {};
   if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
   if (add && recording) GRAFT_TRY(check_new_label(id, label));
+  GRAFT_TRY(count_indexed_text(EntityKind::kNode, id));
   if (add) labels.insert(at, label);
   else labels.erase(at);
   writer.set_labels(id, writer.label_set_id(labels));
@@ -212,6 +214,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
     reads()->read_adjacency(id, Direction::kBoth, kNoToken);
   }
   if (id > kMaxEntityId || !writer.node_exists(id)) return missing(EntityKind::kNode, id);
+  GRAFT_TRY(count_indexed_text(EntityKind::kNode, id));
   remove_properties(EntityKind::kNode, id);
   LabelSetId set = writer.label_set_of(id);
   writer.erase_node(id);
@@ -226,6 +229,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
 Status GraphTransaction::State::delete_relationship(RelationshipId id) {
   if (reads() != nullptr) reads()->read_entity(id, true);
   if (id > kMaxEntityId || !writer.relationship_exists(id)) return missing(EntityKind::kRelationship, id);
+  GRAFT_TRY(count_indexed_text(EntityKind::kRelationship, id));
   remove_properties(EntityKind::kRelationship, id);
   RelationshipRecord r = writer.relationship(id);
   writer.erase_relationship(id, r.type, r.start, r.end);

@@ -267,7 +267,8 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
   definition.id = state_->ids.index();
-  if (has_pages(definition) && state_->is_large(definition.entity, definition.labels_or_types))
+  if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
+                                state_->entities_indexed_briefly(definition, 0, kNoId) != kNoId))
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
   GRAFT_TRY(state_->apply_create_index(std::move(definition)));

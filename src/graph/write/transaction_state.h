@@ -184,6 +184,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
                       const std::vector<PropertyKeyId>& keys) const;
 
   // Building indexes and validating existing data (transaction_build.cc).
+  // How many entities, starting at `from`, hold kBriefTextBytes for this index; max_entities if those hold less.
+  uint64_t entities_indexed_briefly(const IndexDefinition& index, uint64_t from, uint64_t max_entities) const;
+  // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
+  Status count_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
   bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
   Status index_existing(const IndexDefinition& index, uint64_t id);
   Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);
@@ -232,9 +236,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   size_t next_node = 0, next_relationship = 0;  // position in `repeated`
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
-  bool recording = true;                       // false: replay without check
-  std::shared_ptr<const AccessRights> rights;  // null: everything is allowed
-  std::optional<Error> refused_name;           // the statement wanted to create a name
+  uint64_t indexed_text = 0, max_indexed_text = UINT64_MAX;  // bytes
+  bool recording = true;                                     // false: replay without check
+  std::shared_ptr<const AccessRights> rights;                // null: everything is allowed
+  std::optional<Error> refused_name;                         // the statement wanted to create a name
   bool replaying = false;
 };
 

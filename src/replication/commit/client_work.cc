@@ -20,6 +20,7 @@ constexpr uint64_t kMaxEntitiesOnLane = 20'000;
 // Upper bounds, even on a busy machine.
 constexpr env::Duration kApplyTimePerByte = std::chrono::nanoseconds(200);
 constexpr env::Duration kApplyTimePerChange = std::chrono::microseconds(20);
+constexpr env::Duration kApplyTimePerTextByte = std::chrono::microseconds(4);
 constexpr env::Duration kLookWhoLeads = std::chrono::milliseconds(250);
 
 uint64_t entities_changed(const graph::WriteCounters& c) {
@@ -27,9 +28,10 @@ uint64_t entities_changed(const graph::WriteCounters& c) {
 }
 
 // How long a follower may need to apply a transaction.
-env::Duration apply_time(size_t bytes, const graph::WriteCounters& c) {
+env::Duration apply_time(size_t bytes, uint64_t text_bytes, const graph::WriteCounters& c) {
   const uint64_t changes = entities_changed(c) + c.properties_set + c.labels_added + c.labels_removed;
-  return std::max<env::Duration>(bytes * kApplyTimePerByte, changes * kApplyTimePerChange);
+  return std::max<env::Duration>(bytes * kApplyTimePerByte, changes * kApplyTimePerChange) +
+         text_bytes * kApplyTimePerTextByte;
 }
 
 // The version on which a client's transaction is to begin. Waiting for it ends when another member leads: the disk of
@@ -302,7 +304,8 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
     beside = [this, again, done] { worker_.post([this, again, done] { run_beside_lane(again, done, 1); }); };
   }
   JobCallback deliver_to = deliver(std::move(write), std::move(done));
-  const bool large = change_set.size() > 2 * limits_.part_bytes || entities_changed(counters) > kMaxEntitiesOnLane;
+  const bool large = change_set.size() > 2 * limits_.part_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
+                     transaction->graph().indexed_text_bytes() > graph::GraphTransaction::kBriefTextBytes;
   if (large && board_.format() >= kFormatWithParts) {
     graph::ChangeTargets targets(change_set);
     auto deliver_large = [beside, deliver_to](const Result<raft::LogIndex>& result,
@@ -321,9 +324,10 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
                               graph::ChangeTargets targets, graph::WriteCounters counters, JobCallback done) {
   graph::StagedId id =
       transaction->leadership()->term << kLargeCountBits | (large_commits_++ & ((1u << kLargeCountBits) - 1));
-  auto tell = [this, bytes = change_set.size(), done = std::move(done)](const Result<raft::LogIndex>& result,
-                                                                        const graph::WriteCounters& counters) {
-    if (result.ok()) flow_.expect(*result, apply_time(bytes, counters));
+  const env::Duration time = apply_time(change_set.size(), transaction->graph().indexed_text_bytes(), counters);
+  auto tell = [this, time, done = std::move(done)](const Result<raft::LogIndex>& result,
+                                                   const graph::WriteCounters& counters) {
+    if (result.ok()) flow_.expect(*result, time);
     done(result, counters);
   };
   LargeCommit::Surroundings around{lane_, chain_, log_, worker_, limits_.part_bytes};

@@ -30,7 +30,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
     env::Duration begun = builder_.clock_.monotonic();
     failure_.clear();
-    GRAFT_TRY(transaction.index_build_slice(task_.index, entities_, &failure_));
+    GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.brief_slice(task_.index, entities_), &failure_));
     took_ = builder_.clock_.monotonic() - begun;
     return Next::kFinish;
   }

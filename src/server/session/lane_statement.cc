@@ -18,7 +18,10 @@ LaneStatement::LaneStatement(StatementSetting setting, Statement statement, Prep
       rows_(setting_.services->limits.memory_pool) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, bool with_budget) {
-  return with_memory_errors([&] { return run_now(transaction, with_budget); });
+  transaction.limit_indexed_text(with_budget);
+  Result<Outcome> outcome = with_memory_errors([&] { return run_now(transaction, with_budget); });
+  transaction.limit_indexed_text(false);
+  return outcome;
 }
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction,
@@ -30,6 +33,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   const graph::GraphView& view = transaction.view();
   // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = view.catalog().version(); now != catalog_version_) {
+    if (with_budget && prepared_->running_time().is_slow_to_plan()) return Outcome::kOverBudget;
     GRAFT_TRY_ASSIGN(prepared_, prepare(setting_, statement_, view));
     catalog_version_ = now;
   }
@@ -41,8 +45,8 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   if (shortened) {
     options.timeout = kLaneTime;
     options.timeout_code = ErrorCode::kTimeout;
-    options.brief = true;
   }
+  options.brief = with_budget;
   const std::shared_ptr<cypher::Execution> execution =
       setting_.services->engine.start(prepared_, view, &transaction, std::move(options));
   statement_.canceller->attach(execution);

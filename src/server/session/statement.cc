@@ -36,8 +36,10 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
                             !known->is_server_call() && !known->asks_server();
     return runs_alone ? std::move(known) : nullptr;
   }
+  const env::Duration begun = setting.services->clock.monotonic();
   auto prepared = engine.prepare(statement.text, view);
   if (auto* error = std::get_if<cypher::QueryError>(&prepared)) return to_error(*error);
+  std::get<Prepared>(prepared)->running_time().note_planning(setting.services->clock.monotonic() - begun);
   return std::get<Prepared>(std::move(prepared));
 }
 
