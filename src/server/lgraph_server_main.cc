@@ -306,6 +306,15 @@ class Server {
     stalls_.add(needed_to_lead("apply", apply_, "commits do not become visible here"));
     stalls_.add({"worker", worker_, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
     stalls_.start();
+    watch_.post([this] { grow_pools(8 * worker_threads()); });
+  }
+
+  // Watch role. A long statement keeps its thread, so short ones may need more threads.
+  void grow_pools(size_t max_workers) {
+    constexpr size_t kMaxControlThreads = 16;
+    worker_.grow_if_stuck(max_workers);
+    control_.grow_if_stuck(kMaxControlThreads);
+    watch_.post_after(std::chrono::milliseconds(50), [this, max_workers] { grow_pools(max_workers); });
   }
 
   void sum_up_trace() {

@@ -405,3 +405,32 @@ def test_nesting_does_not_take_exponential_time_to_plan(server, shape):
         expression = shape.replace("@", expression)
     with Bolt(server.address, (5, 8), AUTH) as bolt:
         ends(bolt, f"WITH rand() AS x RETURN {expression} AS y")
+
+
+ENDLESS = "reduce(s = 0, x IN range(1, 30000) | s + reduce(t = 0, y IN range(1, 30000) | t + x * y % 7))"
+
+
+@pytest.mark.parametrize(
+    "count, endless, short",
+    [
+        (20, f"RETURN {ENDLESS}", "RETURN 77 AS never_planned_before"),
+        (2, f"SHOW TRANSACTIONS YIELD database WHERE {ENDLESS} < 0", "SHOW TRANSACTIONS"),
+    ],
+    ids=["workers", "control"],
+)
+def test_long_statements_do_not_take_every_thread(server, count, endless, short):
+    with contextlib.ExitStack() as stack:
+        *others, bolt = (stack.enter_context(Bolt(server.address, (5, 8), AUTH)) for _ in range(count + 1))
+        for other in others:
+            other.send(RUN, endless, {}, {"mode": "r"})
+        wait_for(lambda: len(bolt.run("SHOW TRANSACTIONS")[0]) > count, "all have begun")
+        assert bolt.run(short)[0]
+        assert len(bolt.run("SHOW TRANSACTIONS")[0]) > count
+
+
+def test_transaction_metadata_is_bounded(server):
+    with Bolt(server.address, (5, 8), AUTH) as bolt:
+        assert bolt.run("RETURN 1", extra={"tx_metadata": {"note": "x" * 500_000}})[0] == [[1]]
+        with pytest.raises(Failure) as failure:
+            bolt.run("RETURN 1", extra={"tx_metadata": {"note": "x" * 2_000_000}})
+        assert "1 MiB" in failure.value.metadata["message"]

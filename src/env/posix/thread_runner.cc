@@ -3,20 +3,37 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <system_error>
+#include <utility>
 
 #include "base/check.h"
 
 namespace graft::env {
 
-ThreadRunner::ThreadRunner(const std::string& name, size_t threads) {
+ThreadRunner::ThreadRunner(const std::string& name, size_t threads) : name_(name) {
   GRAFT_CHECK(threads > 0);
-  for (size_t i = 0; i < threads; i++) {
-    std::string shown = threads == 1 ? name : name + "-" + std::to_string(i);
-    if (shown.size() > 15) shown.resize(15);
-    threads_.emplace_back([this, shown] {
-      pthread_setname_np(pthread_self(), shown.c_str());
-      serve();
-    });
+  for (size_t i = 0; i < threads; i++) add_thread(threads > 1);
+}
+
+void ThreadRunner::add_thread(bool numbered) {
+  const std::string shown = (numbered ? name_ + "-" + std::to_string(threads_.size()) : name_).substr(0, 15);
+  threads_.emplace_back([this, shown] {
+    pthread_setname_np(pthread_self(), shown.c_str());
+    serve();
+  });
+}
+
+void ThreadRunner::grow_if_stuck(size_t max_threads) {
+  size_t waiting = 0;
+  {
+    std::lock_guard lock(mutex_);
+    const bool timer_due = !timers_.empty() && timers_.begin()->first <= std::chrono::steady_clock::now();
+    if (!std::exchange(task_taken_, false) && sleeping_ == 0) waiting = queue_.size() + (timer_due ? 1 : 0);
+  }
+  try {
+    for (; waiting > 0 && threads_.size() < max_threads; --waiting) add_thread(true);
+  } catch (const std::system_error&) {
+    return;  // the system has no more threads; the tasks wait
   }
 }
 
@@ -112,6 +129,7 @@ void ThreadRunner::serve() {
   std::unique_lock lock(mutex_);
   while (!stopped_) {
     if (Task task = take_ready()) {
+      task_taken_ = true;
       lock.unlock();
       run(std::move(task));
       lock.lock();

@@ -26,7 +26,11 @@ class ThreadRunner final : public TaskRunner {
   bool cancel(TimerId timer) override;
   size_t backlog() const override;
 
-  // The processor time that its threads have used. Any thread, but not during stop().
+  // Call the next three from one thread at a time.
+
+  // For a pool; call periodically. If no task has started since the last call, adds a thread for each waiting one.
+  void grow_if_stuck(size_t max_threads);
+  // The processor time that its threads have used.
   Duration processor_time();
 
   // Waits for running tasks; drops waiting tasks and timers. Must not be called from one of its own tasks.
@@ -39,10 +43,12 @@ class ThreadRunner final : public TaskRunner {
     Task task;
   };
 
+  void add_thread(bool numbered);
   void serve();
   // Call with the lock held. The next task to run: a due timer first, then the queue. Empty if none is ready.
   Task take_ready();
 
+  const std::string name_;
   mutable std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Task> queue_;
@@ -50,6 +56,7 @@ class ThreadRunner final : public TaskRunner {
   std::unordered_map<TimerId, std::multimap<Moment, Timer>::iterator> timer_by_id_;
   TimerId next_timer_ = 1;
   size_t sleeping_ = 0;
+  bool task_taken_ = false;  // since grow_if_stuck
   bool stopped_ = false;
   std::vector<std::thread> threads_;
 };

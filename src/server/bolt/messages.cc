@@ -276,6 +276,10 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
   graph::List fields;
   fields.reserve(head.size);
   for (uint32_t i = 0; i < head.size; ++i) {
+    // Options are kept for a whole transaction, outside its memory limit.
+    constexpr size_t kMaxOptionBytes = 1 << 20;
+    if ((head.tag != kRun || i == 2) && in.remaining() > kMaxOptionBytes)
+      return invalid(fmt::format("The options of {}, such as bookmarks and metadata, may have 1 MiB.", shape->name));
     GRAFT_TRY_ASSIGN(Value field, decode_value(&in, &limits));
     fields.push_back(std::move(field));
   }
