@@ -39,6 +39,11 @@ int64_t thread_heap_bytes() {
   return counters.taken == nullptr ? 0 : static_cast<int64_t>(*counters.taken - *counters.given_back);
 }
 
+void return_free_memory_in_background() {
+  bool on = true;
+  if (mallctl != nullptr) mallctl("background_thread", nullptr, nullptr, &on, sizeof(on));
+}
+
 void make_heap_reserve(size_t bytes) {
   unsigned reserve = 0, usual = 0;
   size_t size = sizeof(unsigned);

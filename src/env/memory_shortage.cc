@@ -14,12 +14,13 @@ namespace {
 constexpr size_t kReserveBytes = 64 << 20;
 constexpr auto kPause = std::chrono::milliseconds(5);
 constexpr auto kLongestShortage = std::chrono::seconds(30);
+constexpr auto kBriefWait = std::chrono::milliseconds(500);
 constexpr auto kShortAfterwards = std::chrono::milliseconds(200);
 
 using SteadyClock = std::chrono::steady_clock;
 std::atomic<SteadyClock::rep> last_wait{0};  // 0: never
 
-thread_local bool is_expendable = false;
+thread_local bool is_expendable = false, waits_briefly = false;
 thread_local SteadyClock::time_point last_pause, short_since;
 
 // Successive pauses are one shortage, though allocations between them may have succeeded.
@@ -36,8 +37,12 @@ void pause() {
 
 // Operator new calls this until the allocation succeeds.
 void on_shortage() {
-  if (is_expendable) throw std::bad_alloc();
+  if (is_expendable && !waits_briefly) throw std::bad_alloc();
   pause();
+  if (is_expendable && last_pause - short_since > kBriefWait) {
+    last_pause = {};
+    throw std::bad_alloc();
+  }
 }
 
 void handle_shortage() {
@@ -52,6 +57,8 @@ void wait_for_memory_when_short() {
   make_heap_reserve(kReserveBytes);
   std::set_new_handler(on_shortage);
 }
+
+void wait_briefly_for_memory_here() { waits_briefly = true; }
 
 bool memory_is_short() {
   const SteadyClock::rep last = last_wait.load(std::memory_order_relaxed);

@@ -13,6 +13,10 @@ namespace graft::env {
 // For main(): from now on allocations outside expendable() wait. A process that cannot allocate for 30 s exits.
 void wait_for_memory_when_short();
 
+// For a thread that serves all clients: even its expendable work waits a moment for memory before it fails, because
+// the shortage is probably another client's doing.
+void wait_briefly_for_memory_here();
+
 // True if work outside expendable() is waiting for memory, or just was. Large consumers should back off. Any thread.
 bool memory_is_short();
 

@@ -12,6 +12,7 @@
 #include "base/version.h"
 #include "cypher/query.h"
 #include "env/file_loader.h"
+#include "env/heap.h"
 #include "env/memory_shortage.h"
 #include "env/posix/asio_transport.h"
 #include "env/posix/clock.h"
@@ -142,6 +143,7 @@ class Server {
     // Their tasks are short and latency-critical: heartbeats, for example.
     for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&raft_, &log_, &raft_transport_.runner()})
       role->post(env::raise_thread_priority);
+    bolt_transport_.runner().post(env::wait_briefly_for_memory_here);
     const replication::Roles roles{raft_, log_, lane_, apply_, background_, bolt_transport_.runner(), worker_};
     replication::ReplicaOptions options = replica_options(config_, random_);
     options.disk = &files_;
@@ -434,6 +436,7 @@ Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   const bool keys_are_safe = env::protect_key_memory();
   env::take_signals();
   env::wait_for_memory_when_short();
+  env::return_free_memory_in_background();
   std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free
   Server server(config, env::raise_descriptor_limit());
   GRAFT_TRY(server.probe());
