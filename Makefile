@@ -37,7 +37,7 @@ uninstall:
 deb: programs
 	packaging/debian/build build build
 
-# Three nodes on 127.0.0.2-4, until Ctrl-C. The first run includes the client example and kills the leader. Keeps its data.
+# Three nodes on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
 cluster: server
 	@.venv/bin/python scripts/cluster.py
 

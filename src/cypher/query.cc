@@ -179,7 +179,7 @@ class Engine final : public QueryEngine {
       for (const Expr* argument : call.arguments)
         arguments.push_back(evaluate_constant(*argument, options.parameters, &view, &options));
       ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr};
-      if (call.procedure->batched) out.batched = call.procedure->batched(view.catalog(), out.arguments);
+      if (call.procedure->bulk_change) out.bulk_change = call.procedure->bulk_change(view.catalog(), out.arguments);
       return out;
     } catch (QueryError& error) {
       return std::move(error);

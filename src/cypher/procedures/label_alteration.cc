@@ -78,7 +78,7 @@ bool converted(const SchemaField& field, Value* value) {
 // A change of the schema applies to all entities, also to those that the user may not see.
 const graph::GraphView& everything(const GraphTransaction& t) { return t.view().everything(); }
 
-class Alteration : public BatchedChange {
+class Alteration : public BulkChange {
  public:
   Alteration(const graph::Catalog& catalog, const std::vector<Value>& arguments) {
     entity = kind_in(arguments[0]);
@@ -273,7 +273,7 @@ class ModFields final : public Alteration {
 };
 
 // Deletes all entities with the label, then its schema.
-class DeleteLabel final : public BatchedChange {
+class DeleteLabel final : public BulkChange {
  public:
   DeleteLabel(const graph::Catalog& catalog, const std::vector<Value>& arguments) {
     entity = kind_in(arguments[0]);
@@ -294,8 +294,8 @@ class DeleteLabel final : public BatchedChange {
 };
 
 template <class Change>
-void add_batched(ProcedureRegistry& r, std::string name, std::vector<ProcedureInput> inputs, bool variadic,
-                 std::string output, std::string description) {
+void add_bulk_change(ProcedureRegistry& r, std::string name, std::vector<ProcedureInput> inputs, bool variadic,
+                     std::string output, std::string description) {
   ProcedureInfo p;
   p.name = std::move(name);
   p.inputs = std::move(inputs);
@@ -304,7 +304,7 @@ void add_batched(ProcedureRegistry& r, std::string name, std::vector<ProcedureIn
   p.mode = ProcedureMode::kSchema;
   p.server_side = true;
   p.description = std::move(description);
-  p.batched = [](const graph::Catalog& catalog, const std::vector<Value>& arguments) {
+  p.bulk_change = [](const graph::Catalog& catalog, const std::vector<Value>& arguments) {
     return std::make_unique<Change>(catalog, arguments);
   };
   p.call = [](const ProcedureCall& call) {
@@ -318,17 +318,17 @@ void add_batched(ProcedureRegistry& r, std::string name, std::vector<ProcedureIn
 
 void add_alteration_procedures(ProcedureRegistry& r) {
   ProcedureInput kind{"label_type", "STRING", {}}, label{"label_name", "STRING", {}};
-  add_batched<AddFields>(
+  add_bulk_change<AddFields>(
       r, "db.alterLabelAddFields", {kind, label, {"add_field_spec_values", "LIST<ANY>", {}}}, true, "record_affected",
       "Adds fields to a label or relationship type: [name, type, default value, optional] for each.");
-  add_batched<DelFields>(r, "db.alterLabelDelFields", {kind, label, {"del_fields", "LIST<ANY>", {}}}, false,
-                         "record_affected",
-                         "Deletes fields of a label or relationship type, with their values and indexes.");
-  add_batched<ModFields>(
+  add_bulk_change<DelFields>(r, "db.alterLabelDelFields", {kind, label, {"del_fields", "LIST<ANY>", {}}}, false,
+                             "record_affected",
+                             "Deletes fields of a label or relationship type, with their values and indexes.");
+  add_bulk_change<ModFields>(
       r, "db.alterLabelModFields", {kind, label, {"mod_field_specs", "LIST<ANY>", {}}}, true, "record_affected",
       "Changes the types of fields of a label or relationship type: [name, type, optional] for each.");
-  add_batched<DeleteLabel>(r, "db.deleteLabel", {kind, label}, false, "affected",
-                           "Deletes a label's schema and everything with the label.");
+  add_bulk_change<DeleteLabel>(r, "db.deleteLabel", {kind, label}, false, "affected",
+                               "Deletes a label's schema and everything with the label.");
 }
 
 }  // namespace graft::cypher

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "cypher/procedures/batched_change.h"
+#include "cypher/procedures/bulk_change.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
 
@@ -64,7 +64,7 @@ struct ProcedureInfo {
   std::string description;
   ProcedureFunction call;  // empty if only a server can run it
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.
-  std::function<std::unique_ptr<BatchedChange>(const graph::Catalog&, const std::vector<graph::Value>&)> batched;
+  std::function<std::unique_ptr<BulkChange>(const graph::Catalog&, const std::vector<graph::Value>&)> bulk_change;
   std::string signature;  // made by add() when empty: "db.labels() :: (label :: STRING)"
 };
 
@@ -92,9 +92,9 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
 
 // A standalone CALL of a procedure that has to wait for the cluster: the server runs it itself.
 struct ServerCall {
-  std::string procedure;                         // as registered
-  std::vector<graph::Value> arguments;           // checked, defaults filled in
-  std::shared_ptr<const BatchedChange> batched;  // null: it is no batched change
+  std::string procedure;                          // as registered
+  std::vector<graph::Value> arguments;            // checked, defaults filled in
+  std::shared_ptr<const BulkChange> bulk_change;  // null: not a bulk change
   bool waits_for_indexes() const { return procedure.starts_with("db.awaitIndex"); }
 };
 

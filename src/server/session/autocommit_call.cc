@@ -19,37 +19,36 @@ using replication::CommitOutcome;
 // One short transaction of a label-wide bulk change. Splitting the change keeps it from blocking other writers.
 class BulkChangeStep final : public replication::ClientWrite {
  public:
-  BulkChangeStep(std::shared_ptr<const cypher::BatchedChange> change, cypher::BatchPosition from,
-                 StatementSetting setting)
+  BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting)
       : change_(std::move(change)), from_(from), setting_(std::move(setting)) {}
   std::string user() const override { return setting_.user; }
   Result<Outcome> run(graph::GraphTransaction& transaction, bool) override {
     const graph::ActingFor acting(transaction, setting_.limits());
-    GRAFT_TRY_ASSIGN(to_, cypher::batched_step(*change_, from_, transaction));
+    GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
     return Outcome::kDone;
   }
-  const cypher::BatchPosition& reached() const { return to_; }
+  const cypher::BulkPosition& reached() const { return to_; }
 
  private:
-  const std::shared_ptr<const cypher::BatchedChange> change_;
-  const cypher::BatchPosition from_;
-  cypher::BatchPosition to_;
+  const std::shared_ptr<const cypher::BulkChange> change_;
+  const cypher::BulkPosition from_;
+  cypher::BulkPosition to_;
   const StatementSetting setting_;
 };
 
 // Cleans up after a failed bulk change.
 class BulkChangeCleanup final : public replication::ClientWrite {
  public:
-  BulkChangeCleanup(std::shared_ptr<const cypher::BatchedChange> change, std::string user)
+  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, std::string user)
       : change_(std::move(change)), user_(std::move(user)) {}
   std::string user() const override { return user_; }
   Result<Outcome> run(graph::GraphTransaction& transaction, bool) override {
-    GRAFT_TRY(cypher::batched_give_up(*change_, transaction));
+    GRAFT_TRY(cypher::give_up_bulk_change(*change_, transaction));
     return Outcome::kDone;
   }
 
  private:
-  const std::shared_ptr<const cypher::BatchedChange> change_;
+  const std::shared_ptr<const cypher::BulkChange> change_;
   const std::string user_;
 };
 
@@ -89,7 +88,7 @@ void AutocommitStatement::run_server_call() {
   if (name.starts_with("dbms.backup.")) return run_backup_call();
   if (call_->waits_for_indexes()) return await_indexes();
   if (is_transaction_procedure(name)) return ask_members();
-  if (call_->batched == nullptr) return run_member_call();
+  if (call_->bulk_change == nullptr) return run_member_call();
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
   when_leader_known([self = shared_from_this()] { self->run_bulk_change({}); });
 }
@@ -149,16 +148,16 @@ void AutocommitStatement::run_member_call() {
   replica.transfer_leadership(id.value(), call_ended(kCommit));
 }
 
-void AutocommitStatement::run_bulk_change(const cypher::BatchPosition& from) {
-  auto step = std::make_shared<BulkChangeStep>(call_->batched, from, setting_);
+void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
+  auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_);
   auto then = [self = shared_from_this(), step, from](Result<CommitOutcome> outcome) {
-    const cypher::BatchPosition& at = step->reached();
+    const cypher::BulkPosition& at = step->reached();
     if (outcome.ok() && !at.done && self->statement_.canceller->cancelled())
       outcome = Error{ErrorCode::kCancelled, "The procedure was cancelled; what it has changed so far stays."};
     if (!outcome.ok()) {
       if (from.phase > 0 || from.visiting) {
         self->services_.replica.autocommit(
-            std::make_shared<BulkChangeCleanup>(self->call_->batched, self->setting_.user),
+            std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, self->setting_.user),
             [](const Result<CommitOutcome>&) {});
       }
       return self->finish(outcome.error());

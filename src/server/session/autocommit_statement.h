@@ -77,7 +77,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void ask_members();
   void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
   void await_indexes();
-  void run_bulk_change(const cypher::BatchPosition& from);
+  void run_bulk_change(const cypher::BulkPosition& from);
 
   RequestFlow& flow_;
   StatementSetting setting_;

@@ -174,7 +174,7 @@ Status ClientTransaction::run_call(Step& step, const Prepared& prepared) {
     GRAFT_TRY_ASSIGN(step.wait, index_wait(server_call, graph::GraphView(applied.version).catalog()));
     return {};
   }
-  if (server_call.batched != nullptr) return {};
+  if (server_call.bulk_change != nullptr) return {};
   return Error{ErrorCode::kProcedureCallFailed,
                "This procedure cannot be called inside an explicit transaction: call it on its own."};
 }

@@ -1,4 +1,4 @@
-#include "cypher/procedures/batched_change.h"
+#include "cypher/procedures/bulk_change.h"
 
 #include "cypher/parser/position.h"
 #include "cypher/runtime/query_context.h"
@@ -6,7 +6,7 @@
 namespace graft::cypher {
 namespace {
 
-BatchPosition advance(const BatchedChange& change, BatchPosition at, graph::GraphTransaction& transaction) {
+BulkPosition advance(const BulkChange& change, BulkPosition at, graph::GraphTransaction& transaction) {
   if (!at.visiting) {
     at.visiting = change.begin(at.phase, transaction);
     at.next = 0;
@@ -25,8 +25,8 @@ BatchPosition advance(const BatchedChange& change, BatchPosition at, graph::Grap
 
 }  // namespace
 
-Result<BatchPosition> batched_step(const BatchedChange& change, const BatchPosition& at,
-                                   graph::GraphTransaction& transaction) {
+Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPosition& at,
+                                      graph::GraphTransaction& transaction) {
   try {
     return advance(change, at, transaction);
   } catch (const QueryError& error) {
@@ -34,7 +34,7 @@ Result<BatchPosition> batched_step(const BatchedChange& change, const BatchPosit
   }
 }
 
-Status batched_give_up(const BatchedChange& change, graph::GraphTransaction& transaction) {
+Status give_up_bulk_change(const BulkChange& change, graph::GraphTransaction& transaction) {
   try {
     change.give_up(transaction);
     return {};
@@ -43,8 +43,8 @@ Status batched_give_up(const BatchedChange& change, graph::GraphTransaction& tra
   }
 }
 
-int64_t run_at_once(const BatchedChange& change, graph::GraphTransaction& transaction) {
-  BatchPosition at;
+int64_t run_at_once(const BulkChange& change, graph::GraphTransaction& transaction) {
+  BulkPosition at;
   while (!at.done) at = advance(change, at, transaction);
   return at.affected;
 }

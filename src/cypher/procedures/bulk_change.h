@@ -13,9 +13,9 @@
 
 namespace graft::cypher {
 
-class BatchedChange {
+class BulkChange {
  public:
-  virtual ~BatchedChange() = default;
+  virtual ~BulkChange() = default;
   // Each phase begins with a change of the schema and may then visit every entity. All throw QueryError.
   virtual size_t phases() const = 0;
   virtual bool begin(size_t phase, graph::GraphTransaction& transaction) const = 0;               // true: visits follow
@@ -28,7 +28,7 @@ class BatchedChange {
   uint32_t label_or_type = graph::kNoToken;
 };
 
-struct BatchPosition {
+struct BulkPosition {
   size_t phase = 0;
   bool visiting = false;
   uint64_t next = 0;  // entity
@@ -37,11 +37,11 @@ struct BatchPosition {
 };
 
 // Runs one short transaction's share of the change, starting at `at`. Returns the new position.
-Result<BatchPosition> batched_step(const BatchedChange& change, const BatchPosition& at,
-                                   graph::GraphTransaction& transaction);
+Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPosition& at,
+                                      graph::GraphTransaction& transaction);
 // Calls give_up() and returns its error.
-Status batched_give_up(const BatchedChange& change, graph::GraphTransaction& transaction);
+Status give_up_bulk_change(const BulkChange& change, graph::GraphTransaction& transaction);
 // Runs the whole change in one transaction. Returns the number of affected entities. Throws QueryError.
-int64_t run_at_once(const BatchedChange& change, graph::GraphTransaction& transaction);
+int64_t run_at_once(const BulkChange& change, graph::GraphTransaction& transaction);
 
 }  // namespace graft::cypher
