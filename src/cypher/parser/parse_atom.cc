@@ -104,7 +104,7 @@ Expr* Parser::list_or_comprehension() {
       if (Expr* e = list_comprehension()) return e;
     }
     no_comprehension_.insert(start);  // nested lists are tried once instead of 2^depth times
-    back_to(start);                   // a list whose first element is a test: [x IN xs, ...]
+    next_ = start;                    // a list whose first element is a test: [x IN xs, ...]
   }
   const bool named_path = is_name(1) && is_symbol("=", 2) && is_symbol("(", 3);
   next_ += named_path ? 3 : 1;
@@ -116,7 +116,7 @@ Expr* Parser::list_or_comprehension() {
       if (Expr* e = pattern_comprehension()) return e;
     }
     no_comprehension_.insert(start);
-    back_to(start);
+    next_ = start;
   }
   expect_symbol("[");
   const bool bar = std::exchange(no_bar_, false);

@@ -48,11 +48,6 @@ void Parser::repeat(size_t tokens) {
     fail("The expression is too complex: name some of its parts in a WITH clause", here());
 }
 
-void Parser::back_to(size_t token) {
-  repeat(next_ - token);
-  next_ = token;
-}
-
 Expr* Parser::variable(const std::string& name, Position position) {
   Expr* e = make(ExprKind::kVariable, position);
   e->name = name;

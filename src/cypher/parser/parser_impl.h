@@ -43,10 +43,9 @@ class Parser {
   bool expected(std::string_view what) const;  // remembers it for unexpected(); returns false
   std::string text_since(size_t first_token) const;
 
-  // Operands that stand in the tree twice, and tokens that are read twice, double the work at each level of nesting.
+  // An operand that stands in the tree twice doubles the work of later passes at each level of nesting.
   size_t work_done() const { return next_ + repeated_; }  // in tokens
   void repeat(size_t tokens);                             // throws above a limit
-  void back_to(size_t token);
 
   struct Depth {
     explicit Depth(Parser* p);
