@@ -53,7 +53,8 @@ test: build
 test-full: test
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
-	@for w in bank append unique schema; do build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
+	@for w in bank append unique schema; do \
+	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-packaging
 
 # Package, image and Helm chart in a clean Debian root. Needs root.
@@ -69,7 +70,8 @@ test-sanitizers: setup
 
 # Random queries on Graft and Neo4j: tests/differential/README.md
 differential: build
-	@.venv/bin/python tests/differential/run.py --peer "$(PEER)" --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
+	@.venv/bin/python tests/differential/run.py --peer "$(PEER)" \
+	  --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
 
 bench: build
 	build/bin/bench_storage

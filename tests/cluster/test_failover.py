@@ -1,7 +1,7 @@
 """kill -9 of the leader under load, of all nodes, bookmarks, and the pause that a client sees.
 
-The pauses are printed. Their limits (1 s, 1 s, 2.5 s) are far above what a healthy machine needs, so they are asserted here
-as the product's promise.
+The pauses are printed. Their limits (1 s, 1 s, 2.5 s) are far above what a healthy machine needs, so they are
+asserted here as the product's promise.
 """
 
 import signal
@@ -53,7 +53,7 @@ class Writer(threading.Thread):
 
 
 class Probe(threading.Thread):
-    """A write every 10 ms on each member over bolt://: measures the cluster's own write pause, without any driver's retry delays."""
+    """A write every 10 ms on each member over bolt://: the cluster's own pause, without a driver's retry delays."""
 
     def __init__(self, server, stamps, stop):
         super().__init__(daemon=True)
@@ -116,7 +116,7 @@ def test_the_leader_is_killed_twenty_times(cluster):
             after = {w: len(w.acknowledged) for w in writers}
             wait_for(lambda: all(len(w.acknowledged) > after[w] + 5 for w in writers), "all write again", 30)
             leader.start()
-            # Read once: under load the leader's commit advances between two queries, so the returned node would never catch up with it.
+            # Read once: under load the commit index advances between two queries.
             commit = wait_for(lambda: cluster.leader().raft_status()["commit"], "a leader", 30)
             wait_for(lambda: leader.raft_status()["applied"] >= commit, "it is back", 30)
     finally:
@@ -133,7 +133,8 @@ def test_the_leader_is_killed_twenty_times(cluster):
     print(
         f"\nwrite gap over {ROUNDS} kills: cluster {cluster_gap * 1000:.0f} ms, driver with initial_retry_delay=0.1 "
         f"{eager_gap * 1000:.0f} ms, with its defaults {default_gap * 1000:.0f} ms; "
-        f"{sum(len(w.acknowledged) for w in writers)} writes acknowledged, {sum(len(w.unknown) for w in writers)} IncompleteCommit"
+        f"{sum(len(w.acknowledged) for w in writers)} writes acknowledged, "
+        f"{sum(len(w.unknown) for w in writers)} IncompleteCommit"
     )
     assert cluster_gap < 1.0 and eager_gap < 1.0
     assert default_gap < 2.5  # 1.2 s: the driver waits for a second before it tries again
@@ -194,8 +195,8 @@ def test_members_are_restarted_one_after_another(cluster):
 def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
     """As if its machine lost power: no connection is reset, nothing answers.
 
-    The session names its database, as docs/operations.md advises: otherwise this driver asks the resolver's first address in each
-    session, and waits there for its connection_timeout.
+    The session names its database, as docs/operations.md advises: otherwise this driver asks the resolver's first
+    address in each session, and waits there for its connection_timeout.
     """
     leader = cluster.leader()
     writer = Writer(cluster, "silent", database="default", initial_retry_delay=0.1, first=leader)
