@@ -28,7 +28,7 @@ HttpReader::State HttpReader::feed(std::string* in) {
   std::string_view rest = *in;
   if (put(&rest) == State::kRefused) return State::kRefused;
   parser_->head_bytes += in->size() - rest.size();
-  if (parser_->head_bytes > kMaxHeadBytes) return refuse(431);
+  if (parser_->head_bytes + (parser_->is_header_done() ? 0 : rest.size()) > kMaxHeadBytes) return refuse(431);
   in->erase(0, in->size() - rest.size());
   done_ = parser_->is_header_done();
   return done_ ? State::kDone : State::kWaiting;
