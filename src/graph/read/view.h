@@ -56,7 +56,7 @@ struct NeighbourRun {
 // comes as many runs of the same type.
 class NeighbourCursor {
  public:
-  bool next(NeighbourRun* run) {
+  [[gnu::always_inline]] bool next(NeighbourRun* run) {
     while (at_ != end_) {
       const auto* group = reinterpret_cast<const AdjacencyGroup*>(at_);
       at_ += group->bytes();
