@@ -103,7 +103,7 @@ class CatalogData final : public Catalog {
 
  private:
   static uint64_t next_revision();
-  void touch() {
+  void touch() ABSL_NO_THREAD_SAFETY_ANALYSIS {  // a catalog is edited only before it is shared
     hashed_ = false;
     revision_ = next_revision();
   }
