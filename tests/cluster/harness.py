@@ -217,6 +217,11 @@ class Server:
     def raft_status(self):
         return json.loads(self.query("CALL db.bolt.getRaftStatus()")[0]["status"])
 
+    def wait_listening(self):
+        """Waits for the Bolt port, which may open after the first lines of the trace."""
+        wait_for(lambda: socket.create_connection(self.address).close() is None, f"node {self.node_id} listens")
+        return self
+
     def wait_serving(self, seconds=20):
         def serving():
             if not self.running():

@@ -53,7 +53,7 @@ def test_a_copy_beside_its_original_is_refused(cluster, tmp_path):
             20,
         )
         with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
-            copy.query("RETURN 1")
+            copy.wait_listening().query("RETURN 1")
         assert original.host in raised.value.message and "copy" in raised.value.message, raised.value.message
         write(cluster, 50, 50)
         other.kill()  # the majority needs the original now
