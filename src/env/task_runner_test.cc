@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <condition_variable>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -113,6 +115,27 @@ TEST(ThreadRunner, StopDropsWhatWaits) {
   stopper.join();
   runner.post([owned] { (*owned)++; });
   EXPECT_EQ(owned.use_count(), 1);
+}
+
+// Each round needs all threads, while timers wake some of them at the same moment.
+TEST(ThreadRunner, LosesNoWakeup) {
+  constexpr int kThreads = 3;
+  std::mutex mutex;
+  std::condition_variable changed;
+  int started = 0;
+  const auto reaches = [&](int count) {
+    std::unique_lock lock(mutex);
+    started++;
+    changed.notify_all();
+    return changed.wait_for(lock, kPatience, [&] { return started >= count; });
+  };
+  ThreadRunner runner("test", kThreads);
+  for (int round = 1; round <= 1000; round++) {
+    const int all = round * (kThreads + 1);
+    runner.post_after(std::chrono::microseconds(round % 100), [] {});
+    for (int i = 0; i < kThreads; i++) runner.post([&, all] { EXPECT_TRUE(reaches(all)); });
+    ASSERT_TRUE(reaches(all)) << round;
+  }
 }
 
 TEST(ThreadRunner, SeveralThreadsRunAtOnce) {

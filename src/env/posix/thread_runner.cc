@@ -44,9 +44,9 @@ void ThreadRunner::post(Task task) {
     std::lock_guard lock(mutex_);
     if (stopped_) return;
     queue_.push_back(std::move(task));
-    if (sleeping_ == 0) return;
+    if (!claim_wakeup()) return;
   }
-  wake_.notify_one();  // so that the woken thread finds the lock free
+  wake_.release();  // so that the woken thread finds the lock free
 }
 
 TimerId ThreadRunner::post_after(Duration delay, Task task) {
@@ -56,7 +56,7 @@ TimerId ThreadRunner::post_after(Duration delay, Task task) {
   if (stopped_) return id;
   auto it = timers_.emplace(due, Timer{id, std::move(task)});
   timer_by_id_.emplace(id, it);
-  if (it == timers_.begin() && sleeping_ > 0) wake_.notify_one();
+  if (it == timers_.begin() && claim_wakeup()) wake_.release();
   return id;
 }
 
@@ -96,7 +96,7 @@ void ThreadRunner::stop() {
   {
     std::lock_guard lock(mutex_);
     stopped_ = true;
-    wake_.notify_all();
+    while (claim_wakeup()) wake_.release();
   }
   for (std::thread& thread : threads_) {
     GRAFT_CHECK(thread.get_id() != std::this_thread::get_id());
@@ -125,6 +125,12 @@ Task ThreadRunner::take_ready() {
   return task;
 }
 
+bool ThreadRunner::claim_wakeup() {
+  if (wakeups_ >= sleeping_) return false;
+  wakeups_++;
+  return true;
+}
+
 void ThreadRunner::serve() {
   std::unique_lock lock(mutex_);
   while (!stopped_) {
@@ -136,12 +142,11 @@ void ThreadRunner::serve() {
       continue;
     }
     sleeping_++;
-    if (timers_.empty()) {
-      wake_.wait(lock);
-    } else {
-      const Moment due = timers_.begin()->first;
-      wake_.wait_until(lock, due);
-    }
+    const Moment due = timers_.empty() ? Moment::max() : timers_.begin()->first;
+    lock.unlock();
+    const bool woken = due == Moment::max() ? wake_.acquire() : wake_.acquire_until(due);
+    lock.lock();
+    if (woken) wakeups_--;
     sleeping_--;
   }
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <condition_variable>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -9,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "env/posix/semaphore.h"
 #include "env/task_runner.h"
 
 namespace graft::env {
@@ -47,15 +47,18 @@ class ThreadRunner final : public TaskRunner {
   void serve();
   // Call with the lock held. The next task to run: a due timer first, then the queue. Empty if none is ready.
   Task take_ready();
+  // Call with the lock held. If true, a sleeping thread needs waking and the caller must release wake_.
+  bool claim_wakeup();
 
   const std::string name_;
   mutable std::mutex mutex_;
-  std::condition_variable wake_;
+  Semaphore wake_;  // a condition variable would cost one more system call for each wakeup
   std::deque<Task> queue_;
   std::multimap<Moment, Timer> timers_;
   std::unordered_map<TimerId, std::multimap<Moment, Timer>::iterator> timer_by_id_;
   TimerId next_timer_ = 1;
   size_t sleeping_ = 0;
+  size_t wakeups_ = 0;       // releases of wake_ that no thread has returned from yet
   bool task_taken_ = false;  // since grow_if_stuck
   bool stopped_ = false;
   std::vector<std::thread> threads_;
