@@ -70,6 +70,12 @@ bool meet(const std::vector<uint64_t>& a, const std::vector<uint64_t>& b) {
   return false;
 }
 
+// Bulk work repeats a few terms for each entity. Skipping them here is cheaper than sorting them out later.
+bool is_recent(const std::vector<uint64_t>& terms, uint64_t wanted) {
+  constexpr size_t kRecentTerms = 4;
+  return std::find(terms.end() - std::min(terms.size(), kRecentTerms), terms.end(), wanted) != terms.end();
+}
+
 }  // namespace
 
 void TermSet::compact(std::vector<uint64_t>* terms, size_t* next) {
@@ -81,7 +87,7 @@ void TermSet::compact(std::vector<uint64_t>* terms, size_t* next) {
 void TermSet::add(uint64_t fine, uint64_t coarse) {
   if (everything_) return;
   sealed_ = false;
-  if (!fine_overflow_) {
+  if (!fine_overflow_ && !is_recent(fine_, fine)) {
     fine_.push_back(fine);
     if (fine_.size() > compact_fine_at_) {
       compact(&fine_, &compact_fine_at_);
@@ -91,7 +97,7 @@ void TermSet::add(uint64_t fine, uint64_t coarse) {
       }
     }
   }
-  if (!coarse_.empty() && coarse_.back() == coarse) return;
+  if (is_recent(coarse_, coarse)) return;
   coarse_.push_back(coarse);
   if (coarse_.size() > compact_coarse_at_) {
     compact(&coarse_, &compact_coarse_at_);
