@@ -161,7 +161,8 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
   if (Status room = check_room(); !room.ok()) return done(room.error());
   auto beside = [this, write, done] { worker_.post([this, write, done] { run_beside_lane(write, done, 1); }); };
-  lane_.submit(std::make_shared<AutocommitJob>(write, std::move(beside), 2 * limits_.part_bytes, deliver(write, done)));
+  lane_.submit(std::make_shared<AutocommitJob>(write, std::move(beside), 2 * limits_.part_bytes,
+                                               deliver(write, std::move(done))));
 }
 
 Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(std::shared_ptr<Turn> turn) {

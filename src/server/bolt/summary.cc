@@ -94,6 +94,7 @@ constexpr Counter kCounters[] = {
 
 Value stats_value(const graph::WriteCounters& counters) {
   Map map;
+  map.reserve(4);
   for (const Counter& counter : kCounters) {
     if (const uint64_t n = counters.*counter.field; n != 0)
       put(&map, counter.name, Value::integer(static_cast<int64_t>(n)));

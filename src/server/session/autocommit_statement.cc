@@ -138,8 +138,12 @@ void AutocommitStatement::when_leader_known(std::function<void()> then) {
 }
 
 void AutocommitStatement::write() {
-  auto work = std::make_shared<LaneStatement>(setting_, statement_, prepared_, catalog_version_);
-  auto then = [self = shared_from_this(), work](const Result<replication::CommitOutcome>& outcome) {
+  // The lane shares the setting and the statement: neither changes from here on.
+  const std::shared_ptr<AutocommitStatement> self = shared_from_this();
+  auto work =
+      std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
+                                      std::shared_ptr<const Statement>(self, &statement_), prepared_, catalog_version_);
+  auto then = [self, work](const Result<replication::CommitOutcome>& outcome) {
     self->prepared_ = work->prepared();
     self->committed(outcome, work->take_rows(), work->take_profile());
   };

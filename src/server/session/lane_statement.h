@@ -13,11 +13,12 @@ namespace graft::server {
 class LaneStatement final : public replication::ClientWrite {
  public:
   // catalog_version: of the catalog that the plan was made with.
-  LaneStatement(StatementSetting setting, Statement statement, Prepared prepared, uint64_t catalog_version);
+  LaneStatement(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<const Statement> statement,
+                Prepared prepared, uint64_t catalog_version);
 
   Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
-  bool cancelled() const override { return statement_.canceller->cancelled(); }
-  std::string user() const override { return setting_.user; }
+  bool cancelled() const override { return statement_->canceller->cancelled(); }
+  std::string user() const override { return setting_->user; }
 
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer take_rows() { return std::move(rows_); }
@@ -27,8 +28,8 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run_now(graph::GraphTransaction& transaction, bool with_budget);
   Result<Outcome> execute(cypher::Execution& execution, graph::GraphTransaction& transaction, bool with_budget);
 
-  StatementSetting setting_;
-  Statement statement_;
+  std::shared_ptr<const StatementSetting> setting_;
+  std::shared_ptr<const Statement> statement_;
   Prepared prepared_;
   uint64_t catalog_version_;
   RecordBuffer rows_;

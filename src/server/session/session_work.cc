@@ -153,7 +153,7 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
   TransactionOrigin origin;
   origin.user = setting_.user;
   origin.client_address = channel_.peer();
-  origin.connection = fmt::format("bolt-{}", number_);
+  origin.connection = "bolt-" + std::to_string(number_);
   origin.request_address = routing_address_;
   origin.metadata = extra.metadata;
   origin.wall = services_.clock.wall();
