@@ -12,9 +12,9 @@
 #include "replication/commit/applied_waiters.h"
 #include "replication/commit/flow_control.h"
 #include "replication/commit/lane.h"
+#include "replication/commit/lane_jobs.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/schema_builder.h"
-#include "replication/commit/transactions.h"
 #include "replication/disk/disk_room.h"
 
 namespace graft::replication {

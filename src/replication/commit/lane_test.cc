@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "replication/commit/applier.h"
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 #include "testing/manual_runner.h"
 #include "testing/memory_file_system.h"
 

@@ -15,8 +15,8 @@
 #include "env/role_handle.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/staged_changes.h"
+#include "replication/commit/lane_jobs.h"
 #include "replication/commit/later_changes.h"
-#include "replication/commit/transactions.h"
 
 namespace graft::replication {
 

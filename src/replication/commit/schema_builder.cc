@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "env/trace.h"
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 
 namespace graft::replication {
 namespace {

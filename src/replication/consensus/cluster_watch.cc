@@ -6,7 +6,7 @@
 
 #include "env/trace.h"
 #include "graph/access/access_records.h"
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 
 namespace graft::replication {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 
 namespace graft::replication {
 

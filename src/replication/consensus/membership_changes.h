@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 #include "replication/consensus/leadership_transfer.h"
 
 namespace graft::replication {

@@ -1,6 +1,6 @@
 #pragma once
 
-// The lane's jobs, and transactions that run beside the lane.
+// The lane's jobs, and the transaction that runs beside the lane until a CommitJob commits it.
 
 #include <functional>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "replication/commit/transactions.h"
+#include "replication/commit/lane_jobs.h"
 
 namespace graft::replication {
 
