@@ -1,10 +1,11 @@
+#include "replication/members/identity.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "base/checksum.h"
 #include "env/checked_text.h"
-#include "replication/members/bootstrap.h"
 
 namespace graft::replication {
 namespace {

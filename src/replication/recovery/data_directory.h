@@ -21,9 +21,9 @@
 #include "env/key_pair.h"
 #include "raft/raft_node.h"
 #include "replication/consensus/vote_file.h"
-#include "replication/members/bootstrap.h"
+#include "replication/members/identity.h"
 #include "replication/recovery/healing.h"
-#include "replication/snapshot/snapshot_transfer.h"
+#include "replication/snapshot/store_generations.h"
 
 namespace graft::replication {
 

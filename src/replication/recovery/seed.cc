@@ -7,7 +7,7 @@
 #include "env/checked_text.h"
 #include "graph/write/staged_changes.h"
 #include "replication/members/member_records.h"
-#include "replication/snapshot/snapshot_transfer.h"
+#include "replication/snapshot/store_generations.h"
 #include "storage/store_flush.h"
 
 namespace graft::replication {

@@ -5,7 +5,7 @@
 
 #include "base/mutex.h"
 #include "env/file.h"
-#include "replication/snapshot/snapshot_transfer.h"
+#include "replication/snapshot/store_generations.h"
 #include "storage/store.h"
 
 namespace graft::replication {

@@ -1,8 +1,8 @@
+#include "replication/snapshot/store_generations.h"
+
 #include <charconv>
 
 #include <fmt/format.h>
-
-#include "replication/snapshot/snapshot_transfer.h"
 
 namespace graft::replication {
 namespace {

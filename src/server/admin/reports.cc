@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/version.h"
-#include "replication/members/bootstrap.h"
+#include "replication/members/identity.h"
 #include "replication/recovery/seed.h"
 #include "server/admin/procedures.h"
 

@@ -7,7 +7,7 @@
 #include "base/newer_format.h"
 #include "raft/log_file.h"
 #include "replication/members/member_records.h"
-#include "replication/snapshot/snapshot_transfer.h"
+#include "replication/snapshot/store_generations.h"
 #include "tools/backup/seed_builder.h"
 #include "tools/client/progress.h"
 
