@@ -108,15 +108,6 @@ class PasswordFinder {
        found_ = false;
 };
 
-// The byte offset `count` UTF-8 characters after `at`.
-size_t after_characters(std::string_view text, size_t at, uint32_t count) {
-  for (; count > 0 && at < text.size(); --count) {
-    do ++at;
-    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80);
-  }
-  return at;
-}
-
 // For a text that cannot be tokenized: its prefix up to the first string, and the error.
 std::string malformed_beginning(const std::string& text, const Position& wrong) {
   const size_t quote = text.find_first_of("'\"");

@@ -80,7 +80,8 @@ Value apoc_types(QueryContext& context, Arguments args) {
   return Value::map(std::move(out));
 }
 
-// Java's String.format as far as messages use it: each %d, %s ... takes the next value. A long result is cut.
+// Java's String.format as far as messages use it: each %d, %s ... takes the next value. A long result is cut,
+// because no memory budget covers it.
 std::string filled_in(std::string_view text, const List& values) {
   constexpr size_t kMaxBytes = 8192;
   std::string out;

@@ -323,4 +323,12 @@ class Lexer {
 
 std::vector<LexToken> tokenize(std::string_view text) { return Lexer(text).run(); }
 
+size_t after_characters(std::string_view text, size_t at, uint32_t count) {
+  for (; count > 0 && at < text.size(); --count) {
+    do ++at;
+    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80);
+  }
+  return at;
+}
+
 }  // namespace graft::cypher

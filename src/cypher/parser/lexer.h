@@ -39,4 +39,7 @@ inline constexpr size_t kMaxStatementTokens = 1'000'000;
 // The last token is kEnd. `text` must be valid UTF-8 (else an error) and outlive the tokens.
 std::vector<LexToken> tokenize(std::string_view text);
 
+// The byte offset `count` UTF-8 characters after byte `at`, or the end of the text.
+size_t after_characters(std::string_view text, size_t at, uint32_t count);
+
 }  // namespace graft::cypher

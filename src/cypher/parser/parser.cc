@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "cypher/parser/lexer.h"
 #include "cypher/parser/parser_impl.h"
 
 namespace graft::cypher {
@@ -110,15 +111,6 @@ void Parser::fail(std::string message, Position position) const {
 
 namespace {
 
-// At most `n` code points from byte `from` on.
-size_t skip_points(std::string_view text, size_t from, uint32_t n) {
-  while (n-- > 0 && from < text.size()) {
-    ++from;
-    while (from < text.size() && (static_cast<unsigned char>(text[from]) & 0xC0) == 0x80) ++from;
-  }
-  return from;
-}
-
 std::string quoted(std::string_view what) {
   // Quotes words and symbols, but not descriptions ("an expression").
   const bool description = what.find(' ') != std::string_view::npos && what[0] >= 'a' && what[0] <= 'z';
@@ -131,7 +123,7 @@ void Parser::unexpected() {
   const LexToken& t = token();
   std::string message = t.kind == TokenKind::kEnd
                             ? "Invalid input: the query ends too early"
-                            : "Invalid input '" + std::string(t.raw.substr(0, skip_points(t.raw, 0, 80))) + "'";
+                            : "Invalid input '" + std::string(t.raw.substr(0, after_characters(t.raw, 0, 80))) + "'";
   std::vector<std::string_view> wanted;
   if (expected_at_ == next_) wanted = expected_;
   std::sort(wanted.begin(), wanted.end());
@@ -192,11 +184,11 @@ QueryError with_picture(QueryError error, std::string_view text) {
   constexpr uint32_t kBefore = 80, kAfter = 60;  // a long line is cut around the position
   std::string cut_before, cut_after;
   if (caret > kBefore) {
-    line.remove_prefix(std::min(line.size(), skip_points(line, 0, caret - kBefore)));
+    line.remove_prefix(std::min(line.size(), after_characters(line, 0, caret - kBefore)));
     cut_before = "...";
     caret = kBefore;
   }
-  const size_t keep = skip_points(line, 0, caret + kAfter);
+  const size_t keep = after_characters(line, 0, caret + kAfter);
   if (keep < line.size()) {
     line = line.substr(0, keep);
     cut_after = "...";
