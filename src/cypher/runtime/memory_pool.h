@@ -4,8 +4,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "base/check.h"
+#include "base/error.h"
 
 namespace graft::cypher {
 
@@ -26,6 +29,12 @@ class MemoryPool {
   uint64_t limit() const { return limit_; }
   uint64_t used() const { return used_.load(std::memory_order_relaxed); }
   uint64_t refusals() const { return refusals_.load(std::memory_order_relaxed); }  // so far
+  // The client's error after take() has failed. what: "a row of this size".
+  Error refusal(std::string_view what) const {
+    return {ErrorCode::kOutOfMemory,
+            "All queries together need more memory than their limit of " + std::to_string(limit_ >> 20) +
+                " MiB (total_query_memory_mb): there is not enough for " + std::string(what) + "."};
+  }
 
  private:
   const uint64_t limit_;
@@ -47,6 +56,7 @@ class MemoryShare {
     return true;
   }
   uint64_t bytes() const { return bytes_; }
+  Error refusal(std::string_view what) const { return pool_->refusal(what); }  // only after resize() has failed
 
  private:
   MemoryPool* pool_;

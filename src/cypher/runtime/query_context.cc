@@ -176,9 +176,7 @@ void QueryContext::reserve(size_t needed) {
   const size_t step = needed < kReserveStep ? kFirstReserveStep : kReserveStep;
   const size_t wanted = std::min<size_t>((needed / step + 1) * step, options_.memory_budget_bytes);
   if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved())) {
-    throw_error(ErrorCode::kOutOfMemory, "All queries together need more memory than their limit of " +
-                                             std::to_string(options_.memory_pool->limit() >> 20) +
-                                             " MiB (total_query_memory_mb); try again when others have ended");
+    throw_error(ErrorCode::kOutOfMemory, options_.memory_pool->refusal("this query").message);
   }
   reserved_.store(wanted, std::memory_order_relaxed);
 }

@@ -107,9 +107,7 @@ void HttpConnection::take_body() {
   if (has_room && state == env::HttpReader::State::kWaiting) return connection_->resume_reading();
   reading_body_ = false;
   if (has_room) return responder_->on_body(reader_.take_body());
-  responder_->on_body(Error{ErrorCode::kOutOfMemory,
-                            "All queries together need more memory than their limit (total_query_memory_mb): there is "
-                            "not enough for a request of this size."});
+  responder_->on_body(body_memory_.refusal("a request of this size"));
 }
 
 // ---- answers

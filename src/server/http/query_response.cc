@@ -116,9 +116,7 @@ Status QueryResponse::convert(std::string_view answers, Effort effort) {
   }
   const size_t held = text_.size() + waiting_bytes_;
   if (memory_.resize(held > kFreeJsonBytes ? held : 0)) return {};
-  return Error{ErrorCode::kOutOfMemory,
-               "All queries together need more memory than their limit (total_query_memory_mb): there is not enough "
-               "for a row of this size."};
+  return memory_.refusal("a row of this size");
 }
 
 // max_bytes: for all of text_.

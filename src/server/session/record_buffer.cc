@@ -27,10 +27,7 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
   const size_t held = bytes_.capacity();
   if (share_->resize(held > kFreeBytes ? held : 0)) return {};
   clear();
-  return Error{
-      ErrorCode::kOutOfMemory,
-      "All queries together need more memory than their limit (total_query_memory_mb): too many rows wait to be "
-      "read. Try again when others have ended."};
+  return share_->refusal("the rows that wait to be read");
 }
 
 size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest) {

@@ -139,9 +139,7 @@ Status StatementResult::keep_account(uint64_t bytes, cypher::MemoryShare* held) 
                      " MiB (query_memory_mb); split it, for instance with CALL { ... } IN TRANSACTIONS"};
   }
   if (held->resize(bytes)) return {};
-  return Error{ErrorCode::kOutOfMemory,
-               "All queries together need more memory than their limit (total_query_memory_mb); try again when others "
-               "have ended"};
+  return held->refusal("this result");
 }
 
 void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile,

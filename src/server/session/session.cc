@@ -80,9 +80,7 @@ void Session::on_data(std::string_view bytes) {
       case BoltChannel::Input::kRefused: return close();
       case BoltChannel::Input::kTooLong: return end(true);  // a graceful close would keep reading for a while
       case BoltChannel::Input::kNoMemory:
-        return fail_and_close({ErrorCode::kOutOfMemory,
-                               "All queries together need more memory than their limit (total_query_memory_mb): there "
-                               "is not enough for a message of this size."});
+        return fail_and_close(services_.limits.memory_pool->refusal("a message of this size"));
     }
   });
 }
