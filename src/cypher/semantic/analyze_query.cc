@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cypher/semantic/analyzer_impl.h"
+#include "graph/access/access_rights.h"
 
 namespace graft::cypher {
 
@@ -211,7 +212,7 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
     case ClauseKind::kUse: {
       auto* use = static_cast<UseClause*>(c);
       if (use->expression) plain(use->expression, *scope, "USE");
-      if (!use->graph.empty() && use->graph != "neo4j" && use->graph != "default") {
+      if (!use->graph.empty() && use->graph != "neo4j" && use->graph != graph::kGraphName) {
         throw QueryError{ErrorCode::kDatabaseNotFound,
                          "Graph not found: " + use->graph + " (there is one, called neo4j or default)", use->position};
       }

@@ -48,7 +48,7 @@ Map Information::describe(const RunningTransaction& transaction) const {
   const env::Duration now = clock_.monotonic();
   const bool terminated = transaction.terminated();
   Map row = {
-      {"database", shown_text("default")},
+      {"database", shown_text(graph::kGraphName)},
       {"transactionId", shown_text(transaction.name())},
       {"currentQueryId", shown_text(query.number == 0 ? "" : fmt::format("query-{}", query.number))},
       {"outerTransactionId", shown_text("")},

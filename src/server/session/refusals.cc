@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/access_rights.h"
+
 namespace graft::server {
 namespace {
 
@@ -39,7 +41,8 @@ Error password_expired_error() {
 bool is_system_database(std::string_view name) { return same_word(name, "system"); }
 
 Status check_database(std::string_view name) {
-  if (name.empty() || same_word(name, "default") || same_word(name, "neo4j") || is_system_database(name)) return {};
+  if (name.empty() || same_word(name, graph::kGraphName) || same_word(name, "neo4j") || is_system_database(name))
+    return {};
   return Error{ErrorCode::kDatabaseNotFound,
                fmt::format("There is no database '{}': the only one is 'default', also called 'neo4j'.", name)};
 }

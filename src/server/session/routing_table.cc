@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "env/transport.h"
+#include "graph/access/access_rights.h"
 
 namespace graft::server {
 namespace {
@@ -36,7 +37,7 @@ Value routing_table(const replication::ReplicaStatus& status, const std::string&
   if (readers.empty()) readers = writers;
   Map table;
   table.emplace_back("ttl", Value::integer(seconds_to_live));
-  table.emplace_back("db", Value::string(database.empty() ? "default" : database));
+  table.emplace_back("db", Value::string(database.empty() ? graph::kGraphName : database));
   table.emplace_back("servers", Value::list({role("WRITE", std::move(writers)), role("READ", std::move(readers)),
                                              role("ROUTE", std::move(routers))}));
   return Value::map(std::move(table));

@@ -19,6 +19,7 @@
 #include <string>
 
 #include "env/transport.h"
+#include "graph/access/access_rights.h"
 #include "server/auth/authenticator.h"
 #include "server/bolt/channel.h"
 #include "server/bolt/messages.h"
@@ -157,8 +158,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  const char* database_ = "default";  // as reported to clients
-  bool gives_password_ = false;       // it may change the session user's password
+  std::string_view database_ = graph::kGraphName;  // as reported to clients
+  bool gives_password_ = false;                    // it may change the session user's password
   env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming

@@ -24,7 +24,7 @@ const char* type_text(cypher::QueryType type) {
 }
 
 // The metadata of a result's last SUCCESS. took: since RUN.
-graph::Map summary(const StatementResult& result, const char* database, env::Duration took,
+graph::Map summary(const StatementResult& result, std::string_view database, env::Duration took,
                    const NotificationFilter& notifications, BoltVersion version) {
   using graph::Value;
   const cypher::PreparedQuery& prepared = *result.prepared();

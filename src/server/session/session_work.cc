@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/access_rights.h"
 #include "server/session/refusals.h"
 #include "server/session/routing_table.h"
 #include "server/session/session.h"
@@ -18,7 +19,7 @@ Status Session::choose_database(const TransactionExtra& extra) {
   GRAFT_TRY(check_database(extra.database));
   if (!extra.impersonated_user.empty() && extra.impersonated_user != setting_.user)
     return Error{ErrorCode::kForbidden, "Acting for another user (imp_user) is not supported."};
-  database_ = is_system_database(extra.database) ? "system" : "default";
+  database_ = is_system_database(extra.database) ? "system" : graph::kGraphName;
   notifications_ = extra.notifications.over(connection_notifications_);
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "graph/access/access_rights.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
@@ -62,7 +63,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.clock = statement.sources.get();
     options.random = statement.sources.get();
   }
-  options.database = "default";
+  options.database = graph::kGraphName;
   options.procedure_context = {&view, transaction, setting.user, setting.rights.get()};
   return options;
 }

@@ -36,7 +36,7 @@ bool passes_filter(const ShowCommand& command, const Map& row) {
       return command.names.empty() || std::any_of(command.names.begin(), command.names.end(), [&](const Expr* name) {
                std::string_view wanted = name->literal.as_string();
                return wanted == map.find("name")->as_string() ||
-                      (map.find("home")->as_boolean() && (wanted == "neo4j" || wanted == "default"));
+                      (map.find("home")->as_boolean() && (wanted == "neo4j" || wanted == graph::kGraphName));
              });
     default: return true;
   }
