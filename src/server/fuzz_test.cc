@@ -125,11 +125,15 @@ TEST_F(BoltConversations, EndInAnswersOrInAClosedConnection) {
 
 TEST(ConfigFuzz, MutatedFilesAreTakenOrRefusedWithAReason) {
   const std::vector<std::string> corpus = {
-      R"({"directory": "/var/lib/graft", "host": "127.0.0.1", "bolt_port": 7687, "bolt_raft_port": 9093, "bolt_raft_node_id": 1, "log_dir": "", "verbose": 1})",
-      R"({"bolt_raft_node_id": 2, "bolt_raft_init_peers": [{"bolt_raft_node_id": 1, "ip": "10.0.0.1", "bolt_raft_port": 9093, "bolt_port": 7687},
+      R"({"directory": "/var/lib/graft", "host": "127.0.0.1", "bolt_port": 7687, "bolt_raft_port": 9093,
+          "bolt_raft_node_id": 1, "log_dir": "", "verbose": 1})",
+      R"({"bolt_raft_node_id": 2, "bolt_raft_init_peers": [
+          {"bolt_raft_node_id": 1, "ip": "10.0.0.1", "bolt_raft_port": 9093, "bolt_port": 7687},
           {"bolt_raft_node_id": 2, "ip": "10.0.0.2", "bolt_raft_port": 9093, "bolt_port": 7687}]})",
-      R"({"ssl_auth": true, "server_cert": "c.pem", "server_key": "k.pem", "disable_auth": false, "query_memory_mb": 64, "enable_ip_check": true})",
-      R"({"bolt_raft_init_peers": "[{\"bolt_raft_node_id\": 1, \"ip\": \"::1\", \"bolt_raft_port\": 1, \"bolt_port\": 2}]", "bolt_raft_tick_interval": 20})"};
+      R"({"ssl_auth": true, "server_cert": "c.pem", "server_key": "k.pem", "disable_auth": false,
+          "query_memory_mb": 64, "enable_ip_check": true})",
+      R"({"bolt_raft_init_peers": "[{\"bolt_raft_node_id\": 1, \"ip\": \"::1\", \"bolt_raft_port\": 1, )"
+      R"(\"bolt_port\": 2}]", "bolt_raft_tick_interval": 20})"};
   const std::vector<std::string> pieces = {"{",
                                            "}",
                                            "[",

@@ -297,7 +297,7 @@ def test_in_a_cluster(cluster):
 
 def test_the_examples_of_the_docs(tmp_path, standalone):
     blocks = re.findall(r"```console\n(.*?)```", DOCS.read_text(), re.S)
-    lines = "".join(blocks).splitlines()
+    lines = "".join(blocks).replace("\\\n", "").splitlines()
     script = "\n".join(line[2:] + "; echo" if line.startswith("$ ") else "" for line in lines)
     script = script.replace("localhost:7070", f"{standalone.host}:{standalone.config['port']}")
     done = subprocess.run(

@@ -309,7 +309,7 @@ std::string type_text(const ConfigKey& key) {
 
 constexpr const char* kMarkdownHead = R"(# Configuration
 
-<!-- Made from the table in src/server/config/config_keys.cc by `lgraph_server --help-markdown`; a test compares them. -->
+<!-- Made from src/server/config/config_keys.cc by `lgraph_server --help-markdown`; a test compares them. -->
 
 `lgraph_server -c FILE` reads one JSON file. Every key may also be given as a flag (`--bolt_port 7688`); flags win.
 

@@ -18,12 +18,13 @@ void expect_refused(std::string_view text, std::initializer_list<const char*> wo
 
 constexpr const char* kPeers =
     R"([{"bolt_raft_node_id": 1, "ip": "127.0.0.2", "bolt_raft_port": 9093, "bolt_port": 7687},
-                                   {"bolt_raft_node_id": 2, "ip": "127.0.0.3", "bolt_raft_port": 9093, "bolt_port": 7687}])";
+        {"bolt_raft_node_id": 2, "ip": "127.0.0.3", "bolt_raft_port": 9093, "bolt_port": 7687}])";
 
 TEST(Config, ReadsEveryKey) {
   const auto result =
       parse(R"({"directory": "/d", "host": "127.0.0.2", "port": 7071, "bolt_port": 7687, "bolt_raft_port": 9093,
-    "bolt_raft_node_id": 2, "verbose": 2, "log_dir": "/l", "disable_auth": true, "ssl_auth": true, "server_key": "k", "server_cert": "c",
+    "bolt_raft_node_id": 2, "verbose": 2, "log_dir": "/l", "disable_auth": true, "ssl_auth": true,
+    "server_key": "k", "server_cert": "c",
     "web": "w", "bolt_raft_tick_interval": 30, "bolt_raft_heartbeat_tick": 3, "bolt_raft_election_tick": 12})");
   ASSERT_TRUE(result.ok()) << result.error().message;
   const Config& c = result->config;
@@ -51,7 +52,8 @@ TEST(Config, FlagsWin) {
 
 TEST(Config, PeersAsListTextOrFlag) {
   const std::string quoted =
-      R"({"host": "127.0.0.3", "bolt_raft_node_id": 2, "bolt_raft_init_peers": "[{\"bolt_raft_node_id\": 2, \"ip\": \"127.0.0.3\", \"bolt_raft_port\": 9093, \"bolt_port\": 7687}]"})";
+      R"({"host": "127.0.0.3", "bolt_raft_node_id": 2, "bolt_raft_init_peers": "[{\"bolt_raft_node_id\": 2, )"
+      R"(\"ip\": \"127.0.0.3\", \"bolt_raft_port\": 9093, \"bolt_port\": 7687}]"})";
   EXPECT_TRUE(parse(quoted).ok());
   const auto flagged = parse(R"({"host": "127.0.0.2"})", {{"bolt_raft_init_peers", kPeers}});
   ASSERT_TRUE(flagged.ok()) << flagged.error().message;
