@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/checksum.h"
+#include "base/newer_format.h"
 #include "env/checked_text.h"
 
 namespace graft::backup {
@@ -30,10 +31,18 @@ std::string compress_file(std::string_view content) {
   return file + frame;
 }
 
+// The magic ends with the number of the format.
+Status check_compressed_magic(std::string_view magic) {
+  if (magic == kCompressedMagic) return {};
+  const bool ours = magic.starts_with(kCompressedMagic.substr(0, kCompressedMagic.size() - 1));
+  if (ours && magic.back() > kCompressedMagic.back() && magic.back() <= '9')
+    return newer_format("it", magic.back() - '0', kCompressedMagic.back() - '0');
+  return Error{ErrorCode::kCorruption, "unknown format"};
+}
+
 Result<std::string> decompress_file(std::string_view file) {
   ByteReader in(file);
-  if (in.raw(kCompressedMagic.size()) != kCompressedMagic)
-    return Error{ErrorCode::kCorruption, "unknown format (or written by a newer version of Graft)"};
+  GRAFT_TRY(check_compressed_magic(in.raw(kCompressedMagic.size())));
   const uint64_t checksum = in.u64();
   const std::string_view frame = in.raw(in.remaining());
   if (!in.ok() || checksum != checksum64(frame)) return Error{ErrorCode::kCorruption, "wrong checksum"};
