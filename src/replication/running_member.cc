@@ -320,18 +320,18 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
 
 void RunningMember::halt(const std::string& reason) {
   GRAFT_CHECK(context_.raft.is_current());
-  const Error stopped{ErrorCode::kUnavailable, "this node has stopped serving: " + reason};
+  const Error stopped{ErrorCode::kUnavailable, "this member has stopped serving: " + reason};
   driver_.stop();
   scrubber_.stop();
-  chain_.abandon(
-      Error{ErrorCode::kUnknownOutcome,
-            "the node stopped while the commit was being replicated; it may or may not have taken effect: " + reason});
+  chain_.abandon(Error{
+      ErrorCode::kUnknownOutcome,
+      "the member stopped while the commit was being replicated; it may or may not have taken effect: " + reason});
   lane_.abandon(stopped);
   waiters_.abandon(stopped);
   // The waiters' commits took effect, but the background work they started is unfinished.
   schema_builder_.abandon(
       Error{ErrorCode::kUnknownOutcome,
-            "the node stopped while existing data was being checked; that goes on under the next leader: " + reason});
+            "the member stopped while existing data was being checked; that goes on under the next leader: " + reason});
   transfer_.abandon(stopped);
 }
 

@@ -79,7 +79,7 @@ LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::uni
 LargeCommit::~LargeCommit() {
   if (done_)
     done_(Error{ErrorCode::kLeadershipLost,
-                "the node stopped before the commit was proposed; it had no effect and may be tried again"},
+                "the member stopped before the commit was proposed; it had no effect and may be tried again"},
           counters_);
 }
 

@@ -53,7 +53,7 @@ void LeadershipTransfer::request(raft::MemberId to, std::function<void(Status)> 
         {to}, keeps_up(), [this, to, done = std::move(done)](const PeerReports::Unavailable& unavailable) {
           if (unavailable.empty()) return begin(to, done);
           done(Error{ErrorCode::kInvalidArgument, fmt::format("node {} does not answer or cannot keep its log up to "
-                                                              "date, so it cannot lead; this node remains the leader",
+                                                              "date, so it cannot lead; this member remains the leader",
                                                               to)});
         });
   });
@@ -141,7 +141,7 @@ void LeadershipTransfer::advance() {
   const RaftState state = driver_.state();
   if (state.role != raft::Role::kLeader) {
     if (state.leader != 0) return end(Status());
-    if (late) end(Error{ErrorCode::kUnavailable, "this node stepped down, but no leader has been elected yet"});
+    if (late) end(Error{ErrorCode::kUnavailable, "this member stepped down, but no leader has been elected yet"});
   } else if (!transfer_->asked && (late || chain_.drained())) {
     Status asked = driver_.transfer_leader(transfer_->to);
     if (!asked.ok()) return end(std::move(asked));

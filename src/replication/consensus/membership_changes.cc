@@ -271,7 +271,7 @@ void MembershipChanges::answer_register(const Hello& hello, Respond respond) {
   const auto answer = [respond](const Status& done) {
     respond(encode_register_answer(RegisterAnswer{done.ok(), done.ok() ? "" : done.error().message}));
   };
-  if (!chain_.leadership()) return answer(Error{ErrorCode::kNotLeader, "this node does not lead"});
+  if (!chain_.leadership()) return answer(Error{ErrorCode::kNotLeader, "this member does not lead"});
   directory_.identify(hello.from, [this, hello, answer](const std::optional<Member>& record) {
     if (record) return bind(*record, hello, answer);
     answer(Error{ErrorCode::kInvalidArgument,

@@ -84,7 +84,7 @@ void RaftDriver::stop() {
   stopped_ = true;
   node_.reset();
   held_.clear();
-  reads_.abandon(Error{ErrorCode::kUnavailable, "this node is stopping"});
+  reads_.abandon(Error{ErrorCode::kUnavailable, "this member is stopping"});
 }
 
 // The timer is rearmed by its own task, so a process that stalled for a second counts one tick, not fifty. Timers run
@@ -175,7 +175,7 @@ void RaftDriver::confirm_leadership(raft::Term term, std::function<void(Status)>
 }
 
 void RaftDriver::start_read(env::Duration deadline, ReadCallback done) {
-  if (stopped_) return done(Error{ErrorCode::kUnavailable, "this node is stopping"});
+  if (stopped_) return done(Error{ErrorCode::kUnavailable, "this member is stopping"});
   reads_.request(deadline, std::move(done));
   if (!node_) return;
   reads_.start_round(*node_);
@@ -184,7 +184,7 @@ void RaftDriver::start_read(env::Duration deadline, ReadCallback done) {
 
 Status RaftDriver::transfer_leader(raft::MemberId to) {
   GRAFT_CHECK(role_.is_current());
-  if (!node_) return Error{ErrorCode::kUnavailable, "this node is stopping"};
+  if (!node_) return Error{ErrorCode::kUnavailable, "this member is stopping"};
   schedule_ready();
   return node_->transfer_leader(to);
 }

@@ -12,7 +12,7 @@ namespace graft::replication {
 namespace {
 
 Error stopped_serving(const std::string& reason) {
-  return Error{ErrorCode::kUnavailable, "this node has stopped serving: " + reason};
+  return Error{ErrorCode::kUnavailable, "this member has stopped serving: " + reason};
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ Error not_leader_error(const replication::Replica& replica) {
 Error unavailable_error(const replication::Replica& replica) {
   const replication::ReplicaStatus status = replica.status();
   return {ErrorCode::kUnavailable,
-          status.reason.empty() ? "This node cannot serve now." : "This node cannot serve now: " + status.reason};
+          status.reason.empty() ? "This member cannot serve now." : "This member cannot serve now: " + status.reason};
 }
 
 Error write_in_read_mode() {

@@ -154,7 +154,7 @@ namespace {
 
 Error pin_lost() {
   return {ErrorCode::kTransactionTerminated,
-          "The read was ended: it held on to an old version for too long, or met damage on this node's disk. Run it "
+          "The read was ended: it held on to an old version for too long, or met damage on this member's disk. Run it "
           "again."};
 }
 
