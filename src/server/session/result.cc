@@ -139,7 +139,7 @@ Status StatementResult::keep_account(uint64_t bytes, cypher::MemoryShare* held) 
                      " MiB (query_memory_mb); split it, for instance with CALL { ... } IN TRANSACTIONS"};
   }
   if (held->resize(bytes)) return {};
-  return held->refusal("this result");
+  return held->refusal("this transaction");
 }
 
 void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile,
