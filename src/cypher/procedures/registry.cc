@@ -46,21 +46,11 @@ std::string signature_of(const ProcedureInfo& p) {
   return text + ")";
 }
 
-// "STRING", "STRING?", "LIST<ANY>" ... ; an unknown type accepts any value.
+// Includes what check_argument converts.
 TypeMask mask_of(std::string_view type) {
-  if (type.ends_with("?")) type.remove_suffix(1);
-  if (type == "LIST<FLOAT>") return kListMask | kVectorMask;
-  if (type.starts_with("LIST")) return kListMask;
-  constexpr std::pair<std::string_view, TypeMask> kTypes[] = {
-      {"BOOLEAN", kBooleanMask}, {"STRING", kStringMask},
-      {"INTEGER", kIntegerMask}, {"FLOAT", kNumberMask},
-      {"NUMBER", kNumberMask},   {"MAP", kMapMask},
-      {"NODE", kNodeMask},       {"RELATIONSHIP", kRelationshipMask},
-      {"PATH", kPathMask}};
-  for (auto [name, mask] : kTypes) {
-    if (name == type) return mask;
-  }
-  return kAnyMask;
+  if (type.starts_with("LIST<FLOAT>")) return kListMask | kVectorMask;
+  const TypeMask mask = declared_mask(type);
+  return mask == kFloatMask ? kNumberMask : mask;
 }
 
 Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value v) {
@@ -75,6 +65,21 @@ Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value 
 }
 
 }  // namespace
+
+TypeMask declared_mask(std::string_view type) {
+  if (type.ends_with("?")) type.remove_suffix(1);
+  if (type.starts_with("LIST")) return kListMask;
+  constexpr std::pair<std::string_view, TypeMask> kTypes[] = {
+      {"BOOLEAN", kBooleanMask}, {"STRING", kStringMask},
+      {"INTEGER", kIntegerMask}, {"FLOAT", kFloatMask},
+      {"NUMBER", kNumberMask},   {"MAP", kMapMask},
+      {"NODE", kNodeMask},       {"RELATIONSHIP", kRelationshipMask},
+      {"PATH", kPathMask}};
+  for (auto [name, mask] : kTypes) {
+    if (name == type) return mask;
+  }
+  return kAnyMask;
+}
 
 std::string_view mode_name(ProcedureMode mode) {
   switch (mode) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "cypher/functions/registry.h"
 #include "cypher/procedures/bulk_change.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
@@ -32,6 +33,9 @@ struct ProcedureOutput {
   std::string name;
   std::string type;
 };
+
+// The type of an input or output: "STRING", "STRING?", "LIST<ANY>" ... An unknown type stands for any value.
+TypeMask declared_mask(std::string_view type);
 
 // The rows of one call, produced on demand.
 class ProcedureRows {

@@ -3,24 +3,15 @@
 #include <algorithm>
 
 #include "cypher/parser/access_command.h"
+#include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
 namespace {
 
 TypeMask mask_of_type(std::string_view type) {
-  const auto starts = [&](std::string_view prefix) { return type.substr(0, prefix.size()) == prefix; };
-  if (starts("STRING")) return kStringMask;
-  if (starts("BOOLEAN")) return kBooleanMask;
-  if (starts("INTEGER | FLOAT") || starts("NUMBER")) return kNumberMask;
-  if (starts("INTEGER")) return kIntegerMask;
-  if (starts("FLOAT")) return kFloatMask;
-  if (starts("LIST")) return kListMask;
-  if (starts("MAP")) return kMapMask | kNodeMask | kRelationshipMask;
-  if (starts("NODE")) return kNodeMask;
-  if (starts("RELATIONSHIP")) return kRelationshipMask;
-  if (starts("PATH")) return kPathMask;
-  return kAnyMask;
+  const TypeMask mask = declared_mask(type);
+  return mask == kMapMask ? kMapMask | kNodeMask | kRelationshipMask : mask;
 }
 
 }  // namespace
