@@ -102,6 +102,7 @@ bool Authenticator::remembered(const std::string& key) {
 }
 
 void Authenticator::check(LoginAttempt attempt) {
+  GRAFT_CHECK(io_.is_current());
   report_outcome(&attempt);
   if (attempt.password.size() > kLongestPassword) return attempt.done(wrong());
   std::string key = keyed_hash(attempt);
@@ -160,6 +161,7 @@ bool Authenticator::has_room_for(const std::string& source) const {
 }
 
 void Authenticator::start_waiting() {
+  GRAFT_CHECK(io_.is_current());
   const env::Duration now = clock_.monotonic();
   for (auto it = checks_.begin(); it != checks_.end() && running_ < max_at_once_;) {
     const auto check = it++;
@@ -187,6 +189,7 @@ void Authenticator::start(Checks::iterator check) {
 }
 
 void Authenticator::finish(Checks::iterator check, bool right) {
+  GRAFT_CHECK(io_.is_current());
   const Check ended = std::move(*check);
   checks_.erase(check);
   --running_;

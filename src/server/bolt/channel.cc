@@ -21,15 +21,16 @@ constexpr env::Duration kKeepAliveAfter = std::chrono::seconds(1);
 
 }  // namespace
 
-BoltChannel::BoltChannel(std::shared_ptr<env::Connection> connection, const env::Clock& clock,
-                         cypher::MemoryPool* memory)
-    : connection_(std::move(connection)), clock_(clock), memory_(memory) {
+BoltChannel::BoltChannel(std::shared_ptr<env::Connection> connection, const env::TaskRunner& io,
+                         const env::Clock& clock, cypher::MemoryPool* memory)
+    : connection_(std::move(connection)), io_(io), clock_(clock), memory_(memory) {
   reader_.set_limit(kMessageLimitBeforeLogin);
 }
 
 // ---- bytes in ----
 
 BoltChannel::Input BoltChannel::feed(std::string_view bytes) {
+  GRAFT_CHECK(io_.is_current());
   if (handshake_done_) return feed_messages(bytes);
   handshake_bytes_.append(bytes);
   switch (handshake_.feed(&handshake_bytes_, &out_)) {
@@ -66,6 +67,7 @@ bool BoltChannel::account_memory() {
 }
 
 std::string BoltChannel::next_message() {
+  GRAFT_CHECK(io_.is_current());
   std::string message = std::move(queue_.front());
   queue_.pop_front();
   queued_bytes_ -= message.size();
@@ -80,6 +82,7 @@ void BoltChannel::fail(const Error& error) { append_failure(error, version(), &o
 void BoltChannel::ignore() { append_ignored(&out_); }
 
 void BoltChannel::flush() {
+  GRAFT_CHECK(io_.is_current());
   if (out_.empty()) return;
   last_sent_ = clock_.monotonic();
   connection_->send(std::exchange(out_, {}));
@@ -91,6 +94,7 @@ bool BoltChannel::is_clogged() const {
 }
 
 void BoltChannel::keep_alive(env::Duration now) {
+  GRAFT_CHECK(io_.is_current());
   if (now - last_sent_ < kKeepAliveAfter) return;
   last_sent_ = now;
   connection_->send(std::string(kNoop));

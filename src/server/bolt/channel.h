@@ -11,6 +11,7 @@
 
 #include "cypher/query.h"
 #include "env/clock.h"
+#include "env/task_runner.h"
 #include "env/transport.h"
 #include "graph/value/value.h"
 #include "server/bolt/framing.h"
@@ -21,8 +22,9 @@ namespace graft::server {
 
 class BoltChannel {
  public:
-  // memory: the pool charged for large queued messages; null: no limit. The clock and the pool outlive the channel.
-  BoltChannel(std::shared_ptr<env::Connection> connection, const env::Clock& clock, cypher::MemoryPool* memory);
+  // memory: the pool charged for large queued messages; null: no limit. Role, clock and pool outlive the channel.
+  BoltChannel(std::shared_ptr<env::Connection> connection, const env::TaskRunner& io, const env::Clock& clock,
+              cypher::MemoryPool* memory);
 
   enum class Input : uint8_t {
     kTaken,
@@ -66,6 +68,7 @@ class BoltChannel {
   bool account_memory();
 
   const std::shared_ptr<env::Connection> connection_;
+  const env::TaskRunner& io_;
   const env::Clock& clock_;
   Handshake handshake_;
   std::string handshake_bytes_;

@@ -41,6 +41,7 @@ graph::List values_of(std::string_view record) {
 }
 
 void RemoteBoltClient::open(std::shared_ptr<env::Connection> connection) {
+  GRAFT_CHECK(io_.is_current());
   connection_ = std::move(connection);
   reader_.set_limit(kLongestAnswer);
   last_heard_ = clock_.monotonic();
@@ -48,12 +49,14 @@ void RemoteBoltClient::open(std::shared_ptr<env::Connection> connection) {
 }
 
 void RemoteBoltClient::ask(std::string_view request, Answered done) {
+  GRAFT_CHECK(io_.is_current());
   if (answers_.empty()) last_heard_ = clock_.monotonic();
   append_message(request, &out_);
   answers_.push_back(std::move(done));
 }
 
 void RemoteBoltClient::flush() {
+  GRAFT_CHECK(io_.is_current());
   if (connection_ != nullptr) connection_->send(std::exchange(out_, {}));
 }
 
@@ -63,12 +66,14 @@ void RemoteBoltClient::hang_up() {
 }
 
 void RemoteBoltClient::pause_reading(bool pause) {
+  GRAFT_CHECK(io_.is_current());
   if (std::exchange(paused_, pause) == pause) return;
   last_heard_ = clock_.monotonic();
   pause ? connection_->pause_reading() : connection_->resume_reading();
 }
 
 void RemoteBoltClient::on_data(std::string_view bytes) {
+  GRAFT_CHECK(io_.is_current());
   if (connection_ == nullptr) return;
   last_heard_ = clock_.monotonic();
   const size_t rest = std::min(bytes.size(), kVersionBytes - handshake_.size());
@@ -88,7 +93,10 @@ void RemoteBoltClient::take(std::string message) {
   done(std::move(message));
 }
 
-void RemoteBoltClient::on_closed(const Error& reason) { end(reason.message); }
+void RemoteBoltClient::on_closed(const Error& reason) {
+  GRAFT_CHECK(io_.is_current());
+  end(reason.message);
+}
 
 void RemoteBoltClient::end(const std::string& why) {
   const std::deque<Answered> answers = std::exchange(answers_, {});

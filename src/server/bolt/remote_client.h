@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "env/clock.h"
+#include "env/task_runner.h"
 #include "env/transport.h"
 #include "graph/value/value.h"
 #include "server/bolt/framing.h"
@@ -28,14 +29,15 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   using Answered = std::function<void(Result<std::string>)>;
 
   // on_record: receives each RECORD that precedes a reply.
-  RemoteBoltClient(BoltVersion version, const env::Clock& clock, std::function<void(std::string_view)> on_record)
-      : version_(version), clock_(clock), on_record_(std::move(on_record)) {}
+  RemoteBoltClient(BoltVersion version, const env::TaskRunner& io, const env::Clock& clock,
+                   std::function<void(std::string_view)> on_record)
+      : version_(version), io_(io), clock_(clock), on_record_(std::move(on_record)) {}
 
   // Requests made before flush() are pipelined after the handshake.
   void open(std::shared_ptr<env::Connection> connection);
   void ask(std::string_view request, Answered done);
   void flush();
-  // No callback follows.
+  // No callback follows. Destructors call it, so its role is not checked.
   void hang_up();
   bool has_ended() const { return connection_ == nullptr; }
   void pause_reading(bool pause);
@@ -51,6 +53,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   void end(const std::string& why);
 
   const BoltVersion version_;
+  const env::TaskRunner& io_;
   const env::Clock& clock_;
   const std::function<void(std::string_view)> on_record_;
   std::shared_ptr<env::Connection> connection_;

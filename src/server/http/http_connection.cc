@@ -67,6 +67,7 @@ env::Duration HttpConnection::idle(env::Duration now) const {
 // ---- bytes in
 
 void HttpConnection::on_data(std::string_view bytes) {
+  GRAFT_CHECK(services_->io.is_current());
   if (over_) return;
   if (reading_body_) active_ = services_->clock.monotonic();
   run_or_abort(*this, [&] {
@@ -76,11 +77,13 @@ void HttpConnection::on_data(std::string_view bytes) {
 }
 
 void HttpConnection::on_sent() {
+  GRAFT_CHECK(services_->io.is_current());
   active_ = services_->clock.monotonic();
   if (!over_) run_or_abort(*this, [&] { responder_ != nullptr ? responder_->on_sent() : serve(); });
 }
 
 void HttpConnection::on_closed(const Error&) {
+  GRAFT_CHECK(services_->io.is_current());
   over_ = true;
   responder_.reset();
   closed_();
@@ -132,6 +135,7 @@ void HttpConnection::refuse() {
 }
 
 void HttpConnection::read_body() {
+  GRAFT_CHECK(services_->io.is_current());
   if (reader_.expects_continue() && !reader_.is_whole()) connection_->send("HTTP/1.1 100 Continue\r\n\r\n");
   reading_body_ = true;
   services_->io.post([weak = weak_from_this()] {
@@ -141,6 +145,7 @@ void HttpConnection::read_body() {
 }
 
 void HttpConnection::send(const HttpAnswer& answer) {
+  GRAFT_CHECK(services_->io.is_current());
   stays_ = reader_.keeps_alive();
   connection_->send(head_of(answer, stays_, length_of(answer)) + answer.body);
   answered();
@@ -148,12 +153,14 @@ void HttpConnection::send(const HttpAnswer& answer) {
 
 // If the client does not support chunked encoding, closing the connection ends the body.
 void HttpConnection::begin(const HttpAnswer& head) {
+  GRAFT_CHECK(services_->io.is_current());
   chunked_ = reader_.takes_chunks();
   stays_ = chunked_ && reader_.keeps_alive();
   connection_->send(head_of(head, stays_, chunked_ ? "Transfer-Encoding: chunked\r\n" : ""));
 }
 
 void HttpConnection::write(std::string piece) {
+  GRAFT_CHECK(services_->io.is_current());
   if (piece.empty()) return;
   if (!chunked_) return connection_->send(std::move(piece));
   if (piece.size() < kMaxCopied) return connection_->send(fmt::format("{:x}\r\n{}\r\n", piece.size(), piece));
@@ -163,6 +170,7 @@ void HttpConnection::write(std::string piece) {
 }
 
 void HttpConnection::end() {
+  GRAFT_CHECK(services_->io.is_current());
   if (chunked_) connection_->send("0\r\n\r\n");
   answered();
 }
@@ -180,6 +188,7 @@ void HttpConnection::answered() {
 }
 
 void HttpConnection::end_connection(bool at_once) {
+  GRAFT_CHECK(services_->io.is_current());
   over_ = true;
   at_once ? connection_->abort() : connection_->close();
 }

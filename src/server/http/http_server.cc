@@ -27,6 +27,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
   bool stopped = false;
 
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection) {
+    GRAFT_CHECK(services->io.is_current());
     if (connections.size() >= kMaxConnections && !end_idlest()) {
       connection->abort();
       return nullptr;
@@ -71,6 +72,7 @@ struct HttpServer::Shared : std::enable_shared_from_this<Shared> {
   }
 
   void stop() {
+    GRAFT_CHECK(services->io.is_current());
     stopped = true;
     listener.reset();
     for (const auto& connection : open()) connection->close();

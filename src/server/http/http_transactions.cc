@@ -11,6 +11,7 @@ namespace graft::server {
 Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user, std::string login,
                                                                std::string database,
                                                                std::unique_ptr<LocalBoltClient> client) {
+  GRAFT_CHECK(io_.is_current());
   if (open_.size() >= kMaxOpen)
     return Error{ErrorCode::kOverloaded,
                  fmt::format("{} transactions are open over HTTP already. Try again.", kMaxOpen)};
@@ -36,6 +37,7 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user,
 
 Result<std::shared_ptr<HttpTransaction>> HttpTransactions::take(const std::string& id, const std::string& login,
                                                                 const std::string& database) {
+  GRAFT_CHECK(io_.is_current());
   const auto found = open_.find(id);
   const bool theirs = found != open_.end() && found->second->database == database &&
                       found->second->login.size() == login.size() &&
@@ -52,6 +54,7 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::take(const std::strin
 }
 
 void HttpTransactions::put_back(const std::shared_ptr<HttpTransaction>& transaction) {
+  GRAFT_CHECK(io_.is_current());
   transaction->client->set_listener(nullptr);
   transaction->used = clock_.monotonic();
   transaction->busy = false;

@@ -93,6 +93,7 @@ QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Cloc
       check_origin_(std::move(check_origin)) {}
 
 std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request, HttpReply& reply) const {
+  GRAFT_CHECK(services_.io.is_current());
   std::optional<ApiPath> api = read_path(request.path());
   if (!api) return nullptr;
   const auto refuse = [&](const HttpAnswer& answer) {

@@ -55,6 +55,7 @@ QueryExchange::~QueryExchange() {
 }
 
 void QueryExchange::start() {
+  GRAFT_CHECK(services_.io.is_current());
   if (head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kBegin) return log_in();
   take_transaction();
 }
@@ -96,6 +97,7 @@ void QueryExchange::ask_encoded(Step step, std::string request) {
 // ---- the request
 
 void QueryExchange::on_body(Result<std::string> body) {
+  GRAFT_CHECK(services_.io.is_current());
   if (!body.ok()) return fail(body.error());
   const bool is_short = body->size() <= kShortBody;
   auto read = [text = std::move(*body), form = head_.body, route = head_.route] {
@@ -131,6 +133,7 @@ Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, 
 }
 
 void QueryExchange::run(Result<Messages> messages) {
+  GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
   if (!messages.ok()) return fail(messages.error());
   with_counters_ = messages->with_counters;
@@ -146,12 +149,14 @@ void QueryExchange::run(Result<Messages> messages) {
 // ---- the answers
 
 void QueryExchange::on_sent() {
+  GRAFT_CHECK(services_.io.is_current());
   if (over_ || (client_ == nullptr && transaction_ == nullptr)) return;
   client().read_on();
   pump();
 }
 
 void QueryExchange::pump() {
+  GRAFT_CHECK(services_.io.is_current());
   while (!converting_ && !over_ && reply_.unsent_bytes() <= kMaxUnsentJson) {
     const bool left_over = response_->has_more();
     std::string answers = left_over ? std::string() : client().take_answers();

@@ -60,6 +60,7 @@ LeaderClient::~LeaderClient() {
 // ---- requests
 
 void LeaderClient::begin(std::string request, Answered done) {
+  GRAFT_CHECK(services_->io.is_current());
   begins_ = true;
   in_transaction_ = is_request(request, RequestTag::kBegin);
   deadline_ = services_->clock.monotonic() + kPatience;
@@ -69,6 +70,7 @@ void LeaderClient::begin(std::string request, Answered done) {
 }
 
 void LeaderClient::ask(std::string request, Answered done) {
+  GRAFT_CHECK(services_->io.is_current());
   begins_ = false;
   request_ = std::move(request);
   done_ = std::move(done);
@@ -76,6 +78,7 @@ void LeaderClient::ask(std::string request, Answered done) {
 }
 
 void LeaderClient::reset() {
+  GRAFT_CHECK(services_->io.is_current());
   if (clean_)
     return finish(Error{ErrorCode::kCancelled, "The request was cancelled by RESET."});  // it was not sent yet
   clean_ = true;
@@ -85,10 +88,12 @@ void LeaderClient::reset() {
 }
 
 void LeaderClient::pause_reading(bool pause) {
+  GRAFT_CHECK(services_->io.is_current());
   if (is_connected()) remote_->pause_reading(pause);
 }
 
 void LeaderClient::sweep(env::Duration now) {
+  GRAFT_CHECK(services_->io.is_current());
   if (remote_ == nullptr || remote_->silence(now) < kLongestSilence) return;
   std::exchange(remote_, nullptr)->hang_up();
   take_answer(Error{ErrorCode::kUnavailable, "it does not answer"});
@@ -102,7 +107,7 @@ void LeaderClient::find_leader() {
   if (remote_ != nullptr) std::exchange(remote_, nullptr)->hang_up();
   if (leader == services_->replica.self()) return finish(Answer{std::move(request_), Answer::Then::kLeadsHere});
   leader_ = leader;
-  remote_ = std::make_shared<RemoteBoltClient>(login_.version, services_->clock, on_record_);
+  remote_ = std::make_shared<RemoteBoltClient>(login_.version, services_->io, services_->clock, on_record_);
   services_->replica.reach_member(
       leader, client_, remote_,
       [weak = weak_from_this(), remote = remote_, services = services_](Result<std::shared_ptr<env::Connection>> made) {
@@ -115,6 +120,7 @@ void LeaderClient::find_leader() {
 }
 
 void LeaderClient::connected(Result<std::shared_ptr<env::Connection>> connection) {
+  GRAFT_CHECK(services_->io.is_current());
   if (done_ == nullptr) return;
   if (!connection.ok()) return try_again(connection.error());
   remote_->open(std::move(*connection));
@@ -144,6 +150,7 @@ void LeaderClient::send() {
 }
 
 void LeaderClient::take_answer(Result<std::string> message) {
+  GRAFT_CHECK(services_->io.is_current());
   if (done_ == nullptr) return;
   if (!message.ok()) {
     if (begins_ && in_transaction_) return try_again(message.error());  // a BEGIN changes nothing

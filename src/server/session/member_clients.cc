@@ -17,7 +17,7 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
   Link(std::shared_ptr<const StatementServices> services, ClientLogin login)
       : services_(std::move(services)),
         login_(std::move(login)),
-        remote_(std::make_shared<RemoteBoltClient>(login_.version, services_->clock,
+        remote_(std::make_shared<RemoteBoltClient>(login_.version, services_->io, services_->clock,
                                                    [this](std::string_view record) { take_record(record); })) {}
   ~Link() { remote_->hang_up(); }
 

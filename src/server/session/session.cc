@@ -55,7 +55,7 @@ Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env:
       services_owner_(std::move(services)),
       services_(*services_owner_),
       number_(number),
-      channel_(std::move(connection), services_.clock, services_.limits.memory_pool),
+      channel_(std::move(connection), services_.io, services_.clock, services_.limits.memory_pool),
       stranger_since_(services_.clock.monotonic()),
       routes_itself_(forwarded || !services_.server_side_routing) {
   setting_.services = services_owner_;
