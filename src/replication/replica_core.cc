@@ -54,7 +54,7 @@ Status ReplicaCore::open_files() {
   options.newest_format = options_.newest_format;
   options.store = store_options();
   options.disk = options_.disk;
-  GRAFT_TRY_ASSIGN(files_, MemberFiles::open(fs_, random_, std::move(options)));
+  GRAFT_TRY_ASSIGN(files_, MemberFiles::open(fs_, random_, roles_.raft, roles_.log, std::move(options)));
   return {};
 }
 

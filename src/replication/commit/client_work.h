@@ -42,7 +42,7 @@ class ClientWork {
               CommitCallback done);
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 
-  // Called on becoming leader: drops the parts of large transactions left unfinished in earlier terms. Apply role.
+  // Called on becoming leader: drops the parts of large transactions left unfinished in earlier terms.
   void drop_unfinished(const AppliedPoint& point, raft::Term term);
 
  private:

@@ -175,6 +175,7 @@ void RaftDriver::confirm_leadership(raft::Term term, std::function<void(Status)>
 }
 
 void RaftDriver::start_read(env::Duration deadline, ReadCallback done) {
+  GRAFT_CHECK(role_.is_current());
   if (stopped_) return done(Error{ErrorCode::kUnavailable, "this member is stopping"});
   reads_.request(deadline, std::move(done));
   if (!node_) return;

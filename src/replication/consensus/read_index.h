@@ -13,7 +13,7 @@
 namespace graft::replication {
 
 // Linearizable reads by Raft's ReadIndex (Ongaro's dissertation, section 6.4). All waiters share one round. Raft
-// silently drops a request while there is no leader, so requests are retried. Raft role.
+// silently drops a request while there is no leader, so requests are retried. Raft role: RaftDriver checks it.
 class ReadIndexer {
  public:
   using Callback = Consensus::ReadCallback;

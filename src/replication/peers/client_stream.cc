@@ -68,6 +68,7 @@ void ClientStream::on_data(std::string_view bytes) {
 }
 
 void ClientStream::deliver(std::string bytes) {
+  GRAFT_CHECK(io_.is_current());
   const size_t size = bytes.size();
   if (const auto to = handler()) to->on_data(bytes);
   wipe(&bytes);  // may contain a password

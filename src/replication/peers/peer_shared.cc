@@ -6,6 +6,7 @@ namespace graft::replication {
 
 void PeerShared::connect(const env::Address& to, const std::shared_ptr<FrameConnection>& connection,
                          std::function<void()> connected) {
+  GRAFT_CHECK(raft_role.is_current());
   transport.connect(to, *options.key, options.connect_timeout, connection,
                     [connection, connected = std::move(connected),
                      &role = raft_role](std::shared_ptr<env::MemberConnection> made) mutable {
@@ -21,11 +22,13 @@ bool PeerShared::is_congested(raft::MemberId id) {
 }
 
 void PeerShared::end_with_transport(const std::shared_ptr<FrameConnection>& connection) {
+  GRAFT_CHECK(raft_role.is_current());
   std::erase_if(calls, [](const auto& weak) { return weak.expired(); });
   calls.push_back(connection);
 }
 
 Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Member& to, const std::string& client) {
+  GRAFT_CHECK(raft_role.is_current());
   const std::string key = connection.peer_key();
   if (!to.incarnation.empty() && key != to.incarnation) {
     return Error{ErrorCode::kUnavailable,
@@ -49,6 +52,7 @@ Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Mem
 }
 
 Status PeerShared::check_welcome(const FrameConnection& connection, const Frame& frame, const Member& to) const {
+  GRAFT_CHECK(raft_role.is_current());
   if (frame.type != FrameType::kWelcome) return Error{ErrorCode::kInvalidArgument, "no Welcome"};
   GRAFT_TRY_ASSIGN(const Welcome welcome, decode_welcome(frame.body));
   if (welcome.id != to.id) {

@@ -39,7 +39,7 @@ struct PeerShared {
   Mutex mutex;
   std::map<std::pair<raft::MemberId, Purpose>, Open> open ABSL_GUARDED_BY(mutex);  // kRaft and kUrgent; any role
 
-  bool is_congested(raft::MemberId id);
+  bool is_congested(raft::MemberId id);  // any role
 
   // Connects to a member. Callbacks as in env::MemberTransport, but `connected` on the raft role.
   void connect(const env::Address& to, const std::shared_ptr<FrameConnection>& connection,

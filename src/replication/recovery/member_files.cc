@@ -14,8 +14,10 @@ namespace graft::replication {
 
 // ---- directory ownership
 
-Result<std::unique_ptr<MemberFiles>> MemberFiles::open(env::FileSystem& fs, env::Random& random, Options options) {
-  std::unique_ptr<MemberFiles> files(new MemberFiles(fs, std::move(options)));
+Result<std::unique_ptr<MemberFiles>> MemberFiles::open(env::FileSystem& fs, env::Random& random,
+                                                       const env::TaskRunner& raft_role,
+                                                       const env::TaskRunner& log_role, Options options) {
+  std::unique_ptr<MemberFiles> files(new MemberFiles(fs, raft_role, log_role, std::move(options)));
   GRAFT_TRY(files->identify(random));
   return files;
 }
@@ -104,6 +106,7 @@ Status MemberFiles::identify_copy(env::Random& random, raft::MemberId owner) {
 }
 
 Status MemberFiles::write_coming_identity() {
+  GRAFT_CHECK(raft_role_.is_current());
   GRAFT_TRY(directory_->write_key(*key_));
   return directory_->write_coming_identity(identity_);
 }
@@ -228,6 +231,7 @@ Status MemberFiles::found(const std::vector<Member>& members, const Founders& fo
 }
 
 Status MemberFiles::join(const std::string& cluster_id) {
+  GRAFT_CHECK(raft_role_.is_current());
   GRAFT_CHECK(!has_state());
   set_cluster_id(cluster_id);
   return copied_ ? take_over_copy() : directory_->write_identity(identity_);
@@ -315,12 +319,14 @@ std::vector<Member> MemberFiles::members_in_store() const {
 }
 
 Status MemberFiles::write_healing_note(const std::string& reason, std::vector<Member> members) {
+  GRAFT_CHECK(raft_role_.is_current());
   HealingNote note{reason, {}, std::move(members)};
   return directory_->write_healing_note(&note);
 }
 
 // Term and vote are those that this member is known to have had.
 Result<std::unique_ptr<raft::LogFile>> MemberFiles::begin_log_after(const storage::CheckpointMeta& snapshot) {
+  GRAFT_CHECK(log_role_.is_current());
   VoteFile& file = directory_->vote();
   GRAFT_CHECK(log_ == nullptr && file.kept());
   const raft::LogIndex index = snapshot.applied_index;
@@ -335,6 +341,7 @@ Result<std::unique_ptr<raft::LogFile>> MemberFiles::begin_log_after(const storag
 }
 
 void MemberFiles::end_healing(std::unique_ptr<raft::LogFile> log, std::shared_ptr<storage::Store> store) {
+  GRAFT_CHECK(raft_role_.is_current());
   GRAFT_CHECK(healing_.has_value());
   env::trace(env::TraceLevel::kWarning, "replica",
              "node {} has been rebuilt and takes part again; the cause was: {}; its former files are in {}/{}",
@@ -363,6 +370,7 @@ std::optional<Promises> MemberFiles::promises() const {
 }
 
 Status MemberFiles::reinstate(Promises forgotten) {
+  GRAFT_CHECK(raft_role_.is_current());
   if (vote().kept()) forgotten.term = std::max(forgotten.term, vote().kept()->term);
   GRAFT_TRY(vote().keep(forgotten.term + 1, 0));
   forgotten_ = forgotten;

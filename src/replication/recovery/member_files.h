@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "env/random.h"
+#include "env/task_runner.h"
 #include "raft/log_file.h"
 #include "replication/commit/chain.h"
 #include "replication/consensus/promises.h"
@@ -25,7 +26,7 @@ namespace graft::replication {
 //
 // Over 40 methods, a third of them accessors: identity, vote, log and store are only valid together.
 //
-// Called first by the thread that starts the member, then on the raft role.
+// Called first by the thread that starts the member, then on the raft role unless noted.
 class MemberFiles {
  public:
   struct Options {
@@ -39,7 +40,9 @@ class MemberFiles {
   };
   // Opens the directory and determines its owner; log and store stay closed. kInvalidArgument: it belongs to another
   // node.
-  static Result<std::unique_ptr<MemberFiles>> open(env::FileSystem& fs, env::Random& random, Options options);
+  static Result<std::unique_ptr<MemberFiles>> open(env::FileSystem& fs, env::Random& random,
+                                                   const env::TaskRunner& raft_role, const env::TaskRunner& log_role,
+                                                   Options options);
 
   // Opens log and store, unless the directory was copied. Afterwards the member is healing(), or both are intact.
   Status open_log_and_store();
@@ -92,12 +95,13 @@ class MemberFiles {
 
   // Damage was found while the member ran: the next start heals it.
   Status write_healing_note(const std::string& reason, std::vector<Member> members);
-  Status write_clean_stop() { return directory_->write_clean_stop(); }
+  Status write_clean_stop() { return directory_->write_clean_stop(); }  // any role, after the last write
   Status store_identity(const Identity& identity) { return directory_->write_identity(identity); }  // any role
   void release() { directory_->release(); }  // unlocks the directory
 
  private:
-  MemberFiles(env::FileSystem& fs, Options options) : fs_(fs), options_(std::move(options)) {}
+  MemberFiles(env::FileSystem& fs, const env::TaskRunner& raft_role, const env::TaskRunner& log_role, Options options)
+      : fs_(fs), raft_role_(raft_role), log_role_(log_role), options_(std::move(options)) {}
   bool is_member() const;  // it may have promised something
   Status identify(env::Random& random);
   Status identify_copy(env::Random& random, raft::MemberId owner);
@@ -114,6 +118,8 @@ class MemberFiles {
   Status match_log(const storage::CheckpointMeta& meta);
 
   env::FileSystem& fs_;
+  const env::TaskRunner& raft_role_;
+  const env::TaskRunner& log_role_;
   const Options options_;
   std::unique_ptr<DataDirectory> directory_;
   Identity identity_;

@@ -126,7 +126,7 @@ void SnapshotReceiverImpl::start(PeerTransport& transport, const Member& from,
   attempt_->id = name->id;
   attempt_->transport = &transport;
   attempt_->received = std::move(received);
-  attempt_->writer = std::make_shared<SnapshotWriter>(fs_, options_.store);
+  attempt_->writer = std::make_shared<SnapshotWriter>(fs_, background_, options_.store);
   attempt_->shown.emplace(*options_.metrics, name->bytes);
   bytes_received_ = 0;
   progress();

@@ -7,6 +7,7 @@
 namespace graft::replication {
 
 Status SnapshotWriter::open(StoreGenerations& generations) {
+  GRAFT_CHECK(background_.is_current());
   GRAFT_TRY_ASSIGN(std::string directory, generations.prepare_next());
   GRAFT_TRY_ASSIGN(auto store, storage::Store::open(fs_, directory, options_));
   store_ = std::move(store);
@@ -20,6 +21,7 @@ void SnapshotWriter::set_meta(storage::CheckpointMeta meta) {
 }
 
 Status SnapshotWriter::write(std::string_view chunk) {
+  GRAFT_CHECK(background_.is_current());
   GRAFT_TRY(storage::Store::apply_snapshot_chunk(*fork_, chunk));
   unflushed_ += chunk.size();
   if (unflushed_ < kFlushBytes) return {};
@@ -36,6 +38,7 @@ void SnapshotWriter::seal() {
 }
 
 Result<std::shared_ptr<storage::Store>> SnapshotWriter::finish() {
+  GRAFT_CHECK(background_.is_current());
   storage::CheckpointMeta meta;
   {
     MutexLock lock(mutex_);

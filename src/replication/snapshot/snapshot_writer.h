@@ -5,6 +5,7 @@
 
 #include "base/mutex.h"
 #include "env/file.h"
+#include "env/task_runner.h"
 #include "replication/snapshot/store_generations.h"
 #include "storage/store.h"
 
@@ -13,10 +14,11 @@ namespace graft::replication {
 // Fills a new generation of the store with a snapshot's chunks. Background role, except set_meta.
 class SnapshotWriter {
  public:
-  SnapshotWriter(env::FileSystem& fs, storage::StoreOptions options) : fs_(fs), options_(std::move(options)) {}
+  SnapshotWriter(env::FileSystem& fs, const env::TaskRunner& background, storage::StoreOptions options)
+      : fs_(fs), background_(background), options_(std::move(options)) {}
 
   Status open(StoreGenerations& generations);
-  void set_meta(storage::CheckpointMeta meta);  // raft role; before finish()
+  void set_meta(storage::CheckpointMeta meta);  // any role; before finish()
   Status write(std::string_view chunk);
   // Makes the store durable and verifies it.
   Result<std::shared_ptr<storage::Store>> finish();
@@ -28,6 +30,7 @@ class SnapshotWriter {
   void seal();
 
   env::FileSystem& fs_;
+  const env::TaskRunner& background_;
   const storage::StoreOptions options_;
   std::shared_ptr<storage::Store> store_;
   std::unique_ptr<storage::Fork> fork_;
