@@ -1,5 +1,7 @@
 """The HTTP port, and other protocols on the Bolt port: the page, discovery, health, metrics, WebSocket."""
 
+import base64
+import contextlib
 import gzip
 import http.client
 import json
@@ -120,6 +122,26 @@ def test_garbage_is_refused(standalone, port, request_bytes, status):
         client.sendall(request_bytes)
         assert client.recv(1 << 16).startswith(b"HTTP/1.1 " + status)
     assert get(standalone, "/health/live")[0] == 200
+
+
+def test_one_user_cannot_take_all_connections(tmp_path):
+    def is_admitted(login):
+        """Starts a request and withholds its body."""
+        client = clients.enter_context(socket.create_connection((server.host, server.config["port"]), PATIENCE))
+        client.sendall(
+            b"POST /db/default/query/v2 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\nExpect: 100-continue\r\n"
+            b"Authorization: Basic %s\r\n\r\n" % base64.b64encode(":".join(login).encode())
+        )
+        return client.recv(4096).startswith(b"HTTP/1.1 100")
+
+    with Server.standalone(tmp_path) as server, contextlib.ExitStack() as clients:
+        server.wait_serving().write("CREATE USER other SET PASSWORD 'long enough' CHANGE NOT REQUIRED")
+        assert all(is_admitted(AUTH) for _ in range(900))
+        assert not is_admitted(AUTH)
+        assert is_admitted(("other", "long enough"))
+        assert get(server, "/health/live")[0] == 200
+        clients.close()
+        wait_for(lambda: is_admitted(AUTH), "the places are free again")
 
 
 def test_health_and_metrics(cluster):

@@ -6,6 +6,7 @@
 
 #include "env/trace.h"
 #include "server/http/http_connection.h"
+#include "server/http/running_requests.h"
 
 namespace graft::server {
 namespace {
@@ -13,6 +14,7 @@ namespace {
 constexpr env::Duration kHttpSweepInterval = std::chrono::seconds(1);
 constexpr env::Duration kMaxIdle = std::chrono::seconds(30);  // for a request, a client that reads, keep-alive
 constexpr size_t kMaxConnections = 1024;                      // beyond this, the longest-idle connection is closed
+static_assert(RunningRequests::kMax < kMaxConnections, "health checks and metrics need connections too");
 
 }  // namespace
 

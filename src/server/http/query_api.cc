@@ -89,6 +89,7 @@ QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Cloc
                 memory,
                 std::move(accept),
                 std::make_shared<HttpTransactions>(io, clock, random),
+                std::make_shared<RunningRequests>(),
                 absl::Base64Escape(address)},
       check_origin_(std::move(check_origin)) {}
 

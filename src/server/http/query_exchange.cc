@@ -51,6 +51,7 @@ QueryExchange::QueryExchange(const QueryApiServices& services, QueryHead head, H
 
 // A client that disconnects mid-request cannot know the request's effects, so its transaction is rolled back.
 QueryExchange::~QueryExchange() {
+  if (counted_in_ != nullptr) counted_in_->remove(user_);
   if (transaction_ != nullptr) services_.transactions->remove(transaction_->id);
 }
 
@@ -76,9 +77,21 @@ void QueryExchange::take_transaction() {
   auto taken = services_.transactions->take(route.transaction, login_, route.database);
   if (!taken.ok()) return fail(taken.error());
   transaction_ = std::move(*taken);
+  user_ = transaction_->user;
   listen();
-  if (route.kind != Kind::kRollback) return reply_.read_body();
-  ask(Step::kEnd, "ROLLBACK");
+  if (route.kind == Kind::kRollback) return ask(Step::kEnd, "ROLLBACK");
+  admit();
+}
+
+// Asks for the body, or fails the request and returns false. After the login, so that nobody takes another's places.
+bool QueryExchange::admit() {
+  if (const Status added = services_.requests->add(user_); !added.ok()) {
+    fail(added.error());
+    return false;
+  }
+  counted_in_ = services_.requests;
+  reply_.read_body();
+  return true;
 }
 
 void QueryExchange::listen() {
@@ -216,7 +229,7 @@ bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
   switch (step) {
     case Step::kHello:
     case Step::kRun: return true;
-    case Step::kLogon: reply_.read_body(); return true;
+    case Step::kLogon: return admit();
     case Step::kBegin: {
       auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_));
       if (!made.ok()) {

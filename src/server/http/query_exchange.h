@@ -14,6 +14,7 @@
 #include "server/http/http_transactions.h"
 #include "server/http/query_request.h"
 #include "server/http/query_response.h"
+#include "server/http/running_requests.h"
 
 namespace graft::server {
 
@@ -24,6 +25,7 @@ struct QueryApiServices {
   cypher::MemoryPool* memory;
   LocalBoltClient::Accept accept;
   std::shared_ptr<HttpTransactions> transactions;
+  std::shared_ptr<RunningRequests> requests;
   std::string affinity;  // identifies this member in the neo4j-cluster-affinity header
 };
 
@@ -72,6 +74,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
 
   void log_in();
   void take_transaction();
+  bool admit();
   void listen();
   void ask(Step step, std::string_view name, const graph::List& fields = {});
   void ask_encoded(Step step, std::string request);
@@ -90,8 +93,9 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   const QueryApiServices& services_;
   QueryHead head_;
   const std::string login_;  // a digest of the authorization
-  std::string user_;         // set by log_in()
+  std::string user_;         // set by start()
   HttpReply& reply_;
+  std::shared_ptr<RunningRequests> counted_in_;   // set by admit()
   std::unique_ptr<LocalBoltClient> client_;       // until it belongs to a transaction
   std::shared_ptr<HttpTransaction> transaction_;  // marked busy by this exchange
   std::deque<Step> asked_;                        // requests awaiting a reply
