@@ -318,5 +318,27 @@ TEST_F(SchemaTest, RangesCompareAsCypherDoes) {
             ErrorCode::kConstraintViolation);
 }
 
+TEST_F(SchemaTest, NewNamesHaveALimitInCharacters) {
+  std::string longest;
+  for (size_t i = 0; i < GraphTransaction::kMaxNameCharacters; ++i) longest += "€";
+  const NodeId node = create(t_->label(longest), {{t_->property_key(longest), Value::integer(1)}}).value();
+  EXPECT_NE(t_->type(longest), kNoToken);
+
+  const auto savepoint = t_->savepoint();
+  const auto expect_refused = [&](const auto& result, const std::string& what) {
+    ASSERT_FALSE(result.ok()) << what;
+    EXPECT_EQ(result.error().message, "The name of a " + what + " is too long: it may have 16383 characters.");
+    t_->rollback_to(savepoint);
+  };
+  const std::string name(GraphTransaction::kMaxNameCharacters + 1, 'x');
+  expect_refused(create(t_->label(name), {}), "label");
+  expect_refused(t_->create_relationship(t_->type(name), node, node, {}), "relationship type");
+  expect_refused(t_->set_node_property(node, t_->property_key(name), Value::integer(1)), "property key");
+  LabelSchema schema;
+  schema.label_or_type = t_->label(name);
+  expect_refused(t_->create_label_schema(schema), "label");
+  EXPECT_TRUE(t_->check_constraints().ok());
+}
+
 }  // namespace
 }  // namespace graft::graph

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/check.h"
 #include "graph/write/transaction_state.h"
 
@@ -15,6 +17,16 @@ constexpr uint64_t WriteCounters::* kCounts[] = {
     &WriteCounters::labels_removed,        &WriteCounters::indexes_added,       &WriteCounters::indexes_removed,
     &WriteCounters::constraints_added,     &WriteCounters::constraints_removed, &WriteCounters::system_updates,
 };
+
+Status check_name_length(std::string_view what, std::string_view name) {
+  constexpr size_t kMost = GraphTransaction::kMaxNameCharacters;
+  const auto starts_character = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; };
+  // A character has at most 4 bytes.
+  if (name.size() <= 4 * kMost && static_cast<size_t>(std::ranges::count_if(name, starts_character)) <= kMost)
+    return {};
+  return Error{ErrorCode::kInvalidArgument,
+               fmt::format("The name of a {} is too long: it may have {} characters.", what, kMost)};
+}
 
 }  // namespace
 
@@ -79,6 +91,11 @@ uint32_t GraphTransaction::State::token(ChangeKind kind, std::string_view name) 
                                           : PrivilegeAction::kCreatePropertyKey;
     if (!may_name(action)) return kNoToken;
   }
+  const char* what = label ? "label" : type ? "relationship type" : "property key";
+  if (const Status fits = check_name_length(what, name); !fits.ok()) {
+    refused_name = fits.error();
+    return kNoToken;
+  }
   uint32_t id = label ? ids.label(name) : type ? ids.type(name) : ids.property_key(name);
   if (id == kNoToken) return kNoToken;
   GRAFT_CHECK(add_token(kind, id, name));
@@ -129,8 +146,7 @@ Result<RelationshipId> GraphTransaction::create_relationship(TypeId type, NodeId
                                                              const PropertyList& properties) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&type, 1}, properties));
-  if (!state_->writer.catalog().type_tokens().has(type))
-    return Error{ErrorCode::kInvalidArgument, "unknown relationship type, or too many of them"};
+  if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
   RelationshipId id = state_->relationship_id(type);
   GRAFT_TRY(state_->create_relationship(id, type, start, end, properties));
   return id;

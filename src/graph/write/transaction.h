@@ -82,6 +82,7 @@ class GraphTransaction {  // many methods: one for each kind of change
 
   // Tokens: looked up, or created (and recorded in the change set). kNoToken: name_error() says why; writes that use it
   // fail.
+  static constexpr size_t kMaxNameCharacters = 16383;  // of a new name, as in Neo4j; replay() takes any
   LabelId label(std::string_view name);
   TypeId type(std::string_view name);
   PropertyKeyId property_key(std::string_view name);

@@ -7,14 +7,11 @@
 
 namespace graft::graph {
 
-namespace {
-
-Error unknown_token(const char* what, uint32_t most) {
+Error GraphTransaction::State::unknown_token(const char* what, uint32_t most) const {
+  if (refused_name) return *refused_name;
   return {ErrorCode::kInvalidArgument, std::string("unknown ") + what + ", or one more than the " +
                                            std::to_string(most) + " that a database can have"};
 }
-
-}  // namespace
 
 Status GraphTransaction::State::missing(EntityKind kind, uint64_t id) const {
   const char* what = kind == EntityKind::kNode ? "Node " : "Relationship ";

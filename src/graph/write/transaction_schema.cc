@@ -53,9 +53,9 @@ Status GraphTransaction::State::check_tokens(EntityKind entity, const std::vecto
   const CatalogData& catalog = writer.catalog();
   const TokenTable& tokens = entity == EntityKind::kNode ? catalog.label_tokens() : catalog.type_tokens();
   for (uint32_t token : labels_or_types)
-    if (!tokens.has(token)) return Error{ErrorCode::kInvalidArgument, "unknown label or relationship type"};
+    if (!tokens.has(token)) return unknown_token("label or relationship type", kMaxTokens);
   for (PropertyKeyId key : keys)
-    if (!catalog.key_tokens().has(key)) return Error{ErrorCode::kInvalidArgument, "unknown property key"};
+    if (!catalog.key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   return {};
 }
 

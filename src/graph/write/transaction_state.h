@@ -132,6 +132,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   // Tokens. False: the number or name is already taken.
   bool add_token(ChangeKind kind, uint32_t id, std::string_view name);
   uint32_t token(ChangeKind kind, std::string_view name);
+  Error unknown_token(const char* what, uint32_t most) const;  // or why token() refused the name
 
   // Entities (transaction_entities.cc).
   Status create_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
