@@ -1,6 +1,8 @@
 // TuGraph's db.alterLabelAddFields, db.alterLabelDelFields, db.alterLabelModFields, db.deleteLabel.
 #include <algorithm>
 #include <charconv>
+#include <map>
+#include <set>
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
@@ -43,10 +45,13 @@ EntityKind kind_in(const Value& v) {
   refuse("The kind of label must be 'vertex' or 'edge', not '" + kind + "'");
 }
 
-SchemaField* field_in(LabelSchema& schema, std::string_view name) {
-  for (SchemaField& f : schema.fields)
-    if (f.name == name) return &f;
-  return nullptr;
+// Points into the schema: valid until a field is added or removed.
+using FieldsByName = std::map<std::string, SchemaField*>;
+
+FieldsByName fields_by_name(LabelSchema& schema) {
+  FieldsByName fields;
+  for (SchemaField& f : schema.fields) fields.emplace(f.name, &f);
+  return fields;
 }
 
 // Converts the value to the type of the field. False: that is not possible.
@@ -97,10 +102,10 @@ class Alteration : public BulkChange {
     if (schema == nullptr) throw_error(ErrorCode::kLabelNotFound, "The schema of '" + name_ + "' is gone");
     return *schema;
   }
-  SchemaField* existing(LabelSchema& schema, const std::string& field) const {
-    SchemaField* found = field_in(schema, field);
-    if (found == nullptr) refuse("'" + name_ + "' has no field '" + field + "'");
-    return found;
+  SchemaField* existing(const FieldsByName& fields, const std::string& field) const {
+    const auto found = fields.find(field);
+    if (found == fields.end()) refuse("'" + name_ + "' has no field '" + field + "'");
+    return found->second;
   }
   Value get(const GraphTransaction& t, uint64_t id, graph::PropertyKeyId key) const {
     return entity == EntityKind::kNode ? everything(t).node_property(id, key)
@@ -120,6 +125,8 @@ class Alteration : public BulkChange {
 class AddFields final : public Alteration {
  public:
   AddFields(const graph::Catalog& catalog, const std::vector<Value>& arguments) : Alteration(catalog, arguments) {
+    std::set<std::string> names;
+    for (const SchemaField& field : before_.fields) names.insert(field.name);
     for (size_t i = 2; i < arguments.size(); ++i) {
       const graph::List& spec = list_in(arguments[i], 4, "[name, type, default value, optional]");
       SchemaField field{name_in(spec[0], "A field's name"), to_upper(name_in(spec[1], "A field's type")), false};
@@ -127,13 +134,12 @@ class AddFields final : public Alteration {
       Value value = spec[2].type() == ValueType::kString && spec[2].as_string().empty() && field.type != "STRING"
                         ? Value()
                         : spec[2];
-      if (field_in(after_, field.name) != nullptr) refuse("'" + name_ + "' has a field '" + field.name + "' already");
+      if (!names.insert(field.name).second) refuse("'" + name_ + "' has a field '" + field.name + "' already");
       if (!graph::is_field_type(field.type)) refuse("Field '" + field.name + "': unknown type " + field.type);
       if (value.is_null() && !field.optional)
         refuse("The field '" + field.name + "' is not optional: it needs a default value");
       if (!value.is_null() && !converted(field, &value))
         refuse("The default value of '" + field.name + "' is not of type " + field.type);
-      after_.fields.push_back(field);
       added_.push_back({std::move(field), std::move(value)});
     }
     if (added_.empty()) refuse("No field was given");
@@ -142,11 +148,12 @@ class AddFields final : public Alteration {
   size_t phases() const override { return 2; }
   bool begin(size_t phase, GraphTransaction& t) const override {
     LabelSchema schema = current(t);
+    const FieldsByName fields = fields_by_name(schema);
     for (const auto& [field, value] : added_) {
-      SchemaField* there = field_in(schema, field.name);
-      if (phase == 0 && there != nullptr) refuse("'" + name_ + "' has a field '" + field.name + "' already");
+      const auto there = fields.find(field.name);
+      if (phase == 0 && there != fields.end()) refuse("'" + name_ + "' has a field '" + field.name + "' already");
       if (phase == 0) schema.fields.push_back({field.name, field.type, true});
-      else if (there != nullptr) there->optional = field.optional;
+      else if (there != fields.end()) there->second->optional = field.optional;
     }
     unwrap(t.alter_label_schema(std::move(schema)));
     return std::any_of(added_.begin(), added_.end(), [](const auto& a) { return !a.second.is_null(); });
@@ -171,11 +178,12 @@ class DelFields final : public Alteration {
   DelFields(const graph::Catalog& catalog, const std::vector<Value>& arguments) : Alteration(catalog, arguments) {
     if (arguments[2].type() != ValueType::kList || arguments[2].as_list().empty())
       refuse("The fields to delete are given as a list of names");
+    const FieldsByName fields = fields_by_name(after_);
     for (const Value& v : arguments[2].as_list()) {
       std::string field = name_in(v, "A field's name");
-      existing(after_, field);
+      existing(fields, field);
       if (field == after_.primary) refuse("The primary field '" + field + "' cannot be deleted");
-      fields_.push_back(std::move(field));
+      fields_.insert(std::move(field));
     }
   }
 
@@ -199,9 +207,7 @@ class DelFields final : public Alteration {
   }
 
  private:
-  bool deleted(const std::string& name) const {
-    return std::find(fields_.begin(), fields_.end(), name) != fields_.end();
-  }
+  bool deleted(const std::string& name) const { return fields_.contains(name); }
   void drop_indexes(GraphTransaction& t) const {
     std::vector<std::string> constraints, indexes;
     const graph::Catalog& catalog = everything(t).catalog();
@@ -221,7 +227,7 @@ class DelFields final : public Alteration {
     for (const std::string& name : indexes) unwrap(t.drop_index(name));
   }
 
-  std::vector<std::string> fields_;
+  std::set<std::string> fields_;
 };
 
 // The new types apply to writes at once; then existing values are converted. If one cannot be converted, the old schema
@@ -229,9 +235,10 @@ class DelFields final : public Alteration {
 class ModFields final : public Alteration {
  public:
   ModFields(const graph::Catalog& catalog, const std::vector<Value>& arguments) : Alteration(catalog, arguments) {
+    const FieldsByName fields = fields_by_name(after_);
     for (size_t i = 2; i < arguments.size(); ++i) {
       const graph::List& spec = list_in(arguments[i], 3, "[name, type, optional]");
-      SchemaField* field = existing(after_, name_in(spec[0], "A field's name"));
+      SchemaField* field = existing(fields, name_in(spec[0], "A field's name"));
       field->type = to_upper(name_in(spec[1], "A field's type"));
       field->optional = flag_in(spec[2], field->name);
       if (!graph::is_field_type(field->type)) refuse("Field '" + field->name + "': unknown type " + field->type);
@@ -246,7 +253,8 @@ class ModFields final : public Alteration {
   bool begin(size_t phase, GraphTransaction& t) const override {
     if (phase == 0) return true;  // the first phase only checks whether it is possible
     LabelSchema schema = current(t);
-    for (const SchemaField& field : modified_) *existing(schema, field.name) = field;
+    const FieldsByName fields = fields_by_name(schema);
+    for (const SchemaField& field : modified_) *existing(fields, field.name) = field;
     unwrap(t.alter_label_schema(std::move(schema)));
     return true;
   }

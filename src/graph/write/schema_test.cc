@@ -340,5 +340,14 @@ TEST_F(SchemaTest, NewNamesHaveALimitInCharacters) {
   EXPECT_TRUE(t_->check_constraints().ok());
 }
 
+TEST_F(SchemaTest, AFieldCannotComeTwice) {
+  LabelSchema schema;
+  schema.label_or_type = person_;
+  schema.fields = {{"id", "INT8", true}, {"name", "STRING", true}, {"id", "INT64", true}};
+  EXPECT_EQ(code(t_->create_label_schema(schema)), ErrorCode::kInvalidArgument);
+  schema.fields.pop_back();
+  EXPECT_TRUE(t_->create_label_schema(schema).ok());
+}
+
 }  // namespace
 }  // namespace graft::graph

@@ -1,6 +1,7 @@
 // Indexes, constraints, schemas, system records, drop_all.
 
 #include <algorithm>
+#include <set>
 
 #include "base/checksum.h"
 #include "graph/catalog/schema_check.h"
@@ -156,15 +157,14 @@ Status GraphTransaction::State::check_schema(const LabelSchema& schema, bool is_
   if (is_new && catalog.schema(schema.entity, schema.label_or_type) != nullptr)
     return Error{ErrorCode::kConstraintAlreadyExists, "the label or type has a schema already"};
   bool primary_found = schema.entity == EntityKind::kRelationship || schema.primary.empty();
-  for (size_t i = 0; i < schema.fields.size(); ++i) {
-    const SchemaField& field = schema.fields[i];
+  std::set<std::string_view> names;
+  for (const SchemaField& field : schema.fields) {
     if (!is_field_type(field.type))
       return Error{ErrorCode::kInvalidArgument, "field `" + field.name + "`: unknown type " + field.type +
                                                     "; known are BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, DATE, "
                                                     "DATETIME, STRING, BLOB, POINT, FLOAT_VECTOR"};
-    for (size_t j = 0; j < i; ++j)
-      if (schema.fields[j].name == field.name)
-        return Error{ErrorCode::kInvalidArgument, "field `" + field.name + "` comes twice"};
+    if (!names.insert(field.name).second)
+      return Error{ErrorCode::kInvalidArgument, "field `" + field.name + "` comes twice"};
     if (!catalog.property_key(field.name))
       return Error{ErrorCode::kInvalidArgument, "unknown property key " + field.name};
     if (field.name != schema.primary) continue;
