@@ -24,4 +24,13 @@ bool is_host(std::string_view text) {
   return true;
 }
 
+bool is_wildcard_address(std::string_view text) {
+  in6_addr address{};
+  if (::inet_pton(AF_INET6, std::string(text.substr(0, text.find('%'))).c_str(), &address) != 1)
+    return text == "0.0.0.0";
+  char shortest[INET6_ADDRSTRLEN];
+  const std::string_view written = ::inet_ntop(AF_INET6, &address, shortest, sizeof(shortest));
+  return written == "::" || written == "::ffff:0.0.0.0";
+}
+
 }  // namespace graft::env

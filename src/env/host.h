@@ -7,4 +7,7 @@ namespace graft::env {
 // Whether the text can be a host: a name, IPv4 or IPv6. Text that looks like an IPv4 address must be a valid one.
 bool is_host(std::string_view text);
 
+// Whether the text is 0.0.0.0 or a spelling of ::. A server can listen there, but others cannot reach it there.
+bool is_wildcard_address(std::string_view text);
+
 }  // namespace graft::env

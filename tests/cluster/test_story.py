@@ -159,6 +159,8 @@ def test_leadership_is_transferred(cluster):
         ("CALL db.bolt.addRaftNode(0, '127.0.0.9', 7687, 7688)", {}, ""),
         ("CALL db.bolt.addRaftNode(9, '', 7687, 7688)", {}, ""),
         ("CALL db.bolt.addRaftNode(9, '127.0.0.9', 70000, 7688)", {}, ""),
+        ("CALL db.bolt.addRaftNode(9, '0.0.0.0', 7687, 7688)", {}, "only for listening"),
+        ("CALL db.bolt.addRaftLearnerNode(9, '::', 7687, 7688)", {}, "only for listening"),
         ("CALL db.bolt.transferRaftLeader(9)", {}, "9"),
     ],
 )

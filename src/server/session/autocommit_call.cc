@@ -73,6 +73,10 @@ Result<replication::Member> new_member(const std::vector<Value>& arguments, bool
   member.ip = arguments[1].as_string();
   if (!env::is_host(member.ip))
     return bad_argument(fmt::format("ip is \"{}\": give the member's address, a name, IPv4 or IPv6.", member.ip));
+  if (env::is_wildcard_address(member.ip)) {
+    return bad_argument(fmt::format(
+        "ip is \"{}\", which is only for listening: give the address at which others reach the member.", member.ip));
+  }
   GRAFT_TRY_ASSIGN(member.bolt_port, port("bolt_port", arguments[2]));
   GRAFT_TRY_ASSIGN(member.bolt_raft_port, port("bolt_raft_port", arguments[3]));
   member.learner = learner;
