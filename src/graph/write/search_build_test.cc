@@ -131,5 +131,52 @@ TEST(SearchBuild, SlicesBesideWritesGiveTheWholeIndex) {
   EXPECT_EQ(content(t->view(), "vector"), vector);
 }
 
+// Two fit into kBriefTextBytes, three do not.
+constexpr size_t kSizableText = GraphTransaction::kBriefTextBytes * 2 / 5;
+
+Result<NodeId> node_with_text(GraphTransaction& t, size_t bytes, std::string_view key = "text") {
+  std::string text = "word";
+  text.resize(bytes, ' ');
+  return t.create_node(std::vector<LabelId>{t.label("A")}, {{t.property_key(key), Value::string(text)}});
+}
+
+TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
+  TestGraph graph;
+  auto t = graph.begin();
+  ASSERT_TRUE(t->create_index(definition(*t, IndexKind::kFulltext, "text")).ok());
+  const NodeId large = node_with_text(*t, 3 * kSizableText).value();
+
+  t->limit_indexed_text(true);
+  EXPECT_TRUE(node_with_text(*t, 3 * kSizableText, "not indexed").ok());
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
+  const Result<NodeId> third = node_with_text(*t, kSizableText);
+  ASSERT_FALSE(third.ok());
+  EXPECT_EQ(third.error().code, ErrorCode::kTimeout);
+  EXPECT_EQ(t->view().node_count(), 4u);
+
+  t->limit_indexed_text(true);
+  EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
+  EXPECT_FALSE(t->delete_node(large).ok());  // removals count too
+  t->limit_indexed_text(false);
+  EXPECT_TRUE(t->delete_node(large).ok());
+}
+
+TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {
+  TestGraph graph;
+  auto t = graph.begin();
+  for (size_t times : {1u, 1u, 1u, 3u, 1u}) ASSERT_TRUE(node_with_text(*t, times * kSizableText).ok());
+  IndexDefinition index = definition(*t, IndexKind::kFulltext, "text");
+  index.state = IndexState::kPopulating;
+  const IndexId id = t->create_index(index).value();
+
+  EXPECT_EQ(t->brief_slice(id, 2), 2u);
+  EXPECT_EQ(t->brief_slice(id, 100), 3u);
+  ASSERT_TRUE(t->index_build_slice(id, 3).value());
+  EXPECT_EQ(t->brief_slice(id, 100), 1u);  // too large, but the build must go on
+  ASSERT_TRUE(t->index_build_slice(id, 1).value());
+  EXPECT_EQ(t->brief_slice(id, 100), 100u);
+  EXPECT_EQ(t->brief_slice(id + 1, 100), 100u);  // no such index
+}
+
 }  // namespace
 }  // namespace graft::graph
