@@ -61,7 +61,7 @@ HttpConnection::HttpConnection(std::shared_ptr<env::Connection> connection,
 
 env::Duration HttpConnection::idle(env::Duration now) const {
   const bool client_waits = responder_ != nullptr && !reading_body_ && connection_->unsent_bytes() == 0;
-  return client_waits ? env::Duration(0) : now - active_;
+  return client_waits && !responder_->is_logging_in() ? env::Duration(0) : now - active_;
 }
 
 // ---- bytes in

@@ -24,7 +24,7 @@ class HttpConnection final : public env::ConnectionHandler,
   void on_sent() override;
   void on_closed(const Error& reason) override;
 
-  // Time spent waiting for the client; 0 while the client is waiting for a response.
+  // Time spent waiting for the client or its login; 0 while the client is waiting for a response.
   env::Duration idle(env::Duration now) const;
   void close() { end_connection(false); }
   void abort() override { end_connection(true); }

@@ -58,6 +58,8 @@ class HttpResponder {
   // kOutOfMemory: not enough memory for the body.
   virtual void on_body(Result<std::string> body) = 0;
   virtual void on_sent() = 0;  // all output has been sent to the client
+  // Meanwhile the connection counts as idle, so that strangers cannot hold all connections.
+  virtual bool is_logging_in() const { return false; }
 };
 
 }  // namespace graft::server

@@ -53,6 +53,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
 
   void on_body(Result<std::string> body) override;
   void on_sent() override;
+  bool is_logging_in() const override { return client_ != nullptr && counted_in_ == nullptr; }
 
  private:
   using Kind = QueryRoute::Kind;
