@@ -5,7 +5,7 @@
 #include "base/mutex.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/layout.h"
-#include "graph/write/transaction.h"
+#include "graph/write/id_allocator.h"
 
 namespace graft::graph {
 

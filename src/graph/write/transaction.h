@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "graph/catalog/catalog.h"
 #include "graph/read/view.h"
+#include "graph/write/id_allocator.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -25,25 +26,6 @@ class ReadAccess;
 class ReadSet;
 class WriteSet;
 struct GivenIds;
-
-// Assigns entity ids (block, slot per label set or type) and token numbers, outside the versions: ids taken by a failed
-// transaction remain unused. One per leader term. Thread-safe.
-class IdAllocator {
- public:
-  // Starts above everything that `version` contains.
-  explicit IdAllocator(const GraphView& view);
-  NodeId allocate_node(std::span<const LabelId> sorted_labels);
-  RelationshipId allocate_relationship(TypeId type);
-  // Always returns the same number for the same name; kNoToken when there are too many (2^20; 2^17 property keys).
-  uint32_t label(std::string_view name);
-  uint32_t type(std::string_view name);
-  uint32_t property_key(std::string_view name);
-  IndexId index();
-
- private:
-  struct State;
-  std::shared_ptr<State> state_;
-};
 
 struct WriteCounters {  // the statistics in SUCCESS
   uint64_t nodes_created = 0, nodes_deleted = 0, relationships_created = 0, relationships_deleted = 0;

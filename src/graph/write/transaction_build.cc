@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/algorithm/container.h>
+
 #include "graph/catalog/schema_check.h"
 #include "graph/read/block_sequence.h"
 #include "graph/write/transaction_state.h"
@@ -9,10 +11,6 @@
 namespace graft::graph {
 
 namespace {
-
-bool has_token(const std::vector<uint32_t>& tokens, uint32_t token) {
-  return std::find(tokens.begin(), tokens.end(), token) != tokens.end();
-}
 
 std::string joined(const CatalogData& catalog, const std::vector<PropertyKeyId>& keys) {
   std::string text;
@@ -182,7 +180,7 @@ Error GraphTransaction::State::creation_failed(const ConstraintDefinition& c, co
 }
 
 Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
-  if (!has_token(labels_or_type(c.entity, id), c.label_or_type)) return {};
+  if (!absl::c_linear_search(labels_or_type(c.entity, id), c.label_or_type)) return {};
   for (PropertyKeyId key : c.keys) {
     Value value = writer.property(c.entity, id, key);
     bool fits = c.kind == ConstraintKind::kPropertyType ? conforms(c.property_type, value) : !value.is_null();
@@ -202,7 +200,7 @@ Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint
 }
 
 Status GraphTransaction::State::check_entity(const LabelSchema& schema, uint64_t id) {
-  if (!has_token(labels_or_type(schema.entity, id), schema.label_or_type)) return {};
+  if (!absl::c_linear_search(labels_or_type(schema.entity, id), schema.label_or_type)) return {};
   GRAFT_TRY(check_present(schema.entity, id));
   for (PropertyKeyId key : writer.property_keys(schema.entity, id)) {
     Value value = writer.property(schema.entity, id, key), fitted = value;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/algorithm/container.h>
+
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/adjacency.h"
 #include "graph/pages/btree.h"
@@ -9,14 +11,6 @@
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
-
-namespace {
-
-bool has_key(const std::vector<PropertyKeyId>& keys, PropertyKeyId key) {
-  return std::find(keys.begin(), keys.end(), key) != keys.end();
-}
-
-}  // namespace
 
 std::vector<uint32_t> GraphTransaction::State::labels_or_type(EntityKind kind, uint64_t id) const {
   if (kind == EntityKind::kRelationship) return {writer.relationship(id).type};
@@ -82,7 +76,7 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
     }
     for (const ConstraintDefinition& c : catalog.constraints()) {
       if (c.kind != ConstraintKind::kPropertyType || c.entity != kind || c.label_or_type != token ||
-          !has_key(c.keys, key))
+          !absl::c_linear_search(c.keys, key))
         continue;
       if (!conforms(c.property_type, *value))
         return Error{ErrorCode::kConstraintViolation, "Property `" + name + "` must be " + c.property_type +
@@ -99,7 +93,9 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
 Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   IndexKey found;
   for (const IndexDefinition& index : writer.catalog().indexes()) {
-    if (index.entity != kind || !has_key(index.keys, key) || !has_tree(index) || !writer.covers(index, id)) continue;
+    if (index.entity != kind || !absl::c_linear_search(index.keys, key) || !has_tree(index) ||
+        !writer.covers(index, id))
+      continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
     if (!indexed && found.bytes.size() + 8 > kMaxTreeKeyBytes)
       return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +

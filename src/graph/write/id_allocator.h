@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+// Assigns entity ids (block, slot per label set or type) and token numbers, outside the versions: ids taken by a failed
+// transaction remain unused. One per leader term. Thread-safe.
+class IdAllocator {
+ public:
+  // Starts above everything that `view` contains.
+  explicit IdAllocator(const GraphView& view);
+  NodeId allocate_node(std::span<const LabelId> sorted_labels);
+  RelationshipId allocate_relationship(TypeId type);
+  // Always returns the same number for the same name; kNoToken when there are too many (2^20; 2^17 property keys).
+  uint32_t label(std::string_view name);
+  uint32_t type(std::string_view name);
+  uint32_t property_key(std::string_view name);
+  IndexId index();
+
+ private:
+  struct State;
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace graft::graph
