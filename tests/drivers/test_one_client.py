@@ -388,6 +388,36 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
             idle.run("RETURN 1").consume()
 
 
+def test_decoded_parameters_count_as_query_memory(tmp_path):
+    with (
+        Server.standalone(tmp_path, query_memory_mb=8, total_query_memory_mb=8) as server,
+        server.wait_serving().driver() as driver,
+        driver.session() as session,
+    ):
+        for count in (200_000, 300_000):  # a byte each; decoded on the io role, and on a worker
+            with pytest.raises(neo4j.exceptions.TransientError, match="total_query_memory_mb"):
+                session.run("RETURN size($p)", p=[[]] * count).consume()
+        with session.begin_transaction() as transaction:
+            for _ in range(4):  # each gives its memory back
+                assert transaction.run("RETURN size($p)", p=[[]] * 50_000).single()[0] == 50_000
+
+
+@pytest.mark.parametrize("holder", ["result", "result in a transaction", "history"])
+def test_idle_clients_give_the_memory_of_their_parameters_back(tmp_path, holder):
+    with (
+        Server.standalone(tmp_path, query_memory_mb=16, total_query_memory_mb=16) as server,
+        server.wait_serving().driver() as driver,
+        driver.session(fetch_size=1) as session,
+    ):
+        idle = session if holder == "result" else session.begin_transaction()
+        result = idle.run("UNWIND [1, 2, 3] AS i RETURN i", p="x" * (3 << 20 if holder == "history" else 5 << 20))
+        if holder == "history":
+            result.consume()
+        wait_for(lambda: driver.execute_query("RETURN 1", p=[[]] * 215_000), "others have the memory")
+        with pytest.raises(neo4j.exceptions.TransientError):
+            list(idle.run("RETURN 1") if holder == "history" else result)
+
+
 DOUBLING = [
     "(1 < @ < 2)",
     "CASE @ WHEN 1, 2 THEN 1 END",

@@ -290,6 +290,21 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
   return build(head.tag, fields, version);
 }
 
+uint64_t decoded_bytes(std::string_view message) {
+  constexpr uint64_t kAllocationBytes = 48;
+  const uint64_t most_items = 2 * uint64_t{DecodeLimits().values};  // with keys; decoding refuses more
+  uint64_t bytes = message.size(), items = 0;
+  for (PackReader in(message); !in.done();) {
+    const PackItem item = in.next();
+    if (item.type == PackType::kInvalid) break;
+    const bool is_inline = item.type == PackType::kNull || item.type == PackType::kBoolean ||
+                           item.type == PackType::kInteger || item.type == PackType::kFloat;
+    bytes += sizeof(Value) + (is_inline ? 0 : kAllocationBytes);
+    if (++items > most_items) break;
+  }
+  return bytes;
+}
+
 Status check_before_login(std::string_view message, BoltVersion version) {
   const MessageShape* shape = shape_of(PackReader(message).next().tag, version);
   if (shape == nullptr) return {};  // decode_request says what is wrong

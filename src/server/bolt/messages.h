@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "base/secret.h"
+#include "cypher/query.h"
 #include "env/clock.h"
 #include "graph/value/value.h"
 #include "server/bolt/notification_filter.h"
@@ -59,6 +60,7 @@ struct RunRequest {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   std::shared_ptr<const SecretParameters> secrets;  // null: the statement gives no password
   TransactionExtra extra;
+  std::shared_ptr<const cypher::MemoryShare> memory;  // set by the session for a large request
 };
 struct BeginRequest {
   TransactionExtra extra;
@@ -85,6 +87,8 @@ std::string_view request_name(const Request& request);
 
 // Errors (kRequestInvalid): malformed bytes, an unknown message, a field of the wrong type.
 Result<Request> decode_request(std::string_view message, BoltVersion version);
+// Estimates the memory that the message takes once decoded. Allocates nothing.
+uint64_t decoded_bytes(std::string_view message);
 
 // Refuses a request that needs a login by its tag alone, so that strangers cannot make the server decode a statement.
 Status check_before_login(std::string_view message, BoltVersion version);

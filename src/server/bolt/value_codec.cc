@@ -348,13 +348,17 @@ class Decoder {
   Result<Value> map(uint32_t size) {
     graph::Map entries;
     entries.reserve(std::min(size, limits_.values));
+    constexpr uint32_t kFewKeys = 8;  // searched without a hash table
     std::unordered_set<std::string_view> seen;
+    const auto is_new = [&](std::string_view key) {
+      if (size > kFewKeys) return seen.insert(key).second;
+      return std::ranges::none_of(entries, [&](const auto& entry) { return entry.first == key; });
+    };
     for (uint32_t i = 0; i < size; ++i) {
       const PackItem key = in_.next();
       if (key.type != PackType::kString) return malformed("The message is malformed: a map key is not text.");
       if (!is_valid_utf8(key.text)) return malformed("The message holds a map key that is not valid UTF-8.");
-      if (!seen.insert(key.text).second)
-        return malformed(fmt::format("The message repeats the map key '{}'.", key.text));
+      if (!is_new(key.text)) return malformed(fmt::format("The message repeats the map key '{}'.", key.text));
       GRAFT_TRY_ASSIGN(Value item, read());
       entries.emplace_back(key.text, std::move(item));
     }

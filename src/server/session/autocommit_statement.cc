@@ -99,6 +99,7 @@ Status AutocommitStatement::check_allowed() const {
 // Replies to the client once any required audit entry is recorded.
 void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
+  if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   const std::optional<AuditEvent> event = audited();
   // Statements meant for the leader are audited there.
   if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader && !has_committed()))
@@ -138,7 +139,7 @@ void AutocommitStatement::when_leader_known(std::function<void()> then) {
 }
 
 void AutocommitStatement::write() {
-  // The lane shares the setting and the statement: neither changes from here on.
+  // The lane shares the setting and the statement: neither changes before the commit.
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();
   auto work =
       std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
@@ -177,7 +178,8 @@ void AutocommitStatement::end(Error why) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
   over_ = std::move(why);
-  services_.worker.post([result = std::exchange(result_, nullptr)]() mutable { result.reset(); });
+  // Freeing them may take long.
+  services_.worker.post([result = std::exchange(result_, nullptr), parameters = std::move(statement_.parameters)] {});
 }
 
 }  // namespace graft::server

@@ -82,7 +82,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   RequestFlow& flow_;
   StatementSetting setting_;
   const StatementServices& services_;
-  const Statement statement_;
+  Statement statement_;
   const TransactionExtra extra_;
   Done done_;
 

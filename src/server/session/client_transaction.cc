@@ -204,6 +204,7 @@ void ClientTransaction::ran(std::shared_ptr<Step> step, const Status& status) {
 void ClientTransaction::opened(const Step& step) {
   const int64_t number = next_result_++;
   results_[number] = step.result;
+  step.result->keep_charge(std::move(step.statement->memory));
   record(step, {});
   if (history_ != nullptr && step.result->prepared()->mode() != cypher::QueryMode::kExplain && !step.wait)
     history_->add(step.statement, *step.result, step.took);
@@ -329,8 +330,8 @@ void ClientTransaction::end(Error why) {
   over_ = std::move(why);
   if (flow_.waits_for() == RequestFlow::Wait::kWorker) return;
   changes_.resize(0);
-  services_.worker.post(
-      [graph = std::exchange(graph_, nullptr), results = std::exchange(results_, {})]() mutable { results.clear(); });
+  services_.worker.post([graph = std::exchange(graph_, nullptr), results = std::exchange(results_, {}),
+                         history = std::exchange(history_, nullptr)]() mutable { results.clear(); });
 }
 
 std::optional<Error> ClientTransaction::over() const {
@@ -340,7 +341,7 @@ std::optional<Error> ClientTransaction::over() const {
 }
 
 uint64_t ClientTransaction::memory_bytes() const {
-  uint64_t bytes = changes_.bytes();
+  uint64_t bytes = changes_.bytes() + (history_ == nullptr ? 0 : history_->memory_bytes());
   for (const auto& [number, result] : results_) bytes += result == nullptr ? 0 : result->memory_bytes();
   return bytes;
 }

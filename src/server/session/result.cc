@@ -37,6 +37,11 @@ thread_local MemoryOnly memory_only;
 
 }  // namespace
 
+uint64_t StatementResult::memory_bytes() const {
+  return rows_.bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()) +
+         (statement_memory_ == nullptr ? 0 : statement_memory_->bytes());
+}
+
 void StatementResult::use_sources(const Statement& statement) {
   sources_ = statement.sources;
   if (sources_ != nullptr) sources_->rewind();

@@ -45,6 +45,8 @@ class StatementResult {
   Status run_write(const Statement& statement, graph::GraphTransaction& transaction, cypher::MemoryShare* held);
   // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
+  // Takes over Statement::memory: an open result keeps the parameters alive.
+  void keep_charge(std::shared_ptr<const cypher::MemoryShare> memory) { statement_memory_ = std::move(memory); }
 
   // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends.
   Status produce(size_t max_rows, size_t max_bytes);
@@ -72,7 +74,7 @@ class StatementResult {
   bool done() const { return execution_ == nullptr; }
   bool exhausted() const { return done() && rows_.rows() == 0; }
   bool had_rows() const { return had_rows_; }
-  uint64_t memory_bytes() const { return rows_.bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()); }
+  uint64_t memory_bytes() const;
   const graph::WriteCounters& counters() const { return counters_; }
   const std::optional<cypher::PlanDescription>& profile() const { return profile_; }
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
@@ -94,6 +96,7 @@ class StatementResult {
   std::shared_ptr<cypher::Execution> execution_;  // null: ended
   std::shared_ptr<Canceller> canceller_;
   std::shared_ptr<StatementSources> sources_;  // of the statement
+  std::shared_ptr<const cypher::MemoryShare> statement_memory_;
   std::shared_ptr<Told> told_ = std::make_shared<Told>();
   RecordBuffer rows_;
   bool had_rows_ = false;

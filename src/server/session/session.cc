@@ -9,6 +9,7 @@ namespace {
 
 // Longer messages are decoded on a worker, to keep the io role responsive.
 constexpr size_t kLongMessageBytes = size_t{256} << 10;
+constexpr size_t kUnchargedMessageBytes = size_t{4} << 10;
 constexpr env::Duration kLoginTime = std::chrono::seconds(30);
 constexpr env::Duration kInterruptGrace = std::chrono::milliseconds(50);
 
@@ -20,6 +21,20 @@ bool is_goodbye(std::string_view message) { return message == std::string_view("
 Result<Request> decode_and_wipe(std::string* message, BoltVersion version) {
   Result<Request> request = decode_request(*message, version);
   if (!request.ok() || has_secret(*request)) wipe(message);
+  return request;
+}
+
+Error refuse_message(std::string* message, const cypher::MemoryShare& memory) {
+  wipe(message);
+  return memory.refusal("a message of this size");
+}
+
+// Decoded values can take fifty times the size of their message. A statement keeps the charge while it has them.
+Result<Request> charge_and_decode(std::string* message, BoltVersion version,
+                                  std::shared_ptr<cypher::MemoryShare> memory) {
+  if (!memory->resize(decoded_bytes(*message))) return refuse_message(message, *memory);
+  GRAFT_TRY_ASSIGN(Request request, decode_and_wipe(message, version));
+  if (auto* run = std::get_if<RunRequest>(&request)) run->memory = std::move(memory);
   return request;
 }
 
@@ -119,10 +134,14 @@ void Session::handle(std::string message) {
     note_login(message);
   }
   if (logged_in && !routes_itself_) keep_for_leader(message);
-  if (message.size() <= kLongMessageBytes)
+  if (!logged_in || message.size() <= kUnchargedMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
-  auto decode = [message = std::move(message), version = channel_.version()]() mutable {
-    return decode_and_wipe(&message, version);
+  auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.memory_pool);
+  if (message.size() <= kLongMessageBytes)
+    return handle_decoded(charge_and_decode(&message, channel_.version(), std::move(memory)), logged_in);
+  if (!memory->resize(message.size())) return fail(refuse_message(&message, *memory));
+  auto decode = [message = std::move(message), version = channel_.version(), memory = std::move(memory)]() mutable {
+    return charge_and_decode(&message, version, std::move(memory));
   };
   on_worker(nullptr, std::move(decode),
             [this, logged_in](Result<Request> request) { handle_decoded(std::move(request), logged_in); });

@@ -42,6 +42,7 @@ void Session::run_autocommit(RunRequest& request) {
   statement.text = std::move(request.query);
   statement.parameters = std::move(request.parameters);
   statement.secrets = std::move(request.secrets);
+  statement.memory = std::move(request.memory);
   statement.timeout = limit.time;
   statement.timeout_code = limit.code;
   entry_ = enter_registry(request.extra);
@@ -66,6 +67,7 @@ void Session::run_in_transaction(RunRequest& request) {
   statement->text = std::move(request.query);
   statement->parameters = std::move(request.parameters);
   statement->secrets = std::move(request.secrets);
+  statement->memory = std::move(request.memory);
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->changes_bytes());

@@ -98,7 +98,8 @@ struct Statement {
   env::Duration timeout{0};
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   ErrorCode timeout_code = ErrorCode::kTimeout;
-  std::shared_ptr<StatementSources> sources;  // null: the server's clock and random numbers
+  std::shared_ptr<StatementSources> sources;          // null: the server's clock and random numbers
+  std::shared_ptr<const cypher::MemoryShare> memory;  // of text and parameters; null: they are small
 };
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.

@@ -23,6 +23,7 @@ class TransactionHistory final : public replication::ClientWrite {
   void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
+  uint64_t memory_bytes() const { return share_.bytes(); }
 
   // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
