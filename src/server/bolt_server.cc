@@ -29,6 +29,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
   bool stopped = false;
 
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false) {
+    GRAFT_CHECK(services.io.is_current());
     const uint64_t number = next_number++;
     auto session = std::make_shared<Session>(std::shared_ptr<SessionServices>(shared_from_this(), &services),
                                              std::move(connection), number, forwarded);
@@ -58,6 +59,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
   }
 
   void sweep() {
+    GRAFT_CHECK(services.io.is_current());
     const env::Duration now = services.clock.monotonic();
     std::vector<std::shared_ptr<Session>> open;  // closing one changes the map
     for (const auto& [number, session] : sessions) {
@@ -102,6 +104,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
   }
 
   void drain(env::Duration deadline, std::binary_semaphore* drained) {
+    GRAFT_CHECK(services.io.is_current());
     listener.reset();
     bool busy = false;
     for (const auto& [number, session] : std::unordered_map(sessions)) {  // closing one changes the map
@@ -165,6 +168,9 @@ std::shared_ptr<env::ConnectionHandler> BoltServer::accept(std::shared_ptr<env::
 }
 
 env::Address BoltServer::address() const { return shared_->listener->address(); }
-size_t BoltServer::connections() const { return shared_->sessions.size(); }
+size_t BoltServer::connections() const {
+  GRAFT_CHECK(shared_->services.io.is_current());
+  return shared_->sessions.size();
+}
 
 }  // namespace graft::server

@@ -53,6 +53,7 @@ std::optional<raft::SnapshotDescriptor> SnapshotExchange::offer(raft::MemberId t
 }
 
 void SnapshotExchange::note_no_room(raft::MemberId receiver, const std::string& why) {
+  GRAFT_CHECK(role_.is_current());
   if (patience_.declined(receiver, clock_.monotonic())) {
     env::trace(env::TraceLevel::kWarning, "snapshot", "node {} cannot be filled: {}; retrying periodically", receiver,
                why);

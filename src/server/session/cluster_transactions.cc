@@ -120,6 +120,7 @@ bool is_transaction_procedure(std::string_view name) {
 
 void run_transaction_procedure(const StatementSetting& setting, const cypher::ServerCall& call,
                                const cypher::PreparedQuery& query, std::function<void(Result<cypher::RowBatch>)> done) {
+  GRAFT_CHECK(setting.services->io.is_current());
   if (const Status plain = check_plain_yield(call.procedure, query); !plain.ok()) return done(plain.error());
   const std::shared_ptr<MemberClients> clients = setting.members.lock();
   GRAFT_CHECK(clients != nullptr);

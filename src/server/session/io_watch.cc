@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "env/trace.h"
 
 namespace graft::server {
@@ -20,11 +21,13 @@ void IoWatch::start() {
 }
 
 void IoWatch::set_running(std::shared_ptr<Canceller> canceller) {
+  GRAFT_CHECK(io_.is_current());
   MutexLock lock(mutex_);
   running_.swap(canceller);
 }
 
 void IoWatch::look() {
+  GRAFT_CHECK(watch_.is_current());
   const env::Duration now = clock_.monotonic(), before = std::exchange(silence_, env::Duration(0));
   if (!asked_) {
     ask();
