@@ -136,6 +136,13 @@ def test_damage_in_any_file_is_found(source, repository, tmp_path):
     tool("verify", repository)
 
 
+def test_a_newer_format_asks_for_a_newer_program(source, repository):
+    create(source, repository)
+    blob = next(repository.glob("blobs/*"))
+    blob.write_bytes(b"GRAFTBK2" + blob.read_bytes()[8:])
+    assert "install the version of Graft that wrote it" in tool("verify", repository, fails=True).stderr
+
+
 @pytest.mark.parametrize("call", ["rename", "unlink"])
 def test_a_killed_backup_leaves_the_repository_valid(source, repository, tmp_path, call):
     create(source, repository)
