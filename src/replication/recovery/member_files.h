@@ -10,6 +10,7 @@
 #include "raft/log_file.h"
 #include "replication/commit/chain.h"
 #include "replication/consensus/promises.h"
+#include "replication/members/known_starts.h"
 #include "replication/recovery/data_directory.h"
 #include "replication/recovery/seed.h"
 #include "replication/recovery/start_file.h"
