@@ -123,7 +123,8 @@ void Session::gave_password() {
 void Session::check_login(const std::function<uint64_t(const std::string& user)>& stamp_of) {
   GRAFT_CHECK(services_.io.is_current());
   if (state_ < State::kReady || state_ == State::kClosed || password_stamp_ == 0) return;
-  if (waits_for() == Wait::kCommit) return;  // it may be what changes the password
+  // The awaited work may be what changes the password. The leader checks a forwarded client itself.
+  if (waits_for() == Wait::kCommit || waits_for() == Wait::kLeader) return;
   const uint64_t now = stamp_of(setting_.user);
   if (now == password_stamp_) return;
   if (std::exchange(gave_leader_password_, false)) {
