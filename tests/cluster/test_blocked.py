@@ -78,6 +78,17 @@ def test_a_member_that_is_elected_while_blocked_hands_over(cluster, role):
     assert wait_for(lambda: names(stuck), "it is back") == ["after"]
 
 
+def test_a_follower_applies_a_password_before_the_leader_answers(cluster):
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    leader.write("CREATE (:Write {name: 'before'})")
+    with Bolt(follower.address, (5, 8), AUTH) as changer, Bolt(follower.address, (5, 8), AUTH) as other:
+        with blocked(leader, "apply"):
+            changer.send(RUN, "CALL dbms.security.changePassword($old, 'a better one')", {"old": AUTH[1]}, {})
+            while other.socket.recv(4096):  # until the follower ends logins with the old password
+                pass
+        changer.receive()  # raises if this connection was closed too
+
+
 def test_a_blocked_trace_stops_no_election(cluster):
     leader, (first, second) = cluster.leader(), cluster.followers()
     with blocked(first, "trace"), blocked(second, "trace"):
