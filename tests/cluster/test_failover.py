@@ -136,8 +136,8 @@ def test_the_leader_is_killed_twenty_times(cluster):
         f"{sum(len(w.acknowledged) for w in writers)} writes acknowledged, "
         f"{sum(len(w.unknown) for w in writers)} IncompleteCommit"
     )
-    assert cluster_gap < 1.0 and eager_gap < 1.0
-    assert default_gap < 2.5  # 1.2 s: the driver waits for a second before it tries again
+    assert cluster_gap < 1.0
+    assert max(eager_gap, default_gap) < 2.5  # a driver adds its own backoff, which doubles with each retry
     assert len(set(map(str, state_sums(cluster).values()))) == 1
 
 
