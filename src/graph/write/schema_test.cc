@@ -349,5 +349,18 @@ TEST_F(SchemaTest, AFieldCannotComeTwice) {
   EXPECT_TRUE(t_->create_label_schema(schema).ok());
 }
 
+TEST(IndexKeys, ALabelIsRefusedIfItsIndexCannotHoldTheValue) {
+  TestGraph graph;
+  auto t = graph.begin();
+  IndexDefinition index;
+  index.labels_or_types = {t->label("L")};
+  index.keys = {t->property_key("k")};
+  ASSERT_TRUE(t->create_index(index).ok());
+  const NodeId node = t->create_node({}, {{index.keys[0], Value::string(std::string(20'000, 'x'))}}).value();
+  const Status added = t->add_label(node, t->label("L"));
+  ASSERT_FALSE(added.ok());
+  EXPECT_EQ(added.error().code, ErrorCode::kConstraintViolation);
+}
+
 }  // namespace
 }  // namespace graft::graph

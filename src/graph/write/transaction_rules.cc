@@ -11,6 +11,16 @@
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
+namespace {
+
+Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
+  constexpr size_t kMost = kMaxTreeKeyBytes - sizeof(uint64_t);  // the entity's id follows
+  if (key.bytes.size() <= kMost) return {};
+  return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
+                                                    "`: a key may have " + std::to_string(kMost) + " bytes"};
+}
+
+}  // namespace
 
 std::vector<uint32_t> GraphTransaction::State::labels_or_type(EntityKind kind, uint64_t id) const {
   if (kind == EntityKind::kRelationship) return {writer.relationship(id).type};
@@ -97,10 +107,7 @@ Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, Prope
         !writer.covers(index, id))
       continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
-    if (!indexed && found.bytes.size() + 8 > kMaxTreeKeyBytes)
-      return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
-                                                        "`: a key may have " + std::to_string(kMaxTreeKeyBytes - 8) +
-                                                        " bytes"};
+    GRAFT_TRY(check_key_size(index, found));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
     uint64_t other = writer.other_with_key(index, found.bytes, id);
@@ -114,11 +121,12 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
   const CatalogData& catalog = writer.catalog();
   IndexKey key;
   for (const IndexDefinition& index : catalog.indexes()) {
-    if (index.entity != EntityKind::kNode || !index.unique || !has_tree(index) || index.labels_or_types[0] != label)
-      continue;
-    if (reads() != nullptr)
+    if (index.entity != EntityKind::kNode || !has_tree(index) || index.labels_or_types[0] != label) continue;
+    if (reads() != nullptr && index.unique)
       for (PropertyKeyId k : index.keys) reads()->read_property(id, false, k);
-    if (!writer.index_key(index, id, &key)) continue;
+    const bool indexed = writer.index_key(index, id, &key);
+    GRAFT_TRY(check_key_size(index, key));
+    if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);
     uint64_t other = writer.other_with_key(index, key.bytes, id);
     if (other != kNoId) return duplicate(index, other);
