@@ -164,7 +164,7 @@ TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
 TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {
   TestGraph graph;
   auto t = graph.begin();
-  for (size_t times : {1u, 1u, 1u, 3u, 1u}) ASSERT_TRUE(node_with_text(*t, times * kSizableText).ok());
+  for (size_t times : {1u, 1u, 1u, 3u, 1u}) ASSERT_TRUE(node_with_text(*t, times * kSizableText / 16).ok());
   IndexDefinition index = definition(*t, IndexKind::kFulltext, "text");
   index.state = IndexState::kPopulating;
   const IndexId id = t->create_index(index).value();

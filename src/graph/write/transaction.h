@@ -93,7 +93,7 @@ class GraphTransaction {  // many methods: one for each kind of change
   // becomes kFailed, or is removed with its constraint: *failure says why. The same on every replica. Returns false
   // when nothing is left to do.
   Result<bool> index_build_slice(IndexId index, uint64_t max_entities, std::string* failure = nullptr);
-  // Lowers max_entities for the next slice if they hold more than kBriefTextBytes. At least 1.
+  // Lowers max_entities for the next slice if they hold more than kBriefTextBytes / 16. At least 1.
   uint64_t brief_slice(IndexId index, uint64_t max_entities) const;
 
   // Full-text indexing is slow per byte, and cannot be interrupted. This much may hold up other writers.

@@ -18,6 +18,9 @@ std::string joined(const CatalogData& catalog, const std::vector<PropertyKeyId>&
   return text;
 }
 
+// Less than kBriefTextBytes, because one slice follows another.
+constexpr uint64_t kSliceTextBytes = GraphTransaction::kBriefTextBytes / 16;
+
 Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
 
 }  // namespace
@@ -31,14 +34,14 @@ bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint
 }
 
 uint64_t GraphTransaction::State::entities_indexed_briefly(const IndexDefinition& index, uint64_t from,
-                                                           uint64_t max_entities) const {
+                                                           uint64_t max_entities, uint64_t max_bytes) const {
   if (index.kind != IndexKind::kFulltext) return max_entities;
   const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
   uint64_t entities = 0, bytes = 0;
   const Status all = walk_entities(view, index.entity, token, max_entities, &from, [&](uint64_t id) -> Status {
     ++entities;
     for (PropertyKeyId key : index.keys) bytes += writer.property(index.entity, id, key).heap_bytes();
-    return bytes <= kBriefTextBytes ? Status() : too_much_text();
+    return bytes <= max_bytes ? Status() : too_much_text();
   });
   return all.ok() ? max_entities : entities;
 }
@@ -273,7 +276,7 @@ Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_ent
 uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) const {
   const IndexDefinition* found = state_->writer.catalog().index(index);
   if (found == nullptr) return max_entities;
-  return state_->entities_indexed_briefly(*found, state_->writer.index_progress(index), max_entities);
+  return state_->entities_indexed_briefly(*found, state_->writer.index_progress(index), max_entities, kSliceTextBytes);
 }
 
 uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }

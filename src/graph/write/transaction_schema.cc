@@ -268,7 +268,7 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
                  "There already exists a constraint called `" + definition.name + "`"};
   definition.id = state_->ids.index();
   if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
-                                state_->entities_indexed_briefly(definition, 0, kNoId) != kNoId))
+                                state_->entities_indexed_briefly(definition, 0, kNoId, kBriefTextBytes) != kNoId))
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
   GRAFT_TRY(state_->apply_create_index(std::move(definition)));

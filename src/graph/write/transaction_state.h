@@ -185,8 +185,9 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
                       const std::vector<PropertyKeyId>& keys) const;
 
   // Building indexes and validating existing data (transaction_build.cc).
-  // How many entities, starting at `from`, hold kBriefTextBytes for this index; max_entities if those hold less.
-  uint64_t entities_indexed_briefly(const IndexDefinition& index, uint64_t from, uint64_t max_entities) const;
+  // How many entities, starting at `from`, hold max_bytes of text for this index; max_entities if those hold less.
+  uint64_t entities_indexed_briefly(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
+                                    uint64_t max_bytes) const;
   // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
   Status count_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
   bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
