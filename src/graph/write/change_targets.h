@@ -11,6 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/codec.h"
+#include "graph/catalog/catalog.h"
+
 namespace graft::graph {
 
 class ChangeTargets {
@@ -18,7 +21,7 @@ class ChangeTargets {
   // For a change set made by GraphTransaction. Takes about 0.1 us per change.
   explicit ChangeTargets(std::string_view change_set);
 
-  // False: it changes the schema or system records, and only the log's order is correct.
+  // False: it changes typed schemas or system records, or drops everything, and only the log's order is correct.
   bool any_order() const { return any_order_; }
   // The part of an earlier change set that is still to be applied where this one already is. nullopt: only the log's
   // order is correct.
@@ -26,10 +29,16 @@ class ChangeTargets {
 
  private:
   using Target = std::pair<uint64_t, uint64_t>;  // entity; one of its properties or labels
+  struct Change;
+
+  bool add_next(ByteReader* in);
+  bool depends_on_order(const Change& earlier) const;
   bool contains(const Target& target) const;
   bool contains_entity(uint64_t id, bool relationship) const;
 
-  std::vector<Target> targets_;  // sorted
+  std::vector<Target> targets_;                  // sorted
+  std::vector<IndexDefinition> unique_indexes_;  // new ones
+  bool adds_rules_ = false;                      // indexes or constraints
   bool any_order_ = true;
 };
 

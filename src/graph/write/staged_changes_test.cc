@@ -2,6 +2,8 @@
 
 #include "graph/write/staged_changes.h"
 
+#include <random>
+
 #include <gtest/gtest.h>
 
 #include "graph/write/change_targets.h"
@@ -146,6 +148,89 @@ TEST(ChangeTargets, ForkWithEarlierChangesAddedIsTheLogsResult) {
   EXPECT_EQ(recompute_state_sums(p.graph.view()), state_sums(p.graph.view()));
 }
 
+// Changes of few nodes, values and rules, so that they collide. Those that are refused leave no trace.
+class RandomChanges {
+ public:
+  explicit RandomChanges(unsigned seed) : random_(seed) {}
+
+  void make(GraphTransaction& t, int count, bool with_rules) {
+    while (count-- > 0) {
+      const GraphTransaction::Savepoint before = t.savepoint();
+      const Status made = with_rules && below(3) == 0 ? change_rule(t) : change_node(t);
+      if (!made.ok() || !t.check_constraints().ok()) t.rollback_to(before);
+    }
+  }
+
+ private:
+  unsigned below(size_t n) { return static_cast<unsigned>(random_() % n); }
+  const char* name() { return below(4) == 0 ? "a" : "b"; }
+
+  Status change_node(GraphTransaction& t) {
+    const LabelId label = t.label(name());
+    const PropertyKeyId key = t.property_key(name());
+    const Value value = below(5) == 0 ? Value::string(std::string(20'000, 'x')) : Value::integer(below(3));
+    if (nodes_.empty() || below(4) == 0) {
+      GRAFT_TRY_ASSIGN(const NodeId made, t.create_node({&label, 1}, {{key, value}}));
+      nodes_.push_back(made);
+      return {};
+    }
+    const NodeId node = nodes_[below(nodes_.size())];
+    switch (below(6)) {
+      case 0: return t.delete_node(node);
+      case 1: return t.add_label(node, label);
+      case 2: return t.remove_label(node, label);
+      case 3: return t.set_node_property(node, key, Value());
+      default: return t.set_node_property(node, key, value);
+    }
+  }
+
+  Status change_rule(GraphTransaction& t) {
+    if (below(4) == 0) return below(2) == 0 ? t.drop_index(name()) : t.drop_constraint(name());
+    if (below(2) == 0) {
+      IndexDefinition index;
+      index.name = name();
+      index.labels_or_types = {t.label(name())};
+      index.keys = {t.property_key(name())};
+      if (below(4) == 0) index.state = IndexState::kPopulating;
+      GRAFT_TRY(t.create_index(index));
+      return {};
+    }
+    ConstraintDefinition constraint;
+    constraint.name = name();
+    constraint.kind = static_cast<ConstraintKind>(below(3));  // unique, key, existence
+    constraint.label_or_type = t.label(name());
+    constraint.keys = {t.property_key(name())};
+    return t.create_constraint(constraint);
+  }
+
+  std::mt19937 random_;
+  std::vector<NodeId> nodes_;
+};
+
+TEST(ChangeTargets, WheneverTheForkTakesAnEarlierChangeFollowersGetTheSameState) {
+  constexpr unsigned kSeeds = 20'000;
+  TestGraph graph;
+  unsigned taken = 0;
+  for (unsigned seed = 0; seed < kSeeds; ++seed) {
+    SCOPED_TRACE(seed);
+    RandomChanges changes(seed);
+    IdAllocator ids(graph.view());
+    storage::Store& store = graph.store();
+    GraphTransaction theirs(store.fork(store.head()), ids, nullptr), ours(store.fork(store.head()), ids, nullptr);
+    changes.make(theirs, 5, true);
+    ASSERT_TRUE(ours.replay(theirs.take_change_set(), false).ok());
+    changes.make(ours, 5, true);
+    changes.make(theirs, 2, false);
+    const ChangeSetBytes our_changes = ours.take_change_set();
+    const std::optional<std::string> left = ChangeTargets(our_changes).without_overwritten(theirs.take_change_set());
+    if (!left || !ours.replay(*left, true).ok()) continue;
+    ++taken;
+    ASSERT_TRUE(theirs.replay(our_changes, false).ok());
+    ASSERT_EQ(state_sums(ours.view()), state_sums(theirs.view()));
+  }
+  EXPECT_GT(taken, kSeeds / 4);
+}
+
 TEST(ChangeTargets, SomeThingsOnlyTheLogsOrderGets) {
   Pair p;
   auto ours = p.graph.begin();
@@ -163,7 +248,8 @@ TEST(ChangeTargets, SomeThingsOnlyTheLogsOrderGets) {
     ASSERT_TRUE(t.create_index(index).ok());
   });
   EXPECT_FALSE(targets.without_overwritten(schema));
-  EXPECT_FALSE(ChangeTargets(schema).any_order());
+  EXPECT_TRUE(ChangeTargets(schema).any_order());
+  EXPECT_FALSE(ChangeTargets(p.earlier([](GraphTransaction& t) { ASSERT_TRUE(t.drop_all().ok()); })).any_order());
   EXPECT_FALSE(targets.without_overwritten("malformed"));
 }
 
