@@ -9,6 +9,7 @@ import pytest
 from harness import wait_for
 from write_load import Writes, described
 
+REPLAYED_ON_LANE = "other writes wait while a transaction"
 TEXT = "x" * 1000
 LARGE = "UNWIND range(1, $n) AS i CREATE (:big {of: $of, number: i, text: $text})"
 
@@ -60,6 +61,10 @@ SHAPES = {
     "deleting a hub": ["MATCH (h:hub) DETACH DELETE h"],
     "deleting 400,000 nodes": ["MATCH (n:leaf) DELETE n"],
     "50 MB and an index": ["CREATE INDEX FOR (n:other) ON (n.number)", LARGE],
+    "20 MB and a constraint": [
+        "CREATE CONSTRAINT FOR (n:keyed) REQUIRE n.id IS UNIQUE",
+        "UNWIND range(1, 20000) AS i CREATE (:keyed {id: i, text: $text})",
+    ],
 }
 
 
@@ -83,6 +88,22 @@ def test_large_transactions_of_other_shapes(cluster, writers):
     assert count(leader, "50 MB and an index") == 50_000
     assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
     assert equal_sums(cluster)
+    assert REPLAYED_ON_LANE not in leader.log_text()
+
+
+@pytest.mark.parametrize("meanwhile", ["CREATE INDEX FOR (n:late) ON (n.number)", LARGE], ids=["index", "large"])
+def test_a_worker_replays_what_needs_the_order_of_the_log(cluster, writers, meanwhile):
+    leader = cluster.leader()
+    leader.write("CREATE (n:late) DELETE n")  # create the name
+    with leader.driver() as driver, driver.session() as session, session.begin_transaction() as transaction:
+        transaction.run(
+            "UNWIND range(1, 20000) AS i CREATE (n:late {text: $text}) SET n.number = i", text=TEXT
+        ).consume()
+        leader.write(meanwhile, {"n": 3000, "of": "meanwhile", "text": TEXT})
+    print("\nbeside a replay:", described([seconds for writer in writers for seconds in writer.finish()]))
+    assert leader.query("MATCH (n:late) WHERE n.number > 0 RETURN count(n) AS n") == [{"n": 20_000}]
+    assert equal_sums(cluster)
+    assert REPLAYED_ON_LANE not in leader.log_text()
 
 
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):

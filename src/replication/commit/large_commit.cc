@@ -45,7 +45,12 @@ class LargeCommit::LastJob final : public LaneJob {
       c.around_.worker.post([commit = commit_] { commit->catch_up(); });
       return Next::kHandedOn;
     }
-    env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is replayed", c.staged_.bytes);
+    if (c.new_forks_left_ > 0) {
+      c.wait_for_head();
+      return Next::kHandedOn;
+    }
+    env::trace(env::TraceLevel::kInfo, "lane", "other writes wait while a transaction of {} bytes is replayed",
+               c.staged_.bytes);
     const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
     Status replayed = transaction.replay(graph::apply_staged(c.staged_), true);
     if (replayed.ok()) return Next::kFinish;
@@ -68,7 +73,8 @@ LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::uni
       read_set_(transaction_->read_set()),
       validated_(transaction_->base()),
       targets_(std::move(targets)),
-      later_(around_.log, around_.chain, transaction_->base_point()),
+      later_(std::in_place, around_.log, around_.chain, transaction_->base_point()),
+      new_forks_left_(targets_.any_order() ? kMaxNewForks : 0),
       on_fork_(targets_.any_order()) {
   staged_.id = id;
   staged_.bytes = change_set_.size();
@@ -116,15 +122,40 @@ void LargeCommit::part_done(const Result<raft::LogIndex>& result) {
 void LargeCommit::catch_up() {
   ++rounds_;
   while (on_fork_) {
-    Result<std::vector<std::string>> change_sets = later_.next(kReadBytes, false);
+    Result<std::vector<std::string>> change_sets = later_->next(kReadBytes, false);
     on_fork_ = change_sets.ok() && add_to_fork(*change_sets);
     if (!on_fork_ || change_sets->empty()) break;
   }
   around_.lane.submit(std::make_shared<LastJob>(shared_from_this()));
 }
 
+// The write that could not be added may still be in flight. An empty job ends when all writes before it are applied.
+void LargeCommit::wait_for_head() {
+  auto applied = [self = shared_from_this()](const Result<raft::LogIndex>& result) {
+    if (!result.ok()) return self->finish(result);
+    self->around_.worker.post([self] { self->replay_on_new_fork(); });
+  };
+  around_.lane.submit(
+      std::make_shared<SystemJob>([](graph::GraphTransaction&) { return Status(); }, std::nullopt, applied));
+}
+
+// LastJob reports errors, a lost leadership too.
+void LargeCommit::replay_on_new_fork() {
+  const Chain::Standing now = around_.chain.standing();
+  if (now.leadership == transaction_->leadership()) {
+    new_fork_ = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, transaction_->read_position(),
+                                                  nullptr, 0);
+    later_.emplace(around_.log, around_.chain, now.applied);
+    on_fork_ = fork().replay(graph::apply_staged(staged_), true).ok();
+    static_cast<void>(fork().take_change_set());
+    write_set_ = fork().take_write_set();
+  }
+  new_forks_left_ = on_fork_ ? new_forks_left_ - 1 : 0;
+  catch_up();
+}
+
 bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
-  graph::GraphTransaction& graph = transaction_->graph();
+  graph::GraphTransaction& graph = fork();
   for (const std::string& change_set : change_sets) {
     if (graph::is_part_of(staged_.id, change_set)) continue;  // its own parts: gone when they take effect
     std::optional<std::string> left = targets_.without_overwritten(change_set);
@@ -139,7 +170,7 @@ bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
 std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) {
   size_t bytes = 0;
   for (bool more = true; more;) {
-    Result<std::vector<std::string>> change_sets = later_.next(kReadBytes, true);
+    Result<std::vector<std::string>> change_sets = later_->next(kReadBytes, true);
     on_fork_ = change_sets.ok() && add_to_fork(*change_sets);
     if (!on_fork_) return std::nullopt;
     for (const std::string& change_set : *change_sets) {
@@ -148,12 +179,12 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
     if (bytes > kLeftForLane && rounds_ < kMaxRounds) return std::nullopt;
     more = !change_sets->empty();
   }
-  if (!later_.at_head(batch)) return std::nullopt;  // the chain was closed just now
-  std::unique_ptr<storage::Fork> fork = transaction_->graph().release_fork();
-  storage::rebase(*fork, batch.head);
+  if (!later_->at_head(batch)) return std::nullopt;  // the chain was closed just now
+  std::unique_ptr<storage::Fork> pages = fork().release_fork();
+  storage::rebase(*pages, batch.head);
   env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is taken as it stands, after {} rounds",
              staged_.bytes, rounds_);
-  return LaneJob::Ready{std::move(fork), graph::apply_staged(staged_), std::move(write_set_)};
+  return LaneJob::Ready{std::move(pages), graph::apply_staged(staged_), std::move(write_set_)};
 }
 
 void LargeCommit::finish(const Result<raft::LogIndex>& result) {

@@ -6,7 +6,8 @@
 //   (lane, between the others' work)      (worker)                           (entry: "the parts take effect")
 //
 // The fork already has the transaction's effects, so they are not replayed on the lane: its fork becomes the next
-// version. Where that cannot be done (schema changes, a compacted log) the parts are replayed there.
+// version. If a concurrent write cannot be added (a schema change, a compacted log), a worker replays the parts on a
+// newer fork. The lane replays them only as a last resort.
 
 #include <memory>
 #include <optional>
@@ -42,12 +43,16 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   // Limits on the work left for the lane, and on the catch-up rounds on a worker to get there.
   static constexpr size_t kLeftForLane = 256 << 10;
   static constexpr int kMaxRounds = 20;
+  static constexpr int kMaxNewForks = 3;
   static constexpr size_t kReadBytes = 4 << 20;
 
   void prepare();
   void next_part();
   void part_done(const Result<raft::LogIndex>& result);
   void catch_up();
+  void wait_for_head();
+  void replay_on_new_fork();
+  graph::GraphTransaction& fork() { return (new_fork_ ? new_fork_ : transaction_)->graph(); }
   bool add_to_fork(const std::vector<std::string>& change_sets);
   std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch);
   void finish(const Result<raft::LogIndex>& result);
@@ -65,10 +70,12 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   storage::VersionNo validated_;  // no conflict up to this version
   graph::WriteSet write_set_;
   const graph::ChangeTargets targets_;  // see any_order()
-  LaterChanges later_;
+  std::optional<LaterChanges> later_;   // since the base of fork()
+  std::unique_ptr<ForkTransaction> new_fork_;
+  int new_forks_left_;
   uint64_t parts_sent_ = 0;
   int rounds_ = 0;
-  bool on_fork_;  // false: the parts are replayed on the lane
+  bool on_fork_;  // false: the parts have to be replayed
 };
 
 }  // namespace graft::replication
