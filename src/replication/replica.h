@@ -35,7 +35,7 @@ struct ReplicaOptions {
   uint32_t heartbeat_ticks = 2;
   uint32_t election_ticks = 10;
   uint64_t max_transaction_bytes = 64 << 20;
-  uint64_t part_bytes = 1 << 20;  // change sets over twice this size are committed in parts: see large_commit.h
+  uint64_t large_bytes = 2 << 20;  // larger change sets are committed in parts: see large_commit.h
   uint64_t checkpoint_log_bytes = 64 << 20;
   uint64_t log_segment_bytes = 64 << 20;
   uint64_t kept_log_bytes = 0;  // retained after checkpoints, for archiving

@@ -79,7 +79,7 @@ TEST_F(ClusterTest, ThreeFoundersElectAndReplicate) {
 // Others commit between the parts of a large transaction, and it takes effect on all members as a whole.
 TEST_F(ClusterTest, OthersWriteBetweenThePartsOfALargeTransaction) {
   for (raft::MemberId id = 1; id <= 3; ++id) {
-    add(id, members(3)).part_bytes = 1000;
+    add(id, members(3)).large_bytes = 2000;
     ASSERT_TRUE(node(id - 1).start().ok());
   }
   ASSERT_TRUE(eventually([&] { return leader().replica().status().state == ReplicaState::kServing; }));

@@ -78,8 +78,9 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
           [this](const Error& error) { return host_.heal_state(error); }, context.raft),
       heal_offers_(driver_, chain_, waiters_, context.board, context.directory, context.snapshots, context.clock,
                    context.raft),
-      clients_({context.options.max_transaction_bytes, context.options.part_bytes}, context.board, context.room, chain_,
-               lane_, waiters_, schema_builder_, driver_, flow_, context.files.log(), context.clock, context.worker) {}
+      clients_({context.options.max_transaction_bytes, context.options.large_bytes}, context.board, context.room,
+               chain_, lane_, waiters_, schema_builder_, driver_, flow_, context.files.log(), context.clock,
+               context.worker) {}
 
 std::function<void(Error)> RunningMember::failure_callback() {
   return [this](Error error) {

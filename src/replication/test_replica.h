@@ -103,7 +103,7 @@ class TestNode {
     options.raft_listen = env::Address{options.self.ip, options.self.bolt_raft_port};
     options.checkpoint_interval = checkpoint_interval;
     options.max_in_index_slice = max_in_index_slice;
-    options.part_bytes = part_bytes;
+    options.large_bytes = large_bytes;
     options.state_sums_interval = state_sums_interval;
     options.log_segment_bytes = log_segment_bytes;
     options.newest_format = newest_format;
@@ -177,7 +177,7 @@ class TestNode {
 
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t max_in_index_slice = 1 << 20;
-  uint64_t part_bytes = 1 << 20;
+  uint64_t large_bytes = 2 << 20;
   env::Duration state_sums_interval = std::chrono::seconds(10);
   uint64_t log_segment_bytes = 64 << 20;
   FormatVersion newest_format = kNewestFormat;

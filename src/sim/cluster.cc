@@ -75,8 +75,8 @@ replication::ReplicaOptions SimCluster::options(int i) const {
   o.store.map_reserve_bytes = uint64_t{1} << 30;
   o.max_in_index_slice = 4;
   // In two of three runs nearly every commit reaches the log in parts.
-  constexpr uint64_t kPartBytes[] = {1 << 20, 16, 64};
-  o.part_bytes = kPartBytes[seed_ % 3];
+  constexpr uint64_t kLargeBytes[] = {2 << 20, 32, 128};
+  o.large_bytes = kLargeBytes[seed_ % 3];
   o.disk = machines_[static_cast<size_t>(i)]->files.get();
   o.disk_reserve_bytes = 64 << 10;
   return o;

@@ -17,6 +17,8 @@ constexpr uint32_t kLargeCountBits = 20;
 constexpr size_t kCommitAtOnceBytes = 64 << 10;
 // Creating or deleting an entity takes few bytes but much work. More of them make a transaction large.
 constexpr uint64_t kMaxEntitiesOnLane = 20'000;
+// The parts in large_bytes. Other commits wait for one part, so parts are small.
+constexpr uint64_t kPartsAtThreshold = 8;
 // Upper bounds, even on a busy machine.
 constexpr env::Duration kApplyTimePerByte = std::chrono::nanoseconds(200);
 constexpr env::Duration kApplyTimePerChange = std::chrono::microseconds(20);
@@ -126,7 +128,7 @@ void ClientWork::read(ReadRequest request, std::function<void(Result<ReadVersion
 Status ClientWork::check_room(size_t bytes) const {
   GRAFT_TRY(board_.check_room());
   // A large change set has to fit twice: into the log, and into the page file.
-  if (bytes <= limits_.part_bytes) return {};
+  if (bytes <= limits_.large_bytes / 2) return {};
   const std::optional<std::string> lack = room_.lacks(2 * bytes);
   return lack ? Status(no_room_error(*lack)) : Status();
 }
@@ -161,8 +163,8 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
   if (Status room = check_room(); !room.ok()) return done(room.error());
   auto beside = [this, write, done] { worker_.post([this, write, done] { run_beside_lane(write, done, 1); }); };
-  lane_.submit(std::make_shared<AutocommitJob>(write, std::move(beside), 2 * limits_.part_bytes,
-                                               deliver(write, std::move(done))));
+  lane_.submit(
+      std::make_shared<AutocommitJob>(write, std::move(beside), limits_.large_bytes, deliver(write, std::move(done))));
 }
 
 Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(std::shared_ptr<Turn> turn) {
@@ -205,7 +207,7 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
     return;
   }
   bool quick = clock_.monotonic() - begun < std::chrono::seconds(1) &&
-               (*transaction)->graph().change_bytes() <= 2 * limits_.part_bytes;
+               (*transaction)->graph().change_bytes() <= limits_.large_bytes;
   submit_commit(std::move(*transaction), write, nullptr,
                 [this, write, done, attempt, quick](const Result<CommitOutcome>& result) {
                   if (result.ok() || result.error().code != ErrorCode::kConflict) return done(result);
@@ -305,7 +307,7 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
     beside = [this, again, done] { worker_.post([this, again, done] { run_beside_lane(again, done, 1); }); };
   }
   JobCallback deliver_to = deliver(std::move(write), std::move(done));
-  const bool large = change_set.size() > 2 * limits_.part_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
+  const bool large = change_set.size() > limits_.large_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
                      transaction->graph().indexed_text_bytes() > graph::GraphTransaction::kBriefTextBytes;
   if (large && board_.format() >= kFormatWithParts) {
     graph::ChangeTargets targets(change_set);
@@ -331,7 +333,7 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
     if (result.ok()) flow_.expect(*result, time);
     done(result, counters);
   };
-  LargeCommit::Surroundings around{lane_, chain_, log_, worker_, limits_.part_bytes};
+  LargeCommit::Surroundings around{lane_, chain_, log_, worker_, limits_.large_bytes / kPartsAtThreshold};
   std::make_shared<LargeCommit>(std::move(around), id, std::move(transaction), std::move(change_set),
                                 std::move(targets), std::move(counters), std::move(tell))
       ->start();

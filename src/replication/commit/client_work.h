@@ -24,7 +24,7 @@ class ClientWork {
  public:
   struct Limits {
     uint64_t max_transaction_bytes = 0;
-    uint64_t part_bytes = 0;  // see large_commit.h
+    uint64_t large_bytes = 0;  // see large_commit.h
   };
   using TransactionCallback = std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)>;
 
