@@ -1,6 +1,7 @@
 // Functions of APOC that frameworks call, with APOC's names, arguments and results.
 #include <algorithm>
 
+#include "base/utf8.h"
 #include "base/version.h"
 #include "cypher/functions/apoc_types.h"
 #include "cypher/functions/date_pattern.h"
@@ -103,7 +104,7 @@ std::string filled_in(std::string_view text, const List& values) {
   }
   if (out.size() <= kMaxBytes) return out;
   size_t end = kMaxBytes;
-  while (end > 0 && (static_cast<unsigned char>(out[end]) & 0xC0) == 0x80) --end;  // not within a character
+  while (end > 0 && is_utf8_continuation(out[end])) --end;  // not within a character
   return out.substr(0, end) + "...";
 }
 

@@ -8,14 +8,13 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/utf8.h"
 #include "base/work_meter.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
 
 namespace {
-
-bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
 
 icu::UnicodeString to_icu(std::string_view text) {
   return icu::UnicodeString::fromUTF8(icu::StringPiece(text.data(), static_cast<int32_t>(text.size())));
@@ -56,7 +55,7 @@ uint32_t next_code_point(std::string_view text, size_t* at) {
   if (n == 1 || *at + n > text.size()) return ++*at, 0xFFFD;
   uint32_t c = lead & (0xFF >> (n + 1));
   for (size_t i = 1; i < n; ++i) {
-    if (!is_continuation(text[*at + i])) return *at += i, 0xFFFD;
+    if (!is_utf8_continuation(text[*at + i])) return *at += i, 0xFFFD;
     c = c << 6 | (static_cast<unsigned char>(text[*at + i]) & 0x3F);
   }
   *at += n;
@@ -67,7 +66,7 @@ uint32_t next_code_point(std::string_view text, size_t* at) {
 // letter takes quadratic time, so more than some thousand of them are rejected.
 size_t normal_piece_end(std::string_view text, size_t begin, const icu::Normalizer2& normalizer) {
   size_t end = std::min(begin + kPiece, text.size());
-  while (end < text.size() && is_continuation(text[end])) ++end;
+  while (end < text.size() && is_utf8_continuation(text[end])) ++end;
   while (end < text.size()) {
     size_t next = end;
     if (normalizer.hasBoundaryBefore(static_cast<UChar32>(next_code_point(text, &next)))) break;
@@ -91,7 +90,7 @@ std::string_view trim_if(std::string_view text, TrimSide side, IsTrimmed is_trim
   if (side != TrimSide::kLeading) {
     while (end > begin) {
       size_t start = end - 1;
-      while (start > begin && is_continuation(text[start])) --start;
+      while (start > begin && is_utf8_continuation(text[start])) --start;
       size_t next = start;
       if (!is_trimmed(next_code_point(text, &next))) break;
       end = start;

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
+
 namespace graft::cypher {
 namespace {
 
@@ -326,7 +328,7 @@ std::vector<LexToken> tokenize(std::string_view text) { return Lexer(text).run()
 size_t after_characters(std::string_view text, size_t at, uint32_t count) {
   for (; count > 0 && at < text.size(); --count) {
     do ++at;
-    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80);
+    while (at < text.size() && is_utf8_continuation(text[at]));
   }
   return at;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/utf8.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/parser/parser_impl.h"
 
@@ -166,7 +167,7 @@ std::pair<size_t, size_t> line_of(std::string_view text, uint32_t offset) {
   for (uint32_t i = 0; i < offset && at < text.size(); ++i) {
     if (text[at] == '\n') start = at + 1;
     ++at;
-    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80) ++at;
+    while (at < text.size() && is_utf8_continuation(text[at])) ++at;
   }
   size_t end = text.find('\n', std::max(at, start));
   return {start, end == std::string_view::npos ? text.size() : end};

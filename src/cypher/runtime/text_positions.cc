@@ -2,22 +2,18 @@
 
 #include <algorithm>
 
+#include "base/utf8.h"
+
 namespace graft::cypher {
 
-namespace {
-
-bool continues(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }  // a code point in UTF-8
-
-}  // namespace
-
 size_t code_points(std::string_view text) {
-  return text.size() - static_cast<size_t>(std::count_if(text.begin(), text.end(), continues));
+  return text.size() - static_cast<size_t>(std::count_if(text.begin(), text.end(), is_utf8_continuation));
 }
 
 size_t byte_offset(std::string_view text, size_t index) {
   size_t seen = 0;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (!continues(text[i]) && seen++ == index) return i;
+    if (!is_utf8_continuation(text[i]) && seen++ == index) return i;
   }
   return text.size();
 }

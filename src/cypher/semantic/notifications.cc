@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/utf8.h"
 #include "cypher/functions/registry.h"
 #include "cypher/semantic/analyzer.h"
 
@@ -19,7 +20,7 @@ std::string slice(std::string_view text, uint32_t from, uint32_t to) {
   size_t begin = text.size(), end = text.size();
   uint32_t at = 0;
   for (size_t i = 0; i < text.size(); ++i) {
-    if ((static_cast<unsigned char>(text[i]) & 0xC0) == 0x80) continue;
+    if (is_utf8_continuation(text[i])) continue;
     if (at == from) begin = i;
     if (at == to) {
       end = i;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/utf8.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -20,7 +21,7 @@ constexpr uint64_t WriteCounters::* kCounts[] = {
 
 Status check_name_length(std::string_view what, std::string_view name) {
   constexpr size_t kMost = GraphTransaction::kMaxNameCharacters;
-  const auto starts_character = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; };
+  const auto starts_character = [](char c) { return !is_utf8_continuation(c); };
   // A character has at most 4 bytes.
   if (name.size() <= 4 * kMost && static_cast<size_t>(std::ranges::count_if(name, starts_character)) <= kMost)
     return {};

@@ -2,6 +2,8 @@
 
 #include <cstring>
 
+#include "base/utf8.h"
+
 namespace graft::server {
 
 void PackWriter::big_endian(uint64_t v, int bytes) {
@@ -180,7 +182,7 @@ bool is_valid_utf8(std::string_view text) {
     const size_t length = sequence_length(lead);
     if (length == 0 || length > text.size() - i) return false;
     for (size_t k = 1; k < length; ++k) {
-      if ((static_cast<uint8_t>(text[i + k]) & 0xC0) != 0x80) return false;
+      if (!is_utf8_continuation(text[i + k])) return false;
     }
     if (length > 2) {
       const auto second = static_cast<uint8_t>(text[i + 1]);
