@@ -88,7 +88,7 @@ def test_large_transactions_of_other_shapes(cluster, writers):
     assert count(leader, "50 MB and an index") == 50_000
     assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
     assert equal_sums(cluster)
-    assert REPLAYED_ON_LANE not in leader.log_text()
+    assert REPLAYED_ON_LANE not in leader.console()
 
 
 @pytest.mark.parametrize("meanwhile", ["CREATE INDEX FOR (n:late) ON (n.number)", LARGE], ids=["index", "large"])
@@ -103,7 +103,7 @@ def test_a_worker_replays_what_needs_the_order_of_the_log(cluster, writers, mean
     print("\nbeside a replay:", described([seconds for writer in writers for seconds in writer.finish()]))
     assert leader.query("MATCH (n:late) WHERE n.number > 0 RETURN count(n) AS n") == [{"n": 20_000}]
     assert equal_sums(cluster)
-    assert REPLAYED_ON_LANE not in leader.log_text()
+    assert REPLAYED_ON_LANE not in leader.console()
 
 
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
