@@ -231,6 +231,32 @@ TEST(ChangeTargets, WheneverTheForkTakesAnEarlierChangeFollowersGetTheSameState)
   EXPECT_GT(taken, kSeeds / 4);
 }
 
+// The final state has no duplicate, but a follower would meet one when it builds the index.
+TEST(ChangeTargets, AnEarlierEntryOfANewUniqueIndexNeedsTheLogsOrder) {
+  Pair p;
+  const PropertyList zero{{p.a, Value::integer(0)}};
+  auto ours = p.graph.begin();
+  ConstraintDefinition unique;
+  unique.kind = ConstraintKind::kUnique;
+  unique.label_or_type = p.label;
+  unique.keys = {p.a};
+  const NodeId node = ours->create_node({&p.label, 1}, zero).value();
+  ASSERT_TRUE(ours->create_constraint(unique).ok());
+  ASSERT_TRUE(ours->delete_node(node).ok());
+  const ChangeSetBytes our_changes = ours->take_change_set();
+  const ChangeTargets targets(our_changes);
+  auto taken = [&](auto change) {
+    return targets.without_overwritten(p.earlier([&](GraphTransaction& t) { ASSERT_TRUE(change(t).ok()); }))
+        .has_value();
+  };
+  EXPECT_TRUE(taken([&](auto& t) { return t.create_node({}, zero); }));
+  EXPECT_TRUE(taken([&](auto& t) { return t.set_node_property(p.nodes[1], p.b, Value::integer(0)); }));
+  EXPECT_FALSE(taken([&](auto& t) { return t.add_label(p.nodes[1], p.label); }));
+  EXPECT_FALSE(taken([&](auto& t) { return t.set_node_property(p.nodes[1], p.a, Value::integer(2)); }));
+  EXPECT_FALSE(taken([&](auto& t) { return t.create_node({&p.label, 1}, zero); }));
+  EXPECT_FALSE(p.graph.apply(our_changes).ok());
+}
+
 TEST(ChangeTargets, SomeThingsOnlyTheLogsOrderGets) {
   Pair p;
   auto ours = p.graph.begin();
