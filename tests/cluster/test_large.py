@@ -106,6 +106,18 @@ def test_a_worker_replays_what_needs_the_order_of_the_log(cluster, writers, mean
     assert REPLAYED_ON_LANE not in leader.console()
 
 
+def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
+    leader = cluster.leader()
+    leader.write("CREATE (:counter {n: 0}) WITH 1 AS one UNWIND range(1, 150000) AS i CREATE ()")
+    writer = Writes(cluster, "MATCH (c:counter) SET c.n = c.n + 1", itertools.count())
+    writer.start()
+    wait_for(lambda: writer.took, "it writes")
+    leader.write("MATCH (n) SET n.flag = true, n.at = 'today'")
+    expected = {"flags": 150_001, "n": len(writer.finish())}
+    assert leader.query("MATCH (n) RETURN count(n.flag) AS flags, sum(n.n) AS n") == [expected]
+    assert equal_sums(cluster)
+
+
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
     leader = cluster.leader()
     text = " ".join(f"w{i}" for i in range(200_000))

@@ -40,13 +40,18 @@ uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 0) {
   return checksum64({reinterpret_cast<const char*>(words), sizeof(words)});
 }
 
-uint64_t block_term(uint64_t id, bool relationship) { return term(kBlock, id >> kSlotBits, relationship); }
 uint64_t index_value_term(IndexId index, std::string_view key) { return term(kIndexValue, index, checksum64(key)); }
 uint64_t name_term(NameKind kind, std::string_view name) {
   return term(kName, static_cast<uint64_t>(kind), checksum64(name));
 }
 
 uint64_t kind_of(TermKind kind, uint64_t of = 0, uint64_t more = 0) { return uint64_t{kind} << 56 | more << 40 | of; }
+
+// The coarse form of an entity's term. It keeps the kind and the key, so that bulk work on one property does not
+// conflict with writes of another.
+uint64_t block_term(TermKind kind, uint64_t id, bool relationship = false, PropertyKeyId key = kNoToken) {
+  return term(kBlock, id >> kSlotBits, kind_of(kind, key, relationship));
+}
 
 // Reads one property or the labels of an entity. Changes of its other values share the same place.
 Use value_use(uint64_t term_read, TermKind kind, uint64_t id, bool relationship, uint64_t of = 0) {
@@ -72,7 +77,7 @@ bool meet(const std::vector<uint64_t>& a, const std::vector<uint64_t>& b) {
 
 // Bulk work repeats a few terms for each entity. Skipping them here is cheaper than sorting them out later.
 bool is_recent(const std::vector<uint64_t>& terms, uint64_t wanted) {
-  constexpr size_t kRecentTerms = 4;
+  constexpr size_t kRecentTerms = 8;
   return std::find(terms.end() - std::min(terms.size(), kRecentTerms), terms.end(), wanted) != terms.end();
 }
 
@@ -123,20 +128,20 @@ std::vector<Use> ReadSet::take_uses() {
 
 void ReadSet::read_entity(uint64_t id, bool relationship) {
   uint64_t t = term(kEntity, id, relationship);
-  terms_.add(t, block_term(id, relationship));
+  terms_.add(t, block_term(kEntity, id, relationship));
   if (notes_uses()) uses_.push_back(value_use(t, kEntity, id, relationship));
 }
 
 void ReadSet::read_property(uint64_t id, bool relationship, PropertyKeyId key) {
   TermKind kind = key == kNoToken ? kAllProperties : kProperty;
   uint64_t t = key == kNoToken ? term(kind, id, relationship) : term(kind, id, relationship, key);
-  terms_.add(t, block_term(id, relationship));
+  terms_.add(t, block_term(kProperty, id, relationship, key));
   if (notes_uses()) uses_.push_back(value_use(t, kind, id, relationship, key));
 }
 
 void ReadSet::read_labels(NodeId id) {
   uint64_t t = term(kLabels, id);
-  terms_.add(t, block_term(id, false));
+  terms_.add(t, block_term(kLabels, id));
   if (notes_uses()) uses_.push_back(value_use(t, kLabels, id, false));
 }
 
@@ -148,13 +153,13 @@ void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
   }
   uint64_t d = static_cast<uint64_t>(direction);
   uint64_t t = type == kNoToken ? term(kAllAdjacency, id, d) : term(kAdjacency, id, d, type);
-  terms_.add(t, block_term(id, false));
+  terms_.add(t, block_term(kAdjacency, id));
   if (notes_uses()) uses_.push_back(use_of(t, kAdjacency, type, d));
 }
 
 void ReadSet::read_between(NodeId start, NodeId end, TypeId type) {
   uint64_t t = term(kBetween, start, end, type);
-  terms_.add(t, block_term(start, false));
+  terms_.add(t, block_term(kAdjacency, start));
   if (notes_uses()) uses_.push_back(use_of(t, kBetween, type));
 }
 
@@ -224,26 +229,25 @@ void ReadSet::read_system_records() {
 }
 
 void WriteSet::write_entity(uint64_t id, bool relationship) {
-  terms_.add(term(kEntity, id, relationship), block_term(id, relationship));
+  terms_.add(term(kEntity, id, relationship), block_term(kEntity, id, relationship));
 }
 
 void WriteSet::write_property(uint64_t id, bool relationship, PropertyKeyId key) {
-  uint64_t block = block_term(id, relationship);
-  terms_.add(term(kProperty, id, relationship, key), block);
-  terms_.add(term(kAllProperties, id, relationship), block);
+  terms_.add(term(kProperty, id, relationship, key), block_term(kProperty, id, relationship, key));
+  terms_.add(term(kAllProperties, id, relationship), block_term(kProperty, id, relationship));
 }
 
-void WriteSet::write_labels(NodeId id) { terms_.add(term(kLabels, id), block_term(id, false)); }
+void WriteSet::write_labels(NodeId id) { terms_.add(term(kLabels, id), block_term(kLabels, id)); }
 
 void WriteSet::write_adjacency(NodeId id, Direction direction, TypeId type) {
-  uint64_t d = static_cast<uint64_t>(direction), block = block_term(id, false);
+  uint64_t d = static_cast<uint64_t>(direction), block = block_term(kAdjacency, id);
   terms_.add(term(kAdjacency, id, d, type), block);
   terms_.add(term(kAllAdjacency, id, d), block);
 }
 
 void WriteSet::write_relationship(TypeId type, NodeId start, NodeId end) {
   write_adjacency(start, Direction::kOutgoing, type);
-  terms_.add(term(kBetween, start, end, type), block_term(start, false));
+  terms_.add(term(kBetween, start, end, type), block_term(kAdjacency, start));
   write_adjacency(end, Direction::kIncoming, type);
 }
 

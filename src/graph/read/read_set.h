@@ -61,7 +61,7 @@ struct Use {
 
 class ReadSet {
  public:
-  static constexpr size_t kMaxTerms = 4096;
+  static constexpr size_t kMaxTerms = 4096, kMaxCoarseTerms = 1 << 16;
   static constexpr size_t kMaxUses = 256;
 
   // Called by GraphView's reads.
@@ -88,7 +88,7 @@ class ReadSet {
   bool notes_uses() const { return uses_.size() <= kMaxUses; }
   void read_index(IndexId index);
 
-  mutable TermSet terms_{kMaxTerms, kMaxTerms};
+  mutable TermSet terms_{kMaxTerms, kMaxCoarseTerms};
   std::vector<IndexRangeRead> ranges_;
   std::vector<Use> uses_;
   IndexId last_index_ = kNoToken;  // of the last read_index()

@@ -172,6 +172,31 @@ TEST_F(ReadSetTest, LargeReadSetsAreCoarse) {
   EXPECT_FALSE(conflict(read_many, set(many[19999])));
 }
 
+TEST(CoarseTerms, TellTheValuesOfAnEntityApartAsFineOnesDo) {
+  std::vector<ReadSet> reads(9);
+  std::vector<WriteSet> writes(8);
+  for (bool relationship : {false, true}) {
+    const size_t first = relationship ? 3 : 0;
+    reads[first].read_entity(1, relationship);
+    reads[first + 1].read_property(1, relationship, 0);
+    reads[first + 2].read_property(1, relationship, kNoToken);
+    writes[first].write_entity(1, relationship);
+    writes[first + 1].write_property(1, relationship, 0);
+    writes[first + 2].write_property(1, relationship, 1);
+  }
+  reads[6].read_labels(1);
+  reads[7].read_adjacency(1, Direction::kBoth, kNoToken);
+  reads[8].read_between(1, 2, 0);
+  writes[6].write_labels(1);
+  writes[7].write_relationship(0, 1, 2);
+  for (size_t r = 0; r < reads.size(); ++r) {
+    ReadSet coarse = reads[r];
+    for (uint64_t i = 0; i < 3 * ReadSet::kMaxTerms; ++i) coarse.read_entity(1'000'000 + i, false);
+    for (size_t w = 0; w < writes.size(); ++w)
+      EXPECT_EQ(conflicts(coarse, writes[w]), conflicts(reads[r], writes[w])) << "read " << r << ", write " << w;
+  }
+}
+
 TEST_F(ReadSetTest, RelationshipsBetweenTwoNodes) {
   auto merge = [&](NodeId b) {
     return [this, b](GraphTransaction& t) {
