@@ -120,8 +120,9 @@ void SimCluster::watch(int i, uint64_t life) {
     Machine& m = machine(i);
     if (!m.up() || m.lives != life) return;
     const replication::ReplicaStatus status = m.replica->status();
-    if (status.state == ReplicaState::kFailed && machines_of(m.id) > 1) return retire(i);
     if (status.state == ReplicaState::kFailed) {
+      // A member that stops for its disk has not yielded to its copy: it starts again.
+      if (m.faults.failed_syncs == 0 && machines_of(m.id) > 1) return retire(i);
       if (m.faults.failed_syncs == 0) report_.violation(m.host + " failed: " + status.reason);
       report_.count("nodes that stopped serving");
       return m.process->die();
