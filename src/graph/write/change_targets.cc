@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <absl/algorithm/container.h>
+#include <absl/container/inlined_vector.h>
 
 #include "graph/write/transaction_state.h"
 
@@ -30,7 +31,7 @@ bool is_deletion(ChangeKind kind) { return kind == ChangeKind::kDeleteNode || ki
 struct ChangeTargets::Change {
   ChangeKind kind{};
   uint64_t id = 0, token = 0;
-  std::vector<uint64_t> labels_or_type;  // of a new entity
+  absl::InlinedVector<uint64_t, 4> labels_or_type;  // of a new entity
 
   // Returns false if malformed, or if the kind of change depends on its place in the log.
   bool read(ByteReader* in);

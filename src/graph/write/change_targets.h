@@ -21,7 +21,7 @@ class ChangeTargets {
   // For a change set made by GraphTransaction. Takes about 0.1 us per change.
   explicit ChangeTargets(std::string_view change_set);
 
-  // False: it changes typed schemas or system records, or drops everything, and only the log's order is correct.
+  // False: only the log's order is correct, as after a change of typed schemas. ADR 0009 lists the cases.
   bool any_order() const { return any_order_; }
   // The part of an earlier change set that is still to be applied where this one already is. nullopt: only the log's
   // order is correct.
