@@ -15,25 +15,25 @@ enum TermKind : uint64_t {
   kAllProperties,
   kLabels,
   kAdjacency,
-  kAllAdjacency,
   kBetween,
+  kBetweenAny,  // a crowded write set's kBetween, for any end node
   kLabelScan,
   kTypeScan,
   kIndexValue,
-  kIndexWhole,
-  kIndexExists,
+  kIndexWhole,   // read: any value; written: some value
+  kIndexExists,  // read: some value; written: any value, or the index itself
   kIndexes,
   kName,
   kNames,
   kRules,
   kSystemRecords,
-  kBlock,
   kPlace,
 };
 
 constexpr size_t kMaxRanges = 64;
 constexpr size_t kMaxIndexKeys = 4096;
-constexpr size_t kMaxLookedThrough = 1024;
+constexpr size_t kFirstWords = 14;  // enough for most transactions
+constexpr uint64_t kInWord = (uint64_t{1} << TermSet::kWordBits) - 1;
 
 uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 0) {
   uint64_t words[4] = {kind, a, b, c};
@@ -47,15 +47,17 @@ uint64_t name_term(NameKind kind, std::string_view name) {
 
 uint64_t kind_of(TermKind kind, uint64_t of = 0, uint64_t more = 0) { return uint64_t{kind} << 56 | more << 40 | of; }
 
-// The coarse form of an entity's term. It keeps the kind and the key, so that bulk work on one property does not
-// conflict with writes of another.
-uint64_t block_term(TermKind kind, uint64_t id, bool relationship = false, PropertyKeyId key = kNoToken) {
-  return term(kBlock, id >> kSlotBits, kind_of(kind, key, relationship));
+uint64_t entity_term(TermKind kind, uint64_t id, uint64_t b = 0, uint64_t c = 0) {
+  return (term(kind, id >> TermSet::kWordBits, b, c) & ~kInWord) | (id & kInWord);
+}
+
+uint64_t adjacency_term(NodeId id, Direction direction, TypeId type_or_none) {
+  return entity_term(kAdjacency, id, static_cast<uint64_t>(direction), type_or_none);
 }
 
 // Reads one property or the labels of an entity. Changes of its other values share the same place.
 Use value_use(uint64_t term_read, TermKind kind, uint64_t id, bool relationship, uint64_t of = 0) {
-  return {term_read, term(kAllProperties, id, relationship), kind_of(kind, of, relationship),
+  return {term_read, entity_term(kAllProperties, id, relationship), kind_of(kind, of, relationship),
           term(kPlace, id, relationship), false};
 }
 
@@ -63,63 +65,36 @@ Use use_of(uint64_t term_read, TermKind kind, uint64_t of, uint64_t more = 0) {
   return {term_read, 0, kind_of(kind, of, more), term_read, kind == kIndexValue || kind == kBetween};
 }
 
-bool meet(const std::vector<uint64_t>& a, const std::vector<uint64_t>& b) {
-  const auto& small = a.size() < b.size() ? a : b;
-  const auto& large = a.size() < b.size() ? b : a;
-  auto from = large.begin();
-  for (uint64_t t : small) {
-    from = std::lower_bound(from, large.end(), t);
-    if (from == large.end()) return false;
-    if (*from == t) return true;
-  }
-  return false;
-}
-
-// Bulk work repeats a few terms for each entity. Skipping them here is cheaper than sorting them out later.
-bool is_recent(const std::vector<uint64_t>& terms, uint64_t wanted) {
-  constexpr size_t kRecentTerms = 8;
-  return std::find(terms.end() - std::min(terms.size(), kRecentTerms), terms.end(), wanted) != terms.end();
-}
-
 }  // namespace
 
-void TermSet::compact(std::vector<uint64_t>* terms, size_t* next) {
-  std::sort(terms->begin(), terms->end());
-  terms->erase(std::unique(terms->begin(), terms->end()), terms->end());
-  *next = std::max<size_t>(1024, terms->size() * 2);
-}
-
-void TermSet::add(uint64_t fine, uint64_t coarse) {
+void TermSet::add(uint64_t term) {
   if (everything_) return;
-  sealed_ = false;
-  if (!fine_overflow_ && !is_recent(fine_, fine)) {
-    fine_.push_back(fine);
-    if (fine_.size() > compact_fine_at_) {
-      compact(&fine_, &compact_fine_at_);
-      if (fine_.size() > fine_limit_) {
-        fine_overflow_ = true;
-        fine_ = {};
-      }
-    }
-  }
-  if (is_recent(coarse_, coarse)) return;
-  coarse_.push_back(coarse);
-  if (coarse_.size() > compact_coarse_at_) {
-    compact(&coarse_, &compact_coarse_at_);
-    if (coarse_.size() > coarse_limit_) {
-      everything_ = true;
-      coarse_ = {};
-      fine_ = {};
-    }
-  }
+  if (words_.empty()) words_.reserve(kFirstWords);
+  words_[term >> kWordBits] |= uint64_t{1} << (term & kInWord);
+  if (words_.size() > kMaxWords) add_everything();
 }
 
-void TermSet::seal() {
-  if (sealed_) return;
-  compact(&fine_, &compact_fine_at_);
-  compact(&coarse_, &compact_coarse_at_);
-  sealed_ = true;
+void TermSet::add_everything() {
+  everything_ = true;
+  words_ = decltype(words_)();
 }
+
+bool TermSet::contains(uint64_t term) const {
+  const auto word = words_.find(term >> kWordBits);
+  return word == words_.end() ? everything_ : (word->second >> (term & kInWord) & 1) != 0;
+}
+
+bool TermSet::meets(const TermSet& other) const {
+  if (empty() || other.empty()) return false;
+  if (everything_ || other.everything_) return true;
+  if (words_.size() > other.words_.size()) return other.meets(*this);
+  return std::any_of(words_.begin(), words_.end(), [&](const auto& word) {
+    const auto others = other.words_.find(word.first);
+    return others != other.words_.end() && (others->second & word.second) != 0;
+  });
+}
+
+size_t TermSet::heap_bytes() const { return words_.capacity() * (sizeof(*words_.begin()) + 1); }
 
 std::vector<Use> ReadSet::take_uses() {
   if (uses_.size() > kMaxUses) uses_.clear();
@@ -127,21 +102,21 @@ std::vector<Use> ReadSet::take_uses() {
 }
 
 void ReadSet::read_entity(uint64_t id, bool relationship) {
-  uint64_t t = term(kEntity, id, relationship);
-  terms_.add(t, block_term(kEntity, id, relationship));
+  uint64_t t = entity_term(kEntity, id, relationship);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(value_use(t, kEntity, id, relationship));
 }
 
 void ReadSet::read_property(uint64_t id, bool relationship, PropertyKeyId key) {
   TermKind kind = key == kNoToken ? kAllProperties : kProperty;
-  uint64_t t = key == kNoToken ? term(kind, id, relationship) : term(kind, id, relationship, key);
-  terms_.add(t, block_term(kProperty, id, relationship, key));
+  uint64_t t = key == kNoToken ? entity_term(kind, id, relationship) : entity_term(kind, id, relationship, key);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(value_use(t, kind, id, relationship, key));
 }
 
 void ReadSet::read_labels(NodeId id) {
-  uint64_t t = term(kLabels, id);
-  terms_.add(t, block_term(kLabels, id));
+  uint64_t t = entity_term(kLabels, id);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(value_use(t, kLabels, id, false));
 }
 
@@ -151,175 +126,123 @@ void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
     read_adjacency(id, Direction::kIncoming, type);
     return;
   }
-  uint64_t d = static_cast<uint64_t>(direction);
-  uint64_t t = type == kNoToken ? term(kAllAdjacency, id, d) : term(kAdjacency, id, d, type);
-  terms_.add(t, block_term(kAdjacency, id));
-  if (notes_uses()) uses_.push_back(use_of(t, kAdjacency, type, d));
+  uint64_t t = adjacency_term(id, direction, type);
+  terms_.add(t);
+  if (notes_uses()) uses_.push_back(use_of(t, kAdjacency, type, static_cast<uint64_t>(direction)));
 }
 
 void ReadSet::read_between(NodeId start, NodeId end, TypeId type) {
+  if (terms_.crowded()) return read_adjacency(start, Direction::kOutgoing, type);
   uint64_t t = term(kBetween, start, end, type);
-  terms_.add(t, block_term(kAdjacency, start));
+  terms_.add(t);
+  terms_.add(entity_term(kBetweenAny, start, type));
   if (notes_uses()) uses_.push_back(use_of(t, kBetween, type));
 }
 
 void ReadSet::read_label_scan(LabelId label) {
   uint64_t t = term(kLabelScan, label);
-  terms_.add(t, t);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(use_of(t, kLabelScan, label));
 }
 
 void ReadSet::read_type_scan(TypeId type) {
   uint64_t t = term(kTypeScan, type);
-  terms_.add(t, t);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(use_of(t, kTypeScan, type));
 }
 
 // The index itself counts as read: after it is dropped, writes no longer leave terms for it.
 void ReadSet::read_index(IndexId index) {
-  if (index == last_index_) return;
-  last_index_ = index;
-  uint64_t t = term(kIndexExists, index);
-  terms_.add(t, t);
+  if (std::exchange(last_index_, index) != index) terms_.add(term(kIndexExists, index));
 }
 
 void ReadSet::read_index_value(IndexId index, std::string_view key) {
   read_index(index);
-  uint64_t t = index_value_term(index, key);
-  terms_.add(t, term(kIndexWhole, index));
+  uint64_t t = terms_.crowded() ? term(kIndexWhole, index) : index_value_term(index, key);
+  terms_.add(t);
   if (notes_uses()) uses_.push_back(use_of(t, kIndexValue, index));
 }
 
 void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_view high) {
   read_index(index);
-  uint64_t whole = term(kIndexWhole, index);
-  if (ranges_.size() < kMaxRanges) {
-    ranges_.push_back({index, std::string(low), std::string(high)});
-    terms_.add(term(kIndexValue, index, ~uint64_t{0}, ranges_.size()), whole);  // keeps the coarse set complete
-  } else {
-    terms_.add(whole, whole);
-  }
+  if (ranges_.size() < kMaxRanges) ranges_.push_back({index, std::string(low), std::string(high)});
+  else terms_.add(term(kIndexWhole, index));
 }
 
-void ReadSet::read_missing_name(NameKind kind, std::string_view name) {
-  uint64_t t = name_term(kind, name);
-  terms_.add(t, t);
-}
-
-void ReadSet::read_names() {
-  uint64_t t = term(kNames, 0);
-  terms_.add(t, t);
-}
-
-void ReadSet::read_indexes() {
-  uint64_t t = term(kIndexes, 0);
-  terms_.add(t, t);
-}
+void ReadSet::read_missing_name(NameKind kind, std::string_view name) { terms_.add(name_term(kind, name)); }
+void ReadSet::read_names() { terms_.add(term(kNames, 0)); }
+void ReadSet::read_indexes() { terms_.add(term(kIndexes, 0)); }
+void ReadSet::read_system_records() { terms_.add(term(kSystemRecords, 0)); }
 
 void ReadSet::read_rules() {
-  if (rules_read_) return;
-  rules_read_ = true;
-  uint64_t t = term(kRules, 0);
-  terms_.add(t, t);
+  if (!std::exchange(rules_read_, true)) terms_.add(term(kRules, 0));
 }
 
-void ReadSet::read_system_records() {
-  uint64_t t = term(kSystemRecords, 0);
-  terms_.add(t, t);
-}
-
-void WriteSet::write_entity(uint64_t id, bool relationship) {
-  terms_.add(term(kEntity, id, relationship), block_term(kEntity, id, relationship));
-}
+void WriteSet::write_entity(uint64_t id, bool relationship) { terms_.add(entity_term(kEntity, id, relationship)); }
 
 void WriteSet::write_property(uint64_t id, bool relationship, PropertyKeyId key) {
-  terms_.add(term(kProperty, id, relationship, key), block_term(kProperty, id, relationship, key));
-  terms_.add(term(kAllProperties, id, relationship), block_term(kProperty, id, relationship));
+  terms_.add(entity_term(kProperty, id, relationship, key));
+  terms_.add(entity_term(kAllProperties, id, relationship));
 }
 
-void WriteSet::write_labels(NodeId id) { terms_.add(term(kLabels, id), block_term(kLabels, id)); }
+void WriteSet::write_labels(NodeId id) { terms_.add(entity_term(kLabels, id)); }
 
 void WriteSet::write_adjacency(NodeId id, Direction direction, TypeId type) {
-  uint64_t d = static_cast<uint64_t>(direction), block = block_term(kAdjacency, id);
-  terms_.add(term(kAdjacency, id, d, type), block);
-  terms_.add(term(kAllAdjacency, id, d), block);
+  terms_.add(adjacency_term(id, direction, type));
+  terms_.add(adjacency_term(id, direction, kNoToken));
 }
 
 void WriteSet::write_relationship(TypeId type, NodeId start, NodeId end) {
   write_adjacency(start, Direction::kOutgoing, type);
-  terms_.add(term(kBetween, start, end, type), block_term(kAdjacency, start));
+  terms_.add(terms_.crowded() ? entity_term(kBetweenAny, start, type) : term(kBetween, start, end, type));
   write_adjacency(end, Direction::kIncoming, type);
 }
 
-void WriteSet::write_label_membership(LabelId label) {
-  uint64_t t = term(kLabelScan, label);
-  terms_.add(t, t);
-}
-
-void WriteSet::write_any_node() {
-  uint64_t t = term(kLabelScan, kNoToken);
-  terms_.add(t, t);
-}
+void WriteSet::write_label_membership(LabelId label) { terms_.add(term(kLabelScan, label)); }
+void WriteSet::write_any_node() { terms_.add(term(kLabelScan, kNoToken)); }
 
 void WriteSet::write_type_membership(TypeId type) {
-  uint64_t t = term(kTypeScan, type), any = term(kTypeScan, kNoToken);
-  terms_.add(t, t);
-  terms_.add(any, any);
+  terms_.add(term(kTypeScan, type));
+  terms_.add(term(kTypeScan, kNoToken));
 }
 
 void WriteSet::write_index_key(IndexId index, std::string_view key, const std::vector<size_t>& prefix_lengths) {
-  uint64_t whole = term(kIndexWhole, index);
-  for (size_t length : prefix_lengths) terms_.add(index_value_term(index, key.substr(0, length)), whole);
-  terms_.add(whole, whole);
+  if (terms_.crowded()) return terms_.add(term(kIndexExists, index));
+  for (size_t length : prefix_lengths) terms_.add(index_value_term(index, key.substr(0, length)));
+  terms_.add(term(kIndexWhole, index));
   if (index_keys_.size() < kMaxIndexKeys) index_keys_.emplace_back(index, key);
   else index_keys_lost_ = true;
 }
 
 void WriteSet::write_name(NameKind kind, std::string_view name) {
-  uint64_t t = name_term(kind, name), any = term(kNames, 0);
-  terms_.add(t, t);
-  terms_.add(any, any);
+  terms_.add(name_term(kind, name));
+  terms_.add(term(kNames, 0));
 }
 
-void WriteSet::write_indexes() {
-  uint64_t t = term(kIndexes, 0);
-  terms_.add(t, t);
-}
+void WriteSet::write_indexes() { terms_.add(term(kIndexes, 0)); }
 
 void WriteSet::write_dropped_index(IndexId index) {
-  uint64_t t = term(kIndexExists, index);
-  terms_.add(t, t);
+  terms_.add(term(kIndexExists, index));
   write_indexes();
 }
 
-void WriteSet::write_rules() {
-  uint64_t t = term(kRules, 0);
-  terms_.add(t, t);
-}
+void WriteSet::write_rules() { terms_.add(term(kRules, 0)); }
+void WriteSet::write_system_records() { terms_.add(term(kSystemRecords, 0)); }
 
-void WriteSet::write_system_records() {
-  uint64_t t = term(kSystemRecords, 0);
-  terms_.add(t, t);
-}
-
-bool WriteSet::wrote(uint64_t term) const {
-  const std::vector<uint64_t>& terms = terms_.fine_terms();
-  return terms.size() <= kMaxLookedThrough && std::find(terms.begin(), terms.end(), term) != terms.end();
+size_t WriteSet::heap_bytes() const {
+  size_t bytes = terms_.heap_bytes() + index_keys_.capacity() * sizeof(index_keys_[0]);
+  for (const auto& [index, key] : index_keys_) bytes += key.size();
+  return bytes;
 }
 
 bool conflicts(const ReadSet& read, const WriteSet& written) {
-  if (written.empty() || read.terms_.empty()) return false;
-  if (written.everything_ || read.terms_.everything() || written.terms_.everything()) return true;
-  read.terms_.seal();
-  written.terms_.seal();
-  if (!read.terms_.fine() || !written.terms_.fine())
-    return meet(read.terms_.coarse_terms(), written.terms_.coarse_terms());
-  if (meet(read.terms_.fine_terms(), written.terms_.fine_terms())) return true;
-  if (read.ranges_.empty()) return false;
-  if (written.index_keys_lost_) return meet(read.terms_.coarse_terms(), written.terms_.coarse_terms());
-  for (const auto& [index, key] : written.index_keys_)
-    for (const IndexRangeRead& range : read.ranges_)
+  if (read.terms_.meets(written.terms_)) return true;
+  for (const IndexRangeRead& range : read.ranges_) {
+    if (!written.wrote(term(kIndexWhole, range.index))) continue;
+    if (written.index_keys_lost_) return true;
+    for (const auto& [index, key] : written.index_keys_)
       if (range.index == index && key >= range.low && (range.high.empty() || key < range.high)) return true;
+  }
   return false;
 }
 

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "graph/catalog/catalog.h"
 #include "graph/value/ids.h"
 
@@ -19,28 +21,25 @@ namespace graft::graph {
 //   (start, end, type), (label | all nodes), (type | all relationships), (index, exact value, misses too), (index,
 //   range), (name that is not there yet), all names, the list of indexes, an index's existence, rules: constraints and
 //   schemas, system records
-// Each term has a coarse form, which names the entity's block, or the whole index. A side with too many terms keeps
-// only the coarse ones; one with too many of these conflicts with everything.
-
-// A set of terms in both forms. Appending is cheap; seal() sorts.
+// The terms of 64 consecutive entities differ only in their last six bits, and share a word of the set. Terms of index
+// values and of pairs of nodes take a word each: a set that is crowded names the whole index or the start node instead.
 class TermSet {
  public:
-  TermSet(size_t fine_limit, size_t coarse_limit) : fine_limit_(fine_limit), coarse_limit_(coarse_limit) {}
-  void add(uint64_t fine, uint64_t coarse);
-  void seal();
-  bool empty() const { return !everything_ && !fine_overflow_ && fine_.empty() && coarse_.empty(); }
-  bool fine() const { return !fine_overflow_ && !everything_; }
-  bool everything() const { return everything_; }
-  const std::vector<uint64_t>& fine_terms() const { return fine_; }  // sealed: sorted, unique
-  const std::vector<uint64_t>& coarse_terms() const { return coarse_; }
+  static constexpr uint32_t kWordBits = 6;
+  static constexpr size_t kCrowdedWords = 1 << 20;
+  static constexpr size_t kMaxWords = 3 << 19;  // a larger set meets every other
+
+  void add(uint64_t term);
+  void add_everything();
+  bool empty() const { return !everything_ && words_.empty(); }
+  bool crowded() const { return words_.size() >= kCrowdedWords; }
+  bool contains(uint64_t term) const;
+  bool meets(const TermSet& other) const;
+  size_t heap_bytes() const;
 
  private:
-  static void compact(std::vector<uint64_t>* terms, size_t* next_compaction);
-  size_t fine_limit_, coarse_limit_;
-  std::vector<uint64_t> fine_, coarse_;
-  size_t compact_fine_at_ = 1024, compact_coarse_at_ = 1024;
-  bool fine_overflow_ = false, everything_ = false;
-  bool sealed_ = true;
+  absl::flat_hash_map<uint64_t, uint64_t> words_;  // bitmaps, by the term without its last bits
+  bool everything_ = false;
 };
 
 struct IndexRangeRead {
@@ -61,7 +60,6 @@ struct Use {
 
 class ReadSet {
  public:
-  static constexpr size_t kMaxTerms = 4096, kMaxCoarseTerms = 1 << 16;
   static constexpr size_t kMaxUses = 256;
 
   // Called by GraphView's reads.
@@ -88,7 +86,7 @@ class ReadSet {
   bool notes_uses() const { return uses_.size() <= kMaxUses; }
   void read_index(IndexId index);
 
-  mutable TermSet terms_{kMaxTerms, kMaxCoarseTerms};
+  TermSet terms_;
   std::vector<IndexRangeRead> ranges_;
   std::vector<Use> uses_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
@@ -98,8 +96,6 @@ class ReadSet {
 // The terms that a change set wrote: old and new values.
 class WriteSet {
  public:
-  static constexpr size_t kMaxTerms = 1 << 16;
-
   void write_entity(uint64_t id, bool relationship);  // created or deleted
   void write_property(uint64_t id, bool relationship, PropertyKeyId key);
   void write_labels(NodeId id);
@@ -113,19 +109,18 @@ class WriteSet {
   void write_dropped_index(IndexId index);
   void write_rules();
   void write_system_records();
-  void write_everything() { everything_ = true; }
-  bool empty() const { return !everything_ && terms_.empty(); }
-  // Whether a fine term was written; false also when there are too many to tell.
-  bool wrote(uint64_t term) const;
+  void write_everything() { terms_.add_everything(); }
+  bool empty() const { return terms_.empty(); }
+  bool wrote(uint64_t term) const { return terms_.contains(term); }
+  size_t heap_bytes() const;
 
  private:
   friend bool conflicts(const ReadSet& read, const WriteSet& written);
   void write_adjacency(NodeId id, Direction direction, TypeId type);
 
-  mutable TermSet terms_{kMaxTerms, kMaxTerms};
+  TermSet terms_;
   std::vector<std::pair<IndexId, std::string>> index_keys_;
   bool index_keys_lost_ = false;
-  bool everything_ = false;
 };
 
 // True if `written` changed something that was read.

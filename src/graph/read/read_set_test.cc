@@ -157,7 +157,7 @@ TEST_F(ReadSetTest, UniqueRace) {
   EXPECT_FALSE(lane->has_changes());
 }
 
-TEST_F(ReadSetTest, LargeReadSetsAreCoarse) {
+TEST_F(ReadSetTest, LargeReadSetsAreExact) {
   std::vector<NodeId> many;
   auto t = graph_.begin();
   for (int i = 0; i < 20000; ++i) many.push_back(t->create_node(std::vector<LabelId>{city_}, {}).value());
@@ -169,32 +169,55 @@ TEST_F(ReadSetTest, LargeReadSetsAreCoarse) {
     return [this, id](GraphTransaction& w) { (void)w.set_node_property(id, x_, Value::integer(1)); };
   };
   EXPECT_TRUE(conflict(read_many, set(many[9999])));
-  EXPECT_FALSE(conflict(read_many, set(many[19999])));
+  EXPECT_FALSE(conflict(read_many, set(many[10000])));
 }
 
-TEST(CoarseTerms, TellTheValuesOfAnEntityApartAsFineOnesDo) {
-  std::vector<ReadSet> reads(9);
-  std::vector<WriteSet> writes(8);
-  for (bool relationship : {false, true}) {
-    const size_t first = relationship ? 3 : 0;
-    reads[first].read_entity(1, relationship);
-    reads[first + 1].read_property(1, relationship, 0);
-    reads[first + 2].read_property(1, relationship, kNoToken);
-    writes[first].write_entity(1, relationship);
-    writes[first + 1].write_property(1, relationship, 0);
-    writes[first + 2].write_property(1, relationship, 1);
+TEST_F(ReadSetTest, ManyIndexValuesDoNotMeetOthers) {
+  auto seek_many = [&](GraphTransaction& t) {
+    for (int i = 100; i < 20'000; ++i) drain(*t.view().index_seek(index_, std::vector<Value>{Value::integer(i)}));
+  };
+  auto create = [&](int from, int to) {
+    return [this, from, to](GraphTransaction& t) {
+      for (int i = from; i < to; ++i) (void)t.create_node(std::vector<LabelId>{person_}, {{x_, Value::integer(i)}});
+    };
+  };
+  EXPECT_TRUE(conflict(seek_many, create(19'999, 20'000)));
+  EXPECT_FALSE(conflict(seek_many, create(20'000, 20'001)));
+  EXPECT_FALSE(conflict(seek_many, create(20'000, 50'000)));
+}
+
+// A reader and a writer of the same items, after `others` terms of other items each.
+struct SameItems {
+  SameItems(size_t others_read, size_t others_written) {
+    for (uint64_t i = 1; i <= others_read; ++i) read.read_entity(i << TermSet::kWordBits, false);
+    for (uint64_t i = 1; i <= others_written; ++i) written.write_entity(i << TermSet::kWordBits, true);
   }
-  reads[6].read_labels(1);
-  reads[7].read_adjacency(1, Direction::kBoth, kNoToken);
-  reads[8].read_between(1, 2, 0);
-  writes[6].write_labels(1);
-  writes[7].write_relationship(0, 1, 2);
-  for (size_t r = 0; r < reads.size(); ++r) {
-    ReadSet coarse = reads[r];
-    for (uint64_t i = 0; i < 3 * ReadSet::kMaxTerms; ++i) coarse.read_entity(1'000'000 + i, false);
-    for (size_t w = 0; w < writes.size(); ++w)
-      EXPECT_EQ(conflicts(coarse, writes[w]), conflicts(reads[r], writes[w])) << "read " << r << ", write " << w;
+  ReadSet read;
+  WriteSet written;
+};
+
+TEST(CrowdedTerms, MissNoConflict) {
+  for (const size_t others_read : {size_t{0}, TermSet::kCrowdedWords}) {
+    for (const size_t others_written : {size_t{0}, TermSet::kCrowdedWords}) {
+      const SameItems before(others_read, others_written);
+      SameItems value = before, range = before, pair = before, apart = before;
+      for (SameItems* each : {&value, &range, &apart}) each->written.write_index_key(1, "k", {1});
+      for (SameItems* each : {&pair, &apart}) each->written.write_relationship(0, 1, 2);
+      value.read.read_index_value(1, "k");
+      range.read.read_index_range(1, "a", "z");
+      pair.read.read_between(1, 2, 0);
+      apart.read.read_index_value(2, "k");
+      apart.read.read_between(3, 2, 0);
+      for (const SameItems* each : {&value, &range, &pair, &apart})
+        EXPECT_EQ(conflicts(each->read, each->written), each != &apart) << others_read << ", " << others_written;
+    }
   }
+}
+
+TEST(CrowdedTerms, BeyondTheLimitMeetEverything) {
+  const SameItems sets(TermSet::kMaxWords + 1, 1);
+  EXPECT_TRUE(conflicts(sets.read, sets.written));
+  EXPECT_FALSE(conflicts(sets.read, WriteSet()));
 }
 
 TEST_F(ReadSetTest, RelationshipsBetweenTwoNodes) {

@@ -31,6 +31,7 @@
 #include "graph/write/transaction.h"
 #include "raft/raft_node.h"
 #include "replication/commit/envelope.h"
+#include "replication/commit/open_forks.h"
 #include "storage/store.h"
 
 namespace graft::replication {
@@ -47,6 +48,7 @@ struct AppliedPoint {
 struct Leadership {
   raft::Term term = 0;
   std::unique_ptr<graph::IdAllocator> ids;
+  OpenForks forks;
   std::atomic<bool> alive{true};
 };
 

@@ -99,7 +99,7 @@ void Lane::run_batch() {
   }
   if (leadership_ != batch.leadership) {
     leadership_ = batch.leadership;
-    recent_writes_ = std::make_unique<RecentWrites>(batch.head.number());
+    recent_writes_ = std::make_unique<RecentWrites>(batch.head.number(), leadership_->forks);
   }
   if (sums_wanted_.exchange(false)) propose_sums(batch);
   Made made;

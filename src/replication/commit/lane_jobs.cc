@@ -12,9 +12,11 @@ ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::sha
       position_(std::move(position)),
       read_set_(std::make_shared<graph::ReadSet>()),
       transaction_(
-          std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), *leadership_->ids, read_set_)) {}
+          std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), *leadership_->ids, read_set_)) {
+  leadership_->forks.add(this->base());
+}
 
-ForkTransaction::~ForkTransaction() = default;
+ForkTransaction::~ForkTransaction() { leadership_->forks.remove(base()); }
 
 bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
   std::vector<graph::Use> uses = read_set_->take_uses();

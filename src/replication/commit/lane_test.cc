@@ -323,7 +323,7 @@ TEST_F(LaneTest, ATransactionOnTheVeryHeadIsSealedAsItStandsAndOthersAreReplayed
   EXPECT_TRUE(
       first.job->ready(
           Chain::Batch{.store = leader.store, .leadership = leader.chain.leadership(), .head = leader.store->head()},
-          RecentWrites(0), true) == std::nullopt)
+          RecentWrites(0, leader.chain.leadership()->forks), true) == std::nullopt)
       << "small ones share a batch";
   leader.lane.submit(second.job);  // large: alone, although others wait
   leader.lane.submit(first.job);   // on what is not the head any more

@@ -14,10 +14,18 @@ Error conflict_error() {
 
 void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   GRAFT_CHECK(sealed_.empty() || sealed_.back().version < version);
-  for (graph::WriteSet& write_set : batch_) sealed_.push_back(Sealed{version, now, std::move(write_set)});
+  for (graph::WriteSet& write_set : batch_) {
+    sealed_bytes_ += write_set.heap_bytes();
+    sealed_.push_back(Sealed{version, now, std::move(write_set)});
+  }
   batch_.clear();
-  while (!sealed_.empty() && (now - sealed_.front().at > kKept || sealed_.size() > kMaxCommits)) {
+  const storage::VersionNo oldest_base = forks_.oldest_base();
+  const auto unneeded = [&](const Sealed& sealed) {
+    return now - sealed.at > kAlwaysKept && sealed.version <= oldest_base;
+  };
+  while (!sealed_.empty() && (unneeded(sealed_.front()) || sealed_.size() > kMaxCommits || sealed_bytes_ > kMaxBytes)) {
     floor_ = sealed_.front().version;
+    sealed_bytes_ -= sealed_.front().write_set.heap_bytes();
     sealed_.pop_front();
   }
 }

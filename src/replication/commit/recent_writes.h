@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "graph/read/read_set.h"
+#include "replication/commit/open_forks.h"
 #include "storage/types.h"
 
 namespace graft::replication {
@@ -14,10 +15,12 @@ namespace graft::replication {
 // leadership.
 class RecentWrites {
  public:
-  static constexpr env::Duration kKept = std::chrono::seconds(60);
+  static constexpr env::Duration kAlwaysKept = std::chrono::seconds(5);  // for forks that are about to begin
   static constexpr size_t kMaxCommits = 200'000;
+  static constexpr size_t kMaxBytes = 256 << 20;
 
-  explicit RecentWrites(storage::VersionNo since) : floor_(since) {}
+  // forks: outlives this.
+  RecentWrites(storage::VersionNo since, const OpenForks& forks) : forks_(forks), floor_(since) {}
 
   // Adds a commit of the current batch.
   void add(graph::WriteSet write_set) { batch_.push_back(std::move(write_set)); }
@@ -33,8 +36,10 @@ class RecentWrites {
     env::Duration at;
     graph::WriteSet write_set;
   };
+  const OpenForks& forks_;
   storage::VersionNo floor_;  // all writes after this version are here
   std::deque<Sealed> sealed_;
+  size_t sealed_bytes_ = 0;
   std::vector<graph::WriteSet> batch_;
 };
 
