@@ -112,6 +112,27 @@ class InProcessDatabase {
     return own_.run(text, parameters);
   }
 
+  // A statement as the server runs it beside the lane: others commit `meanwhile`, and then it is validated and
+  // repaired. kConflict: it would be run again.
+  Result<QueryAnswer> run_beside(std::string_view text, const std::function<void()>& meanwhile) {
+    const graph::GraphView before = view();
+    const std::unique_ptr<Transaction> first = make_transaction(true);
+    GRAFT_TRY_ASSIGN(const auto query, prepare(text, before));
+    Repair repair;
+    GRAFT_TRY_ASSIGN(QueryAnswer answer, run_repairable(*first->work, query, &repair));
+    meanwhile();
+    GRAFT_TRY_ASSIGN(const std::unique_ptr<Transaction> second, replay(*first, first->work->take_change_set()));
+    if (repair.needed) {
+      if (!repair.counts.empty()) answer.rows.clear();
+      repair.before = &before;
+      GRAFT_TRY_ASSIGN(const QueryAnswer rest, run_repairable(*second->work, query, &repair));
+      answer.rows.insert(answer.rows.end(), rest.rows.begin(), rest.rows.end());
+      answer.counters += rest.counters;
+    }
+    append(*second->work, second->work->take_change_set());
+    return answer;
+  }
+
   // The value of a Cypher literal.
   graph::Value value(std::string_view literal) {
     return run("RETURN " + std::string(literal) + " AS v").value().rows.at(0).at(0);
@@ -148,6 +169,13 @@ class InProcessDatabase {
       append(*tx.work, changes);
       return finish_schema(unfinished);
     }
+    GRAFT_TRY_ASSIGN(const std::unique_ptr<Transaction> again, replay(tx, changes));
+    append(*again->work, again->work->take_change_set());
+    return finish_schema(unfinished);
+  }
+
+  // Validates a transaction, and makes its changes on the head.
+  Result<std::unique_ptr<Transaction>> replay(const Transaction& tx, const graph::ChangeSetBytes& changes) {
     for (const auto& [version, terms] : written_) {
       if (version > tx.base && tx.read_set != nullptr && graph::conflicts(*tx.read_set, terms)) {
         return Error{ErrorCode::kConflict, "what the transaction read was changed by another one"};
@@ -155,8 +183,7 @@ class InProcessDatabase {
     }
     std::unique_ptr<Transaction> again = make_transaction(false);
     GRAFT_TRY(again->work->replay(changes, true));
-    append(*again->work, again->work->take_change_set());
-    return finish_schema(unfinished);
+    return again;
   }
 
   void append(graph::GraphTransaction& work, const graph::ChangeSetBytes& changes) {
@@ -189,6 +216,26 @@ class InProcessDatabase {
     return status;
   }
 
+  Result<std::shared_ptr<const PreparedQuery>> prepare(std::string_view text, const graph::GraphView& view) {
+    auto prepared = engine_->prepare(text, view);
+    if (auto* error = std::get_if<QueryError>(&prepared)) return Error{error->code, error->message};
+    return std::get<std::shared_ptr<const PreparedQuery>>(std::move(prepared));
+  }
+
+  Result<QueryAnswer> run_repairable(graph::GraphTransaction& work, std::shared_ptr<const PreparedQuery> query,
+                                     Repair* repair) {
+    ExecutionOptions options = options_;
+    options.clock = &clock_;
+    options.random = &random_;
+    options.repair = repair;
+    const graph::WriteCounters before = work.counters();
+    QueryAnswer answer;
+    GRAFT_TRY(drain(*engine_->start(std::move(query), work.view(), &work, options), &answer));
+    GRAFT_TRY(work.check_constraints());
+    answer.counters = work.counters() - before;
+    return answer;
+  }
+
   Result<QueryAnswer> run_in(Transaction& tx, std::string_view text, const Parameters& parameters, bool alone,
                              const std::string& user) {
     graph::GraphTransaction& work = *tx.work;
@@ -197,9 +244,7 @@ class InProcessDatabase {
     std::optional<graph::ActingFor> acting;
     if (access_ == nullptr) acting.emplace(work, rights);
     else work.restrict(access_);
-    auto prepared = engine_->prepare(text, work.view());
-    if (auto* error = std::get_if<QueryError>(&prepared)) return Error{error->code, error->message};
-    const auto& query = std::get<std::shared_ptr<const PreparedQuery>>(prepared);
+    GRAFT_TRY_ASSIGN(const auto query, prepare(text, work.view()));
     ExecutionOptions options = options_;
     options.parameters = parameters;
     options.clock = &clock_;

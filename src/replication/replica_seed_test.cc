@@ -14,7 +14,8 @@ class SeedTest : public ReplicaTest {
     const auto seed = SeedWriter::create(fs_, node.directory(), options).value();
     graph::IdAllocator ids{graph::GraphView(seed->store().applied())};
     graph::GraphTransaction transaction(seed->fork(), ids, nullptr);
-    for (int i = 0; i < nodes; ++i) ASSERT_TRUE(create_node("person", i)->run(transaction, false).ok());
+    for (int i = 0; i < nodes; ++i)
+      ASSERT_TRUE(create_node("person", i)->run(transaction, ClientWrite::Budget::kNone).ok());
     set_cluster_record(transaction, {"former", 1});
     set_member(transaction, member(9));
     remove_member(transaction, 1);

@@ -67,8 +67,8 @@ class TestWork final : public ClientWrite {
  public:
   using Body = std::function<Result<Outcome>(graph::GraphTransaction&, bool with_budget)>;
   explicit TestWork(Body body) : body_(std::move(body)) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override {
-    return body_(transaction, with_budget);
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+    return body_(transaction, budget == Budget::kShort);
   }
 
  private:

@@ -60,9 +60,9 @@ struct Running {
 class StepsAgain final : public replication::ClientWrite {
  public:
   StepsAgain(std::vector<TransactionStep> steps, bool large) : steps_(std::move(steps)), large_(large) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override {
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     for (const TransactionStep& step : steps_) GRAFT_TRY(step(transaction));
-    return with_budget && large_ ? Outcome::kOverBudget : Outcome::kDone;
+    return budget == Budget::kShort && large_ ? Outcome::kOverBudget : Outcome::kDone;
   }
 
  private:

@@ -16,10 +16,10 @@ using std::chrono::milliseconds;
 class StatementWork final : public ClientWrite {
  public:
   StatementWork(WriteWork work, bool large) : work_(std::move(work)), large_(large) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override {
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     GRAFT_TRY(work_(transaction));
     GRAFT_TRY(transaction.check_constraints());
-    return with_budget && large_ ? Outcome::kOverBudget : Outcome::kDone;
+    return budget == Budget::kShort && large_ ? Outcome::kOverBudget : Outcome::kDone;
   }
 
  private:

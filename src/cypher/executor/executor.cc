@@ -16,6 +16,10 @@ Executor::Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph
   argument_.size = 1;
 }
 
+Repair* Executor::repair_of(const PlanNode* scan) const {
+  return scan != nullptr && scan == plan_->repairable_scan && !profiling_ ? context_.options().repair : nullptr;
+}
+
 Operator& Executor::root() {
   if (root_ == nullptr) {
     root_ = make_operator(*this, *plan_->root);

@@ -2,6 +2,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
 
@@ -48,19 +49,24 @@ class NodeScan final : public Operator {
   }
 
   bool open_next_cursor() {
-    const graph::GraphView& view = context().view();
     if (labels_.empty()) {
       if (position_++ > 0) return false;
-      cursor_ = view.scan_nodes();
+      cursor_ = open_cursor(graph::kNoToken);
       return true;
     }
     while (position_ < labels_.size()) {
       graph::LabelId label = labels_[position_++].find(context());
       if (label == graph::kNoToken) continue;
-      cursor_ = view.scan_nodes(label);
+      cursor_ = open_cursor(label);
       return true;
     }
     return false;
+  }
+
+  std::unique_ptr<graph::NodeCursor> open_cursor(graph::LabelId label) {
+    const graph::GraphView& view = context().view();
+    if (const Repair* repair = executor_.repair_of(&scan_)) return view.repairable_node_scan(label, repair->before);
+    return label == graph::kNoToken ? view.scan_nodes() : view.scan_nodes(label);
   }
 
   // A node with several of the labels is returned once.

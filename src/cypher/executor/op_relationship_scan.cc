@@ -1,3 +1,4 @@
+#include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
 #include "cypher/functions/entities.h"
@@ -44,16 +45,23 @@ class RelationshipScan final : public Operator {
   bool open_next_cursor() {
     if (types_.empty()) {
       if (position_++ > 0) return false;
-      cursor_ = context().view().scan_relationships();
+      cursor_ = open_cursor(graph::kNoToken);
       return true;
     }
     while (position_ < types_.size()) {
       graph::TypeId type = types_[position_++].find(context());
       if (type == graph::kNoToken) continue;
-      cursor_ = context().view().scan_relationships(type);
+      cursor_ = open_cursor(type);
       return true;
     }
     return false;
+  }
+
+  std::unique_ptr<graph::RelationshipCursor> open_cursor(graph::TypeId type) {
+    const graph::GraphView& view = context().view();
+    if (const Repair* repair = executor_.repair_of(&scan_))
+      return view.repairable_relationship_scan(type, repair->before);
+    return type == graph::kNoToken ? view.scan_relationships() : view.scan_relationships(type);
   }
 
   const PlanRelationshipScan& scan_;

@@ -17,7 +17,9 @@ class PlanExecution final : public Execution {
   PlanExecution(std::shared_ptr<const Plan> plan, QueryMode mode, const graph::GraphView& view,
                 graph::GraphTransaction* transaction, ExecutionOptions options)
       : explain_(mode == QueryMode::kExplain),
-        executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
+        executor_(std::move(plan), mode, &view, transaction, std::move(options)),
+        repair_(executor_.repair_of(executor_.plan().repairable_scan)) {
+    if (repair_ != nullptr) repair_->needed = true;
     if (executor_.plan().root->op == PlanOp::kProduceResults) {
       columns_ = &static_cast<const PlanResults*>(executor_.plan().root)->columns;
     }
@@ -115,6 +117,7 @@ class PlanExecution final : public Execution {
         }
       }
       take(wanted - out.rows(), &out, &bytes);
+      if (repair_ != nullptr && executor_.plan().returns_counts) add_earlier_counts(&out.values);
     }
     return out;
   }
@@ -139,8 +142,14 @@ class PlanExecution final : public Execution {
     if (position_ == rows.size()) batch_ = nullptr;
   }
 
+  void add_earlier_counts(std::vector<Value>* row) {
+    repair_->counts.resize(row->size());
+    for (size_t i = 0; i < row->size(); ++i) (*row)[i] = Value::integer(repair_->counts[i] += (*row)[i].as_integer());
+  }
+
   bool explain_;
   Executor executor_;
+  Repair* const repair_;
   const std::vector<std::pair<std::string, Slot>>* columns_ = nullptr;  // null: no rows are returned
   Batch* batch_ = nullptr;
   uint32_t position_ = 0;

@@ -2,6 +2,7 @@
 
 #include "cypher/planner/eager_analysis.h"
 #include "cypher/planner/plan_builder.h"
+#include "cypher/planner/repair_analysis.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
 namespace graft::cypher {
@@ -14,6 +15,7 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
   EagerAnalysis(&draft.plan()).run();
+  find_repairable_scan(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();
   return out;

@@ -38,16 +38,17 @@ class RandomStatements {
         "UNWIND range(60, 79) AS i MATCH (a {u: i % 50}), (b {u: i * 11 % 50}) CREATE (a)-[:S {i: i, w: i % 5}]->(b)"};
   }
 
-  Pair next() {
+  // plain_scan: it begins with a scan and has few clauses, so that it is likely to need no barrier.
+  Pair next(bool plain_scan = false) {
     nodes_.clear();
     relationships_.clear();
     names_ = 0;
     many_rows_ = deleted_ = false;
     out_ = {};
-    clause(read());
-    for (int n = below(3); n > 0; --n) clause(middle());
+    clause(plain_scan ? scan() : read());
+    for (int n = plain_scan ? below(4) / 3 : below(3); n > 0; --n) clause(middle());
     updates(1 + below(2));
-    if (below(3) == 0 && !deleted_) {
+    if (below(plain_scan ? 9 : 3) == 0 && !deleted_) {
       clause(middle());
       updates(1);
     }
@@ -55,6 +56,24 @@ class RandomStatements {
     out_.plain += result;
     out_.apart += result;
     return out_;
+  }
+
+  // Another client's write. Most add to what a scan finds.
+  std::string other_write() {
+    const std::string u = std::to_string(next_unique_++), old = "{u: " + number(50) + "}";
+    const std::string made = "(m:" + pick({"A", "B", "A:B", "C"}) + " {u: " + u + ", k: " + number(7) + ", v: 1})";
+    const std::string to = "-[:" + pick({"R", "S"}) + " {i: " + u + ", w: " + number(5) + "}]->";
+    switch (below(12)) {
+      case 0: return "MATCH (n " + old + ") SET n:" + label();
+      case 1: return "MATCH (n " + old + ") REMOVE n:" + label();
+      case 2: return "MATCH (n " + old + ") SET n." + pick({"k", "v", "x"}) + " = " + number(7);
+      case 3: return "MATCH (n " + pick({old, "{u: " + std::to_string(next_unique_ - 2) + "}"}) + ") DETACH DELETE n";
+      case 4: return "MATCH (n " + old + ") CREATE " + made + to + "(n)";
+      case 5: return "MATCH (n " + old + ") CREATE (n)" + to + made;
+      case 6:
+      case 7: return "CREATE " + made + to + "(:B {u: -" + u + ", k: 1, v: 2})";
+      default: return "CREATE " + made;
+    }
   }
 
  private:
@@ -123,6 +142,13 @@ class RandomStatements {
     const std::string type = pick({":R", ":R", ":S", ""});
     if (below(2) == 0) return "-[" + new_relationship() + type + "]" + pick({"->", "->", "-"});
     return "-[" + type + "]" + pick({"->", "-"});
+  }
+
+  std::string scan() {
+    const std::string a = new_node();
+    if (below(4) != 0) return "MATCH (" + a + pick({"", ":A", ":B"}) + ")" + (below(2) == 0 ? "" : where(a));
+    const std::string over = hop();
+    return "MATCH (" + a + ")" + over + "(" + new_node() + ")";
   }
 
   std::string read() {
@@ -264,7 +290,7 @@ class RandomStatements {
 
   std::mt19937 random_;
   std::vector<std::string> nodes_, relationships_;
-  int names_ = 0;
+  int names_ = 0, next_unique_ = 100;
   bool many_rows_ = false, deleted_ = false;
   Pair out_;
 };
@@ -280,20 +306,24 @@ void add_rows(const char* what, const QueryAnswer& answer, Outcome* out) {
   }
 }
 
-// The rows and the graph after the statement, which is then rolled back. Empty: the statement failed.
+// The statement's rows and the graph after it. Empty: the statement failed.
+Outcome outcome_of(InProcessDatabase& database, const Result<QueryAnswer>& answer) {
+  Outcome out;
+  if (!answer.ok()) return out;
+  add_rows("row", *answer, &out);
+  add_rows("node", *database.run("MATCH (n) RETURN labels(n), properties(n)"), &out);
+  add_rows("relationship",
+           *database.run("MATCH (a)-[r]->(b) RETURN type(r), properties(r), properties(a), properties(b)"), &out);
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+// Runs the statement and rolls it back.
 Outcome outcome(InProcessDatabase& database, const std::string& text, std::string* error) {
   database.begin();
   const auto answer = database.run(text);
-  Outcome out;
-  if (answer.ok()) {
-    add_rows("row", *answer, &out);
-    add_rows("node", *database.run("MATCH (n) RETURN labels(n), properties(n)"), &out);
-    add_rows("relationship",
-             *database.run("MATCH (a)-[r]->(b) RETURN type(r), properties(r), properties(a), properties(b)"), &out);
-    std::sort(out.begin(), out.end());
-  } else {
-    *error = answer.error().message;
-  }
+  if (!answer.ok()) *error = answer.error().message;
+  Outcome out = outcome_of(database, answer);
   database.rollback();
   return out;
 }
@@ -348,6 +378,31 @@ TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
     }
   }
   EXPECT_GT(ran, wanted / 2);
+}
+
+TEST(RandomWrites, ARepairedStatementDoesAsOneThatRanAfterTheOthers) {
+  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000) / 2;
+  int committed = 0;
+  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted; ++n, ++seed) {
+    const auto database = filled_database(seed);
+    RandomStatements random(static_cast<uint32_t>(seed));
+    std::string text = random.next(true).plain, others, error;
+    Outcome serial;
+    const auto answer = database->run_beside(text, [&] {
+      for (int i = 0; i < 3; ++i) {
+        const std::string other = random.other_write();
+        others += other + "\n";
+        EXPECT_TRUE(database->run(other).ok()) << other;
+      }
+      serial = outcome(*database, text, &error);
+    });
+    if (!answer.ok()) continue;  // it would run again
+    ++committed;
+    const Outcome repaired = outcome_of(*database, answer);
+    ASSERT_TRUE(repaired == serial) << "seed " << seed << ": " << text << "\n"
+                                    << others << error << difference(repaired, serial) << difference(serial, repaired);
+  }
+  EXPECT_GT(committed, wanted / 6);
 }
 
 void replace_all(std::string* text, std::string_view from, std::string_view to) {

@@ -86,6 +86,16 @@ struct ImportDirectory {
   std::string path;
 };
 
+// Connects the two runs of a write that is repaired at its commit (ADR 0017). The first run records its reads. The
+// second one follows its changes on the newest version, and handles the phantoms of its leading scan.
+struct Repair {
+  const graph::GraphView* before = nullptr;  // set by the caller for the second run: the version of the first one
+  // Set by the first run.
+  bool needed = false;          // there has to be a second run
+  std::vector<int64_t> counts;  // if there are any, the second run's row of totals replaces the first one's
+  env::Duration statement_time{0};
+};
+
 struct ExecutionOptions {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   env::Duration timeout{0};                      // 0: none
@@ -103,6 +113,7 @@ struct ExecutionOptions {
   ServerInformation* server = nullptr;            // null: there is no server to ask
   const ImportDirectory* imports = nullptr;       // null: LOAD CSV is refused
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write; outlives the execution
+  Repair* repair = nullptr;                       // null: the statement is not repaired; outlives the execution
 };
 
 // Rows in row-major order, with the columns of PreparedQuery::columns().

@@ -102,8 +102,9 @@ env::Duration QueryContext::monotonic() const {
 }
 
 env::Duration QueryContext::statement_time() {
-  if (statement_time_ == env::Duration{0}) statement_time_ = now();
-  return statement_time_;
+  env::Duration& time = options_.repair != nullptr ? options_.repair->statement_time : statement_time_;
+  if (time == env::Duration{0}) time = now();
+  return time;
 }
 
 void QueryContext::check() {

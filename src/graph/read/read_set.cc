@@ -13,6 +13,7 @@ enum TermKind : uint64_t {
   kEntity = 1,
   kProperty,
   kAllProperties,
+  kLabel,
   kLabels,
   kAdjacency,
   kBetween,
@@ -23,6 +24,7 @@ enum TermKind : uint64_t {
   kIndexWhole,   // read: any value; written: some value
   kIndexExists,  // read: some value; written: any value, or the index itself
   kIndexes,
+  kIndexesKept,
   kName,
   kNames,
   kRules,
@@ -120,6 +122,8 @@ void ReadSet::read_labels(NodeId id) {
   if (notes_uses()) uses_.push_back(value_use(t, kLabels, id, false));
 }
 
+void ReadSet::read_label(NodeId id, LabelId label) { terms_.add(entity_term(kLabel, id, label)); }
+
 void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
   if (direction == Direction::kBoth) {
     read_adjacency(id, Direction::kOutgoing, type);
@@ -172,6 +176,7 @@ void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_
 void ReadSet::read_missing_name(NameKind kind, std::string_view name) { terms_.add(name_term(kind, name)); }
 void ReadSet::read_names() { terms_.add(term(kNames, 0)); }
 void ReadSet::read_indexes() { terms_.add(term(kIndexes, 0)); }
+void ReadSet::keep_indexes() { terms_.add(term(kIndexesKept, 0)); }
 void ReadSet::read_system_records() { terms_.add(term(kSystemRecords, 0)); }
 
 void ReadSet::read_rules() {
@@ -186,6 +191,12 @@ void WriteSet::write_property(uint64_t id, bool relationship, PropertyKeyId key)
 }
 
 void WriteSet::write_labels(NodeId id) { terms_.add(entity_term(kLabels, id)); }
+
+void WriteSet::write_label(NodeId id, LabelId label) {
+  terms_.add(entity_term(kLabel, id, label));
+  write_labels(id);
+  write_label_membership(label);
+}
 
 void WriteSet::write_adjacency(NodeId id, Direction direction, TypeId type) {
   terms_.add(adjacency_term(id, direction, type));
@@ -223,6 +234,7 @@ void WriteSet::write_indexes() { terms_.add(term(kIndexes, 0)); }
 
 void WriteSet::write_dropped_index(IndexId index) {
   terms_.add(term(kIndexExists, index));
+  terms_.add(term(kIndexesKept, 0));
   write_indexes();
 }
 

@@ -181,10 +181,7 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   else labels.erase(at);
   writer.set_labels(id, writer.label_set_id(labels));
   remember({.kind = UndoRecord::Kind::kLabels, .token = old, .id = id});
-  if (recording) {
-    terms.write_labels(id);
-    terms.write_label_membership(label);
-  }
+  if (recording) terms.write_label(id, label);
   touch(EntityKind::kNode, id);
   record(add ? ChangeKind::kAddLabel : ChangeKind::kRemoveLabel, [&](ByteWriter& w) {
     w.varint(id);

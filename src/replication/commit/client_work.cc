@@ -194,9 +194,7 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
   if (!transaction.ok()) return done(transaction.error());
   env::Duration begun = clock_.monotonic();
   raft::Term term = (*transaction)->leadership()->term;
-  (*transaction)->user = write->user();
-  Result<ClientWrite::Outcome> outcome = write->run((*transaction)->graph(), false);
-  Status failed = outcome.ok() ? (*transaction)->graph().check_constraints() : Status(outcome.error());
+  const Status failed = (*transaction)->run(write);
   if (!failed.ok() || !(*transaction)->graph().has_changes()) {
     CommitOutcome nothing{(*transaction)->read_position(), {}};
     consensus_.confirm_leadership(term, [done, failed, nothing](Status confirmed) {
@@ -216,10 +214,7 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
                   } else if (quick) {
                     lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write, done)));
                   } else {
-                    done(Error{ErrorCode::kConflict,
-                               fmt::format("the statement ran {} times, and each time others changed data that it had "
-                                           "read; match less, or split it with CALL {{ ... }} IN TRANSACTIONS ({})",
-                                           attempt, result.error().message)});
+                    done(kept_conflicting(result.error().message));
                   }
                 });
 }

@@ -134,9 +134,11 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
                                                 Made* made) {
   std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0);
   if (!ready) return nullptr;
-  recent_writes_->add(std::move(ready->write_set));
-  made->change_sets.push_back(std::move(ready->change_set));
-  made->origins.push_back({job->user, 0});
+  for (LaneJob::Ready::Changes& changes : ready->changes) {
+    recent_writes_->add(std::move(changes.write_set));
+    made->change_sets.push_back(std::move(changes.change_set));
+    made->origins.push_back({job->user, 0});
+  }
   made->ran.push_back(Ran{job, std::nullopt});
   return std::move(ready->fork);
 }

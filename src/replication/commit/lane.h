@@ -35,9 +35,12 @@ class LaneJob {
   // Work that was done on a fork of the current head: the lane seals that fork, alone in its batch, and does not call
   // `run`.
   struct Ready {
+    struct Changes {
+      std::string change_set;
+      graph::WriteSet write_set;
+    };
     std::unique_ptr<storage::Fork> fork;
-    std::string change_set;
-    graph::WriteSet write_set;
+    std::vector<Changes> changes;  // what leads from the head to the fork, in order
   };
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/) {
     return std::nullopt;

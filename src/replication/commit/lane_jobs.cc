@@ -24,14 +24,38 @@ bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
          turn_->take(statement, shown, std::move(uses), transaction_->write_set(), began_) == Turns::Answer::kFree;
 }
 
+Status ForkTransaction::run(std::shared_ptr<ClientWrite> write) {
+  write_ = std::move(write);
+  user = write_->user();
+  GRAFT_TRY(write_->run(*transaction_, ClientWrite::Budget::kNone));
+  return transaction_->check_constraints();
+}
+
+Status ForkTransaction::repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters) const {
+  if (write_ == nullptr) return {};
+  const graph::WriteCounters before = on_head.counters();
+  if (Status repaired = write_->repair(on_head, base_.version); !repaired.ok())
+    return Error{ErrorCode::kConflict, std::move(repaired).error().message};
+  *counters += on_head.counters() - before;
+  return {};
+}
+
 Result<LaneJob::Next> AutocommitJob::run(graph::GraphTransaction& transaction, const Chain::Batch&,
                                          const RecentWrites&) {
-  GRAFT_TRY_ASSIGN(ClientWrite::Outcome outcome, write_->run(transaction, beside_ != nullptr));
+  const auto budget = beside_ != nullptr ? ClientWrite::Budget::kShort : ClientWrite::Budget::kLong;
+  GRAFT_TRY_ASSIGN(ClientWrite::Outcome outcome, write_->run(transaction, budget));
   bool too_large = beside_ != nullptr && transaction.change_bytes() > max_bytes_;
   if (outcome == ClientWrite::Outcome::kDone && !too_large) return Next::kFinish;
-  GRAFT_CHECK(beside_ != nullptr);
+  if (beside_ == nullptr) return kept_conflicting("it takes too long to run while other writes wait");
   beside_();
   return Next::kHandedOn;
+}
+
+Error kept_conflicting(const std::string& last_reason) {
+  return Error{ErrorCode::kConflict,
+               "the statement ran several times, and each time others changed data that it had read; match less, or "
+               "split it with CALL { ... } IN TRANSACTIONS (" +
+                   last_reason + ")"};
 }
 
 Error commit_error(Error error) {
@@ -48,7 +72,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   Status replayed = replay(transaction, recent_writes);
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict || again_ == nullptr) return std::move(replayed).error();
-  Result<ClientWrite::Outcome> outcome = again_->run(transaction, true);
+  Result<ClientWrite::Outcome> outcome = again_->run(transaction, ClientWrite::Budget::kShort);
   if (!outcome.ok()) return std::move(replayed).error();  // the client already saw a different result
   repeated_ = true;
   if (*outcome == ClientWrite::Outcome::kDone) return Next::kFinish;
@@ -56,16 +80,17 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   return Next::kHandedOn;
 }
 
-Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) const {
+Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) {
   GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base()));
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
-  return replayed.ok() ? replayed : Status(commit_error(std::move(replayed).error()));
+  if (!replayed.ok()) return commit_error(std::move(replayed).error());
+  return transaction_->repair(transaction, &written_);
 }
 
-Result<ClientWrite::Outcome> Repetition::run(graph::GraphTransaction& transaction, bool with_budget) {
+Result<ClientWrite::Outcome> Repetition::run(graph::GraphTransaction& transaction, Budget budget) {
   transaction.repeat_ids(ids_);
-  Result<Outcome> outcome = write_->run(transaction, with_budget);
+  Result<Outcome> outcome = write_->run(transaction, budget);
   transaction.repeat_ids(nullptr);
   return outcome;
 }
@@ -75,8 +100,10 @@ std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const 
   if (others_wait && change_set_.size() < kReadyBytes) return std::nullopt;
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
-  graph::WriteSet write_set = transaction_->graph().take_write_set();
-  return Ready{transaction_->graph().release_fork(), std::move(change_set_), std::move(write_set)};
+  Ready ready;
+  ready.changes.push_back({std::move(change_set_), transaction_->graph().take_write_set()});
+  ready.fork = transaction_->graph().release_fork();
+  return ready;
 }
 
 Result<LaneJob::Next> SystemJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {

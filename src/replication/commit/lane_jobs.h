@@ -36,6 +36,11 @@ class ForkTransaction final : public ExplicitTransaction {
   const graph::ReadSet& read_set() const { return *read_set_; }
   const std::shared_ptr<Turn>& turn() const { return turn_; }
 
+  // Runs a write as the whole transaction.
+  Status run(std::shared_ptr<ClientWrite> write);
+  // See ClientWrite::repair. Adds to the counters. kConflict.
+  Status repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters) const;
+
  private:
   const std::shared_ptr<Turn> turn_;  // destroyed last: others resume once the commit is visible
   const uint64_t began_;
@@ -45,16 +50,20 @@ class ForkTransaction final : public ExplicitTransaction {
   Position position_;
   std::shared_ptr<graph::ReadSet> read_set_;
   std::unique_ptr<graph::GraphTransaction> transaction_;
+  std::shared_ptr<ClientWrite> write_;  // null: an explicit transaction
 };
 
 // The client's error when its change set does not fit the head.
 Error commit_error(Error error);
 
+// The client's error when a statement has run too often.
+Error kept_conflicting(const std::string& last_reason);
+
 // A statement in a transaction of its own.
 class AutocommitJob final : public LaneJob {
  public:
-  // beside: takes over a job that exceeds the lane's budget or writes more than max_bytes. Null: neither limit is
-  // enforced.
+  // beside: takes over a job that exceeds the lane's budget or writes more than max_bytes. Null: the job has
+  // the long budget, and fails with kConflict beyond it.
   AutocommitJob(std::shared_ptr<ClientWrite> write, std::function<void()> beside, size_t max_bytes, JobCallback done)
       : write_(std::move(write)), beside_(std::move(beside)), max_bytes_(max_bytes), done_(std::move(done)) {
     user = write_->user();
@@ -76,7 +85,7 @@ class Repetition final : public ClientWrite {
  public:
   Repetition(std::shared_ptr<ClientWrite> write, std::shared_ptr<const graph::GivenIds> ids)
       : write_(std::move(write)), ids_(std::move(ids)) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return write_->cancelled(); }
   std::string user() const override { return write_->user(); }
 
@@ -110,7 +119,7 @@ class CommitJob final : public LaneJob {
   static constexpr size_t kReadyBytes = 64 << 10;
 
  private:
-  Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) const;
+  Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes);
 
   std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;

@@ -40,6 +40,7 @@ class LargeCommit::LastJob final : public LaneJob {
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override {
     LargeCommit& c = *commit_;
+    GRAFT_TRY(c.repaired_);
     GRAFT_TRY(c.check(batch, recent_writes));
     if (c.on_fork_) {  // others write faster than this catches up
       c.around_.worker.post([commit = commit_] { commit->catch_up(); });
@@ -53,8 +54,9 @@ class LargeCommit::LastJob final : public LaneJob {
                c.staged_.bytes);
     const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
     Status replayed = transaction.replay(graph::apply_staged(c.staged_), true);
-    if (replayed.ok()) return Next::kFinish;
-    return commit_error(std::move(replayed).error());
+    if (!replayed.ok()) return commit_error(std::move(replayed).error());
+    GRAFT_TRY(c.transaction_->repair(transaction, &c.counters_));
+    return Next::kFinish;
   }
   void finish(const Result<raft::LogIndex>& result) override { commit_->finish(result); }
 
@@ -70,7 +72,6 @@ LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::uni
       change_set_(std::move(change_set)),
       counters_(std::move(counters)),
       done_(std::move(done)),
-      read_set_(transaction_->read_set()),
       validated_(transaction_->base()),
       targets_(std::move(targets)),
       later_(std::in_place, around_.log, around_.chain, transaction_->base_point()),
@@ -94,6 +95,7 @@ void LargeCommit::start() {
 }
 
 void LargeCommit::prepare() {
+  read_set_ = transaction_->read_set();
   write_set_ = transaction_->graph().take_write_set();
   next_part();
 }
@@ -166,7 +168,7 @@ bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
   return true;
 }
 
-// Lane role. Returns nullopt when too much is left to do for that, or when the parts have to be replayed.
+// Lane role. Returns nullopt when too much is left to do for that, the parts have to be replayed, or the repair fails.
 std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) {
   size_t bytes = 0;
   for (bool more = true; more;) {
@@ -180,11 +182,16 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
     more = !change_sets->empty();
   }
   if (!later_->at_head(batch)) return std::nullopt;  // the chain was closed just now
-  std::unique_ptr<storage::Fork> pages = fork().release_fork();
-  storage::rebase(*pages, batch.head);
+  repaired_ = transaction_->repair(fork(), &counters_);
+  if (!repaired_.ok()) return std::nullopt;
+  LaneJob::Ready ready;
+  ready.changes.push_back({graph::apply_staged(staged_), std::move(write_set_)});
+  if (fork().has_changes()) ready.changes.push_back({fork().take_change_set(), fork().take_write_set()});
+  ready.fork = fork().release_fork();
+  storage::rebase(*ready.fork, batch.head);
   env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is taken as it stands, after {} rounds",
              staged_.bytes, rounds_);
-  return LaneJob::Ready{std::move(pages), graph::apply_staged(staged_), std::move(write_set_)};
+  return ready;
 }
 
 void LargeCommit::finish(const Result<raft::LogIndex>& result) {

@@ -62,7 +62,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   graph::StagedChanges staged_;
   std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;  // until all parts are in the log
-  const graph::WriteCounters counters_;
+  graph::WriteCounters counters_;
   JobCallback done_;
 
   // One role at a time, in the order of the calls above.
@@ -75,7 +75,8 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   int new_forks_left_;
   uint64_t parts_sent_ = 0;
   int rounds_ = 0;
-  bool on_fork_;  // false: the parts have to be replayed
+  bool on_fork_;     // false: the parts have to be replayed
+  Status repaired_;  // an error: the fork is spoilt
 };
 
 }  // namespace graft::replication

@@ -32,10 +32,15 @@ struct ReadVersion {
 class ClientWrite {
  public:
   virtual ~ClientWrite() = default;
-  // kOverBudget: it takes too long for the lane. It is rolled back and runs again beside the lane, without a budget.
+  // kShort: on the lane. kNone: beside it. kLong: on the lane after all, because the runs beside it kept conflicting.
+  enum class Budget { kShort, kLong, kNone };
+  // kOverBudget: it takes too long, and is rolled back. After Budget::kShort it runs again beside the lane.
   enum class Outcome { kDone, kOverBudget };
   // An error: the statement failed; the caller rolls back its effects.
-  virtual Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) = 0;
+  virtual Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) = 0;
+  // Lane role. Completes a run beside the lane for the phantoms that its read set has left out (ADR 0017). transaction:
+  // the head with the changes of that run. before: the version that it ran on. After an error it is run again.
+  virtual Status repair(graph::GraphTransaction& /*transaction*/, const storage::VersionRef& /*before*/) { return {}; }
   // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
   // and the constraint is dropped. Any thread.
   virtual bool cancelled() const { return false; }

@@ -144,8 +144,8 @@ TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
 class CancelledWork final : public ClientWrite {
  public:
   explicit CancelledWork(std::shared_ptr<ClientWrite> work) : work_(std::move(work)) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override {
-    return work_->run(transaction, with_budget);
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+    return work_->run(transaction, budget);
   }
   bool cancelled() const override { return true; }
 

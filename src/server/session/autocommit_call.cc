@@ -22,7 +22,7 @@ class BulkChangeStep final : public replication::ClientWrite {
   BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting)
       : change_(std::move(change)), from_(from), setting_(std::move(setting)) {}
   std::string user() const override { return setting_.user; }
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool) override {
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     const graph::ActingFor acting(transaction, setting_.limits());
     GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
     return Outcome::kDone;
@@ -42,7 +42,7 @@ class BulkChangeCleanup final : public replication::ClientWrite {
   BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, std::string user)
       : change_(std::move(change)), user_(std::move(user)) {}
   std::string user() const override { return user_; }
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool) override {
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     GRAFT_TRY(cypher::give_up_bulk_change(*change_, transaction));
     return Outcome::kDone;
   }

@@ -261,7 +261,8 @@ void ClientTransaction::renew(std::shared_ptr<Step> step) {
 Result<bool> ClientTransaction::run_renewed(Step& step, std::unique_ptr<replication::ExplicitTransaction> writer) {
   step.in_turn = true;
   writer->graph().repeat_ids(graph_->writer->graph().given_ids());  // its client may know them
-  if (!history_->run(writer->graph(), false).ok()) return true;     // continue as is; the commit decides
+  if (!history_->run(writer->graph(), TransactionHistory::Budget::kNone).ok())
+    return true;  // continue as is; the commit decides
   writer->take_turn({}, false);
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(writer);

@@ -1,11 +1,18 @@
 #include "server/session/lane_statement.h"
 
+#include <absl/cleanup/cleanup.h>
+
 namespace graft::server {
 namespace {
 
 // How long a statement may run on the lane before it is moved off it.
 constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
 constexpr size_t kLaneRows = 10000;
+// When it has come back to the lane, after less than a second beside it.
+constexpr env::Duration kLongLaneTime = std::chrono::milliseconds(1500);
+// A repair holds up other writes once, and saves a run of seconds.
+constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
+constexpr size_t kRepairBytes = 2 << 20;
 constexpr size_t kRowsPerStep = 1024;
 
 }  // namespace
@@ -18,56 +25,81 @@ LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
       catalog_version_(catalog_version),
       rows_(setting_->services->limits.memory_pool) {}
 
-Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, bool with_budget) {
-  transaction.limit_indexed_text(with_budget);
-  Result<Outcome> outcome = with_memory_errors([&] { return run_now(transaction, with_budget); });
-  transaction.limit_indexed_text(false);
-  return outcome;
+Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
+  return with_memory_errors([&] { return run_now(transaction, budget); });
 }
 
-Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction,
-                                                                 bool with_budget) {
+Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction, Budget budget) {
   rows_.clear();
   profile_.reset();
+  repair_ = {};
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
-  const graph::GraphView& view = transaction.view();
+  const bool brief = budget == Budget::kShort;
   // Names and indexes may have been added since the statement was planned.
-  if (const uint64_t now = view.catalog().version(); now != catalog_version_) {
-    if (with_budget && prepared_->running_time().is_slow_to_plan()) return Outcome::kOverBudget;
-    GRAFT_TRY_ASSIGN(prepared_, prepare(*setting_, *statement_, view));
+  if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
+    if (brief && prepared_->running_time().is_slow_to_plan()) return Outcome::kOverBudget;
+    GRAFT_TRY_ASSIGN(prepared_, prepare(*setting_, *statement_, transaction.view()));
     catalog_version_ = now;
   }
-  if (with_budget && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
+  if (brief && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
     return Outcome::kOverBudget;
   const env::Duration begun = setting_->services->clock.monotonic();
-  cypher::ExecutionOptions options = execution_options(*setting_, *statement_, view, &transaction);
-  const bool shortened = with_budget && (options.timeout == env::Duration(0) || options.timeout > kLaneTime);
-  if (shortened) {
-    options.timeout = kLaneTime;
-    options.timeout_code = ErrorCode::kTimeout;
-  }
-  options.brief = with_budget;
-  const std::shared_ptr<cypher::Execution> execution =
-      setting_->services->engine.start(prepared_, view, &transaction, std::move(options));
-  statement_->canceller->attach(execution);
-  Result<Outcome> outcome = execute(*execution, transaction, with_budget);
-  statement_->canceller->detach();
-  if (shortened && !outcome.ok() && outcome.error().code == ErrorCode::kTimeout) outcome = Outcome::kOverBudget;
-  if (outcome.ok())
-    prepared_->running_time().note_write(*outcome == Outcome::kOverBudget ||
-                                         setting_->services->clock.monotonic() - begun > kLaneTime);
+  Limits limits;
+  if (brief) limits = {.time = kLaneTime, .brief = true, .rows = kLaneRows};
+  if (budget == Budget::kLong) limits.time = kLongLaneTime;
+  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kNone ? &repair_ : nullptr));
+  prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
+                                       setting_->services->clock.monotonic() - begun > kLaneTime);
   return outcome;
 }
 
-Result<replication::ClientWrite::Outcome> LaneStatement::execute(cypher::Execution& execution,
-                                                                 graph::GraphTransaction& transaction,
-                                                                 bool with_budget) {
+Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) {
+  if (!repair_.needed) return {};
+  const graph::GraphView earlier(before);
+  repair_.before = &earlier;
+  if (!repair_.counts.empty()) rows_.clear();
+  const graph::ActingFor acting(transaction, setting_->limits());
+  const Limits limits{.time = kRepairTime, .brief = true, .change_bytes = kRepairBytes};
+  const Result<Outcome> outcome = with_memory_errors([&] { return execute(transaction, limits, &repair_); });
+  repair_ = {};
+  if (outcome.ok() && *outcome == Outcome::kDone) return {};
+  if (!outcome.ok() && outcome.error().code != ErrorCode::kTransactionTooLarge) return outcome.error();
+  return Error{ErrorCode::kConflict, "others have added too much of what it matches"};
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTransaction& transaction,
+                                                                 const Limits& limits, cypher::Repair* repair) {
+  cypher::ExecutionOptions options = execution_options(*setting_, *statement_, transaction.view(), &transaction);
+  const bool shortened =
+      limits.time != env::Duration(0) && (options.timeout == env::Duration(0) || options.timeout > limits.time);
+  if (shortened) {
+    options.timeout = limits.time;
+    options.timeout_code = ErrorCode::kTimeout;
+  }
+  if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
+  options.brief = limits.brief;
+  options.repair = repair;
+  const std::shared_ptr<cypher::Execution> execution =
+      setting_->services->engine.start(prepared_, transaction.view(), &transaction, std::move(options));
+  statement_->canceller->attach(execution);
+  transaction.limit_indexed_text(limits.brief);
+  const absl::Cleanup over = [&] {
+    transaction.limit_indexed_text(false);
+    statement_->canceller->detach();
+  };
+  Result<Outcome> outcome = drain(*execution, transaction, limits.rows);
+  if (shortened && !outcome.ok() && outcome.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
+  return outcome;
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::drain(cypher::Execution& execution,
+                                                               graph::GraphTransaction& transaction, size_t max_rows) {
   bool done = false;
   while (!done) {
     GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
     GRAFT_TRY(execution.run_within([&] { return rows_.append(batch, setting_->format, transaction.view()); }));
-    if (with_budget && rows_.rows() > kLaneRows) return Outcome::kOverBudget;
+    if (rows_.rows() > max_rows) return Outcome::kOverBudget;
     if (rows_.bytes() > kMaxKeptBytes) return too_many_rows();
   }
   if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();

@@ -16,7 +16,8 @@ class LaneStatement final : public replication::ClientWrite {
   LaneStatement(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<const Statement> statement,
                 Prepared prepared, uint64_t catalog_version);
 
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
+  Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
   std::string user() const override { return setting_->user; }
 
@@ -25,13 +26,22 @@ class LaneStatement final : public replication::ClientWrite {
   std::optional<cypher::PlanDescription> take_profile() { return std::move(profile_); }
 
  private:
-  Result<Outcome> run_now(graph::GraphTransaction& transaction, bool with_budget);
-  Result<Outcome> execute(cypher::Execution& execution, graph::GraphTransaction& transaction, bool with_budget);
+  struct Limits {
+    env::Duration time{0};    // 0: only the statement's own
+    bool brief = false;       // no long library calls, and little text for full-text indexes
+    size_t rows = SIZE_MAX;   // returned
+    size_t change_bytes = 0;  // added to the transaction; 0: only the server's limit
+  };
+
+  Result<Outcome> run_now(graph::GraphTransaction& transaction, Budget budget);
+  Result<Outcome> execute(graph::GraphTransaction& transaction, const Limits& limits, cypher::Repair* repair);
+  Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, size_t max_rows);
 
   std::shared_ptr<const StatementSetting> setting_;
   std::shared_ptr<const Statement> statement_;
   Prepared prepared_;
   uint64_t catalog_version_;
+  cypher::Repair repair_;  // of the last run
   RecordBuffer rows_;
   std::optional<cypher::PlanDescription> profile_;
 };

@@ -36,8 +36,8 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   }
 }
 
-Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction,
-                                                                  bool with_budget) {
+Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
+  const bool with_budget = budget == Budget::kShort;  // else it has a limit of its own
   if (with_budget && took_ > kTooLongForLane) return Outcome::kOverBudget;
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? kTimeOnLane : 2 * kLongest;
   cypher::MemoryShare held(setting_.services->limits.memory_pool);

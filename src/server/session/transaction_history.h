@@ -26,7 +26,7 @@ class TransactionHistory final : public replication::ClientWrite {
   uint64_t memory_bytes() const { return share_.bytes(); }
 
   // kConflict: the replies differ from those of the first run.
-  Result<Outcome> run(graph::GraphTransaction& transaction, bool with_budget) override;
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   std::string user() const override { return setting_.user; }
 
  private:
