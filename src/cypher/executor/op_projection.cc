@@ -13,6 +13,7 @@ class Projection final : public Operator {
   Projection(Executor& executor, const PlanNode& plan) : Operator(executor, plan), portions_(context()) {
     for (const SlotExpr& item : static_cast<const PlanProjection&>(plan).items) {
       items_.emplace_back(item.slot, compile_expression(item.expression));
+      if (!context().options().brief) note_properties(item.expression);  // brief runs expect no disk waits
     }
   }
 
@@ -28,6 +29,7 @@ class Projection final : public Operator {
       if (batch_ == nullptr) return nullptr;
       given_ = 0;
       all_.clear();
+      if (properties_.size() > 1) prefetch(std::exchange(properties_, {}));
     }
     Batch* batch = batch_;
     const size_t rows = all_.empty() ? batch->count() : all_.size();
@@ -37,6 +39,28 @@ class Projection final : public Operator {
     });
     if (given_ == rows) batch_ = nullptr;
     return batch;
+  }
+
+  void note_properties(const Expr* e) {
+    if (e == nullptr || properties_.size() == kMaxPrefetched) return;
+    if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable) return properties_.push_back(e);
+    for (const Expr* child : e->children) note_properties(child);
+  }
+
+  // A point query then waits for the disk once, and not once for each property. Later batches read many values of a
+  // property together anyway.
+  void prefetch(const std::vector<const Expr*>& properties) const {
+    const graph::GraphView& view = context().view();
+    for (const Expr* property : properties) {
+      const Column& column = batch_->column(property->children[0]->slot);
+      const bool nodes = column.form() == Column::Form::kNodes;
+      const auto key = view.planning_catalog().property_key(property->name);
+      if (!key || (!nodes && column.form() != Column::Form::kRelationships)) continue;
+      std::vector<uint64_t> ids;
+      for (uint32_t row : batch_->rows().first(std::min<size_t>(batch_->count(), kMaxPrefetched)))
+        ids.push_back(nodes ? column.node(row) : column.relationship(row));
+      view.prefetch_property(nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship, ids, *key);
+    }
   }
 
   void choose(Batch* batch, size_t first, size_t count) {
@@ -65,7 +89,10 @@ class Projection final : public Operator {
     }
   }
 
+  static constexpr size_t kMaxPrefetched = 16;  // properties, and rows
+
   std::vector<std::pair<Slot, EvaluatorPtr>> items_;
+  std::vector<const Expr*> properties_;  // variable.key, until they are prefetched
   std::vector<Value> values_;
   Portions portions_;
   Batch* batch_ = nullptr;     // partly returned

@@ -49,6 +49,7 @@ class ColumnReader {
   void prefetch(std::span<const uint64_t> ids) const;
 
  private:
+  void prefetch_long_values(std::span<const uint64_t> ids) const;
   const ColumnHeader* load(uint64_t id);
   Value variable_value(uint32_t slot, uint64_t id) const;
   Value exception_value(uint32_t slot, uint64_t id) const;

@@ -32,13 +32,24 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
   const uint64_t* entries[kPrefetchIds];
   size_t count = 0;
   storage::PageNo last = page_no_;
-  for (uint64_t id : ids.first(std::min(ids.size(), kPrefetchIds))) {
+  ids = ids.first(std::min(ids.size(), kPrefetchIds));
+  for (uint64_t id : ids) {
     const storage::PageNo no = column_page(id);
     if (no == last || id > kMaxEntityId) continue;
     entries[count++] = columns_.entry(no);
     last = no;
   }
   for (size_t i = 0; i < count; ++i) columns_.fetch(entries[i]);
+  prefetch_long_values(ids);
+}
+
+// Each is a page of its own. Those of consecutive ids lie together, and are read ahead.
+void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
+  const storage::TableReader long_values = reader_.table(long_table_);
+  if (long_values.empty()) return;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (i == 0 || ids[i] - ids[i - 1] > 1) long_values.fetch(long_values.entry(ids[i]));
+  }
 }
 
 bool ColumnReader::has(uint64_t id) {

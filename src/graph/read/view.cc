@@ -200,6 +200,10 @@ void GraphView::relationship_property_batch(std::span<const RelationshipId> ids,
   }
 }
 
+void GraphView::prefetch_property(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const {
+  if (key < kMaxPropertyKeys) ColumnReader(reader_, meta_->generation, kind, key).prefetch(ids);
+}
+
 bool GraphView::value_range(uint64_t id, EntityKind kind, PropertyKeyId key, Value* minimum, Value* maximum) const {
   if (read_set_ != nullptr || restriction_ != nullptr || id > kMaxEntityId || key >= kMaxPropertyKeys) return false;
   const ColumnHeader* h = column_header(reader_, meta_->generation, kind, key, column_page(id));

@@ -159,6 +159,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // One key of many nodes: columns are looked up once per block. out.size() == ids.size(); kNoId yields null.
   void node_property_batch(std::span<const NodeId> ids, PropertyKeyId key, std::span<Value> out) const;
   void relationship_property_batch(std::span<const RelationshipId> ids, PropertyKeyId key, std::span<Value> out) const;
+  // Asks the disk for one key of the first few dozen entities, without waiting. Not recorded in the read set.
+  void prefetch_property(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
   std::unique_ptr<NodeCursor> scan_nodes() const;
   std::unique_ptr<NodeCursor> scan_nodes(LabelId label) const;
