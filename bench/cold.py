@@ -14,7 +14,7 @@ from concurrent.futures import ProcessPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/cluster"), str(ROOT / "tests/drivers")]
-from bolt import Bolt  # noqa: E402
+from bolt import PULL, RUN, Bolt, framed  # noqa: E402
 from harness import AUTH, Server, wait_for  # noqa: E402
 
 NODES, CLIENTS, SECONDS = 1_500_000, 8, 4
@@ -55,8 +55,21 @@ def read_disk(path):
 
 
 def query(address, statement, pause=0.0):
+    """Neither encodes nor decodes: in Python that would take half of the processors from the server."""
+    place = b"the id.."
+    request = framed(RUN, statement, {"id": int.from_bytes(place)}, {"mode": "r"}) + framed(PULL, {"n": -1})
+
+    def ask():
+        bolt.socket.sendall(request.replace(place, random.randrange(NODES).to_bytes(len(place))))
+        answer = b""
+        while not (b"bookmark" in answer and answer.endswith(b"\0\0")):
+            answer += (more := bolt.socket.recv(4096))
+            assert more and b"Neo." not in answer, answer
+
     with Bolt(address, (5, 8), AUTH) as bolt:
-        return timed(lambda: bolt.run(statement, {"id": random.randrange(NODES)}, {"mode": "r"}), pause)
+        assert bolt.run(statement, {"id": 1})[0]
+        bolt.socket.settimeout(None)
+        return timed(ask, pause)
 
 
 def disk_reads(path):
@@ -65,6 +78,7 @@ def disk_reads(path):
 
 
 def measure(server, pages, pool, cgroup):
+    possible = sum(map(len, pool.map(read_disk, [pages] * CLIENTS)))
     with open(pages) as file:
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
     server.start()
@@ -74,10 +88,11 @@ def measure(server, pages, pool, cgroup):
     before = disk_reads(pages)
     bystander = pool.submit(query, server.address, "RETURN 1", 0.005)
     took = sum(pool.map(query, [server.address] * CLIENTS, [READ] * CLIENTS), [])
+    reads = disk_reads(pages) - before
     others = sorted(bystander.result())
     print(
         f"{cgroup or 'cold'}: {len(took) / SECONDS:.0f} answers/s, slowest {max(took) * 1000:.0f} ms, "
-        f"{(disk_reads(pages) - before) / SECONDS:.0f} disk reads/s, "
+        f"{reads / SECONDS:.0f} disk reads/s ({reads / possible:.0%} of {possible / SECONDS:.0f}), "
         f"p99 of RETURN 1 {others[len(others) * 99 // 100] * 1000:.1f} ms, heap {heap_mb(server)} MB"
     )
     server.stop()
@@ -90,8 +105,7 @@ def main():
         print(f"heap after loading: {heap_mb(server)} MB")
         server.stop(120)
         pages = next(server.directory.glob("data/store/*/pages.graft"))
-        reads = sum(map(len, pool.map(read_disk, [pages] * CLIENTS)))
-        print(f"page file {pages.stat().st_size >> 20} MB; the disk gives {reads / SECONDS:.0f} random reads/s")
+        print(f"page file {pages.stat().st_size >> 20} MB")
         for cgroup in [None, *sys.argv[1:]]:
             measure(server, pages, pool, cgroup)
 

@@ -62,6 +62,13 @@ def pack(value):
     return bytes([0xB0 | len(value.fields), value.tag]) + b"".join(map(pack, value.fields))
 
 
+def framed(tag, *fields):
+    """A message as it is sent."""
+    message = pack(Structure(tag, list(fields)))
+    chunks = [message[i : i + 0xFFFF] for i in range(0, len(message), 0xFFFF)]
+    return b"".join(struct.pack(">H", len(c)) + c for c in chunks) + b"\0\0"
+
+
 class Reader:
     def __init__(self, data):
         self.data, self.at = data, 0
@@ -164,9 +171,7 @@ class Bolt:
         return data
 
     def send(self, tag, *fields):
-        message = pack(Structure(tag, list(fields)))
-        chunks = [message[i : i + 0xFFFF] for i in range(0, len(message), 0xFFFF)]
-        self.socket.sendall(b"".join(struct.pack(">H", len(c)) + c for c in chunks) + b"\0\0")
+        self.socket.sendall(framed(tag, *fields))
 
     def receive(self):
         message = b""
