@@ -1,7 +1,8 @@
 #pragma once
 
-// Counts the steps of long loops that know nothing of statements: comparing, hashing and encoding nested values. Such a
-// value may share its parts: 60 levels of [s, s] are 60 small lists in memory, but 2^60 elements to traverse.
+// Counts the steps of long loops that know nothing of a statement's limits: planning it, and comparing, hashing and
+// encoding nested values. Such a value may share its parts: 60 levels of [s, s] are 60 small lists in memory, but 2^60
+// elements to traverse.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,12 +24,13 @@ class WorkMeter {
   class Scope {
    public:
     Scope(Check check, void* owner)
-        : check_(std::exchange(WorkMeter::check_, check)), owner_(std::exchange(WorkMeter::owner_, owner)) {
-      left_ = kStepsPerCheck;
-    }
+        : check_(std::exchange(WorkMeter::check_, check)),
+          owner_(std::exchange(WorkMeter::owner_, owner)),
+          left_(std::exchange(WorkMeter::left_, kStepsPerCheck)) {}
     ~Scope() {
       WorkMeter::check_ = check_;
       WorkMeter::owner_ = owner_;
+      WorkMeter::left_ = left_;
     }
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
@@ -36,6 +38,7 @@ class WorkMeter {
    private:
     Check check_;  // the enclosing one
     void* owner_;
+    int64_t left_;
   };
 
  private:

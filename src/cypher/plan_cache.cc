@@ -20,20 +20,21 @@ std::shared_ptr<const PreparedQuery> PlanCache::find(std::string_view text, cons
 }
 
 void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query) {
-  if (text.size() > kMaxTextBytes) return;
+  if (text.size() > kMaxTextBytes || query->memory_bytes() > kMaxPlanBytes) return;
+  std::list<Entry> removed;
   MutexLock lock(mutex_);
-  if (auto found = by_key_.find(Key(text, basis.access)); found != by_key_.end()) {
-    auto entry = found->second;
-    by_key_.erase(found);
-    entries_.erase(entry);
-  }
+  if (auto found = by_key_.find(Key(text, basis.access)); found != by_key_.end()) remove(found->second, &removed);
   entries_.push_front({std::string(text), basis, std::move(query)});
+  bytes_ += entries_.front().query->memory_bytes();
   by_key_.emplace(Key(entries_.front().text, basis.access), entries_.begin());
   GRAFT_CHECK(entries_.size() == by_key_.size());
-  if (entries_.size() > kMaxPlans) {
-    by_key_.erase(Key(entries_.back().text, entries_.back().basis.access));
-    entries_.pop_back();
-  }
+  while (entries_.size() > kMaxPlans || bytes_ > kMaxBytes) remove(std::prev(entries_.end()), &removed);
+}
+
+void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
+  by_key_.erase(Key(entry->text, entry->basis.access));
+  bytes_ -= entry->query->memory_bytes();
+  removed->splice(removed->end(), entries_, entry);
 }
 
 }  // namespace graft::cypher

@@ -28,6 +28,7 @@ class PlanCache {
  public:
   static constexpr size_t kMaxPlans = 2'000;
   static constexpr size_t kMaxTextBytes = 64 << 10;  // longer statements are not kept
+  static constexpr uint64_t kMaxBytes = 128 << 20, kMaxPlanBytes = kMaxBytes / 8;
 
   std::shared_ptr<const PreparedQuery> find(std::string_view text, const PlanBasis& now);
   void put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query);
@@ -39,7 +40,11 @@ class PlanCache {
     PlanBasis basis;
     std::shared_ptr<const PreparedQuery> query;
   };
+  // Moves the entry to *removed, so that it is freed outside the lock.
+  void remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
   Mutex mutex_;
+  uint64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::list<Entry> entries_ ABSL_GUARDED_BY(mutex_);  // most recently used first
   absl::flat_hash_map<Key, std::list<Entry>::iterator> by_key_ ABSL_GUARDED_BY(mutex_);
 };

@@ -10,6 +10,7 @@
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
+#include "env/heap.h"
 #include "graph/read/read_access.h"
 
 namespace graft::cypher {
@@ -82,11 +83,12 @@ bool has_transaction_apply(const PlanNode* node) {
 class Prepared final : public PreparedQuery {
  public:
   Prepared(PlannedStatement planned, std::vector<Notification> notifications, QueryMode mode,
-           const PlanProcedureCall* server_side, bool restricted)
+           const PlanProcedureCall* server_side, bool restricted, uint64_t bytes)
       : planned_(std::move(planned)),
         notifications_(std::move(notifications)),
         mode_(mode),
         server_side_(server_side),
+        bytes_(bytes),
         restricted_(restricted),
         in_batches_(has_transaction_apply(planned_.plan->root)),
         asks_server_(asks_server_only(*planned_.plan)),
@@ -102,6 +104,7 @@ class Prepared final : public PreparedQuery {
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
   PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }
+  uint64_t memory_bytes() const override { return bytes_; }
 
   bool commits_in_batches() const override { return in_batches_; }
   bool asks_server() const override { return asks_server_; }
@@ -117,6 +120,7 @@ class Prepared final : public PreparedQuery {
   std::vector<Notification> notifications_;
   QueryMode mode_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
+  uint64_t bytes_;
   bool restricted_, in_batches_, asks_server_;
   Administration administration_;
   std::vector<std::string> columns_;
@@ -139,15 +143,19 @@ class Engine final : public QueryEngine {
       : procedures_(std::move(procedures)), options_(options) {}
 
   std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
-                                                                         const graph::GraphView& view) override {
+                                                                         const graph::GraphView& view,
+                                                                         Planning* limits) override {
     if (auto cached = find_prepared(text, view)) return cached;
     try {
-      std::shared_ptr<const PreparedQuery> query = make(text, view);
+      std::shared_ptr<const PreparedQuery> query =
+          limits == nullptr ? make(text, view) : limits->run([&] { return make(text, view); });
       made_.fetch_add(1, std::memory_order_relaxed);
       if (!query->administers()) cache_.put(text, basis_of(view), query);  // there may be a password in it
       return query;
     } catch (QueryError& error) {
       return with_picture(std::move(error), text);
+    } catch (Planning::Ended& ended) {
+      return std::move(ended.why);
     }
   }
 
@@ -193,6 +201,7 @@ class Engine final : public QueryEngine {
   }
 
   std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view) const {
+    const int64_t heap_before = env::thread_heap_bytes();
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get());
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
@@ -209,8 +218,9 @@ class Engine final : public QueryEngine {
                            server_side->procedure->signature,
                        {}};
     }
+    const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
     return std::make_shared<Prepared>(std::move(planned), std::move(notifications), statement.mode, server_side,
-                                      view.access() != nullptr);
+                                      view.access() != nullptr, bytes);
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;

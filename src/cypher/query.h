@@ -15,6 +15,7 @@
 #include "cypher/functions/temporal_text.h"
 #include "cypher/functions/temporal_zone.h"
 #include "cypher/plan/planner_options.h"
+#include "cypher/planning.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/search/vector_index.h"
@@ -42,16 +43,11 @@ class RunningTime {
                        std::memory_order_relaxed);
   }
   bool writes_too_long() const { return long_writes_.load(std::memory_order_relaxed) == 2; }
-  void note_planning(env::Duration elapsed) const {
-    if (elapsed > std::chrono::milliseconds(20)) slow_to_plan_.store(true, std::memory_order_relaxed);
-  }
-  bool is_slow_to_plan() const { return slow_to_plan_.load(std::memory_order_relaxed); }
 
  private:
   static constexpr int64_t kShort = 100'000, kMaxNoted = 500'000;  // ns
   mutable std::atomic<int64_t> typical_{-1};                       // -1: never run
   mutable std::atomic<int> long_writes_{0};
-  mutable std::atomic<bool> slow_to_plan_{false};
 };
 
 // A parsed, checked and planned statement. Immutable, shared through the plan cache, thread-safe.
@@ -69,6 +65,7 @@ class PreparedQuery {
   virtual bool changes_own_password() const { return false; }
   virtual const std::vector<Notification>& notifications() const = 0;
   virtual PlanDescription plan() const = 0;  // with estimates
+  virtual uint64_t memory_bytes() const { return 0; }
   const RunningTime& running_time() const { return running_time_; }
 
  private:
@@ -82,9 +79,10 @@ class QueryEngine {
                                              PlannerOptions options = {});
   virtual ~QueryEngine() = default;
 
-  // Parses, analyses and plans, or returns the cached plan for this text and catalog version.
+  // Parses, analyses and plans, or returns the cached plan for this text and catalog version. limits: null for none.
   virtual std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
-                                                                                 const graph::GraphView& view) = 0;
+                                                                                 const graph::GraphView& view,
+                                                                                 Planning* limits = nullptr) = 0;
   // The cached plan, or null; takes next to no time.
   virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
   // How often the cache had the plan, and how often one was made. Any thread.

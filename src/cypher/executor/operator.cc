@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/work_meter.h"
 #include "cypher/executor/executor.h"
 
 namespace graft::cypher {
@@ -67,6 +68,7 @@ std::vector<Slot> Operator::slots_but(std::initializer_list<Slot> own) const {
 std::vector<Slot> Operator::slots_but(const std::vector<Slot>& own) const {
   std::vector<Slot> slots;
   for (Slot slot : plan_node_.available) {
+    WorkMeter::steps(own.size());
     if (std::find(own.begin(), own.end(), slot) == own.end()) slots.push_back(slot);
   }
   return slots;

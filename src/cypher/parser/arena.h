@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/work_meter.h"
+
 namespace graft::cypher {
 
 class Arena {
@@ -19,12 +21,14 @@ class Arena {
 
   template <class T, class... Args>
   T* make(Args&&... args) {
+    WorkMeter::steps(kStepsPerNode);
     T* p = new T(std::forward<Args>(args)...);
     owned_.emplace_back(p, [](void* q) { delete static_cast<T*>(q); });
     return p;
   }
 
  private:
+  static constexpr size_t kStepsPerNode = 16;
   std::vector<std::pair<void*, void (*)(void*)>> owned_;
 };
 

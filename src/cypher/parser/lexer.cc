@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/utf8.h"
+#include "base/work_meter.h"
 
 namespace graft::cypher {
 namespace {
@@ -28,6 +29,7 @@ class Lexer {
       token.end_offset = at_.offset;
       token.end_byte = static_cast<uint32_t>(byte_);
       token.raw = text_.substr(token.begin_byte, byte_ - token.begin_byte);
+      WorkMeter::steps(token.raw.size());
       pair_brackets(&out, token);
       out.push_back(std::move(token));
       if (end) return out;

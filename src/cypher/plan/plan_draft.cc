@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "base/work_meter.h"
 
 namespace graft::cypher {
 namespace {
@@ -50,6 +51,7 @@ std::vector<Token> PlanDraft::type_tokens(const std::vector<std::string>& names)
 }
 
 void PlanDraft::add(PlanNode* n) {
+  WorkMeter::steps(n->available.size());
   GRAFT_CHECK(n->available.empty() ||
               (*std::min_element(n->available.begin(), n->available.end()) >= 0 &&
                *std::max_element(n->available.begin(), n->available.end()) < static_cast<Slot>(plan_->slots.size())));

@@ -1,4 +1,5 @@
 #include "cypher/plan/slots_of.h"
+#include "base/work_meter.h"
 
 namespace graft::cypher {
 namespace {
@@ -76,6 +77,7 @@ void collect_clause(const Clause* clause, SlotSet* out) {
 }  // namespace
 
 void collect_slots(const Expr* e, SlotSet* out) {
+  WorkMeter::steps(1);
   if (!e) return;
   if (e->kind == ExprKind::kVariable) out->insert(e->slot);
   for (const Expr* child : e->children) collect_slots(child, out);

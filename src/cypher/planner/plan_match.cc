@@ -1,4 +1,5 @@
 #include "base/check.h"
+#include "base/work_meter.h"
 #include "cypher/planner/match_builder.h"
 
 #include <algorithm>
@@ -23,6 +24,7 @@ std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<b
   for (size_t i = 0; i < g.edges.size(); ++i) {
     const GraphEdge& other = g.edges[i];
     if (!done[i] || !other.unique || static_cast<int>(i) == edge) continue;
+    WorkMeter::steps(1 + e.types.size() * other.types.size());
     const bool both_typed = !e.types.empty() && !other.types.empty();
     const bool disjoint = both_typed && std::none_of(e.types.begin(), e.types.end(), [&](const std::string& t) {
                             return std::find(other.types.begin(), other.types.end(), t) != other.types.end();
@@ -500,6 +502,7 @@ void MatchBuilder::emit_paths(QueryGraph* g, PlanStream* s) {
 // ---- Filters ------------------------------------------------------------------------------------------------------
 
 void MatchBuilder::filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all) {
+  WorkMeter::steps(g->predicates.size());
   std::vector<Expr*> ready;
   for (size_t i = 0; i < g->predicates.size(); ++i) {
     if ((*done)[i]) continue;

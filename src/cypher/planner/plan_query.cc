@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -67,6 +68,7 @@ PlanStream PlanBuilder::union_query(const Query& q, const PlanStream& outer, con
     std::vector<Slot> slots;  // in the order of the first part's columns
     const Clause* last = q.parts[i]->clauses.back();
     for (const std::string& column : q.columns) {
+      WorkMeter::steps(q.columns.size());
       for (const ProjectionItem& item : static_cast<const ProjectionClause*>(last)->items) {
         if (item.name == column) slots.push_back(item.slot);
       }
@@ -108,6 +110,7 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
 }
 
 void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
+  WorkMeter::steps(s->bound.size());
   switch (c.kind) {
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "cypher/plan_cache.h"
 #include "cypher/test_database.h"
 
 namespace graft::cypher {
@@ -173,6 +174,26 @@ TEST_F(PlannerTest, WrittenPatternsSeeWhatIsBefore) {
   EXPECT_TRUE(error("MERGE (a {x: 1})-[:T]->(b {y: a.x})").starts_with("Variable `a` not defined"));
   EXPECT_TRUE(error("CREATE (a:A {x: 'B'})-[:T]->(b:$(a.x))").starts_with("Variable `a` not defined"));
   EXPECT_EQ(error("CREATE (a:A {x: 'B'}) CREATE (b:$(a.x))"), "no error");
+}
+
+TEST(PlanCacheTest, IsBoundedInBytes) {
+  struct LargePlan final : PreparedQuery {
+    const std::vector<std::string>& columns() const override { return names; }
+    QueryMode mode() const override { return {}; }
+    QueryType type() const override { return {}; }
+    bool is_server_call() const override { return false; }
+    bool expects_large_write() const override { return false; }
+    const std::vector<Notification>& notifications() const override { return notes; }
+    PlanDescription plan() const override { return {}; }
+    uint64_t memory_bytes() const override { return PlanCache::kMaxPlanBytes; }
+    std::vector<std::string> names;
+    std::vector<Notification> notes;
+  };
+  PlanCache cache;
+  for (uint64_t i = 0; i <= PlanCache::kMaxBytes / PlanCache::kMaxPlanBytes; ++i)
+    cache.put(std::to_string(i), {}, std::make_shared<LargePlan>());
+  EXPECT_EQ(cache.find("0", {}), nullptr);
+  EXPECT_NE(cache.find("1", {}), nullptr);
 }
 
 }  // namespace

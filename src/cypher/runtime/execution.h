@@ -124,16 +124,21 @@ struct RowBatch {
   size_t zero_column_rows = 0;
 };
 
-// A running statement. Used by one thread at a time. Works on a view (read) or a transaction (write).
-class Execution {
+// Work on a statement, as other threads see it. Thread-safe.
+class Cancellable {
  public:
-  virtual ~Execution() = default;
+  virtual ~Cancellable() = default;
+  // The work fails within 100 ms, with kCancelled or, ended by an administrator, kTransactionTerminated.
+  virtual void cancel(ErrorCode why = ErrorCode::kCancelled) = 0;
+  virtual uint64_t memory_bytes() const { return 0; }
+};
+
+// A running statement. Used by one thread at a time. Works on a view (read) or a transaction (write).
+class Execution : public Cancellable {
+ public:
   // Returns up to about max_rows more rows; sets *done after the last. A write has taken full effect once done.
   // Errors: a QueryError as Error, its message with the position. After an error only destruction is allowed.
   virtual Result<RowBatch> next(size_t max_rows, bool* done) = 0;
-  // Thread-safe. next() fails within 100 ms, with kCancelled or, ended by an administrator, kTransactionTerminated.
-  virtual void cancel(ErrorCode why = ErrorCode::kCancelled) = 0;
-  virtual uint64_t memory_bytes() const { return 0; }  // held by the statement; thread-safe
   // Runs work on rows of next(), on the same thread and under the statement's limits. Memory that it leaves behind
   // belongs to the caller. Errors: those of work and of next().
   virtual Status run_within(const std::function<Status()>& work) { return work(); }

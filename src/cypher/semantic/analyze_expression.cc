@@ -2,6 +2,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -69,6 +70,7 @@ bool non_deterministic(const Expr* e) {
 }  // namespace
 
 bool same_expression(const Expr* a, const Expr* b) {
+  WorkMeter::steps(1);
   if (a == b) return true;
   if (!a || !b || a->kind != b->kind || a->distinct != b->distinct || a->pattern || b->pattern || a->query || b->query)
     return false;
@@ -176,6 +178,7 @@ Type Analyzer::predicate(Expr* e, const Scope& scope, const char* place) {
 }
 
 Type Analyzer::expression(Expr* e, const Scope& scope, const Context& context) {
+  WorkMeter::steps(1 + scope.size() / 16);
   switch (e->kind) {
     case ExprKind::kLiteral: return literal(e->literal);
     case ExprKind::kParameter: return {};

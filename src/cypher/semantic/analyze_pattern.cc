@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -114,6 +115,7 @@ void Analyzer::declare_group(PatternPart* part, Slot inner, const std::string& n
 // Inside a quantified path, each variable is a single entity per repetition; outside, it is the list of them.
 void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here) {
   Scope inner = *scope;
+  WorkMeter::steps(inner.size());
   std::set<std::string> inside;
   for (PatternPart* p : part->inner->parts) {
     const std::string* name = p->kind == PatternPartKind::kNode           ? &p->node->variable
@@ -133,6 +135,7 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
   for (PatternPart* p : part->inner->parts) {
     if (p->kind == PatternPartKind::kNode && !p->node->variable.empty()) {
       const Slot slot = p->node->slot;
+      WorkMeter::steps(part->groups.size());
       const bool known =
           std::any_of(part->groups.begin(), part->groups.end(), [&](const auto& g) { return g.first == slot; });
       if (!known) declare_group(part, slot, p->node->variable, SlotKind::kNodeList, scope, here, p->node->position);

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -14,6 +15,7 @@ void Analyzer::expand_star(ProjectionClause* c, const Scope& scope, const Scope&
     return found != fixed.end() && found->second.slot == slot;
   };
   for (const auto& [name, info] : scope) {
+    WorkMeter::steps(c->items.size());
     if (name.starts_with(' ')) continue;                                        // internal: linenumber(), file()
     if (c->kind == ClauseKind::kReturn && is_outer(name, info.slot)) continue;  // a subquery returns its own
     const bool replaced =
@@ -103,6 +105,7 @@ void Analyzer::check_grouping(const ProjectionClause& c) {
 // In ORDER BY (and WITH's WHERE), an expression that equals a projected one refers to its column.
 Expr* Analyzer::refer_to_items(Expr* e, const ProjectionClause& c, bool simple_keys_only) {
   if (!e) return nullptr;
+  WorkMeter::steps(c.items.size());
   for (const ProjectionItem& item : c.items) {
     const bool plain_variable = item.expression->kind == ExprKind::kVariable && !item.has_alias;
     if (plain_variable || item.expression->kind == ExprKind::kLiteral || item.expression->kind == ExprKind::kParameter)

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "graph/access/access_rights.h"
 
@@ -208,6 +209,7 @@ void Analyzer::check_end(const SingleQuery& part, QueryRole role) {
 // ---- Clauses ------------------------------------------------------------------------------------------------------
 
 void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalone) {
+  WorkMeter::steps(scope->size());
   switch (c->kind) {
     case ClauseKind::kUse: {
       auto* use = static_cast<UseClause*>(c);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -11,6 +12,7 @@ namespace {
 using Names = std::vector<std::string>;
 
 void add_name(const std::string& name, Names* out) {
+  WorkMeter::steps(out->size());
   if (std::find(out->begin(), out->end(), name) == out->end()) out->push_back(name);
 }
 
@@ -24,6 +26,7 @@ bool is_variable(const Expr* e, Slot slot) { return e->kind == ExprKind::kVariab
 
 // The labels or types, and the properties, of a variable that predicates mention.
 void names_in(const Expr* e, Slot slot, Names* labels, Names* properties) {
+  WorkMeter::steps(1);
   if (e == nullptr) return;
   const bool about = !e->children.empty() && e->children[0] != nullptr && is_variable(e->children[0], slot);
   if (about && e->kind == ExprKind::kHasLabels) label_names(e->labels, labels);

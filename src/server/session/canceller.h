@@ -11,18 +11,18 @@ namespace graft::server {
 // Lets the session, or an administrator, cancel work on a worker or the lane. Any thread.
 class Canceller {
  public:
-  // Cancels the execution immediately if cancel() has already been called.
-  void attach(std::shared_ptr<cypher::Execution> execution) {
+  // Cancels the work immediately if cancel() has already been called.
+  void attach(std::shared_ptr<cypher::Cancellable> work) {
     MutexLock lock(mutex_);
-    execution_ = std::move(execution);
-    if (why_ && execution_ != nullptr) execution_->cancel(*why_);
+    work_ = std::move(work);
+    if (why_ && work_ != nullptr) work_->cancel(*why_);
   }
   void detach() { attach(nullptr); }
 
   void cancel(ErrorCode why = ErrorCode::kCancelled) {
     MutexLock lock(mutex_);
     why_ = why;
-    if (execution_ != nullptr) execution_->cancel(why);
+    if (work_ != nullptr) work_->cancel(why);
   }
   // nullopt if not cancelled.
   std::optional<Error> error() const {
@@ -36,7 +36,7 @@ class Canceller {
   // The statement's current memory use.
   uint64_t memory_bytes() const {
     MutexLock lock(mutex_);
-    return execution_ == nullptr ? 0 : execution_->memory_bytes();
+    return work_ == nullptr ? 0 : work_->memory_bytes();
   }
 
   static constexpr const char* kTerminatedMessage =
@@ -46,7 +46,7 @@ class Canceller {
 
  private:
   mutable Mutex mutex_;
-  std::shared_ptr<cypher::Execution> execution_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<cypher::Cancellable> work_ ABSL_GUARDED_BY(mutex_);
   std::optional<ErrorCode> why_ ABSL_GUARDED_BY(mutex_);
 };
 

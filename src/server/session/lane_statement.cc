@@ -15,6 +15,13 @@ constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
 constexpr size_t kRepairBytes = 2 << 20;
 constexpr size_t kRowsPerStep = 1024;
 
+// budget: the time limit on the lane; 0: none.
+Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget) {
+  if (budget != env::Duration(0) && error.code == ErrorCode::kTimeout)
+    return replication::ClientWrite::Outcome::kOverBudget;
+  return error;
+}
+
 }  // namespace
 
 LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
@@ -36,18 +43,19 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
   const bool brief = budget == Budget::kShort;
+  Limits limits;
+  if (brief) limits = {.time = kLaneTime, .brief = true, .rows = kLaneRows};
+  if (budget == Budget::kLong) limits.time = kLongLaneTime;
   // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
-    if (brief && prepared_->running_time().is_slow_to_plan()) return Outcome::kOverBudget;
-    GRAFT_TRY_ASSIGN(prepared_, prepare(*setting_, *statement_, transaction.view()));
+    Result<Prepared> prepared = prepare(*setting_, *statement_, transaction.view(), RunOn::kWorker, limits.time);
+    if (!prepared.ok()) return over_budget_or(std::move(prepared).error(), limits.time);
+    prepared_ = std::move(prepared).value();
     catalog_version_ = now;
   }
   if (brief && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
     return Outcome::kOverBudget;
   const env::Duration begun = setting_->services->clock.monotonic();
-  Limits limits;
-  if (brief) limits = {.time = kLaneTime, .brief = true, .rows = kLaneRows};
-  if (budget == Budget::kLong) limits.time = kLongLaneTime;
   GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kNone ? &repair_ : nullptr));
   prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
                                        setting_->services->clock.monotonic() - begun > kLaneTime);
@@ -70,13 +78,8 @@ Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage
 
 Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTransaction& transaction,
                                                                  const Limits& limits, cypher::Repair* repair) {
-  cypher::ExecutionOptions options = execution_options(*setting_, *statement_, transaction.view(), &transaction);
-  const bool shortened =
-      limits.time != env::Duration(0) && (options.timeout == env::Duration(0) || options.timeout > limits.time);
-  if (shortened) {
-    options.timeout = limits.time;
-    options.timeout_code = ErrorCode::kTimeout;
-  }
+  cypher::ExecutionOptions options =
+      execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
   if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
   options.brief = limits.brief;
   options.repair = repair;
@@ -89,8 +92,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTra
     statement_->canceller->detach();
   };
   Result<Outcome> outcome = drain(*execution, transaction, limits.rows);
-  if (shortened && !outcome.ok() && outcome.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
-  return outcome;
+  return outcome.ok() ? outcome : over_budget_or(std::move(outcome).error(), limits.time);
 }
 
 Result<replication::ClientWrite::Outcome> LaneStatement::drain(cypher::Execution& execution,

@@ -38,7 +38,7 @@ thread_local MemoryOnly memory_only;
 }  // namespace
 
 uint64_t StatementResult::memory_bytes() const {
-  return rows_.bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()) +
+  return rows_.bytes() + prepared_->memory_bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()) +
          (statement_memory_ == nullptr ? 0 : statement_memory_->bytes());
 }
 
@@ -71,11 +71,9 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const env::Duration begun = services.clock.monotonic();
   if (on_io && (!prepared_->running_time().is_short() || !memory_only.may_run(begun))) return false;
   use_sources(statement);
-  cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr);
-  if (on_io) {
-    if (options.timeout == env::Duration(0) || options.timeout > kTimeOnIo) options.timeout = kTimeOnIo;
-    options.brief = true;
-  }
+  cypher::ExecutionOptions options =
+      execution_options(setting_, statement, *view, nullptr, on_io ? kTimeOnIo : env::Duration(0));
+  options.brief = on_io;
   const IoWatch::Running running(on_io ? services.io_watch : nullptr, canceller_);
   execute(std::move(view), nullptr, std::move(options));
   const Status status = produce(kFirstRows, kFirstBytes);

@@ -2,10 +2,24 @@
 
 #include <algorithm>
 
+#include <absl/cleanup/cleanup.h>
+
 #include "graph/access/access_rights.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
+namespace {
+
+constexpr uint64_t kUnchargedPlanBytes = 256 << 10;
+
+Result<Prepared> charged(Prepared plan, cypher::MemoryPool* pool) {
+  if (plan->memory_bytes() <= kUnchargedPlanBytes) return plan;
+  const auto held = std::make_shared<std::pair<Prepared, cypher::MemoryShare>>(std::move(plan), pool);
+  if (!held->second.resize(held->first->memory_bytes())) return held->second.refusal("the plan of this query");
+  return Prepared(held, held->first.get());
+}
+
+}  // namespace
 
 TimeLimit time_limit(env::Duration clients, env::Duration servers) {
   const bool own = clients > env::Duration(0) && (servers == env::Duration(0) || clients <= servers);
@@ -29,28 +43,33 @@ Status renew_rights(const graph::GraphView& newest, const std::string& database,
 }
 
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
-                         RunOn role) {
+                         RunOn role, env::Duration time) {
   cypher::QueryEngine& engine = setting.services->engine;
-  if (role == RunOn::kIo) {
-    Prepared known = engine.find_prepared(statement.text, view);
-    const bool runs_alone = known != nullptr && known->mode() != cypher::QueryMode::kExplain &&
-                            !known->is_server_call() && !known->asks_server();
-    return runs_alone ? std::move(known) : nullptr;
+  cypher::MemoryPool* const pool = setting.services->limits.memory_pool;
+  if (Prepared known = engine.find_prepared(statement.text, view)) {
+    const bool runs_alone =
+        known->mode() != cypher::QueryMode::kExplain && !known->is_server_call() && !known->asks_server();
+    if (role == RunOn::kWorker || runs_alone) return charged(std::move(known), pool);
   }
-  const env::Duration begun = setting.services->clock.monotonic();
-  auto prepared = engine.prepare(statement.text, view);
+  if (role == RunOn::kIo) return Prepared();
+  const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
+  statement.canceller->attach(planning);
+  const absl::Cleanup detach = [&] { statement.canceller->detach(); };
+  auto prepared = engine.prepare(statement.text, view, planning.get());
   if (auto* error = std::get_if<cypher::QueryError>(&prepared)) return to_error(*error);
-  std::get<Prepared>(prepared)->running_time().note_planning(setting.services->clock.monotonic() - begun);
-  return std::get<Prepared>(std::move(prepared));
+  return charged(std::get<Prepared>(std::move(prepared)), pool);
 }
 
 cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,
-                                           const graph::GraphView& view, graph::GraphTransaction* transaction) {
+                                           const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           env::Duration time) {
   const StatementServices& services = *setting.services;
   cypher::ExecutionOptions options;
   options.parameters = statement.parameters;
-  options.timeout = statement.timeout;
-  options.timeout_code = statement.timeout_code;
+  const bool shortened =
+      time != env::Duration(0) && (statement.timeout == env::Duration(0) || statement.timeout > time);
+  options.timeout = shortened ? time : statement.timeout;
+  options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
   options.memory_budget_bytes = services.limits.memory_bytes;
   options.memory_pool = services.limits.memory_pool;

@@ -119,12 +119,15 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
 enum class RunOn : uint8_t { kIo, kWorker };
 
 // Plans the statement against `view`. On the io role, returns only a cached plan that needs nothing from the server, or
-// null if there is none.
+// null if there is none. A large plan counts as query memory while it is held. time: a limit below the statement's own,
+// beyond which it fails with kTimeout; 0: none.
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
-                         RunOn role = RunOn::kWorker);
+                         RunOn role = RunOn::kWorker, env::Duration time = env::Duration(0));
 
+// time: as above.
 cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,
-                                           const graph::GraphView& view, graph::GraphTransaction* transaction);
+                                           const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           env::Duration time = env::Duration(0));
 
 // The message is complete already.
 Error to_error(const cypher::QueryError& error);

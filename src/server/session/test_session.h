@@ -72,7 +72,8 @@ class FakeExecution final : public cypher::Execution {
 
 class FakeEngine final : public cypher::QueryEngine {
  public:
-  std::variant<Prepared, cypher::QueryError> prepare(std::string_view text, const graph::GraphView&) override {
+  std::variant<Prepared, cypher::QueryError> prepare(std::string_view text, const graph::GraphView&,
+                                                     cypher::Planning*) override {
     for (const char* word : {"ROWS ", "WRITE", "HANG", "FAIL", "EXPLAIN"}) {
       if (text.starts_with(word)) return known_[std::string(text)] = std::make_shared<FakePrepared>(std::string(text));
     }

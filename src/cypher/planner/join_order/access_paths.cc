@@ -1,5 +1,6 @@
 #include "cypher/planner/join_order/access_paths.h"
 
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 
 namespace graft::cypher {
@@ -34,6 +35,7 @@ std::vector<LeafChoice> AccessPaths::leaves(const QueryGraph& g, const MatchStat
 }
 
 void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& state, std::vector<LeafChoice>* out) {
+  WorkMeter::steps(g.predicates.size());
   LeafChoice all;
   all.node = node;
   all.rows = static_cast<double>(statistics_.node_count());

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "base/work_meter.h"
 #include "cypher/planner/join_order/hints.h"
 #include "cypher/planner/join_order/join_order.h"
 
@@ -24,6 +25,7 @@ int side(const GraphEdge& e, const SlotSet& bound) {
 
 // Records a step's bindings and the predicates it solves.
 void bind(const QueryGraph& g, const MatchStep& step, MatchState* state) {
+  WorkMeter::steps(1 + g.predicates.size() + state->bound.size());
   const int edge = step.kind == MatchStep::kLeaf ? step.leaf.edge : step.edge;
   if (edge < 0) {
     state->bound.insert(step.leaf.node);

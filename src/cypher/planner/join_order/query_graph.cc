@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 
 namespace graft::cypher {
@@ -32,6 +33,7 @@ void split_conjunction(Expr* e, std::vector<Expr*>* out) {
 
 bool plain_alternatives(const LabelExpr* labels, std::vector<std::string>* names) {
   if (labels->kind == LabelExprKind::kName) {
+    WorkMeter::steps(names->size());
     if (std::find(names->begin(), names->end(), labels->name) == names->end()) names->push_back(labels->name);
     return true;
   }
@@ -87,7 +89,7 @@ class GraphBuilder {
 
  private:
   void add_node(Slot slot) {
-    if (std::find(graph_.nodes.begin(), graph_.nodes.end(), slot) == graph_.nodes.end()) graph_.nodes.push_back(slot);
+    if (nodes_.insert(slot).second) graph_.nodes.push_back(slot);
     if (!bound_.contains(slot)) graph_.introduced.insert(slot);
   }
 
@@ -226,6 +228,7 @@ class GraphBuilder {
   PlanDraft& draft_;
   Arena* arena_;
   QueryGraph graph_;
+  SlotSet nodes_;  // those of graph_
   std::vector<Expr*> pending_;
 };
 

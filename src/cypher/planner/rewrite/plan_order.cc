@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
@@ -50,6 +51,7 @@ struct OrderKey {
 
 // Traces the key back through a projection. False: it is not a property of an entity.
 bool see_through(const PlanProjection& projection, OrderKey* key) {
+  WorkMeter::steps(projection.items.size());
   for (const SlotExpr& item : projection.items) {
     if (item.slot != key->slot) continue;
     const Expr* e = item.expression;

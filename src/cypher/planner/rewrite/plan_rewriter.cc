@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
 
@@ -79,6 +80,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, bool duplicates_matt
     }
   }
   for (; *link; link = &(*link)->left) {
+    WorkMeter::steps(needed.size() + (*link)->available.size());
     run_once(link);
     serve_order(link);
     optional_expand(link);

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <utility>
+
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+// Holds the planning of one statement to its time and memory limits, and lets other threads end it. Parser, analysis
+// and planner count their steps in WorkMeter: their time and memory can grow with the square of the text.
+class Planning final : public Cancellable {
+ public:
+  // Not a QueryError, so that nothing in the planner catches it.
+  struct Ended {
+    QueryError why;
+  };
+
+  explicit Planning(ExecutionOptions limits) : context_(nullptr, nullptr, std::move(limits)) {}
+  void cancel(ErrorCode why) override { context_.request_cancel(why); }
+  uint64_t memory_bytes() const override { return context_.reserved(); }
+
+  // Throws Ended.
+  template <class Work>
+  auto run(const Work& work) {
+    const QueryContext::Stretch stretch(context_);
+    const WorkMeter::Scope meter(check, &context_);
+    return work();
+  }
+
+ private:
+  static void check(void* context) {
+    try {
+      static_cast<QueryContext*>(context)->check();
+    } catch (QueryError& error) {
+      throw Ended{std::move(error)};
+    }
+  }
+
+  QueryContext context_;
+};
+
+}  // namespace graft::cypher
