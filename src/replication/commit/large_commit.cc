@@ -116,7 +116,7 @@ void LargeCommit::part_done(const Result<raft::LogIndex>& result) {
   if (!result.ok()) return finish(result);
   if (++parts_sent_ < staged_.parts) return next_part();
   around_.worker.post([self = shared_from_this()] {
-    self->change_set_ = std::string();
+    std::string().swap(self->change_set_);  // an assignment would keep the memory
     self->catch_up();
   });
 }

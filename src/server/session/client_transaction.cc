@@ -9,6 +9,7 @@ namespace graft::server {
 namespace {
 
 constexpr int kMaxRenewals = 3;  // of one statement
+constexpr size_t kMaxOpenResults = 10'000, kUnchargedResults = 4;
 // Time limit for a non-leader to begin a transaction that may write. Its disk may hang, and the client should soon try
 // another member.
 constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
@@ -16,6 +17,11 @@ constexpr env::Duration kFollowerTime = std::chrono::seconds(2);
 Error leadership_lost() {
   return {ErrorCode::kLeadershipLost,
           "The leader has changed since the transaction began, and it was rolled back. Try again."};
+}
+
+Error too_many_results() {
+  return {ErrorCode::kQueryMemory, "The transaction has " + std::to_string(kMaxOpenResults) +
+                                       " open results, which is the limit: consume them before the next query."};
 }
 
 Error batches_in_transaction() {
@@ -116,6 +122,7 @@ std::shared_ptr<const graph::GraphView> ClientTransaction::seen() const {
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done) {
   if (Status allowed = renew_rights(); !allowed.ok()) return done(allowed.error());
+  if (results_.size() >= kMaxOpenResults) return done(too_many_results());
   if (history_ != nullptr) statement->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
   if (limit_.time > env::Duration(0)) {
     statement->timeout = std::max(env::Duration(std::chrono::milliseconds(1)), deadline_ - services_.clock.monotonic());
@@ -156,6 +163,7 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   } else {
     GRAFT_TRY(run_write(step));
   }
+  if (results_.size() >= kUnchargedResults) GRAFT_TRY(step.result->rows().charge_all());
   step.took = services_.clock.monotonic() - begun;
   step.in_turn = graph_->writer == nullptr || graph_->writer->take_turn(statement.text, step.result->had_rows());
   return true;

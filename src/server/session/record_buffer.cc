@@ -24,8 +24,17 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());
   }
+  return charge();
+}
+
+Status RecordBuffer::charge_all() {
+  free_bytes_ = 0;
+  return charge();
+}
+
+Status RecordBuffer::charge() {
   const size_t held = bytes_.capacity();
-  if (share_->resize(held > kFreeBytes ? held : 0)) return {};
+  if (share_->resize(held > free_bytes_ ? held : 0)) return {};
   clear();
   return share_->refusal("the rows that wait to be read");
 }
@@ -46,8 +55,8 @@ size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, R
 }
 
 void RecordBuffer::clear() {
-  if (bytes_.capacity() > kFreeBytes) {
-    bytes_ = {};
+  if (bytes_.capacity() > free_bytes_) {
+    std::string().swap(bytes_);  // an assignment would keep the memory
     share_->resize(0);
   }
   bytes_.clear();

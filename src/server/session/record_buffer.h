@@ -35,6 +35,8 @@ class RecordBuffer {
   explicit RecordBuffer(cypher::MemoryPool* pool = nullptr) : share_(std::make_unique<cypher::MemoryShare>(pool)) {}
   // Encodes the rows; entities are read from `view` now. kOutOfMemory.
   Status append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view);
+  // From now on even a few rows are charged: for a client that has many buffers. kOutOfMemory.
+  Status charge_all();
 
   size_t rows() const { return ends_.size(); }
   size_t bytes() const { return bytes_.size() - begin_; }
@@ -44,6 +46,9 @@ class RecordBuffer {
   void clear();
 
  private:
+  Status charge();
+
+  size_t free_bytes_ = kFreeBytes;
   std::string bytes_;
   size_t begin_ = 0;         // earlier bytes have been consumed
   std::deque<size_t> ends_;  // of each row left, in bytes_
