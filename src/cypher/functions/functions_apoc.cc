@@ -102,10 +102,7 @@ std::string filled_in(std::string_view text, const List& values) {
       out += v.type() == ValueType::kString ? std::string(v.as_string().substr(0, kMaxBytes + 1)) : graph::to_text(v);
     }
   }
-  if (out.size() <= kMaxBytes) return out;
-  size_t end = kMaxBytes;
-  while (end > 0 && is_utf8_continuation(out[end])) --end;  // not within a character
-  return out.substr(0, end) + "...";
+  return abbreviated(out, kMaxBytes);
 }
 
 Value apoc_validate(QueryContext&, Arguments args) {

@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "base/utf8.h"
 #include "cypher/plan/multiway_join.h"
 
 namespace graft::cypher {
@@ -16,14 +17,16 @@ class Describer {
             const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime)
       : plan_(plan), with_estimates_(with_estimates), add_runtime_(add_runtime) {}
 
-  PlanDescription describe(const PlanNode& node) const {
+  PlanDescription describe(const PlanNode& node) {
     PlanDescription d;
     d.operator_name = operator_name(node);
-    if (std::string text = details(node); !text.empty()) d.arguments.emplace_back("Details", Value::string(text));
+    if (const std::string text = bytes_left_ > 0 ? spend(details(node)) : "..."; !text.empty())
+      d.arguments.emplace_back("Details", Value::string(text));
     d.arguments.emplace_back("Id", Value::integer(node.id));
     if (with_estimates_) d.arguments.emplace_back("EstimatedRows", Value::floating(node.estimated_rows));
-    for (Slot s : node.available) {
-      if (!plan_.slots[static_cast<size_t>(s)].anonymous) d.identifiers.push_back(name(s));
+    for (size_t i = 0; i < node.available.size() && bytes_left_ > 0; ++i) {
+      const SlotInfo& slot = plan_.slots[static_cast<size_t>(node.available[i])];
+      if (!slot.anonymous) d.identifiers.push_back(spend(slot.name));
     }
     if (add_runtime_) add_runtime_(node, &d);
     for (const PlanNode* child : {node.left, node.right}) {
@@ -33,6 +36,14 @@ class Describer {
   }
 
  private:
+  // The io role sends a description in one go, and each of a thousand operators may have a thousand identifiers.
+  static constexpr size_t kMaxBytes = 4 << 20, kBytesPerText = 32;
+
+  std::string spend(std::string_view text) {
+    std::string kept = abbreviated(text, bytes_left_);
+    bytes_left_ -= std::min(bytes_left_, kept.size() + kBytesPerText);
+    return kept;
+  }
   std::string name(Slot s) const { return s == kNoSlot ? "_" : plan_.slots[static_cast<size_t>(s)].name; }
 
   static std::string operator_name(const PlanNode& node);
@@ -62,6 +73,7 @@ class Describer {
   const Plan& plan_;
   const bool with_estimates_;
   const std::function<void(const PlanNode&, PlanDescription*)>& add_runtime_;
+  size_t bytes_left_ = kMaxBytes;  // for details and identifiers
 };
 
 std::string Describer::set_operator(const PlanSet& n) {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/utf8.h"
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/semantic/analyzer.h"
 
@@ -18,6 +19,7 @@ constexpr const char* kMisspelt =
 // The text between two offsets, which count code points.
 std::string slice(std::string_view text, uint32_t from, uint32_t to) {
   size_t begin = text.size(), end = text.size();
+  WorkMeter::steps(to);
   uint32_t at = 0;
   for (size_t i = 0; i < text.size(); ++i) {
     if (is_utf8_continuation(text[i])) continue;
@@ -116,9 +118,11 @@ class Notifier {
   }
   // Limited, since a long list may mention a missing property many times.
   static constexpr size_t kMaxNotifications = 100;
+  static constexpr size_t kMaxDescriptionBytes = 4096;
 
   void add(Notification n) {
     if (out_.size() == kMaxNotifications) return;
+    for (std::string* text : {&n.description, &n.gql_description}) *text = abbreviated(*text, kMaxDescriptionBytes);
     const bool known = std::any_of(out_.begin(), out_.end(), [&](const Notification& o) {
       return o.code == n.code && o.position == n.position && o.description == n.description;
     });
@@ -238,6 +242,7 @@ class Notifier {
     for (size_t i = 0; i < group.size(); ++i) group[i] = static_cast<int>(i);
     std::map<Slot, int> seen;
     const auto merge = [&](int a, int b) {
+      WorkMeter::steps(group.size());
       for (int& g : group) g = g == b ? a : g;
     };
     for (size_t i = 0; i < c.patterns.size(); ++i) {

@@ -58,6 +58,7 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
   position_ = version.position;
   if (query.mode() == cypher::QueryMode::kExplain) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
+    result_->explain();
     return true;
   }
   if (query.is_server_call()) {

@@ -154,7 +154,10 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   if (is_system_database(extra_.database)) GRAFT_TRY(check_runs_on_system(*prepared, statement.text));
   if (leaderless_ && !prepared->asks_server()) return Error(*leaderless_);
   step.result = std::make_shared<StatementResult>(setting_, prepared, statement.canceller);
-  if (prepared->mode() == cypher::QueryMode::kExplain) return true;
+  if (prepared->mode() == cypher::QueryMode::kExplain) {
+    step.result->explain();
+    return true;
+  }
   if (prepared->is_server_call()) GRAFT_TRY(run_call(step, prepared));
   if (step.wait) return true;
   if (reads) {

@@ -149,7 +149,7 @@ void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescrip
                             graph::WriteCounters counters) {
   rows_ = std::move(rows);
   had_rows_ = rows_.rows() > 0;
-  profile_ = std::move(profile);
+  plan_ = std::move(profile);
   counters_ = counters;
 }
 
@@ -172,7 +172,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
   GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
   had_rows_ |= batch.rows() > 0;
   if (ended) {
-    if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution_->profile();
+    if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
     abandon();
   }
   return {};

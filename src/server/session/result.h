@@ -35,6 +35,8 @@ class StatementResult {
                                                        Prepared prepared, std::shared_ptr<const graph::GraphView> view,
                                                        RunOn role);
 
+  // The whole result of EXPLAIN. Not on the io role.
+  void explain() { plan_ = prepared_->plan(); }
   // A read that produce() runs; the result shares ownership of the view.
   void start(const Statement& statement, std::shared_ptr<const graph::GraphView> view);
   // CALL { } IN TRANSACTIONS: reads the version; `batches` begins the transactions that produce() returns with.
@@ -76,7 +78,7 @@ class StatementResult {
   bool had_rows() const { return had_rows_; }
   uint64_t memory_bytes() const;
   const graph::WriteCounters& counters() const { return counters_; }
-  const std::optional<cypher::PlanDescription>& profile() const { return profile_; }
+  const std::optional<cypher::PlanDescription>& plan() const { return plan_; }  // of EXPLAIN or PROFILE
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
 
  private:
@@ -101,7 +103,7 @@ class StatementResult {
   RecordBuffer rows_;
   bool had_rows_ = false;
   graph::WriteCounters counters_;
-  std::optional<cypher::PlanDescription> profile_;
+  std::optional<cypher::PlanDescription> plan_;
 };
 
 }  // namespace graft::server

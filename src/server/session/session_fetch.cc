@@ -35,8 +35,8 @@ graph::Map summary(const StatementResult& result, std::string_view database, env
   metadata.emplace_back("t_last", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
   if (result.counters().contains_updates() || result.counters().contains_system_updates())
     metadata.emplace_back("stats", stats_value(result.counters()));
-  if (prepared.mode() == cypher::QueryMode::kExplain) metadata.emplace_back("plan", plan_value(prepared.plan(), false));
-  if (result.profile()) metadata.emplace_back("profile", plan_value(*result.profile(), true));
+  const bool profiled = prepared.mode() == cypher::QueryMode::kProfile;
+  if (result.plan()) metadata.emplace_back(profiled ? "profile" : "plan", plan_value(*result.plan(), profiled));
   add_notifications(notifications.filter(prepared.notifications()), version, !prepared.columns().empty(),
                     result.had_rows(), &metadata);
   return metadata;
