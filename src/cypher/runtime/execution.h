@@ -60,6 +60,7 @@ class BatchTransaction {
   virtual graph::GraphTransaction& graph() = 0;
   virtual std::string name() const = 0;  // "neo4j-transaction-12", for REPORT STATUS
   size_t heap_before = 0;                // the statement's memory when the batch began; for BatchRunner
+  env::Duration processor_time{0};       // that the batch took; set before its commit
 };
 class BatchTransactions {
  public:

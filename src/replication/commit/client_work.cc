@@ -17,12 +17,15 @@ constexpr uint32_t kLargeCountBits = 20;
 constexpr size_t kCommitAtOnceBytes = 64 << 10;
 // Creating or deleting an entity takes few bytes but much work. More of them make a transaction large.
 constexpr uint64_t kMaxEntitiesOnLane = 20'000;
+// So does other costly work, as on wide entities or with many indexes.
+constexpr env::Duration kMaxProcessorTimeOnLane = std::chrono::milliseconds(250);
 // The parts in large_bytes. Other commits wait for one part, so parts are small.
 constexpr uint64_t kPartsAtThreshold = 8;
 // Upper bounds, even on a busy machine.
 constexpr env::Duration kApplyTimePerByte = std::chrono::nanoseconds(200);
 constexpr env::Duration kApplyTimePerChange = std::chrono::microseconds(20);
 constexpr env::Duration kApplyTimePerTextByte = std::chrono::microseconds(4);
+constexpr int kApplyTimePerProcessorTime = 4;
 constexpr env::Duration kLookWhoLeads = std::chrono::milliseconds(250);
 
 uint64_t entities_changed(const graph::WriteCounters& c) {
@@ -194,7 +197,9 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
   if (!transaction.ok()) return done(transaction.error());
   env::Duration begun = clock_.monotonic();
   raft::Term term = (*transaction)->leadership()->term;
+  const env::Duration used = clock_.processor_time();
   const Status failed = (*transaction)->run(write);
+  (*transaction)->processor_time = clock_.processor_time() - used;
   if (!failed.ok() || !(*transaction)->graph().has_changes()) {
     CommitOutcome nothing{(*transaction)->read_position(), {}};
     consensus_.confirm_leadership(term, [done, failed, nothing](Status confirmed) {
@@ -303,6 +308,7 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
   }
   JobCallback deliver_to = deliver(std::move(write), std::move(done));
   const bool large = change_set.size() > limits_.large_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
+                     transaction->processor_time > kMaxProcessorTimeOnLane ||
                      transaction->graph().indexed_text_bytes() > graph::GraphTransaction::kBriefTextBytes;
   if (large && board_.format() >= kFormatWithParts) {
     graph::ChangeTargets targets(change_set);
@@ -322,7 +328,9 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
                               graph::ChangeTargets targets, graph::WriteCounters counters, JobCallback done) {
   graph::StagedId id =
       transaction->leadership()->term << kLargeCountBits | (large_commits_++ & ((1u << kLargeCountBits) - 1));
-  const env::Duration time = apply_time(change_set.size(), transaction->graph().indexed_text_bytes(), counters);
+  const env::Duration time =
+      std::max(apply_time(change_set.size(), transaction->graph().indexed_text_bytes(), counters),
+               transaction->processor_time * kApplyTimePerProcessorTime);
   auto tell = [this, time, done = std::move(done)](const Result<raft::LogIndex>& result,
                                                    const graph::WriteCounters& counters) {
     if (result.ok()) flow_.expect(*result, time);

@@ -61,6 +61,7 @@ class ExplicitTransaction {
   virtual graph::GraphTransaction& graph() = 0;
   virtual Position read_position() const = 0;
   std::string user;                        // for the log entry; set before the commit
+  env::Duration processor_time{0};         // of its writes: about the most that a replay takes
   virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
   // Call after each statement, before responding to the client. shown: the statement returned rows. Returns false if
   // other transactions are changing data it used, so the commit would conflict; see Replica::renew. An empty statement

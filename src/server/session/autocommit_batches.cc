@@ -70,6 +70,7 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
 void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
   transaction->user = setting_.user;
+  transaction->processor_time = batch->processor_time;
   auto committed = [self = shared_from_this(),
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
     if (outcome.ok()) {

@@ -198,7 +198,10 @@ Status ClientTransaction::run_write(Step& step) {
   if (services_.audit != nullptr && event && is_change(*event)) GRAFT_TRY(services_.audit->check_writable());
   // Open results must not see this write.
   for (auto& [number, open] : results_) GRAFT_TRY(open->produce_all(step.statement->canceller.get()));
-  return step.result->run_write(*step.statement, graph_->writer->graph(), &changes_);
+  const env::Duration used = services_.clock.processor_time();
+  GRAFT_TRY(step.result->run_write(*step.statement, graph_->writer->graph(), &changes_));
+  graph_->writer->processor_time += services_.clock.processor_time() - used;
+  return {};
 }
 
 void ClientTransaction::ran(std::shared_ptr<Step> step, const Status& status) {
@@ -275,6 +278,7 @@ Result<bool> ClientTransaction::run_renewed(Step& step, std::unique_ptr<replicat
   if (!history_->run(writer->graph(), TransactionHistory::Budget::kNone).ok())
     return true;  // continue as is; the commit decides
   writer->take_turn({}, false);
+  writer->processor_time = graph_->writer->processor_time;
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(writer);
   position_ = graph->writer->read_position();
