@@ -146,7 +146,7 @@ TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
   ASSERT_TRUE(t->create_index(definition(*t, IndexKind::kFulltext, "text")).ok());
   const NodeId large = node_with_text(*t, 3 * kSizableText).value();
 
-  t->limit_indexed_text(true);
+  t->keep_brief(true);
   EXPECT_TRUE(node_with_text(*t, 3 * kSizableText, "not indexed").ok());
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
   const Result<NodeId> third = node_with_text(*t, kSizableText);
@@ -154,11 +154,28 @@ TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
   EXPECT_EQ(third.error().code, ErrorCode::kTimeout);
   EXPECT_EQ(t->view().node_count(), 4u);
 
-  t->limit_indexed_text(true);
+  t->keep_brief(true);
   EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
   EXPECT_FALSE(t->delete_node(large).ok());  // removals count too
-  t->limit_indexed_text(false);
+  t->keep_brief(false);
   EXPECT_TRUE(t->delete_node(large).ok());
+}
+
+TEST(BriefTransaction, NeitherCreatesNorDeletesAWideNode) {
+  TestGraph graph;
+  auto t = graph.begin();
+  PropertyList properties;
+  for (size_t i = 0; i <= GraphTransaction::kBriefProperties; ++i)
+    properties.emplace_back(t->property_key(std::to_string(i)), Value::integer(1));
+  const NodeId wide = t->create_node({}, properties).value();
+  const StateSums before = state_sums(t->view());
+
+  t->keep_brief(true);
+  EXPECT_EQ(t->create_node({}, properties).error().code, ErrorCode::kTimeout);
+  EXPECT_EQ(t->delete_node(wide).error().code, ErrorCode::kTimeout);
+  EXPECT_EQ(state_sums(t->view()), before);
+  t->keep_brief(false);
+  EXPECT_TRUE(t->delete_node(wide).ok());
 }
 
 TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {

@@ -99,8 +99,10 @@ class GraphTransaction {  // many methods: one for each kind of change
   // Full-text indexing is slow per byte, and cannot be interrupted. This much may hold up other writers.
   static constexpr uint64_t kBriefTextBytes = 128 << 10;
   uint64_t indexed_text_bytes() const;  // an upper bound, removals included
-  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all.
-  void limit_indexed_text(bool on);
+  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all, or of creating or
+  // deleting an entity with more than kBriefProperties.
+  static constexpr size_t kBriefProperties = 1000;
+  void keep_brief(bool on);
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;
   // writes nothing. Returns the entity to continue with, kNoId at the end. kConstraintCreationFailed: one violates it.
   Result<uint64_t> check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities);

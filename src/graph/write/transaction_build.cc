@@ -281,7 +281,8 @@ uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) con
 
 uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }
 
-void GraphTransaction::limit_indexed_text(bool on) {
+void GraphTransaction::keep_brief(bool on) {
+  state_->brief = on;
   state_->max_indexed_text = on ? state_->indexed_text + kBriefTextBytes : UINT64_MAX;
 }
 

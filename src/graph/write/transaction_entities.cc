@@ -107,9 +107,15 @@ Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId ty
   return {};
 }
 
+Status GraphTransaction::State::check_brief(size_t properties) const {
+  if (!brief || properties <= kBriefProperties) return {};
+  return Error{ErrorCode::kTimeout, "too many properties to change while others wait"};
+}
+
 // Nulls are skipped; the last value of a repeated key wins.
 Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
                                                  PropertyList* written) {
+  GRAFT_TRY(check_brief(properties.size()));
   written->reserve(properties.size());
   for (const auto& [key, value] : properties) {
     if (value.is_null()) continue;
@@ -191,14 +197,17 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   return {};
 }
 
-void GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) {
-  for (PropertyKeyId key : writer.property_keys(kind, id)) {
+Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) {
+  const std::vector<PropertyKeyId> keys = writer.property_keys(kind, id);
+  GRAFT_TRY(check_brief(keys.size()));
+  for (PropertyKeyId key : keys) {
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());
     if (!recording) continue;
     terms.write_property(id, kind == EntityKind::kRelationship, key);
     remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
   }
+  return {};
 }
 
 Status GraphTransaction::State::delete_node(NodeId id) {
@@ -209,7 +218,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
   }
   if (id > kMaxEntityId || !writer.node_exists(id)) return missing(EntityKind::kNode, id);
   GRAFT_TRY(count_indexed_text(EntityKind::kNode, id));
-  remove_properties(EntityKind::kNode, id);
+  GRAFT_TRY(remove_properties(EntityKind::kNode, id));
   LabelSetId set = writer.label_set_of(id);
   writer.erase_node(id);
   remember({.kind = UndoRecord::Kind::kDeletedNode, .token = set, .id = id});
@@ -224,7 +233,7 @@ Status GraphTransaction::State::delete_relationship(RelationshipId id) {
   if (reads() != nullptr) reads()->read_entity(id, true);
   if (id > kMaxEntityId || !writer.relationship_exists(id)) return missing(EntityKind::kRelationship, id);
   GRAFT_TRY(count_indexed_text(EntityKind::kRelationship, id));
-  remove_properties(EntityKind::kRelationship, id);
+  GRAFT_TRY(remove_properties(EntityKind::kRelationship, id));
   RelationshipRecord r = writer.relationship(id);
   writer.erase_relationship(id, r.type, r.start, r.end);
   remember({.kind = UndoRecord::Kind::kDeletedRelationship, .token = r.type, .id = id, .start = r.start, .end = r.end});

@@ -140,7 +140,8 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status set_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value value, bool count);
   Status write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status write_properties(EntityKind kind, uint64_t id, const PropertyList& properties, PropertyList* written);
-  void remove_properties(EntityKind kind, uint64_t id);
+  Status remove_properties(EntityKind kind, uint64_t id);
+  Status check_brief(size_t properties) const;
   Status change_label(NodeId id, LabelId label, bool add);
   Status delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
@@ -239,6 +240,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
   uint64_t indexed_text = 0, max_indexed_text = UINT64_MAX;  // bytes
+  bool brief = false;                                        // see keep_brief
   bool recording = true;                                     // false: replay without check
   std::shared_ptr<const AccessRights> rights;                // null: everything is allowed
   std::optional<Error> refused_name;                         // the statement wanted to create a name

@@ -320,6 +320,10 @@ void GraphWriter::note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool
   storage::TableId table = id_of(kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys);
   storage::PageView list = reader().page(table, column_page(id));
   const auto* begin = reinterpret_cast<const PropertyKeyId*>(list.data());
+  if (added && (list.empty() || begin[list.size() / 4 - 1] < key)) {  // as for all new keys
+    graph_.fork->append(table, column_page(id), {reinterpret_cast<const char*>(&key), 4});
+    return;
+  }
   std::vector<PropertyKeyId> keys(begin, begin + list.size() / 4);
   auto at = std::lower_bound(keys.begin(), keys.end(), key);
   if (added) keys.insert(at, key);

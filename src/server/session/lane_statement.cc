@@ -86,9 +86,9 @@ Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTra
   const std::shared_ptr<cypher::Execution> execution =
       setting_->services->engine.start(prepared_, transaction.view(), &transaction, std::move(options));
   statement_->canceller->attach(execution);
-  transaction.limit_indexed_text(limits.brief);
+  transaction.keep_brief(limits.brief);
   const absl::Cleanup over = [&] {
-    transaction.limit_indexed_text(false);
+    transaction.keep_brief(false);
     statement_->canceller->detach();
   };
   Result<Outcome> outcome = drain(*execution, transaction, limits.rows);

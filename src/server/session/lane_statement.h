@@ -28,7 +28,7 @@ class LaneStatement final : public replication::ClientWrite {
  private:
   struct Limits {
     env::Duration time{0};    // 0: only the statement's own
-    bool brief = false;       // no long library calls, and little text for full-text indexes
+    bool brief = false;       // no long library calls or changes
     size_t rows = SIZE_MAX;   // returned
     size_t change_bytes = 0;  // added to the transaction; 0: only the server's limit
   };
