@@ -2,14 +2,16 @@
 them."""
 
 import itertools
+import re
 import threading
 
 import neo4j
 import pytest
-from harness import wait_for
+from harness import Server, wait_for
 from write_load import Writes, described
 
 REPLAYED_ON_LANE = "other writes wait while a transaction"
+FORK_IS_TAKEN = re.compile(r"a transaction of \d{4} bytes is taken as it stands")
 TEXT = "x" * 1000
 LARGE = "UNWIND range(1, $n) AS i CREATE (:big {of: $of, number: i, text: $text})"
 
@@ -116,6 +118,47 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
     expected = {"flags": 150_001, "n": len(writer.finish())}
     assert leader.query("MATCH (n) RETURN count(n.flag) AS flags, sum(n.n) AS n") == [expected]
     assert equal_sums(cluster)
+
+
+@pytest.mark.timeout(300)
+def test_an_update_of_all_nodes_beside_writers_that_create_nodes(cluster, writers):
+    leader = cluster.leader()
+    term = leader.raft_status()["term"]
+    leader.write("UNWIND range(1, 800000) AS i CALL (i) { CREATE (:old {i: i}) } IN TRANSACTIONS OF 20000 ROWS")
+    first = len(writers[0].took)
+    with leader.driver() as driver, driver.session() as session:
+        result = session.run("MATCH (n) SET n.flag = true, n.at = 'today' RETURN count(*)")
+        changed, summary = result.single()[0], result.consume()
+    for writer in writers:
+        writer.finish()
+    print(f"\nbeside an update of {changed} nodes:", described(writers[0].took[first:]))
+    assert summary.counters.properties_set == 2 * changed
+    assert leader.query("MATCH (n) RETURN count(n.flag) AS n") == [{"n": changed}]
+    # Ids grow in the order of the commits: the update has exactly the nodes before it.
+    flags = [row["flag"] for row in leader.query("MATCH (n:small) RETURN n.flag AS flag ORDER BY id(n)")]
+    assert flags == sorted(flags, key=lambda flag: flag is None)
+    assert leader.raft_status()["term"] == term
+    assert equal_sums(cluster)
+
+
+@pytest.mark.parametrize("kind", ["autocommit", "explicit", "batches"])
+def test_a_small_but_costly_transaction_is_not_replayed_on_the_lane(tmp_path, kind):
+    create = "UNWIND range(1, 300) AS i CREATE (n)-[:R]->(n)"  # each is counted once for each label
+    statement = "MATCH (n:L1) " + (f"CALL (n) {{ {create} }} IN TRANSACTIONS" if kind == "batches" else create)
+    with Server.standalone(tmp_path, verbose=2) as server, server.wait_serving().driver() as driver:
+        server.write("CREATE (:$([i IN range(1, 20000) | 'L' + i]))")
+        driver.execute_query(statement) if kind == "explicit" else server.write(statement)
+        wait_for(lambda: FORK_IS_TAKEN.search(server.console()), "it is committed like a large one")
+
+
+def test_unique_values_beside_writers_of_other_values(cluster, writers):
+    leader = cluster.leader()
+    leader.write("CREATE CONSTRAINT FOR (n:small) REQUIRE n.id IS UNIQUE")
+    leader.write("UNWIND range(1, 100000) AS i MERGE (n:small {id: -i}) SET n.text = $text", {"text": TEXT[:200]})
+    print("\nbeside unique values:", described([seconds for writer in writers for seconds in writer.finish()]))
+    assert leader.query("MATCH (n:small) WHERE n.id < 0 RETURN count(n) AS n") == [{"n": 100_000}]
+    assert equal_sums(cluster)
+    assert REPLAYED_ON_LANE not in leader.console()
 
 
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):

@@ -11,7 +11,7 @@ import threading
 
 import neo4j
 import pytest
-from bolt import DISCARD, FAILURE, RESET, RUN, Bolt, Failure
+from bolt import BEGIN, DISCARD, FAILURE, RESET, RUN, Bolt, Failure
 from harness import AUTH, PROGRAM, Server, wait_for
 
 SECONDS = 20  # an unstoppable statement takes minutes, a busy machine some seconds
@@ -435,6 +435,72 @@ def test_nesting_does_not_take_exponential_time_to_plan(server, shape):
         expression = shape.replace("@", expression)
     with Bolt(server.address, (5, 8), AUTH) as bolt:
         ends(bolt, f"WITH rand() AS x RETURN {expression} AS y")
+
+
+def many(text, n, separator=" "):
+    return separator.join(text.replace("#", str(i)) for i in range(n))
+
+
+VARIABLES = "WITH " + many("rand() AS a#", 60_000, ",")
+# Each would take minutes to plan, and some of them gigabytes.
+WIDE = {
+    "chain": "MATCH (a)" + many("-->(n#)", 100_000) + " RETURN 1",
+    "named paths": "MATCH " + many("p# = (a)-->(b)", 80_000, ",") + " RETURN 1",
+    "quantified paths": "MATCH (a)" + many("((x#)-->(y#)){1,3}(z#)", 45_000) + " RETURN 1",
+    "labels": "MATCH (n:" + many("L#", 400_000, "|") + ") RETURN 1",
+    "hints": "MATCH " + many("(n#:L)", 60_000, ",") + many(" USING SCAN n#:L", 60_000) + " RETURN 1",
+    "stars": VARIABLES + many(" WITH *", 100_000) + " RETURN 1",
+    "subqueries": VARIABLES + " RETURN [" + many("EXISTS { MATCH (n) WHERE n.a = a# }", 40_000, ",") + "]",
+    "order": "MATCH (n) RETURN " + many("n.a# AS a#", 80_000, ",") + " ORDER BY " + many("n.b#", 80_000, ","),
+    "sort keys": "MATCH (n) RETURN n ORDER BY " + many("n.a#", 240_000, ","),
+    "groups": "MATCH (n) RETURN " + many("n.k# AS k#, sum(n.a#) + n.k# AS a#", 45_000, ","),
+    "union": " UNION ".join(["RETURN " + many("1 AS a#", 120_000, ",")] * 2),
+}
+
+
+@pytest.mark.parametrize("shape", WIDE)
+def test_planning_keeps_the_time_limit(standalone, shape):
+    with Bolt(standalone.address, (5, 8), AUTH) as bolt, pytest.raises(Failure, match="TransactionTimedOut"):
+        bolt.socket.settimeout(SECONDS)
+        bolt.run(WIDE[shape], extra={"tx_timeout": 1500})
+
+
+def test_planning_keeps_the_memory_limit(tmp_path):
+    with Server.standalone(tmp_path, query_memory_mb=64) as server, pytest.raises(neo4j.exceptions.Neo4jError) as error:
+        server.wait_serving().query("WITH " + many("rand() AS a#", 5000, ",") + many(" WITH *", 2000) + " RETURN 1")
+    assert "query_memory_mb" in error.value.message
+
+
+def test_planning_can_be_terminated(standalone):
+    with Bolt(standalone.address, (5, 8), AUTH) as planner, Bolt(standalone.address, (5, 8), AUTH) as bolt:
+        planner.send(RUN, WIDE["order"], {}, {})
+        planning = (
+            "SHOW TRANSACTIONS YIELD transactionId, estimatedUsedHeapMemory AS m WHERE m > 1e7 RETURN transactionId"
+        )
+        [[name]] = wait_for(lambda: bolt.run(planning)[0], "its memory is shown")
+        bolt.run("TERMINATE TRANSACTIONS $name", {"name": name})
+        with pytest.raises(Failure, match="Terminated"):
+            planner.answer()
+
+
+def test_plans_and_notifications_are_abbreviated(standalone):
+    statement = "EXPLAIN WITH " + many("rand() AS a#", 5000, ",") + many(" UNWIND [1] AS u#", 100)
+    with Bolt(standalone.address, (5, 8), AUTH) as bolt:
+        summary = bolt.run(statement + f" MATCH (a {{x: '{'x' * 9_000_000}'}}), (b), (c) RETURN *")[1]
+    assert summary["plan"]["children"] and "cartesian" in str(summary["statuses"])
+    assert len(str(summary)) < 5_000_000
+
+
+@pytest.mark.parametrize("pieces, error", [(0, "10000 open results"), (30, "total_query_memory_mb")])
+def test_open_results_are_bounded(tmp_path, pieces, error):
+    with Server.standalone(tmp_path, query_memory_mb=32, total_query_memory_mb=64) as server:
+        with Bolt(server.wait_serving().address, (5, 8), AUTH) as bolt, pytest.raises(Failure) as failure:
+            bolt.ask(BEGIN, {"mode": "r"})
+            for _ in range(10_001):
+                bolt.ask(
+                    RUN, "RETURN reduce(s = '', i IN range(1, $n) | s + $piece)", {"n": pieces, "piece": "x" * 1000}, {}
+                )
+    assert error in failure.value.metadata["message"]
 
 
 ENDLESS = "reduce(s = 0, x IN range(1, 30000) | s + reduce(t = 0, y IN range(1, 30000) | t + x * y % 7))"

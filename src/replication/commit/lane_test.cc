@@ -241,6 +241,24 @@ TEST_F(LaneTest, AReaderOfADroppedHeadHasToRunAgain) {
   EXPECT_EQ(reader->result->error().code, ErrorCode::kLeadershipLost);
 }
 
+TEST_F(LaneTest, AWriteThatComesBackAfterConflictsHasABudgetToo) {
+  struct Endless final : ClientWrite {
+    Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+      EXPECT_EQ(budget, Budget::kLong);
+      GRAFT_TRY(create(1)(transaction));
+      return Outcome::kOverBudget;
+    }
+  };
+  ErrorCode told{};
+  leader.lane.submit(std::make_shared<AutocommitJob>(
+      std::make_shared<Endless>(), nullptr, 0,
+      [&](const Result<raft::LogIndex>& result, const graph::WriteCounters&) { told = result.error().code; }));
+  runner.run();
+  EXPECT_TRUE(leader.proposals.empty());
+  leader.confirmations.at(0)(Status());
+  EXPECT_EQ(told, ErrorCode::kConflict);
+}
+
 TEST_F(LaneTest, AConfigurationChangeHasAnEntryOfItsOwn) {
   submit(create(1));
   auto change = submit(create(2), ConfigurationChange{raft::ChangeKind::kAddLearner, 7});
@@ -316,6 +334,48 @@ struct Beside {
         [this](const Result<raft::LogIndex>& index, const graph::WriteCounters&) { result = index; });
   }
 };
+
+TEST_F(LaneTest, AReplayedWriteIsRepairedInTheSameChangeSetOrNotCommitted) {
+  struct Repaired final : ClientWrite {
+    Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
+      GRAFT_TRY(create(1)(transaction));
+      return Outcome::kDone;
+    }
+    Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override {
+      EXPECT_EQ(transaction.view().node_count(), graph::GraphView(before).node_count() + 2)
+          << "the other's and its own";
+      GRAFT_TRY(create(2)(transaction));
+      return fails ? Status(Error{ErrorCode::kType, "no"}) : Status();
+    }
+    bool fails = false;
+  };
+  make_tokens();
+  for (const bool fails : {false, true}) {
+    const uint64_t nodes = leader.view().node_count();
+    const Chain::Standing now = leader.chain.standing();
+    auto fork = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, nullptr, 0);
+    const auto write = std::make_shared<Repaired>();
+    write->fails = fails;
+    ASSERT_TRUE(fork->run(write).ok());
+    const graph::WriteCounters first = fork->graph().counters();
+    std::string change_set = fork->graph().take_change_set();
+    int told = 0;
+    const auto done = [&](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
+      ++told;
+      EXPECT_TRUE(fails ? index.error().code == ErrorCode::kConflict : index.ok() && counters.nodes_created == 2);
+    };
+    submit(create(3));
+    leader.lane.submit(
+        std::make_shared<CommitJob>(std::move(fork), std::move(change_set), first, nullptr, nullptr, done));
+    runner.run();
+    append_proposals();
+    commit_all();
+    commit_all(follower);
+    EXPECT_EQ(told, 1);
+    EXPECT_EQ(follower.view().node_count(), nodes + (fails ? 1 : 3));
+    EXPECT_EQ(follower.sums(), leader.sums());
+  }
+}
 
 TEST_F(LaneTest, ATransactionOnTheVeryHeadIsSealedAsItStandsAndOthersAreReplayed) {
   make_tokens();
