@@ -1,5 +1,6 @@
 """lgraph_cli as scripts and people use it."""
 
+import itertools
 import json
 import os
 import signal
@@ -11,6 +12,7 @@ import threading
 import pytest
 from harness import AUTH, SHELL, wait_for
 from terminal import Terminal
+from write_load import Writes
 
 CTRL_C, CTRL_D = "\x03", "\x04"
 PROMPT = "\ndefault> "  # on a new line: the editor redraws it with each key
@@ -169,6 +171,17 @@ def test_older_bolt_versions_work(server, version):
         failed = ask(server, "--format", "table", "MATCH (n:NoSuchLabel) RETURN n; RETURN m", uri=uri)
         assert "warning: " in failed.stderr and "Neo.ClientError.Statement.SyntaxError" in failed.stderr
         proxy.shutdown()
+
+
+def test_an_update_commits_while_others_create_nodes(server):
+    server.write("UNWIND range(1, 100000) AS i CREATE (:Many)")
+    writer = Writes(server, "CREATE (:Many)", itertools.count())
+    writer.start()
+    wait_for(lambda: writer.took, "it writes")
+    changed = rows(server, "MATCH (n:Many) SET n.flag = true, n.at = 'today' RETURN count(*) AS n")
+    writer.finish()
+    assert server.query("MATCH (n:Many) RETURN count(n.flag) AS n") == changed
+    server.write("MATCH (n:Many) DELETE n")
 
 
 # ---- the shell ----

@@ -46,7 +46,7 @@ pub struct Client {
 enum Mode {
     /// Its own explicit transaction: if the connection is lost before COMMIT is sent, nothing has happened.
     Managed,
-    /// Autocommit, for the few statements that cannot run in an explicit transaction.
+    /// Autocommit, for the few statements that cannot run in an explicit transaction, and after a conflict.
     Autocommit,
     /// The transaction that the user has begun.
     Inside,
@@ -153,6 +153,10 @@ impl Client {
             if mode == Mode::Managed && result.as_ref().is_err_and(refuses_transaction) {
                 mode = Mode::Autocommit;
                 result = client.attempt(mode, text, parameters, rows, &mut handed_out);
+            }
+            // The server can complete an autocommit update for the nodes that others create meanwhile.
+            if matches!(&result, Err(Failure::Server(f)) if f.code.ends_with(".DeadlockDetected")) {
+                mode = Mode::Autocommit;
             }
             (result, !handed_out)
         })

@@ -19,6 +19,14 @@ Error leadership_lost() {
           "The leader has changed since the transaction began, and it was rolled back. Try again."};
 }
 
+Error with_advice_for_long(Error error) {
+  if (error.code != ErrorCode::kConflict) return error;
+  error.message +=
+      ". If that keeps happening, run its long statements in auto-commit transactions, or split them with CALL { ... } "
+      "IN TRANSACTIONS.";
+  return error;
+}
+
 Error too_many_results() {
   return {ErrorCode::kQueryMemory, "The transaction has " + std::to_string(kMaxOpenResults) +
                                        " open results, which is the limit: consume them before the next query."};
@@ -332,7 +340,8 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   flow_.on_worker(nullptr, std::move(check), [self = shared_from_this(), done = std::move(done)](const Status& status) {
     if (!status.ok()) return done(status.error());
     auto committed = [self, done](const Result<replication::CommitOutcome>& outcome) {
-      outcome.ok() ? done(outcome->position) : done(outcome.error());
+      if (outcome.ok()) return done(outcome->position);
+      done(self->history_->complete() ? outcome.error() : with_advice_for_long(outcome.error()));
     };
     self->services_.replica.commit(
         std::move(self->graph_->writer), self->history_->complete() ? self->history_ : nullptr,
