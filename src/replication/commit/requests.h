@@ -40,6 +40,7 @@ class ClientWrite {
   virtual Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) = 0;
   // Lane role. Completes a run beside the lane for the phantoms that its read set has left out (ADR 0017). transaction:
   // the head with the changes of that run. before: the version that it ran on. After an error it is run again.
+  // Called a second time if the lane drops the batch.
   virtual Status repair(graph::GraphTransaction& /*transaction*/, const storage::VersionRef& /*before*/) { return {}; }
   // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
   // and the constraint is dropped. Any thread.

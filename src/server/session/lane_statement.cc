@@ -40,6 +40,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   rows_.clear();
   profile_.reset();
   repair_ = {};
+  repaired_ = false;
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
   const bool brief = budget == Budget::kShort;
@@ -64,13 +65,15 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
 
 Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) {
   if (!repair_.needed) return {};
+  // The lane runs a job again when it drops a batch. The rows of the dropped repair cannot be taken back.
+  if (std::exchange(repaired_, true)) return Error{ErrorCode::kConflict, "its batch was dropped"};
   const graph::GraphView earlier(before);
   repair_.before = &earlier;
   if (!repair_.counts.empty()) rows_.clear();
   const graph::ActingFor acting(transaction, setting_->limits());
   const Limits limits{.time = kRepairTime, .brief = true, .change_bytes = kRepairBytes};
   const Result<Outcome> outcome = with_memory_errors([&] { return execute(transaction, limits, &repair_); });
-  repair_ = {};
+  repair_.before = nullptr;
   if (outcome.ok() && *outcome == Outcome::kDone) return {};
   if (!outcome.ok() && outcome.error().code != ErrorCode::kTransactionTooLarge) return outcome.error();
   return Error{ErrorCode::kConflict, "others have added too much of what it matches"};

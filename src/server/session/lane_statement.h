@@ -42,6 +42,7 @@ class LaneStatement final : public replication::ClientWrite {
   Prepared prepared_;
   uint64_t catalog_version_;
   cypher::Repair repair_;  // of the last run
+  bool repaired_ = false;
   RecordBuffer rows_;
   std::optional<cypher::PlanDescription> profile_;
 };
