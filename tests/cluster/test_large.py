@@ -7,7 +7,7 @@ import threading
 
 import neo4j
 import pytest
-from harness import Server, wait_for
+from harness import CLEAN_EXIT, Server, wait_for
 from write_load import Writes, described
 
 REPLAYED_ON_LANE = "other writes wait while a transaction"
@@ -124,7 +124,8 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
 def test_an_update_of_all_nodes_beside_writers_that_create_nodes(cluster, writers):
     leader = cluster.leader()
     term = leader.raft_status()["term"]
-    leader.write("UNWIND range(1, 800000) AS i CALL (i) { CREATE (:old {i: i}) } IN TRANSACTIONS OF 20000 ROWS")
+    nodes = 30_000 if CLEAN_EXIT else 800_000  # sanitizers are slow
+    leader.write(f"UNWIND range(1, {nodes}) AS i CALL (i) {{ CREATE (:old) }} IN TRANSACTIONS OF 20000 ROWS")
     first = len(writers[0].took)
     with leader.driver() as driver, driver.session() as session:
         result = session.run("MATCH (n) SET n.flag = true, n.at = 'today' RETURN count(*)")
