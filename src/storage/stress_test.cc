@@ -84,7 +84,7 @@ class Actors {
  public:
   explicit Actors(Stress& s) : s_(s) {}
 
-  bool over() const { return s_.versions_.load() >= kVersions || s_.failed_.load(); }
+  bool over() const { return (s_.versions_.load() >= kVersions && s_.checkpoints_.load() > 0) || s_.failed_.load(); }
 
   void lane() {
     if (over()) return done();
