@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <utility>
 
 #include "cypher/runtime/query_context.h"
@@ -29,9 +30,15 @@ class Planning final : public Cancellable {
 
  private:
   static void check(void* context) {
+    auto& limits = *static_cast<QueryContext*>(context);
     try {
-      static_cast<QueryContext*>(context)->check();
+      limits.check();
     } catch (QueryError& error) {
+      if (error.code == ErrorCode::kQueryMemory) {
+        error.message = "Planning the query needs more memory than its limit of " +
+                        std::to_string(limits.options().memory_budget_bytes >> 20) +
+                        " MiB (query_memory_mb); pass its data as parameters, or split it";
+      }
       throw Ended{std::move(error)};
     }
   }

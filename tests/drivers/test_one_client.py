@@ -223,9 +223,9 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("kind", REFUSED)
-def test_hostile_texts_get_a_short_error(server, kind):
+def test_hostile_texts_get_a_short_error(standalone, kind):
     statement, error = REFUSED[kind]
-    with Bolt(server.address, (5, 8), AUTH) as bolt, pytest.raises(Failure) as failure:
+    with Bolt(standalone.address, (5, 8), AUTH) as bolt, pytest.raises(Failure) as failure:
         bolt.socket.settimeout(SECONDS)
         bolt.run(statement)
     message = failure.value.metadata["message"]
@@ -468,7 +468,7 @@ def test_planning_keeps_the_time_limit(standalone, shape):
 def test_planning_keeps_the_memory_limit(tmp_path):
     with Server.standalone(tmp_path, query_memory_mb=64) as server, pytest.raises(neo4j.exceptions.Neo4jError) as error:
         server.wait_serving().query("WITH " + many("rand() AS a#", 5000, ",") + many(" WITH *", 2000) + " RETURN 1")
-    assert "query_memory_mb" in error.value.message
+    assert "Planning" in error.value.message and "query_memory_mb" in error.value.message
 
 
 def test_planning_can_be_terminated(standalone):
