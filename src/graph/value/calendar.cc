@@ -23,16 +23,18 @@ std::string fraction_text(int64_t nanos) {
   return digits;
 }
 
-std::string clock_text(int64_t nanos_of_day) {
+std::string clock_text(int64_t nanos_of_day, ZeroSeconds zero) {
   int64_t nanos = nanos_of_day % kNanosPerSecond, seconds = nanos_of_day / kNanosPerSecond;
   std::string text = fmt::format("{:02}:{:02}", seconds / 3600, seconds / 60 % 60);
-  if (seconds % 60 != 0 || nanos != 0) text += fmt::format(":{:02}{}", seconds % 60, fraction_text(nanos));
+  if (zero == ZeroSeconds::kOmit && seconds % 60 == 0 && nanos == 0) return text;
+  text += fmt::format(":{:02}{}", seconds % 60, fraction_text(nanos));
   return text;
 }
 
-std::string local_text(int64_t local_seconds, int64_t nanos) {
+std::string local_text(int64_t local_seconds, int64_t nanos, ZeroSeconds zero) {
   int64_t days = floor_div(local_seconds, kSecondsPerDay);
-  return iso_text(Date{days}) + "T" + clock_text(floor_mod(local_seconds, kSecondsPerDay) * kNanosPerSecond + nanos);
+  int64_t nanos_of_day = floor_mod(local_seconds, kSecondsPerDay) * kNanosPerSecond + nanos;
+  return iso_text(Date{days}) + "T" + clock_text(nanos_of_day, zero);
 }
 
 }  // namespace
@@ -106,12 +108,12 @@ std::string iso_text(Date d) {
   return fmt::format("{}-{:02}-{:02}", year_text(c.year), c.month, c.day);
 }
 
-std::string iso_text(LocalTime t) { return clock_text(t.nanos); }
-std::string iso_text(Time t) { return clock_text(t.nanos) + iso_offset(t.offset_seconds); }
-std::string iso_text(LocalDateTime t) { return local_text(t.seconds, t.nanos); }
+std::string iso_text(LocalTime t, ZeroSeconds zero) { return clock_text(t.nanos, zero); }
+std::string iso_text(Time t, ZeroSeconds zero) { return clock_text(t.nanos, zero) + iso_offset(t.offset_seconds); }
+std::string iso_text(LocalDateTime t, ZeroSeconds zero) { return local_text(t.seconds, t.nanos, zero); }
 
-std::string iso_text(const DateTime& t) {
-  std::string text = local_text(t.seconds + t.offset_seconds, t.nanos) + iso_offset(t.offset_seconds);
+std::string iso_text(const DateTime& t, ZeroSeconds zero) {
+  std::string text = local_text(t.seconds + t.offset_seconds, t.nanos, zero) + iso_offset(t.offset_seconds);
   return t.zone.empty() ? text : text + "[" + t.zone + "]";
 }
 

@@ -37,11 +37,14 @@ int weeks_in_year(int64_t week_year);
 // The same day `months` later; the last day of the month where that month is shorter.
 int64_t add_months(int64_t days, int64_t months);
 
+// Cypher writes "12:00"; RFC 3339 requires "12:00:00".
+enum class ZeroSeconds { kOmit, kWrite };
+
 std::string iso_text(Date d);
-std::string iso_text(LocalTime t);
-std::string iso_text(Time t);
-std::string iso_text(LocalDateTime t);
-std::string iso_text(const DateTime& t);  // with [Zone/Name] when it has one
+std::string iso_text(LocalTime t, ZeroSeconds zero = ZeroSeconds::kOmit);
+std::string iso_text(Time t, ZeroSeconds zero = ZeroSeconds::kOmit);
+std::string iso_text(LocalDateTime t, ZeroSeconds zero = ZeroSeconds::kOmit);
+std::string iso_text(const DateTime& t, ZeroSeconds zero = ZeroSeconds::kOmit);  // with [Zone/Name] when it has one
 std::string iso_text(Duration d);
 std::string iso_offset(int32_t offset_seconds);  // Z, +01:00, -02:05:07
 

@@ -37,14 +37,15 @@ struct NamedText {
 
 // For values that are neither entities nor JSON types.
 NamedText named_text(const Value& value) {
+  constexpr auto kSeconds = graph::ZeroSeconds::kWrite;
   switch (value.type()) {
     case ValueType::kDate: return {"Date", graph::iso_text(value.as_date())};
-    case ValueType::kLocalTime: return {"LocalTime", graph::iso_text(value.as_local_time())};
-    case ValueType::kTime: return {"Time", graph::iso_text(value.as_time())};
-    case ValueType::kLocalDateTime: return {"LocalDateTime", graph::iso_text(value.as_local_date_time())};
+    case ValueType::kLocalTime: return {"LocalTime", graph::iso_text(value.as_local_time(), kSeconds)};
+    case ValueType::kTime: return {"Time", graph::iso_text(value.as_time(), kSeconds)};
+    case ValueType::kLocalDateTime: return {"LocalDateTime", graph::iso_text(value.as_local_date_time(), kSeconds)};
     case ValueType::kDateTime:
       return {value.as_date_time().zone.empty() ? "OffsetDateTime" : "ZonedDateTime",
-              graph::iso_text(value.as_date_time())};
+              graph::iso_text(value.as_date_time(), kSeconds)};
     case ValueType::kDuration: return {"Duration", graph::iso_text(value.as_duration())};
     default: return {"Point", point_text(value.as_point())};
   }

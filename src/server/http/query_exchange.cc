@@ -257,8 +257,8 @@ void QueryExchange::finish() {
   if (kind == Kind::kBegin || kind == Kind::kContinue) {
     const env::Duration expires = services_.clock.wall() + HttpTransactions::kLongestIdle;
     const graph::DateTime at{std::chrono::duration_cast<std::chrono::seconds>(expires).count(), 0, 0, ""};
-    summary_.emplace_back("transaction", Value::map({{"id", Value::string(transaction_->id)},
-                                                     {"expires", Value::string(graph::iso_text(at))}}));
+    const Value text = Value::string(graph::iso_text(at, graph::ZeroSeconds::kWrite));
+    summary_.emplace_back("transaction", Value::map({{"id", Value::string(transaction_->id)}, {"expires", text}}));
     services_.transactions->put_back(std::exchange(transaction_, nullptr));
   }
   response_->end(summary_);
