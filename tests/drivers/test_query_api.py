@@ -183,6 +183,7 @@ def test_refusals(standalone, request_of, status, wanted):
 def test_transactions(standalone):
     status, headers, begun = ask(standalone, {"statement": "CREATE (:Tx) RETURN 1"}, "/tx")
     path = "/tx/" + begun["transaction"]["id"]
+    assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z", begun["transaction"]["expires"])
     assert status == 202 and begun["data"]["values"] == [[1]] and headers["neo4j-cluster-affinity"]
     assert ask(standalone, {"statement": "MATCH (n:Tx) RETURN count(n)"}, path)[2]["data"]["values"] == [[1]]
     assert "data" not in ask(standalone, None, path)[2]  # keeps it open

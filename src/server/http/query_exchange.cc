@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/secret.h"
-#include "graph/value/calendar.h"
+#include "server/audit/iso_time.h"
 #include "server/session/statement.h"
 
 namespace graft::server {
@@ -255,10 +255,8 @@ bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
 void QueryExchange::finish() {
   const Kind kind = head_.route.kind;
   if (kind == Kind::kBegin || kind == Kind::kContinue) {
-    const env::Duration expires = services_.clock.wall() + HttpTransactions::kLongestIdle;
-    const graph::DateTime at{std::chrono::duration_cast<std::chrono::seconds>(expires).count(), 0, 0, ""};
-    const Value text = Value::string(graph::iso_text(at, graph::ZeroSeconds::kWrite));
-    summary_.emplace_back("transaction", Value::map({{"id", Value::string(transaction_->id)}, {"expires", text}}));
+    const Value expires = Value::string(iso_time(services_.clock.wall() + HttpTransactions::kLongestIdle));
+    summary_.emplace_back("transaction", Value::map({{"id", Value::string(transaction_->id)}, {"expires", expires}}));
     services_.transactions->put_back(std::exchange(transaction_, nullptr));
   }
   response_->end(summary_);
