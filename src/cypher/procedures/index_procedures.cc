@@ -46,16 +46,11 @@ std::unique_ptr<ProcedureRows> nothing_to_sample(const ProcedureCall&) { return 
 }  // namespace
 
 std::vector<graph::SchemaTask> awaited_tasks(const ServerCall& call, const graph::Catalog& catalog) {
+  if (call.procedure == "db.awaitIndex")
+    return {graph::SchemaTask{.index = index_named(catalog, call.arguments[0].as_string()).id}};
   std::vector<graph::SchemaTask> tasks;
-  auto add = [&](const IndexDefinition& index) {
-    tasks.push_back({graph::SchemaTask::Kind::kBuildIndex, index.id, {}, {}, graph::kNoToken});
-  };
-  if (call.procedure == "db.awaitIndex") {
-    add(index_named(catalog, call.arguments[0].as_string()));
-  } else {
-    for (const IndexDefinition& index : catalog.indexes())
-      if (index.state != IndexState::kOnline) add(index);
-  }
+  for (const IndexDefinition& index : catalog.indexes())
+    if (index.state != IndexState::kOnline) tasks.push_back({.index = index.id, .may_be_dropped = true});
   return tasks;
 }
 

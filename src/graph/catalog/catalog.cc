@@ -35,8 +35,9 @@ TaskState task_state(const Catalog& catalog, const SchemaTask& task, std::string
   failure->clear();
   if (task.kind == SchemaTask::Kind::kBuildIndex) {
     const IndexDefinition* index = data.index(task.index);
-    if (index != nullptr) *failure = index->failure;
-    if (index == nullptr || index->state == IndexState::kFailed) return TaskState::kFailed;
+    if (index == nullptr) return task.may_be_dropped ? TaskState::kDone : TaskState::kFailed;
+    *failure = index->failure;
+    if (index->state == IndexState::kFailed) return TaskState::kFailed;
     return index->state == IndexState::kOnline ? TaskState::kDone : TaskState::kUnderWay;
   }
   if (task.kind == SchemaTask::Kind::kCheckConstraint) {

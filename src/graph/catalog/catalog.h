@@ -65,6 +65,7 @@ struct SchemaTask {
   std::string constraint;                 // kCheckConstraint; kBuildIndex: the constraint that the index is for, if any
   EntityKind entity = EntityKind::kNode;  // for kCheckSchema
   uint32_t label_or_type = kNoToken;
+  bool may_be_dropped = false;  // kBuildIndex: a dropped index counts as done
   bool operator==(const SchemaTask&) const = default;
 };
 

@@ -164,9 +164,10 @@ std::optional<Status> SchemaBuilder::outcome_locked(const graph::Catalog& catalo
     if (state != TaskState::kFailed) continue;
     auto known = failures_.find(failure_key(task));
     if (failure.empty() && known != failures_.end()) failure = known->second;
+    bool index_alone = task.kind == SchemaTask::Kind::kBuildIndex && task.constraint.empty();
+    if (failure.empty() && index_alone) failure = "the index was dropped before it came online";
     if (failure.empty())
       failure = "the " + failure_key(task) + " was dropped, or could not be created because existing data violates it";
-    bool index_alone = task.kind == SchemaTask::Kind::kBuildIndex && task.constraint.empty();
     return Status(Error{index_alone ? ErrorCode::kProcedureCallFailed : ErrorCode::kConstraintCreationFailed, failure});
   }
   if (all_done) return Status();

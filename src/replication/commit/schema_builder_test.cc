@@ -43,6 +43,17 @@ std::shared_ptr<ClientWrite> create_unique() {
   });
 }
 
+std::shared_ptr<ClientWrite> create_index() {
+  return work([](graph::GraphTransaction& t) -> Status {
+    graph::IndexDefinition index;
+    index.name = "by_id";
+    index.labels_or_types = {t.label("person")};
+    index.keys = {t.property_key("id")};
+    auto id = t.create_index(std::move(index));
+    return id.ok() ? Status() : Status(id.error());
+  });
+}
+
 class SchemaBuilderTest : public ReplicaTest {
  protected:
   void found(size_t count, int64_t twin) {
@@ -111,14 +122,7 @@ TEST_F(SchemaBuilderTest, ARuleThatIsBrokenByWhatExistsFailsAndIsGone) {
 TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
   found(3, kPeople - 1);
   TestNode& old = leader();
-  auto made = old.write(work([](graph::GraphTransaction& t) -> Status {
-    graph::IndexDefinition index;
-    index.name = "by_id";
-    index.labels_or_types = {t.label("person")};
-    index.keys = {t.property_key("id")};
-    auto id = t.create_index(std::move(index));
-    return id.ok() ? Status() : Status(id.error());
-  }));
+  auto made = old.write(create_index());
   ASSERT_TRUE(made.ok()) << made.error().message;
   old.kill();
   TestNode& next = leader();
@@ -138,6 +142,22 @@ TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
   }
   ASSERT_TRUE(
       eventually([&] { return nodes_[0]->sums() == nodes_[1]->sums() && nodes_[1]->sums() == nodes_[2]->sums(); }));
+}
+
+TEST_F(SchemaBuilderTest, ADroppedIndexFailsOnlyTheWaitThatNeedsIt) {
+  found(1, kPeople - 1);
+  ASSERT_TRUE(node(0).write(create_index()).ok());
+  const graph::IndexId index = view(node(0)).catalog().indexes().at(0).id;
+  ASSERT_TRUE(node(0).write(work([](graph::GraphTransaction& t) { return t.drop_index("by_id"); })).ok());
+  auto wait = [&](const graph::SchemaTask& task) {
+    Awaited<Status> ended;
+    node(0).replica().await_schema({task}, std::chrono::seconds(20), ended.callback());
+    return ended.get();
+  };
+  EXPECT_TRUE(wait({.index = index, .may_be_dropped = true}).ok());
+  const Status needed = wait({.index = index});
+  ASSERT_FALSE(needed.ok());
+  EXPECT_EQ(needed.error().message, "the index was dropped before it came online");
 }
 
 // A statement that its client has given up.
