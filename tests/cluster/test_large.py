@@ -12,6 +12,7 @@ from write_load import Writes, described
 
 REPLAYED_ON_LANE = "other writes wait while a transaction"
 FORK_IS_TAKEN = re.compile(r"a transaction of \d{4} bytes is taken as it stands")
+TINY_FORK_IS_TAKEN = re.compile(r"a transaction of \d\d? bytes is taken as it stands")
 TEXT = "x" * 1000
 LARGE = "UNWIND range(1, $n) AS i CREATE (:big {of: $of, number: i, text: $text})"
 
@@ -150,6 +151,41 @@ def test_a_small_but_costly_transaction_is_not_replayed_on_the_lane(tmp_path, ki
         server.write("CREATE (:$([i IN range(1, 20000) | 'L' + i]))")
         driver.execute_query(statement) if kind == "explicit" else server.write(statement)
         wait_for(lambda: FORK_IS_TAKEN.search(server.console()), "it is committed like a large one")
+
+
+REMOVALS = ["SET n.text = 'short'", "REMOVE n.text", "SET n = {}", "DELETE n"]
+
+
+@pytest.mark.parametrize("explicit", [False, True], ids=["autocommit", "explicit"])
+def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
+    with Server.standalone(tmp_path, verbose=2) as server, server.wait_serving().driver() as driver:
+        run = driver.execute_query if explicit else server.write
+        for done, removal in enumerate(REMOVALS, 1):
+            server.write("CREATE (:long {text: $text})", {"text": "x" * 3_000_000})
+            run(f"MATCH (n:long) REMOVE n:long {removal}")
+            wait_for(lambda: len(TINY_FORK_IS_TAKEN.findall(server.console())) == done, f"{removal} counts as large")
+        assert server.query("MATCH (n) RETURN count(n) AS n, collect(n.text) AS t") == [{"n": 3, "t": ["short"]}]
+
+
+@pytest.mark.timeout(300)
+def test_removing_a_huge_value_beside_small_writes(cluster, writers):
+    leader = cluster.leader()
+    term = leader.raft_status()["term"]
+    text = "x" * (5_000_000 if CLEAN_EXIT else 50_000_000)  # sanitizers are slow
+    for removal in REMOVALS:
+        leader.write("CREATE (:huge {text: $text})", {"text": text})
+        cluster.wait_applied(120)
+        first = len(writers[0].took)
+        leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
+        cluster.wait_applied(120)
+        last = len(writers[0].took)
+        wait_for(lambda: len(writers[0].took) > last, "small writes continue")
+        print(f"\nbeside {removal} on a huge value:", described(writers[0].took[first:]), end="")
+    for writer in writers:
+        writer.finish()
+    assert leader.raft_status()["term"] == term
+    assert equal_sums(cluster)
+    assert REPLAYED_ON_LANE not in leader.console()
 
 
 def test_unique_values_beside_writers_of_other_values(cluster, writers):

@@ -44,6 +44,7 @@ class ColumnReader {
   ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key);
   Value get(uint64_t id);
   bool has(uint64_t id);
+  size_t long_value_bytes(uint64_t id);  // without decoding it; 0 if the value is short or absent
   // Prefetches what get() will read for these ids, from the disk too. Looks at no more than kPrefetchIds.
   static constexpr size_t kPrefetchIds = 64;
   void prefetch(std::span<const uint64_t> ids) const;

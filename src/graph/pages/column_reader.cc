@@ -57,6 +57,14 @@ bool ColumnReader::has(uint64_t id) {
   return h != nullptr && h->test(column_slot(id));
 }
 
+size_t ColumnReader::long_value_bytes(uint64_t id) {
+  const ColumnHeader* h = load(id);
+  const uint32_t slot = column_slot(id);
+  if (h == nullptr || !h->test(slot)) return 0;
+  const bool may_be_long = h->variable != 0 ? cell_offsets(h)[slot] == kLongCell : h->exceptions != 0;
+  return may_be_long ? reader_.page(long_table_, id).size() : 0;
+}
+
 Value ColumnReader::get(uint64_t id) {
   const ColumnHeader* h = load(id);
   uint32_t slot = column_slot(id);

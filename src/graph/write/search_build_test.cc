@@ -178,6 +178,32 @@ TEST(BriefTransaction, NeitherCreatesNorDeletesAWideNode) {
   EXPECT_TRUE(t->delete_node(wide).ok());
 }
 
+TEST(BriefTransaction, NeitherOverwritesNorDeletesAHugeValue) {
+  constexpr size_t kHuge = GraphTransaction::kBriefReplacedBytes + 1;
+  for (bool among_numbers : {false, true}) {  // the two layouts of a column page
+    TestGraph graph;
+    auto t = graph.begin();
+    const PropertyKeyId key = t->property_key("text");
+    const NodeId small = t->create_node({}, {{key, among_numbers ? Value::integer(1) : Value::string("a")}}).value();
+    const NodeId huge = node_with_text(*t, kHuge).value();
+    const StateSums before = state_sums(t->view());
+
+    t->keep_brief(true);
+    EXPECT_EQ(t->set_node_property(huge, key, Value::integer(2)).error().code, ErrorCode::kTimeout);
+    t->keep_brief(true);
+    EXPECT_EQ(t->delete_node(huge).error().code, ErrorCode::kTimeout);
+    EXPECT_EQ(state_sums(t->view()), before);
+    t->keep_brief(true);
+    EXPECT_TRUE(t->delete_node(small).ok());
+    EXPECT_TRUE(t->set_node_property(huge, t->property_key("other"), Value::integer(2)).ok());
+
+    t->keep_brief(false);
+    const uint64_t counted = t->replaced_bytes();
+    EXPECT_TRUE(t->delete_node(huge).ok());
+    EXPECT_GE(t->replaced_bytes() - counted, kHuge);
+  }
+}
+
 TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {
   TestGraph graph;
   auto t = graph.begin();

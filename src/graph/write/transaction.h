@@ -99,8 +99,11 @@ class GraphTransaction {  // many methods: one for each kind of change
   // Full-text indexing is slow per byte, and cannot be interrupted. This much may hold up other writers.
   static constexpr uint64_t kBriefTextBytes = 128 << 10;
   uint64_t indexed_text_bytes() const;  // an upper bound, removals included
-  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all, or of creating or
-  // deleting an entity with more than kBriefProperties.
+  // Overwriting or deleting a value takes few bytes in a change set, but time in proportion to the old value.
+  static constexpr uint64_t kBriefReplacedBytes = 2 << 20;
+  uint64_t replaced_bytes() const;  // of long values (column.h)
+  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all, of replacing more than
+  // kBriefReplacedBytes in all, or of creating or deleting an entity with more than kBriefProperties.
   static constexpr size_t kBriefProperties = 1000;
   void keep_brief(bool on);
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;

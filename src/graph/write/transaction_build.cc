@@ -185,18 +185,17 @@ Error GraphTransaction::State::creation_failed(const ConstraintDefinition& c, co
 Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
   if (!absl::c_linear_search(labels_or_type(c.entity, id), c.label_or_type)) return {};
   for (PropertyKeyId key : c.keys) {
-    Value value = writer.property(c.entity, id, key);
-    bool fits = c.kind == ConstraintKind::kPropertyType ? conforms(c.property_type, value) : !value.is_null();
-    if (fits) continue;
+    const bool of_type = c.kind == ConstraintKind::kPropertyType;
+    const Value value = of_type ? writer.property(c.entity, id, key) : Value();
+    if (of_type ? conforms(c.property_type, value) : writer.has_property(c.entity, id, key)) continue;
     const CatalogData& catalog = writer.catalog();
     bool node = c.entity == EntityKind::kNode;
     std::string who = (node ? "Node(" : "Relationship(") + std::to_string(id) + ") with " +
                       (node ? "label `" : "type `") +
                       (node ? catalog.label_name(c.label_or_type) : catalog.type_name(c.label_or_type)) + "`";
-    std::string rule = c.kind == ConstraintKind::kPropertyType
-                           ? " required to have property `" + catalog.property_key_name(key) + "` of type `" +
-                                 c.property_type + "`, but it is " + to_text(value)
-                           : " must have the property `" + catalog.property_key_name(key) + "`";
+    std::string rule = of_type ? " required to have property `" + catalog.property_key_name(key) + "` of type `" +
+                                     c.property_type + "`, but it is " + to_text(value)
+                               : " must have the property `" + catalog.property_key_name(key) + "`";
     return creation_failed(c, who + rule);
   }
   return {};
@@ -281,8 +280,11 @@ uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) con
 
 uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }
 
+uint64_t GraphTransaction::replaced_bytes() const { return state_->replaced; }
+
 void GraphTransaction::keep_brief(bool on) {
   state_->brief = on;
+  state_->max_replaced = on ? state_->replaced + kBriefReplacedBytes : UINT64_MAX;
   state_->max_indexed_text = on ? state_->indexed_text + kBriefTextBytes : UINT64_MAX;
 }
 

@@ -112,6 +112,13 @@ Status GraphTransaction::State::check_brief(size_t properties) const {
   return Error{ErrorCode::kTimeout, "too many properties to change while others wait"};
 }
 
+Status GraphTransaction::State::count_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
+  if (!recording) return {};
+  replaced += writer.long_value_bytes(kind, id, key);
+  if (replaced <= max_replaced) return {};
+  return Error{ErrorCode::kTimeout, "too much data to replace while others wait"};
+}
+
 // Nulls are skipped; the last value of a repeated key wins.
 Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
                                                  PropertyList* written) {
@@ -155,8 +162,9 @@ Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, Prope
   }
   bool exists = id <= kMaxEntityId && (relationship ? writer.relationship_exists(id) : writer.node_exists(id));
   if (!exists) return missing(kind, id);
-  bool removal_of_nothing =
-      value.is_null() && (!writer.catalog().key_tokens().has(key) || writer.property(kind, id, key).is_null());
+  const bool known = writer.catalog().key_tokens().has(key);
+  if (known) GRAFT_TRY(count_replaced(kind, id, key));
+  const bool removal_of_nothing = value.is_null() && !(known && writer.has_property(kind, id, key));
   if (removal_of_nothing) return {};
   GRAFT_TRY(write_property(kind, id, key, &value));
   touch(kind, id);
@@ -200,6 +208,7 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
 Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) {
   const std::vector<PropertyKeyId> keys = writer.property_keys(kind, id);
   GRAFT_TRY(check_brief(keys.size()));
+  for (PropertyKeyId key : keys) GRAFT_TRY(count_replaced(kind, id, key));
   for (PropertyKeyId key : keys) {
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());

@@ -179,7 +179,7 @@ Status GraphTransaction::State::check_present(EntityKind kind, uint64_t id) {
   if (reads() != nullptr && !relationship) reads()->read_labels(id);
   auto present = [&](uint32_t token, PropertyKeyId key) -> Status {
     if (reads() != nullptr) reads()->read_property(id, relationship, key);
-    if (!writer.property(kind, id, key).is_null()) return {};
+    if (writer.has_property(kind, id, key)) return {};
     std::string who = relationship ? "Relationship(" : "Node(";
     std::string of = relationship ? "type `" + catalog.type_name(token) : "label `" + catalog.label_name(token);
     return Error{ErrorCode::kConstraintViolation, who + std::to_string(id) + ") with " + of +

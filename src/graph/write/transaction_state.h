@@ -142,6 +142,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status write_properties(EntityKind kind, uint64_t id, const PropertyList& properties, PropertyList* written);
   Status remove_properties(EntityKind kind, uint64_t id);
   Status check_brief(size_t properties) const;
+  Status count_replaced(EntityKind kind, uint64_t id, PropertyKeyId key);  // call before the old value is read
   Status change_label(NodeId id, LabelId label, bool add);
   Status delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
@@ -240,6 +241,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
   uint64_t indexed_text = 0, max_indexed_text = UINT64_MAX;  // bytes
+  uint64_t replaced = 0, max_replaced = UINT64_MAX;          // bytes
   bool brief = false;                                        // see keep_brief
   bool recording = true;                                     // false: replay without check
   std::shared_ptr<const AccessRights> rights;                // null: everything is allowed

@@ -306,13 +306,21 @@ Value GraphWriter::property(EntityKind kind, uint64_t id, PropertyKeyId key) con
   return ColumnReader(reader(), graph_.meta.generation, kind, key).get(id);
 }
 
+bool GraphWriter::has_property(EntityKind kind, uint64_t id, PropertyKeyId key) const {
+  return ColumnReader(reader(), graph_.meta.generation, kind, key).has(id);
+}
+
+size_t GraphWriter::long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const {
+  return ColumnReader(reader(), graph_.meta.generation, kind, key).long_value_bytes(id);
+}
+
 std::vector<PropertyKeyId> GraphWriter::property_keys(EntityKind kind, uint64_t id) const {
   std::vector<PropertyKeyId> keys;
   storage::PageView list =
       page(kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys, column_page(id));
   const auto* all = reinterpret_cast<const PropertyKeyId*>(list.data());
   for (size_t i = 0; i < list.size() / 4; ++i)
-    if (ColumnReader(reader(), graph_.meta.generation, kind, all[i]).has(id)) keys.push_back(all[i]);
+    if (has_property(kind, id, all[i])) keys.push_back(all[i]);
   return keys;
 }
 

@@ -58,6 +58,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void erase_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end);
   void set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value);
   Value property(EntityKind kind, uint64_t id, PropertyKeyId key) const;
+  bool has_property(EntityKind kind, uint64_t id, PropertyKeyId key) const;
+  size_t long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const;  // see ColumnReader
   std::vector<PropertyKeyId> property_keys(EntityKind kind, uint64_t id) const;
 
   // Whole pages at a time, for BulkLoader. These do not update indexes.

@@ -33,10 +33,11 @@ uint64_t entities_changed(const graph::WriteCounters& c) {
 }
 
 // How long a follower may need to apply a transaction.
-env::Duration apply_time(size_t bytes, uint64_t text_bytes, const graph::WriteCounters& c) {
+env::Duration apply_time(size_t change_bytes, const graph::GraphTransaction& work, const graph::WriteCounters& c) {
+  const uint64_t bytes = change_bytes + work.replaced_bytes();
   const uint64_t changes = entities_changed(c) + c.properties_set + c.labels_added + c.labels_removed;
   return std::max<env::Duration>(bytes * kApplyTimePerByte, changes * kApplyTimePerChange) +
-         text_bytes * kApplyTimePerTextByte;
+         work.indexed_text_bytes() * kApplyTimePerTextByte;
 }
 
 // The version on which a client's transaction is to begin. Waiting for it ends when another member leads: the disk of
@@ -309,6 +310,7 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
   JobCallback deliver_to = deliver(std::move(write), std::move(done));
   const bool large = change_set.size() > limits_.large_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
                      transaction->processor_time > kMaxProcessorTimeOnLane ||
+                     transaction->graph().replaced_bytes() > graph::GraphTransaction::kBriefReplacedBytes ||
                      transaction->graph().indexed_text_bytes() > graph::GraphTransaction::kBriefTextBytes;
   if (large && board_.format() >= kFormatWithParts) {
     graph::ChangeTargets targets(change_set);
@@ -328,9 +330,8 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
                               graph::ChangeTargets targets, graph::WriteCounters counters, JobCallback done) {
   graph::StagedId id =
       transaction->leadership()->term << kLargeCountBits | (large_commits_++ & ((1u << kLargeCountBits) - 1));
-  const env::Duration time =
-      std::max(apply_time(change_set.size(), transaction->graph().indexed_text_bytes(), counters),
-               transaction->processor_time * kApplyTimePerProcessorTime);
+  const env::Duration time = std::max(apply_time(change_set.size(), transaction->graph(), counters),
+                                      transaction->processor_time * kApplyTimePerProcessorTime);
   auto tell = [this, time, done = std::move(done)](const Result<raft::LogIndex>& result,
                                                    const graph::WriteCounters& counters) {
     if (result.ok()) flow_.expect(*result, time);
