@@ -1,6 +1,7 @@
 """Transactions of up to 60 MB alongside small writes: nobody else waits for them, and no leader is deposed because of
 them."""
 
+import contextlib
 import itertools
 import re
 import threading
@@ -29,6 +30,17 @@ def count(server, of):
 def equal_sums(cluster):
     cluster.wait_applied(120)
     return len({str(s.raft_status()["stateSums"]) for s in cluster.alive()}) == 1
+
+
+@contextlib.contextmanager
+def measured(cluster, writer, what):
+    """Prints the writer's latencies from the start of the block until all members have applied its changes."""
+    first = len(writer.took)
+    yield
+    cluster.wait_applied(120)
+    last = len(writer.took)
+    wait_for(lambda: len(writer.took) > last, "small writes continue")
+    print(f"\nbeside {what}:", described(writer.took[first:]), end="")
 
 
 @pytest.fixture
@@ -77,14 +89,9 @@ def test_large_transactions_of_other_shapes(cluster, writers):
     term = leader.raft_status()["term"]
     with leader.driver() as driver, driver.session() as session:
         for shape, statements in SHAPES.items():
-            first = len(writers[0].took)
-            with session.begin_transaction() as transaction:
+            with measured(cluster, writers[0], shape), session.begin_transaction() as transaction:
                 for statement in statements:
                     transaction.run(statement, n=50_000, of=shape, text=TEXT).consume()
-            cluster.wait_applied(120)
-            last = len(writers[0].took)
-            wait_for(lambda: len(writers[0].took) > last, "small writes continue")
-            print(f"\nbeside {shape}:", described(writers[0].took[first:]), end="")
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
@@ -171,16 +178,12 @@ def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
 def test_removing_a_huge_value_beside_small_writes(cluster, writers):
     leader = cluster.leader()
     term = leader.raft_status()["term"]
-    text = "x" * (5_000_000 if CLEAN_EXIT else 50_000_000)  # sanitizers are slow
+    text = "x" * 50_000_000
     for removal in REMOVALS:
         leader.write("CREATE (:huge {text: $text})", {"text": text})
         cluster.wait_applied(120)
-        first = len(writers[0].took)
-        leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
-        cluster.wait_applied(120)
-        last = len(writers[0].took)
-        wait_for(lambda: len(writers[0].took) > last, "small writes continue")
-        print(f"\nbeside {removal} on a huge value:", described(writers[0].took[first:]), end="")
+        with measured(cluster, writers[0], f"{removal} on a huge value"):
+            leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
