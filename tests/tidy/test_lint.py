@@ -7,16 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from test_tree import ROOT, SRC, is_test, sources
 
-FLAGS = [
-    "-std=c++20",
-    f"-I{SRC}",
-    "-DFMT_SHARED",
-    "-DSPDLOG_COMPILED_LIB",
-    "-DSPDLOG_FMT_EXTERNAL",
-    "-DSPDLOG_SHARED_LIB",
-    "-Wthread-safety",
-    "-Wno-deprecated-declarations",
-]
+FLAGS = [f"-I{SRC}"]  # the others are in .clang-tidy
 MOST_AT_ONCE = 40  # files, which share the time that the headers take
 
 

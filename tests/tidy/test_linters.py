@@ -1,0 +1,80 @@
+"""scripts/lint finds the files that are not exempt, and each of its tools fails on a bad one."""
+
+import shutil
+import subprocess
+
+import pytest
+from test_tree import ROOT
+
+EXEMPT_AT_FIRST = 1265
+CARGO_TOML = '[package]\nname = "sample"\nversion = "0.1.0"\nedition = "2021"\n'
+BAD_CPP = "inline double half(int n) { return 1.0 * (n / 2); }\n"
+BAD_RUST = "pub fn none(list: &[u8]) -> bool {\n    list.len() == 0\n}\n"
+BAD_SHELL = "#!/bin/sh\nrm $1\n"
+
+
+@pytest.fixture
+def tree(tmp_path):
+    """A source tree without git, with the project's lint settings and tools."""
+    (tmp_path / "scripts").mkdir()
+    for name in ("scripts/lint", ".clang-tidy", ".ruff.toml"):
+        shutil.copy(ROOT / name, tmp_path / name)
+    for name in (".venv", "scripts/eslint"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    return tmp_path
+
+
+def lint(tree, files, exempt=(), arguments=()):
+    for name, text in files.items():
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).write_text(text)
+    (tree / "scripts/lint-exempt.txt").write_text("\n".join(["scripts/lint", *exempt]))
+    done = subprocess.run([tree / "scripts/lint", *arguments], cwd=tree, capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [
+        ({"src/base/a_test.cc": BAD_CPP}, ["bugprone-integer-division"]),
+        ({"src/base/included_nowhere.h": BAD_CPP}, ["bugprone-integer-division"]),
+        ({"bench/a.cc": BAD_CPP + "int main() {}\n"}, ["bugprone-integer-division"]),
+        ({"src/base/a.cc": "int broken = ;\n", "src/base/b.cc": ""}, ["expected expression"]),
+        ({"cli/Cargo.toml": CARGO_TOML, "cli/src/lib.rs": BAD_RUST}, ["len_zero"]),
+        ({"tests/test_a.py": "import os\n"}, ["imported but unused"]),
+        ({"scripts/a.py": "def name() -> str:\n    return 1\n"}, ["[return-value]"]),
+        ({"web/a.ts": "export const n: number = 'one';\ndebugger;\n"}, ["no-debugger", "TS2322"]),
+        ({"tests/a.mjs": "missing();\n"}, ["no-undef"]),
+        ({"scripts/clean": BAD_SHELL}, ["SC2086"]),
+    ],
+    ids=lambda value: "+".join(value),
+)
+def test_a_bad_file_fails(tree, files, expected):
+    code, output = lint(tree, files)
+    assert code == 1 and all(text in output for text in expected), output
+
+
+def test_exempt_files_are_not_reported_through_others(tree):
+    exempt = {"src/base/old.h": BAD_CPP, "cli/src/lib.rs": "pub mod new;\n" + BAD_RUST, "scripts/old": BAD_SHELL}
+    others = {"src/base/new.cc": '#include "base/old.h"\n', "cli/Cargo.toml": CARGO_TOML, "cli/src/new.rs": ""}
+    assert lint(tree, exempt | others, exempt) == (0, "")
+
+
+def test_an_exempt_file_is_checked_when_it_is_named(tree):
+    code, output = lint(tree, {"scripts/old": BAD_SHELL}, ["scripts/old"], ["scripts/old"])
+    assert code == 1 and "SC2086" in output
+
+
+def test_files_may_have_the_same_local_names(tree):
+    helper = "namespace {\nint helper = 0;\n}\n"
+    code, output = lint(tree, {"src/base/a_test.cc": helper, "src/base/b_test.cc": helper + BAD_CPP})
+    assert code == 1 and "bugprone-integer-division" in output and "redefinition" not in output
+
+
+def test_the_list_of_exempt_files_only_shrinks():
+    exempt = {line for line in (ROOT / "scripts/lint-exempt.txt").read_text().splitlines() if not line.startswith("#")}
+    assert len(exempt) <= EXEMPT_AT_FIRST
+    command = ["git", "ls-tree", "-r", "--name-only", "a8cc8bd"]
+    history = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if history.returncode == 0:  # a shallow clone has only the count to go by
+        assert exempt <= set(history.stdout.splitlines())
