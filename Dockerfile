@@ -3,7 +3,7 @@ FROM rust:1-bookworm AS build
 COPY --from=node:20-bookworm-slim /usr/local/ /usr/local/
 COPY . /graft
 WORKDIR /graft
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make git python3 python3-venv && make programs
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make git python3 && make programs
 RUN make -o programs install DESTDIR=/stage && packaging/dependencies /stage/usr/local/bin/* >/stage/dependencies
 
 FROM debian:bookworm-slim

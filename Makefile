@@ -7,14 +7,17 @@ PREFIX ?= /usr/local
 
 all: build
 
+# Everything that tests, linters and formatters need. The targets that only build install less.
 setup:
-	@scripts/setup
+	@scripts/setup --tests
 
-configure: setup
+configure:
+	@scripts/setup
 	@cmake --preset release >build.log 2>&1 || { cat build.log; exit 1; }
 	@rm -f build.log
 
 build: configure
+	@scripts/setup --unit
 	cmake --build build -j $(JOBS)
 
 # Only the server and the shell.
@@ -39,6 +42,7 @@ deb: programs
 
 # Three nodes on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
 cluster: server
+	@scripts/setup --cluster
 	@.venv/bin/python scripts/cluster.py
 
 clean-cluster:
@@ -59,6 +63,7 @@ test-full: test
 
 # Package, image and Helm chart in a clean Debian root. Needs root.
 test-packaging: programs
+	@scripts/setup --tests
 	.venv/bin/python -m pytest -q -rs --timeout 1800 tests/packaging
 
 # Only the unit tests.
@@ -70,6 +75,7 @@ test-sanitizers: setup
 
 # Random queries on Graft and Neo4j: tests/differential/README.md
 differential: build
+	@scripts/setup --tests
 	@.venv/bin/python tests/differential/run.py --peer "$(PEER)" \
 	  --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
 
