@@ -57,6 +57,7 @@ test: build
 test-full: test
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
+	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	@for w in bank append unique schema; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-packaging

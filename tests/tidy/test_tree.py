@@ -34,6 +34,7 @@ ROOMS = {
         "functions",
         "expression",
         "search",
+        "paths",
         "procedures",
         "plan",
         "semantic",

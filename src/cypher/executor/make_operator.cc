@@ -11,7 +11,6 @@ OperatorPtr make_binary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kAntiSemiApply: return make_semi_apply(executor, plan);
     case PlanOp::kForeach: return make_foreach(executor, plan);
     case PlanOp::kMerge: return make_merge(executor, plan);
-    case PlanOp::kRepeat: return make_repeat(executor, plan);
     case PlanOp::kTransactionApply: return make_transaction_apply(executor, plan);
     case PlanOp::kCartesianProduct: return make_cartesian_product(executor, plan);
     case PlanOp::kNodeHashJoin:
@@ -26,10 +25,7 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kOptionalExpandAll: return make_expand(executor, plan);
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandInto: return make_expand_into(executor, plan);
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto: return make_var_length_expand(executor, plan);
-    case PlanOp::kPruningVarLengthExpand: return make_pruning_expand(executor, plan);
-    case PlanOp::kShortestPath: return make_shortest_path(executor, plan);
+    case PlanOp::kPathSearch: return make_path_search(executor, plan);
     case PlanOp::kFilter: return make_filter(executor, plan);
     case PlanOp::kProjection: return make_projection(executor, plan);
     case PlanOp::kEagerAggregation: return make_aggregation(executor, plan);

@@ -228,6 +228,7 @@ struct RelationshipPattern {
   Quantifier length;
   Slot slot = kNoSlot;
   bool bound = false;
+  Slot same_as = kNoSlot;  // resolved: an earlier use of the variable in this MATCH REPEATABLE ELEMENTS
 };
 
 enum class PatternPartKind : uint8_t { kNode, kRelationship, kQuantified };
@@ -257,7 +258,8 @@ enum class PathSelector : uint8_t {
 };
 struct PathPattern {
   Position position;
-  std::string variable;  // p = ...
+  std::string variable;        // p = ...
+  std::string inner_variable;  // SHORTEST 1 (p = ...): a second name
   PathSelector selector = PathSelector::kNone;
   Expr* count = nullptr;            // SHORTEST count: integer literal or parameter
   Expr* where = nullptr;            // of a parenthesised path: ((a)-->+(b) WHERE ...)

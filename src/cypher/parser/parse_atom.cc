@@ -494,12 +494,14 @@ Expr* Parser::subquery(ExprKind kind) {
   Expr* e = make(kind, here());
   next_ += 2;
   const bool bar = std::exchange(no_bar_, false);
-  const bool bare = kind != ExprKind::kCollectSubquery &&
-                    (is_symbol("(") || (is_name() && is_symbol("=", 1)) || is_word("SHORTEST") ||
-                     (is_word("ALL") && is_word("SHORTEST", 1)) || (is_word("ANY") && !is_symbol(".", 1)));
+  const bool bare =
+      kind != ExprKind::kCollectSubquery &&
+      (is_symbol("(") || (is_name() && is_symbol("=", 1)) || is_word("SHORTEST") || is_word("REPEATABLE") ||
+       is_word("DIFFERENT") || (is_word("ALL") && is_word("SHORTEST", 1)) || (is_word("ANY") && !is_symbol(".", 1)));
   if (bare) {  // a pattern alone: EXISTS { (a)-->(b) WHERE ... }
     MatchClause* match = arena_->make<MatchClause>();
     match->position = here();
+    match_mode(match);
     match->patterns = pattern_list();
     if (word("WHERE")) match->where = expression();
     e->query = query_of(match);

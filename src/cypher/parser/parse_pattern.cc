@@ -42,6 +42,14 @@ bool Parser::parenthesised_path_starts() const {
 
 // ---- Paths --------------------------------------------------------------------------------------------------------
 
+void Parser::match_mode(MatchClause* match) {
+  const bool singular = words("REPEATABLE", "ELEMENT");
+  match->repeatable_elements = singular || words("REPEATABLE", "ELEMENTS");
+  const bool different =
+      !match->repeatable_elements && !words("DIFFERENT", "RELATIONSHIPS") && words("DIFFERENT", "RELATIONSHIP");
+  if ((singular || different) && !is_symbol("=", 1)) word("BINDINGS");
+}
+
 std::vector<PathPattern*> Parser::pattern_list() {
   std::vector<PathPattern*> out;
   do {
@@ -69,7 +77,7 @@ PathPattern* Parser::path_pattern(bool allow_selector) {
   }
   path->position = position;
   path->end_offset = tokens_[next_ - 1].end_offset;
-  path->variable = name;
+  if (!name.empty()) path->inner_variable = std::exchange(path->variable, name);
   return path;
 }
 

@@ -141,11 +141,7 @@ UseClause* Parser::use_clause() {
 MatchClause* Parser::match_clause(bool optional) {
   MatchClause* match = arena_->make<MatchClause>();
   match->optional = optional;
-  if (words("REPEATABLE", "ELEMENTS") || words("REPEATABLE", "ELEMENT")) {
-    match->repeatable_elements = true;
-  } else if (!words("DIFFERENT", "RELATIONSHIPS")) {
-    words("DIFFERENT", "RELATIONSHIP");
-  }
+  match_mode(match);
   match->patterns = pattern_list();
   while (is_word("USING")) match->hints.push_back(hint());
   if (word("WHERE")) match->where = expression();

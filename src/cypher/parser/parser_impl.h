@@ -62,6 +62,7 @@ class Parser {
   Clause* read_or_call();
   UseClause* use_clause();
   MatchClause* match_clause(bool optional);
+  void match_mode(MatchClause* match);
   Hint hint();
   UnwindClause* unwind_clause();
   ProjectionClause* projection_clause(ClauseKind kind);

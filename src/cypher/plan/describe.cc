@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "cypher/plan/multiway_join.h"
+#include "cypher/plan/path_search.h"
 
 namespace graft::cypher {
 namespace {
@@ -49,7 +50,9 @@ class Describer {
   static std::string operator_name(const PlanNode& node);
   static std::string index_operator(const PlanIndexSeek& n);
   static std::string set_operator(const PlanSet& n);
+  static std::string path_operator(const PlanPathSearch& n);
   std::string details(const PlanNode& node) const;
+  std::string path_details(const PlanPathSearch& n) const;
   std::string index_details(const PlanIndexSeek& n) const;
   std::string step(Slot from, Slot relationship, const std::vector<Token>& types, graph::Direction direction, Slot to,
                    const std::string& range) const;
@@ -140,10 +143,7 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kExpandInto: return "Expand(Into)";
     case PlanOp::kOptionalExpandAll: return "OptionalExpand(All)";
     case PlanOp::kOptionalExpandInto: return "OptionalExpand(Into)";
-    case PlanOp::kVarLengthExpandAll: return "VarLengthExpand(All)";
-    case PlanOp::kVarLengthExpandInto: return "VarLengthExpand(Into)";
-    case PlanOp::kPruningVarLengthExpand: return "VarLengthExpand(Pruning)";
-    case PlanOp::kShortestPath: return "ShortestPath";
+    case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kFilter: return "Filter";
     case PlanOp::kProjection: return "Projection";
     case PlanOp::kEagerAggregation: return "EagerAggregation";
@@ -170,7 +170,6 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kAntiSemiApply: return "AntiSemiApply";
     case PlanOp::kForeach: return static_cast<const PlanForeach&>(node).list == nullptr ? "SubqueryForeach" : "Foreach";
     case PlanOp::kMerge: return "Merge";
-    case PlanOp::kRepeat: return "Repeat(Trail)";
     case PlanOp::kTransactionApply:
       return static_cast<const PlanTransactionApply&>(node).unit ? "TransactionForeach" : "TransactionApply";
     case PlanOp::kCartesianProduct: return "CartesianProduct";
@@ -274,8 +273,41 @@ std::string Describer::multiway_details(const PlanMultiwayJoin& n) const {
   return text + (text.empty() ? "" : ", ") + "count(" + counted + ")";
 }
 
-std::string range_text(uint64_t min, const std::optional<uint64_t>& max) {
-  return "*" + std::to_string(min) + ".." + (max ? std::to_string(*max) : "");
+std::string Describer::path_operator(const PlanPathSearch& n) {
+  const std::string ends = n.to_is_bound ? "(Into)" : "(All)";
+  if (n.spelling == PlanPathSearch::kFunction) return "ShortestPath";
+  if (n.spelling == PlanPathSearch::kSelector) return "StatefulShortestPath" + ends;
+  if (n.selection.kind != PathSelection::kAll) return "VarLengthExpand(Pruning)";
+  if (n.spelling == PlanPathSearch::kVariableLength) return "VarLengthExpand" + ends;
+  return n.pattern.trail ? "Repeat(Trail)" : "Repeat(Walk)";
+}
+
+// The pattern in the direction of the search, and the conditions that are tested on the way.
+std::string Describer::path_details(const PlanPathSearch& n) const {
+  const auto range = [](const Quantifier& q, const char* between) {
+    return std::to_string(q.min) + between + (q.max ? std::to_string(*q.max) : "");
+  };
+  std::string text;
+  for (size_t i = 0; i < n.pattern.segments.size(); ++i) {
+    const PathSegment& segment = n.pattern.segments[i];
+    const Slot from = i == 0 ? n.from : n.pattern.junctions[i].node;
+    const Slot to = i + 1 == n.pattern.segments.size() ? n.to : n.pattern.junctions[i + 1].node;
+    if (i > 0) text += ", ";
+    if (segment.steps.size() == 1 && !segment.nested) {
+      text += step(from, segment.relationships, segment.steps[0].types, segment.steps[0].direction, to,
+                   segment.single ? "" : "*" + range(segment.rounds, ".."));
+      continue;
+    }
+    text += "(" + name(from) + ") (";
+    for (const PathStep& s : segment.steps) {
+      text +=
+          (&s == segment.steps.data() ? "" : ", ") + step(s.from[0], s.relationship[0], s.types, s.direction, s.to[0],
+                                                          s.list == kNoSlot ? "" : "*" + range(s.hops, ".."));
+    }
+    text += "){" + range(segment.rounds, ", ") + "} (" + name(to) + ")";
+  }
+  const std::vector<Expr*> conditions = n.pattern.conditions();
+  return conditions.empty() ? text : text + " WHERE " + texts(conditions, " AND ");
 }
 
 std::string Describer::details(const PlanNode& node) const {
@@ -301,12 +333,7 @@ std::string Describer::details(const PlanNode& node) const {
       const auto& n = static_cast<const PlanExpand&>(node);
       return step(n.from, n.relationship, n.types, n.direction, n.to, "");
     }
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kPruningVarLengthExpand: {
-      const auto& n = static_cast<const PlanVarLengthExpand&>(node);
-      return step(n.from, n.relationships, n.types, n.direction, n.to, range_text(n.min, n.max));
-    }
+    case PlanOp::kPathSearch: return path_details(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kFilter: return texts(static_cast<const PlanFilter&>(node).predicates, " AND ");
     case PlanOp::kProjection: return items(static_cast<const PlanProjection&>(node).items);
     case PlanOp::kEagerAggregation: {

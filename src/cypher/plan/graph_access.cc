@@ -5,6 +5,7 @@
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/multiway_join.h"
+#include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/procedures/registry.h"
 
@@ -256,10 +257,11 @@ void AccessReader::Collector::operation(const PlanNode& op) {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto: return types(node_as<PlanExpand>(op).types, &out_.other.reads);
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kPruningVarLengthExpand: return types(node_as<PlanVarLengthExpand>(op).types, &out_.other.reads);
-    case PlanOp::kShortestPath: return types(node_as<PlanShortestPath>(op).types, &out_.other.reads);
+    case PlanOp::kPathSearch:
+      for (const PathSegment& segment : node_as<PlanPathSearch>(op).pattern.segments) {
+        for (const PathStep& each : segment.steps) types(each.types, &out_.other.reads);
+      }
+      return;
     case PlanOp::kProjectEndpoints: out_.other.reads.existence = true; return;
     case PlanOp::kMultiwayJoin:
       for (const MultiwayStep& each : node_as<PlanMultiwayJoin>(op).steps) step(each);

@@ -48,10 +48,7 @@ enum class PlanOp : uint8_t {
   kExpandInto,
   kOptionalExpandAll,
   kOptionalExpandInto,
-  kVarLengthExpandAll,
-  kVarLengthExpandInto,
-  kPruningVarLengthExpand,
-  kShortestPath,
+  kPathSearch,  // path_search.h
   kFilter,
   kProjection,
   kEagerAggregation,
@@ -79,7 +76,6 @@ enum class PlanOp : uint8_t {
   kAntiSemiApply,
   kForeach,
   kMerge,
-  kRepeat,
   kTransactionApply,
   // Two children, independent of one another (both start from the same argument)
   kCartesianProduct,
@@ -192,34 +188,6 @@ struct PlanExpand : PlanNode {  // kExpandAll, kExpandInto, kOptionalExpandAll, 
   std::vector<Slot> unique_with;  // relationships, or lists of them, that must not include the new one
   std::vector<Expr*> predicates;  // optional forms only: a row without a match that satisfies them gets nulls
 };
-struct PlanVarLengthExpand : PlanNode {  // kVarLengthExpandAll, kVarLengthExpandInto, kPruningVarLengthExpand
-  explicit PlanVarLengthExpand(PlanOp o) : PlanNode(o) {}
-  Slot from = kNoSlot, relationships = kNoSlot /* list; kNoSlot when pruning */, to = kNoSlot;
-  graph::Direction direction = graph::Direction::kBoth;
-  std::vector<Token> types;
-  uint64_t min = 1;
-  std::optional<uint64_t> max;
-  bool reversed = false;  // expanded from the pattern's end: the list is reversed
-  std::vector<Slot> unique_with;
-  // Predicates on each step, evaluated with these slots set to the step's relationship
-  Slot step_relationship = kNoSlot;
-  std::vector<Expr*> step_predicates;
-  // kPruningVarLengthExpand: each distinct end node once per input row, without the list; min is 0 or 1
-};
-// shortestPath((from)-[:T*..n]-(to)) and allShortestPaths, both ends bound.
-struct PlanShortestPath : PlanNode {
-  PlanShortestPath() : PlanNode(PlanOp::kShortestPath) {}
-  Slot from = kNoSlot, relationships = kNoSlot, to = kNoSlot, path = kNoSlot;
-  graph::Direction direction = graph::Direction::kBoth;
-  std::vector<Token> types;
-  uint64_t min = 1;  // 0 or 1
-  std::optional<uint64_t> max;
-  bool all = false;
-  bool round_trips = false;  // if from == to and min is 1: finds the shortest round trip; else there is no path
-  Slot step_relationship = kNoSlot;
-  std::vector<Expr*> step_predicates;
-  std::vector<Expr*> path_predicates;  // about the whole path: finds the shortest one that satisfies them
-};
 // The ends of a bound relationship, or with var_length of a bound list. Undirected: both directions, as far as bound
 // ends allow.
 struct PlanProjectEndpoints : PlanNode {
@@ -231,24 +199,6 @@ struct PlanProjectEndpoints : PlanNode {
   bool var_length = false;
   uint64_t min = 1;  // var_length: bounds on the list's length
   std::optional<uint64_t> max;
-};
-// A quantified path pattern. right: one repetition (round) of the pattern. Its leaf is an Argument with inner_start
-// set; it sets inner_end, from which the next round starts. Returns a row for each path of min to max rounds that uses
-// no relationship twice. inner_relationships: the relationship slots of a round (single or list), in order from
-// inner_start.
-struct PlanRepeat : PlanNode {
-  PlanRepeat() : PlanNode(PlanOp::kRepeat) {}
-  Slot start = kNoSlot, end = kNoSlot;  // outer nodes; end_bound: `end` is compared instead of set
-  bool end_bound = false;
-  Slot inner_start = kNoSlot, inner_end = kNoSlot;
-  uint64_t min = 1;
-  std::optional<uint64_t> max;
-  std::vector<std::pair<Slot, Slot>> groups;  // inner slot -> slot of the list over the rounds
-  std::vector<Slot> inner_relationships;
-  Slot relationships = kNoSlot;  // list of all relationships, in pattern order
-  bool reversed = false;         // expanded from the pattern's end: lists are reversed
-  std::vector<Slot> unique_with;
-  bool check_unique = true;
 };
 
 // ---- One child ----------------------------------------------------------------------------------------------------
@@ -264,6 +214,7 @@ struct PlanFilter : PlanNode {
 struct PlanProjection : PlanNode {  // none of the expressions reads another's slot
   PlanProjection() : PlanNode(PlanOp::kProjection) {}
   std::vector<SlotExpr> items;
+  bool of_paths = false;  // named paths and their lengths: an item that nothing reads may be dropped
 };
 // Without grouping: one row even over no input. aggregations: kFunction with function->aggregating, or kCountStar.
 struct PlanAggregation : PlanNode {

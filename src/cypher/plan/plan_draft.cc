@@ -40,6 +40,11 @@ Slot PlanDraft::new_slot(SlotKind kind) {
   return slot;
 }
 
+Slot PlanDraft::length_of(Slot slot) const {
+  const auto found = lengths_.find(slot);
+  return found == lengths_.end() ? kNoSlot : found->second;
+}
+
 Token PlanDraft::label_token(const std::string& name) const {
   return {name, catalog_.label(name).value_or(graph::kNoToken)};
 }

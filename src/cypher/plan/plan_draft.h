@@ -2,6 +2,7 @@
 
 // A plan under construction: state shared by the parts of the planner.
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -29,6 +30,10 @@ class PlanDraft {
   Arena* arena() const { return plan_->arena.get(); }
   const graph::Catalog& catalog() const { return catalog_; }
   Slot new_slot(SlotKind kind);
+  // A MATCH gives the length of each path and list of relationships in a slot of its own, so that length() and size()
+  // need not have them built. kNoSlot: there is none.
+  void note_length(Slot of, Slot length) { lengths_[of] = length; }
+  Slot length_of(Slot slot) const;
   Token label_token(const std::string& name) const;
   std::vector<Token> type_tokens(const std::vector<std::string>& names) const;
 
@@ -56,6 +61,7 @@ class PlanDraft {
 
   std::shared_ptr<Plan> plan_;
   const graph::Catalog& catalog_;
+  std::map<Slot, Slot> lengths_;
   std::vector<PlanNode*> made_;  // all operators, also those that a rewrite has dropped
 };
 

@@ -4,6 +4,7 @@
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/multiway_join.h"
+#include "cypher/plan/path_search.h"
 
 namespace graft::cypher {
 namespace {
@@ -76,12 +77,9 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto: return all(as<PlanExpand>(node).predicates);
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kPruningVarLengthExpand: return all(as<PlanVarLengthExpand>(node).step_predicates);
-    case PlanOp::kShortestPath:
-      all(as<PlanShortestPath>(node).step_predicates);
-      return all(as<PlanShortestPath>(node).path_predicates);
+    case PlanOp::kPathSearch:
+      one(as<PlanPathSearch>(node).count);
+      return all(as<PlanPathSearch>(node).pattern.conditions());
     case PlanOp::kFilter: return all(as<PlanFilter>(node).predicates);
     case PlanOp::kProjection: return items(as<PlanProjection>(node).items);
     case PlanOp::kEagerAggregation:
@@ -116,15 +114,15 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
   }
 }
 
-namespace {
-
-void add_expression(const Expr* e, SlotSet* out) {
+void add_reads(const Expr* e, SlotSet* out) {
   collect_slots(e, out);
   out->insert(e->arguments.begin(), e->arguments.end());
   for (const Expr* child : e->children) {
-    if (child) add_expression(child, out);
+    if (child) add_reads(child, out);
   }
 }
+
+namespace {
 
 void add_step(const MultiwayStep& step, SlotSet* out) {
   for (const MultiwayEdge& e : step.edges) {
@@ -147,26 +145,16 @@ void add_structure(const PlanNode& node, SlotSet* out) {
       if (node.op == PlanOp::kExpandInto || node.op == PlanOp::kOptionalExpandInto) out->insert(n.to);
       return list(n.unique_with);
     }
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kPruningVarLengthExpand: {
-      const auto& n = as<PlanVarLengthExpand>(node);
+    case PlanOp::kPathSearch: {
+      const auto& n = as<PlanPathSearch>(node);
       out->insert(n.from);
-      if (node.op == PlanOp::kVarLengthExpandInto) out->insert(n.to);
+      if (n.to_is_bound) out->insert(n.to);
       return list(n.unique_with);
     }
-    case PlanOp::kShortestPath: out->insert({as<PlanShortestPath>(node).from, as<PlanShortestPath>(node).to}); return;
     case PlanOp::kProjectEndpoints: {
       const auto& n = as<PlanProjectEndpoints>(node);
       out->insert({n.relationship, n.from, n.to});
       return;
-    }
-    case PlanOp::kRepeat: {
-      const auto& n = as<PlanRepeat>(node);
-      out->insert({n.start, n.end, n.inner_start, n.inner_end, n.relationships});
-      for (const auto& [inner, outer] : n.groups) out->insert({inner, outer});
-      list(n.inner_relationships);
-      return list(n.unique_with);
     }
     case PlanOp::kEagerAggregation: out->insert(as<PlanAggregation>(node).weight); return;
     case PlanOp::kSort:
@@ -199,7 +187,7 @@ void add_structure(const PlanNode& node, SlotSet* out) {
 
 void add_reads(const PlanNode& node, SlotSet* out) {
   add_structure(node, out);
-  each_expression(node, [&](Expr* e) { add_expression(e, out); });
+  each_expression(node, [&](Expr* e) { add_reads(e, out); });
   out->erase(kNoSlot);
 }
 
@@ -236,6 +224,8 @@ bool only_reads_graph(PlanOp op) {
   }
 }
 
+}  // namespace
+
 bool repeats(const Expr& e) {
   if (e.kind == ExprKind::kFunction && e.function != nullptr && e.function->stability == Stability::kNever)
     return false;
@@ -243,8 +233,6 @@ bool repeats(const Expr& e) {
   return std::all_of(e.children.begin(), e.children.end(),
                      [](const Expr* child) { return child == nullptr || repeats(*child); });
 }
-
-}  // namespace
 
 bool repeats(const PlanNode& plan) {
   for (const PlanNode* n = &plan; n != nullptr; n = n->left) {

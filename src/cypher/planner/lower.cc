@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/describe.h"
+#include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/fold.h"
 
@@ -41,6 +43,17 @@ Expr* PlanBuilder::size_as_count(Expr* e) {
   return count;
 }
 
+// length(p), size(relationships(p)) and the like, if the row has that number. Else null.
+Expr* PlanBuilder::known_length(Expr* e, const PlanStream& s) {
+  const std::optional<Measure> measure = options_.optimise ? measure_of(e, draft_) : std::nullopt;
+  if (!measure || !s.bound.contains(draft_.length_of(measure->of))) return nullptr;
+  Expr* length = variable_of(draft_.length_of(measure->of), draft_.arena());
+  length->name = to_text(*e);
+  if (measure->plus == 0) return length;
+  length->name = "length(" + draft_.plan().slots[static_cast<size_t>(measure->of)].name + ")";
+  return make_expr(ExprKind::kAdd, {length, integer_literal(measure->plus, draft_.arena())}, draft_.arena());
+}
+
 // COUNT { ... } > 0 only asks whether there is a row. *negated: it asks whether there is none.
 Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
   if (!options_.optimise || e->children.size() != 2 || !e->children[1] || e->children[1]->kind != ExprKind::kLiteral ||
@@ -61,6 +74,7 @@ Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
 
 Expr* PlanBuilder::lower(Expr* e, const PlanStream& s) {
   if (!e || e->plan) return e;
+  if (Expr* length = known_length(e, s)) return length;
   e = size_as_count(e);
   if (e->pattern || e->query) {
     lower_subquery(e, s);

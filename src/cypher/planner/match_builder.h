@@ -2,6 +2,7 @@
 
 // MATCH and other patterns as operators: the steps that JoinOrder has chosen, one after another.
 
+#include <span>
 #include <vector>
 
 #include "cypher/plan/plan_draft.h"
@@ -13,6 +14,7 @@
 namespace graft::cypher {
 
 class PlanBuilder;
+class SearchBuilder;
 
 // The predicates and relationships of a pattern that the operators so far have taken care of.
 struct MatchDone {
@@ -25,22 +27,20 @@ class MatchBuilder {
   MatchBuilder(PlanBuilder* builder, PlanDraft* draft, CardinalityEstimator* estimates, const PlannerOptions& options)
       : builder_(*builder), draft_(*draft), estimates_(*estimates), options_(options) {}
   void match(const MatchClause& c, PlanStream* s);
-  // The rows of a pattern inside an expression, a MERGE or a quantified path. unique: no relationship appears twice.
+  // The rows of a pattern inside an expression or a MERGE. unique: no relationship appears twice.
   PlanStream pattern_stream(const std::vector<PathPattern*>& patterns, Expr* where, const PlanStream& outer,
                             bool unique);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:
-  void match_clause(const MatchClause& c, bool selected, QueryGraph* graph, PlanStream* s);
+  void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s);
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
-  void select_paths(const PathPattern& path, const std::vector<Hint>* hints, QueryGraph* graph, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
-  void emit_paths(QueryGraph* g, PlanStream* s);
 
   // ---- Joins
   PlanNode* emit_join(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
@@ -57,12 +57,15 @@ class MatchBuilder {
 
   // ---- Expansions
   void emit_expand(QueryGraph* g, const MatchStep& step, const std::vector<bool>& edges_done, PlanStream* s);
-  void emit_var_length(const GraphEdge& e, Slot from, Slot to, bool into, bool reversed, std::vector<Slot> unique_with,
-                       PlanStream* s);
-  void emit_quantified(const GraphEdge& e, Slot from, Slot to, bool into, bool reversed, std::vector<Slot> unique_with,
-                       PlanStream* s);
-  void emit_shortest(QueryGraph* g, const GraphEdge& e, std::vector<bool>* predicate_done, PlanStream* s);
   void emit_bound_relationship(const GraphEdge& e, PlanStream* s);
+
+  // ---- Paths (plan_paths.cc)
+  void choose_known_ends(QueryGraph* g, const MatchState& start);
+  // steps: the first, and those that follow it, of which the search may do some as well.
+  void emit_search(QueryGraph* g, std::span<const MatchStep> steps, MatchDone* done, PlanStream* s);
+  void emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s);
+  void push_search(SearchBuilder* builder, PlanStream* s);
+  void emit_paths(const QueryGraph& g, PlanStream* s);
 
   PlanBuilder& builder_;
   PlanDraft& draft_;
@@ -71,8 +74,9 @@ class MatchBuilder {
   std::vector<Notification> notifications_;
 };
 
-// Whether paths have to be selected from all that match: SHORTEST k and the like, where no breadth-first search does
-// it. Throws kSyntax for a selector beside other patterns.
-bool needs_selection(const std::vector<PathPattern*>& patterns);
+// The relationships that this one must differ from, of those that are done.
+std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done);
+// Whether the path search finds the edge.
+inline bool is_searched(const GraphEdge& e) { return e.kind != EdgeKind::kSimple && !e.bound; }
 
 }  // namespace graft::cypher

@@ -66,6 +66,7 @@ class PlanBuilder {
 
   // ---- Expressions (lower.cc)
   Expr* size_as_count(Expr* e);
+  Expr* known_length(Expr* e, const PlanStream& s);
   Expr* count_as_exists(Expr* e, bool* negated);
   void lower_labels(LabelExpr* labels, const PlanStream& s);
   void lower_subquery(Expr* e, const PlanStream& s);

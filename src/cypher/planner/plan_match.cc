@@ -9,14 +9,12 @@
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/join_order/hints.h"
 #include "cypher/planner/join_order/join_order.h"
+#include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/fold.h"
 
 namespace graft::cypher {
 
-namespace {
-
-// The relationships that this one must differ from, of those found already.
 std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done) {
   std::vector<Slot> out;
   const GraphEdge& e = g.edges[static_cast<size_t>(edge)];
@@ -34,33 +32,19 @@ std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<b
   return out;
 }
 
-}  // namespace
-
 void MatchBuilder::match(const MatchClause& c, PlanStream* s) {
-  const bool selected = needs_selection(c.patterns);
-  QueryGraph graph =
-      make_query_graph(c.patterns, selected ? nullptr : c.where, !c.repeatable_elements, s->bound, &draft_);
-  match_clause(c, selected, &graph, s);
+  QueryGraph graph = make_query_graph(c.patterns, c.where, !c.repeatable_elements, s->bound, &draft_);
+  match_clause(c, &graph, s);
   estimates_.note_labels(graph);
 }
 
-void MatchBuilder::match_clause(const MatchClause& c, bool selected, QueryGraph* graph, PlanStream* s) {
+void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s) {
   const std::vector<Hint>* hints = options_.optimise ? &c.hints : nullptr;
-  if (!c.optional && !selected) return match_graph(graph, hints, s);
+  if (!c.optional) return match_graph(graph, hints, s);
   PlanStream inner;
   inner.bound = s->bound;
   inner.runs = s->runs * s->rows;
-  if (selected) {
-    select_paths(*c.patterns[0], hints, graph, &inner);
-    if (c.where) {
-      std::vector<Expr*> conjuncts;
-      split_conjunction(c.where, &conjuncts);
-      builder_.filter(std::move(conjuncts), &inner);
-    }
-    if (!c.optional) return apply(inner, graph->introduced, s);
-  } else {
-    match_graph(graph, hints, &inner);
-  }
+  match_graph(graph, hints, &inner);
   draft_.leaf_or_top(&inner);
   PlanOptional* optional = draft_.node<PlanOptional>();
   optional->nulls.assign(graph->introduced.begin(), graph->introduced.end());
@@ -95,19 +79,25 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
 void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s) {
   if (options_.optimise) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
+    distribute_path_predicates(graph, &draft_);
   }
   MatchState start;
   start.bound = s->bound;
   start.rows = std::max(s->rows, 1.0);
   start.has_input = s->top != nullptr;
   start.runs = std::max(s->runs, 1.0);
+  choose_known_ends(graph, start);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, std::move(start));
   note_missed_joins(hints, chosen.hints, &notifications_);
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
   emit_steps(graph, chosen.steps, &done, s);
-  emit_paths(graph, s);
+  emit_paths(*graph, s);
+  for (const GraphEdge& edge : graph->last_edges) {
+    filters(graph, &done.predicates, s, false);
+    emit_selected(graph, edge, false, &done, s);
+  }
   filters(graph, &done.predicates, s, true);
 }
 
@@ -123,6 +113,13 @@ void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps
     if (replaceable) {
       begin = *s;
       begin_done = *done;
+    }
+    if (steps[i].kind == MatchStep::kExpand && done->edges[static_cast<size_t>(steps[i].edge)]) continue;
+    if (steps[i].kind == MatchStep::kExpand && is_searched(g->edges[static_cast<size_t>(steps[i].edge)])) {
+      // An alternative to a join may begin at any step, so none may be done ahead of its time
+      emit_search(g, std::span(steps).subspan(i, joins ? 1 : steps.size() - i), done, s);
+      filters(g, &done->predicates, s, false);
+      continue;
     }
     if (steps[i].kind != MatchStep::kJoin) {
       emit_step(g, steps[i], done, s);
@@ -151,13 +148,8 @@ void MatchBuilder::emit_step(QueryGraph* g, const MatchStep& step, MatchDone* do
       done->edges[static_cast<size_t>(step.leaf.edge)] = true;
     }
   } else {
-    const size_t i = static_cast<size_t>(step.edge);
-    if (g->edges[i].kind == EdgeKind::kShortest) {
-      emit_shortest(g, g->edges[i], &done->predicates, s);
-    } else {
-      emit_expand(g, step, done->edges, s);
-    }
-    done->edges[i] = true;
+    emit_expand(g, step, done->edges, s);
+    done->edges[static_cast<size_t>(step.edge)] = true;
   }
   filters(g, &done->predicates, s, false);
 }
@@ -375,8 +367,6 @@ void MatchBuilder::emit_expand(QueryGraph* g, const MatchStep& step, const std::
   const bool into = s->bound.contains(to);
   const double rows = s->rows * estimates_.expand_rows(*g, e, step.reversed, into);
   draft_.leaf_or_top(s);
-  if (e.kind == EdgeKind::kVarLength) return emit_var_length(e, from, to, into, step.reversed, std::move(others), s);
-  if (e.kind == EdgeKind::kQuantified) return emit_quantified(e, from, to, into, step.reversed, std::move(others), s);
   PlanExpand* expand = draft_.node<PlanExpand>(into ? PlanOp::kExpandInto : PlanOp::kExpandAll);
   expand->from = from;
   expand->to = to;
@@ -386,58 +376,6 @@ void MatchBuilder::emit_expand(QueryGraph* g, const MatchStep& step, const std::
   expand->unique_with = std::move(others);
   s->bound.insert({to, e.slot});
   draft_.push(s, expand, rows);
-}
-
-void MatchBuilder::emit_var_length(const GraphEdge& e, Slot from, Slot to, bool into, bool reversed,
-                                   std::vector<Slot> unique_with, PlanStream* s) {
-  PlanVarLengthExpand* expand =
-      draft_.node<PlanVarLengthExpand>(into ? PlanOp::kVarLengthExpandInto : PlanOp::kVarLengthExpandAll);
-  expand->from = from;
-  expand->to = to;
-  expand->relationships = e.slot;
-  expand->direction = reversed ? graph::reversed(e.direction) : e.direction;
-  expand->types = draft_.type_tokens(e.types);
-  expand->min = e.length.min;
-  expand->max = e.length.max;
-  expand->reversed = reversed;
-  expand->unique_with = std::move(unique_with);
-  expand->step_relationship = e.step;
-  expand->step_predicates = e.step_predicates;
-  builder_.lower_all(&expand->step_predicates, *s);
-  s->bound.insert({to, e.slot});
-  draft_.push(s, expand, s->rows * (into ? 1 : 10));
-}
-
-void MatchBuilder::emit_quantified(const GraphEdge& e, Slot from, Slot to, bool into, bool reversed,
-                                   std::vector<Slot> unique_with, PlanStream* s) {
-  const PatternPart& part = *e.quantified;
-  PlanRepeat* repeat = draft_.node<PlanRepeat>();
-  const Slot first = part.inner->parts.front()->node->slot, last = part.inner->parts.back()->node->slot;
-  repeat->start = from;
-  repeat->end = to;
-  repeat->end_bound = into;
-  repeat->inner_start = reversed ? last : first;
-  repeat->inner_end = reversed ? first : last;
-  repeat->min = e.length.min;
-  repeat->max = e.length.max;
-  repeat->groups = part.groups;
-  repeat->relationships = e.slot;
-  repeat->reversed = reversed;
-  repeat->unique_with = std::move(unique_with);
-  repeat->check_unique = e.unique;
-  PlanStream outer;
-  outer.bound = s->bound;
-  outer.bound.insert(repeat->inner_start);
-  PlanStream round = pattern_stream({part.inner}, part.where, outer, e.unique);
-  repeat->right = draft_.leaf_or_top(&round);
-  for (const PatternPart* p : part.inner->parts) {
-    if (p->relationship) repeat->inner_relationships.push_back(p->relationship->slot);
-  }
-  if (reversed) std::reverse(repeat->inner_relationships.begin(), repeat->inner_relationships.end());
-  repeat->left = s->top;
-  s->bound.insert({to, e.slot});
-  for (const auto& [inner, group] : part.groups) s->bound.insert(group);
-  draft_.place(s, repeat, s->rows * (into ? 1 : 10));
 }
 
 void MatchBuilder::emit_bound_relationship(const GraphEdge& e, PlanStream* s) {
@@ -455,48 +393,6 @@ void MatchBuilder::emit_bound_relationship(const GraphEdge& e, PlanStream* s) {
   draft_.leaf_or_top(s);
   s->bound.insert({e.from, e.to});
   draft_.push(s, ends, s->rows);
-}
-
-void MatchBuilder::emit_shortest(QueryGraph* g, const GraphEdge& e, std::vector<bool>* predicate_done, PlanStream* s) {
-  PlanShortestPath* shortest = draft_.node<PlanShortestPath>();
-  shortest->from = e.from;
-  shortest->to = e.to;
-  shortest->relationships = e.slot;
-  shortest->path = e.path->slot;
-  shortest->direction = e.direction;
-  shortest->types = draft_.type_tokens(e.types);
-  shortest->min = e.length.min;
-  shortest->max = e.length.max;
-  shortest->all = e.all_shortest;
-  shortest->round_trips = e.path->selector != PathSelector::kShortestPathFunction &&
-                          e.path->selector != PathSelector::kAllShortestPathsFunction;
-  shortest->step_relationship = e.step;
-  shortest->step_predicates = e.step_predicates;
-  builder_.lower_all(&shortest->step_predicates, *s);
-  draft_.leaf_or_top(s);
-  s->bound.insert({e.slot, e.path->slot});
-  for (size_t i = 0; i < g->predicates.size(); ++i) {
-    const GraphPredicate& p = g->predicates[i];
-    const bool function = e.path->selector == PathSelector::kShortestPathFunction ||
-                          e.path->selector == PathSelector::kAllShortestPathsFunction;
-    const bool about_path = function && (p.needs.contains(e.slot) || p.needs.contains(e.path->slot));
-    const bool ready = std::all_of(p.needs.begin(), p.needs.end(), [&](Slot slot) { return s->bound.contains(slot); });
-    if ((*predicate_done)[i] || !about_path || !ready) continue;
-    shortest->path_predicates.push_back(builder_.lower(p.expression, *s));
-    (*predicate_done)[i] = true;
-  }
-  draft_.push(s, shortest, s->rows);
-}
-
-void MatchBuilder::emit_paths(QueryGraph* g, PlanStream* s) {
-  if (g->paths.empty()) return;
-  PlanProjection* projection = draft_.node<PlanProjection>();
-  draft_.leaf_or_top(s);
-  for (const NamedPath& path : g->paths) {
-    projection->items.push_back({path.slot, path.expression});
-    s->bound.insert(path.slot);
-  }
-  draft_.push(s, projection, s->rows);
 }
 
 // ---- Filters ------------------------------------------------------------------------------------------------------

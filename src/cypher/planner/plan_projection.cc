@@ -80,6 +80,11 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
   for (Slot slot : passing_) {
     if (!aggregating && !c.distinct && s->bound.contains(slot)) projected.insert(slot);
   }
+  for (const ProjectionItem& item : c.items) {
+    const Slot length = draft_.length_of(item.slot);
+    if (!aggregating && !c.distinct && c.kind == ClauseKind::kWith && s->bound.contains(length))
+      projected.insert(length);
+  }
   // Rows that are not returned need not be computed
   const bool page_first = options_.optimise && !aggregating && !c.distinct && order.empty();
   SlotSet ignored;

@@ -18,8 +18,7 @@ bool goes_row_by_row(const PlanNode& op) {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto:
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
+    case PlanOp::kPathSearch:
     case PlanOp::kCreate:
     case PlanOp::kSetProperties:
     case PlanOp::kRemove:

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
+#include "cypher/paths/path_search.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/runtime/query_context.h"
-#include "cypher/search/path_search.h"
 
 namespace graft::cypher {
 namespace {
@@ -44,10 +44,24 @@ std::vector<graph::Path> shortest(const ProcedureCall& call, bool all) {
   NodeId from = call.arguments[0].as_node(), to = call.arguments[1].as_node();
   PathConfig config = path_config(call.arguments[2]);
   if (from == to) return {graph::Path{{from}, {}}};
-  TypeList types(config.types);
-  if (!types.resolve(call.query)) return {};
-  PathSearch search(call.query, graph::Direction::kBoth, types, [](graph::RelationshipId) { return true; });
-  return search.run(from, to, config.max_hops, all);
+  SearchPattern pattern{.segments = {PathSegment{.steps = {PathStep{.types = config.types}}}}, .path = 0};
+  pattern.segments[0].rounds.max = config.max_hops;
+  pattern.junctions.resize(2);
+  const SearchPattern backward = mirrored(pattern);
+  Value path;
+  const std::vector<bool> wanted = {true};
+  SearchContext context{Frame{call.query, nullptr, 0, &path}};
+  PathSearch search(&context, pattern, backward, wanted);
+  search.start(from, to, {all ? PathSelection::kShortestGroups : PathSelection::kShortest});
+  std::vector<graph::Path> paths;
+  MemoryAccount memory(call.query);
+  for (SearchProgress progress = search.next(); progress != SearchProgress::kDone; progress = search.next()) {
+    if (progress != SearchProgress::kFound) continue;
+    search.bind();
+    memory.charge(path.heap_bytes());
+    paths.push_back(path.as_path());
+  }
+  return paths;
 }
 
 std::unique_ptr<ProcedureRows> shortest_path(const ProcedureCall& call) {

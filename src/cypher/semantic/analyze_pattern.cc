@@ -7,34 +7,56 @@ namespace graft::cypher {
 
 // ---- Patterns that are read ---------------------------------------------------------------------------------------
 
-void Analyzer::read_patterns(const std::vector<PathPattern*>& patterns, Scope* scope, bool allow_new) {
+void Analyzer::read_patterns(const std::vector<PathPattern*>& patterns, Scope* scope, bool allow_new, bool repeatable) {
   std::set<std::string> here;
-  for (PathPattern* path : patterns) declare_path(path, scope, &here, allow_new);
+  for (PathPattern* path : patterns) {
+    check_selector(*path, patterns.size() == 1, repeatable);
+    declare_path(path, scope, &here, allow_new, repeatable);
+  }
   for (PathPattern* path : patterns) resolve_path(path, *scope);
 }
 
-void Analyzer::check_selector(const PathPattern& path) {
-  if (path.count) {
-    if (path.count->kind == ExprKind::kLiteral && path.count->literal.as_integer() < 1)
-      fail("The path count needs to be greater than 0", path.count->position);
-  }
+namespace {
+
+bool has_no_upper_bound(const PathPattern& path) {
+  return std::any_of(path.parts.begin(), path.parts.end(), [](const PatternPart* part) {
+    if (part->relationship) return !part->relationship->length.max;
+    return part->inner != nullptr && (!part->quantifier.max || has_no_upper_bound(*part->inner));
+  });
 }
 
-void Analyzer::declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new) {
-  check_selector(*path);
+}  // namespace
+
+void Analyzer::check_selector(const PathPattern& path, bool alone, bool repeatable) {
+  if (path.count && path.count->kind == ExprKind::kLiteral && path.count->literal.as_integer() < 1)
+    fail("The path count needs to be greater than 0", path.count->position);
+  const bool selects = path.selector != PathSelector::kNone && path.selector != PathSelector::kAll;
+  // A selected path is chosen without regard to the relationships of the other patterns. For a single repetition that
+  // is what shortestPath() does, too.
+  if (selects && !alone && path.parts.size() > 3)
+    fail("Multiple path patterns cannot be used in the same clause in combination with a selective path selector",
+         path.position);
+  if (repeatable && !selects && has_no_upper_bound(path))
+    fail("With REPEATABLE ELEMENTS this pattern may match infinitely many paths: give its quantifier an upper bound",
+         path.position);
+}
+
+void Analyzer::declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new,
+                            bool repeatable) {
   for (PatternPart* part : path->parts) {
     if (part->kind == PatternPartKind::kNode) {
       declare_node(part->node, scope, here, allow_new);
     } else if (part->kind == PatternPartKind::kRelationship) {
-      declare_relationship(part->relationship, scope, here, allow_new);
+      declare_relationship(part->relationship, scope, here, allow_new, repeatable);
     } else {
-      declare_quantified(part, scope, here);
+      declare_quantified(part, scope, here, repeatable);
     }
   }
-  if (!path->variable.empty()) {
-    path->slot = new_slot(path->variable, SlotKind::kPath);
-    declare(scope, path->variable, path->slot, type_of(kPathMask), path->position);
-    here->insert(path->variable);
+  if (!path->variable.empty()) path->slot = new_slot(path->variable, SlotKind::kPath);
+  for (const std::string* name : {&path->variable, &path->inner_variable}) {
+    if (name->empty()) continue;
+    declare(scope, *name, path->slot, type_of(kPathMask), path->position);
+    here->insert(*name);
   }
 }
 
@@ -69,7 +91,8 @@ void Analyzer::declare_node(NodePattern* node, Scope* scope, std::set<std::strin
   here->insert(node->variable);
 }
 
-void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new) {
+void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new,
+                                    bool repeatable) {
   if (r->var_length && r->length.max && *r->length.max < r->length.min) {
     // An empty range matches nothing; it is not an error.
   }
@@ -85,10 +108,11 @@ void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::s
     const bool fits = (it->second.type.mask & wanted.mask) != 0 &&
                       (!r->var_length || (it->second.type.element & kRelationshipMask) != 0);
     if (!fits) fail(type_conflict(r->variable, name, it->second.type), r->position);
-    if (here->contains(r->variable))
+    r->bound = !here->contains(r->variable);
+    if (!r->bound && !repeatable)
       fail("Cannot use the same relationship variable '" + r->variable + "' for multiple relationships", r->position);
-    r->slot = it->second.slot;
-    r->bound = true;
+    r->slot = r->bound ? it->second.slot : new_slot("", kind);
+    if (!r->bound) r->same_as = it->second.slot;
     return;
   }
   if (!allow_new)
@@ -113,7 +137,7 @@ void Analyzer::declare_group(PatternPart* part, Slot inner, const std::string& n
 }
 
 // Inside a quantified path, each variable is a single entity per repetition; outside, it is the list of them.
-void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here) {
+void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here, bool repeatable) {
   Scope inner = *scope;
   WorkMeter::steps(inner.size());
   std::set<std::string> inside;
@@ -129,7 +153,7 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
            part->inner->position);
     }
   }
-  declare_path(part->inner, &inner, &inside, true);
+  declare_path(part->inner, &inner, &inside, true, repeatable);
   resolve_path(part->inner, inner);
   if (part->where) predicate(part->where, inner, "a quantified path pattern");
   for (PatternPart* p : part->inner->parts) {
@@ -140,7 +164,8 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
           std::any_of(part->groups.begin(), part->groups.end(), [&](const auto& g) { return g.first == slot; });
       if (!known) declare_group(part, slot, p->node->variable, SlotKind::kNodeList, scope, here, p->node->position);
     }
-    if (p->kind == PatternPartKind::kRelationship && !p->relationship->variable.empty()) {
+    if (p->kind == PatternPartKind::kRelationship && !p->relationship->variable.empty() &&
+        p->relationship->same_as == kNoSlot) {
       declare_group(part, p->relationship->slot, p->relationship->variable,
                     p->relationship->var_length ? SlotKind::kValue : SlotKind::kRelationshipList, scope, here,
                     p->relationship->position);

@@ -239,7 +239,7 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
 }
 
 void Analyzer::match(MatchClause* c, Scope* scope) {
-  read_patterns(c->patterns, scope, true);
+  read_patterns(c->patterns, scope, true, c->repeatable_elements);
   if (c->where) predicate(c->where, *scope, "WHERE");
   for (const Hint& hint : c->hints) check_hint(hint, *c, *scope);
 }

@@ -169,7 +169,7 @@ double CardinalityEstimator::degree_from(const QueryGraph& g, const GraphEdge& e
 }
 
 double CardinalityEstimator::expand_rows(const QueryGraph& g, const GraphEdge& e, bool reversed, bool into) const {
-  if (e.bound || e.kind == EdgeKind::kShortest) return 1;
+  if (e.bound || e.needs_both_ends) return 1;
   double nodes = 1;
   const double rows = degree_from(g, e, reversed) * share_to(g, e, reversed, &nodes);
   return into ? rows / nodes : rows;

@@ -16,8 +16,9 @@ constexpr size_t kMaxStarts = 12;
 
 // Whether the edge can be expanded next: -1: no, 0: from its start, 1: from its end.
 int side(const GraphEdge& e, const SlotSet& bound) {
+  if (!all_bound(e.needs, bound)) return -1;
   const bool from = bound.contains(e.from), to = bound.contains(e.to);
-  if (e.kind == EdgeKind::kShortest) return from && to ? 0 : -1;
+  if (e.needs_both_ends) return from && to ? 0 : -1;
   if (e.bound) return bound.contains(e.slot) ? 0 : -1;
   if (from) return 0;
   return to ? 1 : -1;
@@ -33,10 +34,7 @@ void bind(const QueryGraph& g, const MatchStep& step, MatchState* state) {
     const GraphEdge& e = g.edges[static_cast<size_t>(edge)];
     state->bound.insert({e.slot, e.from, e.to});
     state->edge_done[static_cast<size_t>(edge)] = true;
-    if (step.kind == MatchStep::kExpand && e.path) state->bound.insert(e.path->slot);
-    if (step.kind == MatchStep::kExpand && e.quantified) {
-      for (const auto& [inner, group] : e.quantified->groups) state->bound.insert(group);
-    }
+    state->bound.insert(e.binds.begin(), e.binds.end());
   }
   for (int p : step.leaf.solved) state->predicate_done[static_cast<size_t>(p)] = true;
 }
@@ -124,7 +122,7 @@ void JoinOrder::greedy(const QueryGraph& g, MatchState* state) {
       step.reversed = from == 1;
       consider(step);
       const GraphEdge& e = g.edges[i];
-      if (from == 0 && e.kind != EdgeKind::kShortest && !e.bound && state->bound.contains(e.to) && e.from != e.to) {
+      if (from == 0 && !e.needs_both_ends && !e.bound && state->bound.contains(e.to) && e.from != e.to) {
         step.reversed = true;
         consider(step);
       }
@@ -156,6 +154,8 @@ void JoinOrder::as_written(const QueryGraph& g, MatchState* state) {
   for (size_t next = 0;;) {
     MatchStep step;
     SlotSet fresh;
+    while (next < g.nodes.size() && state->bound.contains(g.nodes[next])) ++next;
+    for (size_t i = 0; ready.empty() && next == g.nodes.size() && i < g.edges.size(); ++i) look(i);  // those with needs
     if (!ready.empty()) {
       const size_t i = *ready.begin();
       ready.erase(ready.begin());
@@ -164,7 +164,6 @@ void JoinOrder::as_written(const QueryGraph& g, MatchState* state) {
       step.reversed = side(g.edges[i], state->bound) == 1;
       fresh = {g.edges[i].from, g.edges[i].to};
     } else {
-      while (next < g.nodes.size() && state->bound.contains(g.nodes[next])) ++next;
       if (next == g.nodes.size()) return;
       std::vector<LeafChoice> found;
       paths_.node_leaves(g, g.nodes[next], *state, &found);

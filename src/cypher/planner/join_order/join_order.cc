@@ -10,7 +10,8 @@ namespace {
 constexpr size_t kExactEdges = 10;
 
 bool reaches(const GraphEdge& e, const SlotSet& reach) {
-  if (e.kind == EdgeKind::kShortest) return reach.contains(e.from) && reach.contains(e.to);
+  if (!all_bound(e.needs, reach)) return false;
+  if (e.needs_both_ends) return reach.contains(e.from) && reach.contains(e.to);
   if (e.bound) return reach.contains(e.slot);
   return reach.contains(e.from) || reach.contains(e.to);
 }
@@ -25,7 +26,8 @@ JoinPart part_within_reach(const QueryGraph& g, const MatchState& state, SlotSet
       const GraphEdge& e = g.edges[i];
       if (taken[i] || !reaches(e, reach)) continue;
       taken[i] = grown = true;
-      reach.insert({e.from, e.to});
+      reach.insert({e.from, e.to, e.slot});
+      reach.insert(e.binds.begin(), e.binds.end());
       part.edges.push_back(static_cast<int>(i));
     }
   }

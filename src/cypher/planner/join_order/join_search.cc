@@ -21,17 +21,12 @@ bool is_node_label(const Expr* e) {
          plain_alternatives(e->labels, &names);
 }
 
-}  // namespace
-
-SlotSet read_by_steps(const GraphEdge& e) {
-  SlotSet out;
-  for (const Expr* p : e.step_predicates) collect_slots(p, &out);
-  if (e.quantified != nullptr) {
-    collect_slots(e.quantified->inner, &out);
-    collect_slots(e.quantified->where, &out);
-  }
-  return out;
+bool binds_any_of(const GraphEdge& e, const SlotSet& slots) {
+  return slots.contains(e.slot) ||
+         std::any_of(e.binds.begin(), e.binds.end(), [&](Slot s) { return slots.contains(s); });
 }
+
+}  // namespace
 
 // In tests: multiplies the cost by a random factor between a millionth and a million.
 double JoinInputs::shaken(double cost, uint64_t salt) const {
@@ -62,7 +57,7 @@ JoinSearch::JoinSearch(const JoinInputs& inputs, const QueryGraph& g, const Matc
     step_needs_.push_back(0);
     for (Slot slot : read_by_steps(e)) {
       fixed |= start.bound.contains(slot);
-      if (const int at = position(slot); at >= 0) step_needs_.back() |= 1u << at;
+      if (const int at = position(slot); at >= 0 && e.kind != EdgeKind::kSelected) step_needs_.back() |= 1u << at;
     }
     if (fixed) fixed_ |= 1u << i;
   }
@@ -118,7 +113,7 @@ void JoinSearch::estimate_nodes() {
 // remains.
 void JoinSearch::estimate_edge(size_t i) {
   const GraphEdge& e = g_.edges[static_cast<size_t>(edges_[i])];
-  if (e.bound || e.kind == EdgeKind::kShortest) return edge_factor_.push_back(1);
+  if (e.bound || e.needs_both_ends) return edge_factor_.push_back(1);
   double nodes = 1;
   const double share = inputs_.estimates.share_to(g_, e, false, &nodes);
   edge_factor_.push_back(inputs_.estimates.degree_from(g_, e, false) * share / nodes);
@@ -135,10 +130,7 @@ void JoinSearch::take_predicates() {
       Set edges = 0;
       for (size_t i = 0; i < edges_.size(); ++i) {
         const GraphEdge& e = g_.edges[static_cast<size_t>(edges_[i])];
-        bool its = e.slot == slot || (e.path != nullptr && e.path->slot == slot);
-        for (size_t k = 0; e.quantified != nullptr && k < e.quantified->groups.size(); ++k)
-          its |= e.quantified->groups[k].second == slot;
-        if (its) edges |= 1u << i;
+        if (e.slot == slot || std::find(e.binds.begin(), e.binds.end(), slot) != e.binds.end()) edges |= 1u << i;
       }
       here &= node >= 0 || edges != 0;
       if (node >= 0) predicate.nodes |= 1u << node;
@@ -248,11 +240,14 @@ void JoinSearch::expand(Table* table, Set set, size_t edge, const Way& before, S
   const Set from = 1u << position(e.from), to = 1u << position(e.to);
   const bool has_from = (before.nodes & from) != 0, has_to = (before.nodes & to) != 0;
   if ((step_needs_[edge] & ~before.nodes) != 0) return;
-  if (e.bound ? table->lone : e.kind == EdgeKind::kShortest ? !has_from || !has_to : !has_from && !has_to) return;
+  for (size_t other = 0; other < edges_.size() && !e.needs.empty(); ++other) {
+    if ((before_set >> other & 1) == 0 && binds_any_of(g_.edges[static_cast<size_t>(edges_[other])], e.needs)) return;
+  }
+  if (e.bound ? table->lone : e.needs_both_ends ? !has_from || !has_to : !has_from && !has_to) return;
   const double rows = table->rows * rows_of(before_set, before.nodes),
                after = table->rows * rows_of(set, before.nodes | from | to);
   for (const bool reversed : {false, true}) {
-    if (reversed && (e.bound || e.kind == EdgeKind::kShortest || from == to)) continue;
+    if (reversed && (e.bound || e.needs_both_ends || from == to)) continue;
     if (!e.bound && !(reversed ? has_to : has_from)) continue;
     Way way = before;
     way.kind = Way::kExpand;
@@ -262,7 +257,7 @@ void JoinSearch::expand(Table* table, Set set, size_t edge, const Way& before, S
     way.left_node = before_node;
     way.nodes = before.nodes | from | to;
     double step = 1;
-    if (e.kind == EdgeKind::kShortest) {
+    if (e.needs_both_ends) {
       step = kPathSearchCost;
     } else if (!e.bound) {
       step = e.kind == EdgeKind::kSimple && has_from && has_to ? kIntoCost
@@ -385,9 +380,7 @@ void JoinSearch::finish(const std::vector<MatchStep>& chosen, const Way& way, Ma
   for (int edge : edges_) {
     const GraphEdge& e = g_.edges[static_cast<size_t>(edge)];
     state->bound.insert(e.slot);
-    if (e.path != nullptr) state->bound.insert(e.path->slot);
-    for (size_t k = 0; e.quantified != nullptr && k < e.quantified->groups.size(); ++k)
-      state->bound.insert(e.quantified->groups[k].second);
+    state->bound.insert(e.binds.begin(), e.binds.end());
     state->edge_done[static_cast<size_t>(edge)] = true;
   }
   for (size_t p = 0; p < g_.predicates.size(); ++p) {

@@ -15,9 +15,6 @@ inline constexpr double kBuildCost = 4, kProbeCost = 3, kJoinedCost = 1;  // a r
 inline constexpr double kProductCost = 0.5;                               // a row of a product
 inline constexpr double kMaxBuilt = 5e6;  // the most rows that a join is planned to hold
 
-// The slots that the predicates on single steps of a path read.
-SlotSet read_by_steps(const GraphEdge& e);
-
 // A connected part of a pattern.
 struct JoinPart {
   std::vector<int> edges;

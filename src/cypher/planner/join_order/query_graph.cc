@@ -22,6 +22,19 @@ Expr* make_expr(ExprKind kind, std::vector<Expr*> children, Arena* arena) {
   return e;
 }
 
+Expr* integer_literal(int64_t value, Arena* arena) {
+  Expr* e = make_expr(ExprKind::kLiteral, {}, arena);
+  e->literal = graph::Value::integer(value);
+  return e;
+}
+
+Expr* call_of(const char* function, Expr* argument, Arena* arena) {
+  Expr* e = make_expr(ExprKind::kFunction, {argument}, arena);
+  e->name = function;
+  e->function = find_function(function);
+  return e;
+}
+
 void split_conjunction(Expr* e, std::vector<Expr*>* out) {
   if (!e) return;
   if (e->kind == ExprKind::kAnd) {
@@ -42,33 +55,9 @@ bool plain_alternatives(const LabelExpr* labels, std::vector<std::string>* names
                      [&](const LabelExpr* child) { return plain_alternatives(child, names); });
 }
 
-bool searches_breadth_first(const PathPattern& path) {
-  if (path.parts.size() != 3 || path.where) return false;
-  const PatternPart& middle = *path.parts[1];
-  switch (path.selector) {
-    case PathSelector::kShortestPathFunction:
-    case PathSelector::kAllShortestPathsFunction:
-      return middle.relationship->var_length;  // with a single relationship every path is a shortest one
-    case PathSelector::kAny:
-    case PathSelector::kAnyShortest:
-    case PathSelector::kAllShortest: break;
-    case PathSelector::kShortestK:
-    case PathSelector::kShortestGroups:
-    case PathSelector::kAnyK:
-      if (path.count && (path.count->kind != ExprKind::kLiteral || path.count->literal.as_integer() != 1)) return false;
-      break;
-    case PathSelector::kNone:
-    case PathSelector::kAll: return false;
-  }
-  if (middle.kind == PatternPartKind::kRelationship)
-    return middle.relationship->var_length && middle.relationship->length.min <= 1;
-  const auto plain = [](const NodePattern* n) {
-    return n->variable.empty() && !n->labels && !n->properties && !n->where;
-  };
-  const std::vector<PatternPart*>& inner = middle.inner->parts;
-  return !middle.where && middle.quantifier.min <= 1 && inner.size() == 3 && inner[1]->relationship &&
-         !inner[1]->relationship->var_length && !inner[1]->relationship->where && middle.inner->variable.empty() &&
-         plain(inner[0]->node) && plain(inner[2]->node);
+bool is_path_function(const PathPattern& path) {
+  return path.selector == PathSelector::kShortestPathFunction ||
+         path.selector == PathSelector::kAllShortestPathsFunction;
 }
 
 namespace {
@@ -79,15 +68,99 @@ class GraphBuilder {
       : unique_(unique), bound_(bound), draft_(*draft), arena_(draft->arena()) {}
 
   QueryGraph build(const std::vector<PathPattern*>& patterns, Expr* where) {
-    for (PathPattern* path : patterns) add_path(path);
-    split_conjunction(where, &pending_);
+    for (PathPattern* path : patterns) {
+      const bool selects = path->selector != PathSelector::kNone && path->selector != PathSelector::kAll;
+      selects && path->parts.size() > 1 ? add_selected(path) : add_path(path);
+    }
+    std::vector<Expr*> conjuncts;
+    split_conjunction(where, &conjuncts);
+    for (Expr* e : conjuncts) {
+      if (!give_to_path_function(e)) pending_.push_back(e);
+    }
     SlotSet scope = bound_;
     scope.insert(graph_.introduced.begin(), graph_.introduced.end());
+    for (GraphEdge& edge : graph_.edges) note_needs(&edge);
+    for (GraphEdge& edge : selected_) finish_selected(std::move(edge), scope);
     for (Expr* e : pending_) graph_.predicates.push_back({e, slots_of(e, scope)});
     return std::move(graph_);
   }
 
  private:
+  // The graph of a path inside a selector or a quantifier. Which slots its predicates need is left open.
+  QueryGraph* inner_graph(PathPattern* path, Expr* where) {
+    GraphBuilder inner(unique_, bound_, &draft_);
+    inner.add_path(path);
+    split_conjunction(where, &inner.pending_);
+    for (Expr* e : inner.pending_) inner.graph_.predicates.push_back({e, {}});
+    return arena_->make<QueryGraph>(std::move(inner.graph_));
+  }
+
+  // Of two lists only the later one waits for the other, so that there is always an order.
+  void note_needs(GraphEdge* edge) const {
+    for (Slot slot : read_by_steps(*edge)) {
+      if (!graph_.introduced.contains(slot) || slot == edge->from || slot == edge->to) continue;
+      const SlotKind kind = draft_.plan().slots[static_cast<size_t>(slot)].kind;
+      const bool single = kind == SlotKind::kNode || kind == SlotKind::kRelationship;
+      if (single || (kind != SlotKind::kPath && slot < edge->slot)) edge->needs.insert(slot);
+    }
+  }
+
+  void add_selected(PathPattern* path) {
+    GraphEdge edge;
+    edge.kind = EdgeKind::kSelected;
+    edge.from = path->parts.front()->node->slot;
+    edge.to = path->parts.back()->node->slot;
+    edge.slot = draft_.new_slot(SlotKind::kRelationshipList);  // stands for the edge, and is never set
+    edge.length.max.reset();
+    edge.path = path;
+    edge.inner = inner_graph(path, nullptr);
+    edge.unique = false;
+    if (path->parts.size() == 3) {  // for the estimates
+      edge.direction = edge.inner->edges[0].direction;
+      edge.types = edge.inner->edges[0].types;
+    }
+    add_node(edge.from);
+    add_node(edge.to);
+    for (Slot slot : edge.inner->introduced) {
+      if (slot != edge.from && slot != edge.to) edge.binds.push_back(slot);
+    }
+    graph_.introduced.insert(edge.binds.begin(), edge.binds.end());
+    selected_.push_back(std::move(edge));
+  }
+
+  // What WHERE says about the path of shortestPath() restricts the search. After a selector it filters the result.
+  bool give_to_path_function(Expr* e) {
+    if (selected_.empty()) return false;
+    SlotSet reads;
+    collect_slots(e, &reads);
+    for (auto edge = selected_.rbegin(); edge != selected_.rend(); ++edge) {
+      if (!is_path_function(*edge->path) ||
+          std::none_of(edge->binds.begin(), edge->binds.end(), [&](Slot slot) { return reads.contains(slot); }))
+        continue;
+      edge->inner->predicates.push_back({e, {}});
+      return true;
+    }
+    return false;
+  }
+
+  // Paths are selected for each pair of ends, so predicates on the ends alone can as well be used to find them.
+  void finish_selected(GraphEdge edge, const SlotSet& scope) {
+    const SlotSet own(edge.binds.begin(), edge.binds.end());
+    bool last = false;
+    for (GraphPredicate& p : std::exchange(edge.inner->predicates, {})) {
+      p.needs = slots_of(p.expression, scope);
+      if (std::none_of(p.needs.begin(), p.needs.end(), [&](Slot slot) { return own.contains(slot); })) {
+        pending_.push_back(p.expression);
+      } else {
+        edge.inner->predicates.push_back(std::move(p));
+      }
+    }
+    for (Slot slot : read_by_steps(edge)) {
+      last |= graph_.introduced.contains(slot) && !own.contains(slot) && slot != edge.from && slot != edge.to;
+    }
+    (last ? graph_.last_edges : graph_.edges).push_back(std::move(edge));
+  }
+
   void add_node(Slot slot) {
     if (nodes_.insert(slot).second) graph_.nodes.push_back(slot);
     if (!bound_.contains(slot)) graph_.introduced.insert(slot);
@@ -133,6 +206,7 @@ class GraphBuilder {
     edge.length = r->length;
     edge.unique = unique_;
     if (r->var_length) edge.step = draft_.new_slot(SlotKind::kRelationship);
+    if (r->var_length && !edge.bound) add_length(&edge);
     const Slot target = r->var_length ? edge.step : r->slot;
     std::vector<Expr*>* predicates = r->var_length ? &edge.step_predicates : &pending_;
     if (r->types && !plain_alternatives(r->types, &edge.types)) {
@@ -145,8 +219,18 @@ class GraphBuilder {
     }
     add_properties(target, r->properties, predicates);
     split_conjunction(r->where, &pending_);
+    if (r->same_as != kNoSlot)
+      pending_.push_back(
+          make_expr(ExprKind::kEqual, {variable_of(r->slot, arena_), variable_of(r->same_as, arena_)}, arena_));
     if (!edge.bound) graph_.introduced.insert(r->slot);
     return edge;
+  }
+
+  void add_length(GraphEdge* edge) {
+    edge->length_slot = draft_.new_slot(SlotKind::kValue);
+    edge->binds.push_back(edge->length_slot);
+    graph_.introduced.insert(edge->length_slot);
+    draft_.note_length(edge->slot, edge->length_slot);
   }
 
   GraphEdge quantified_edge(PatternPart* part, Slot from, Slot to) {
@@ -158,14 +242,25 @@ class GraphBuilder {
     edge.length = part->quantifier;
     edge.quantified = part;
     edge.unique = unique_;
+    edge.inner = inner_graph(part->inner, part->where);
+    const std::vector<GraphEdge>& steps = edge.inner->edges;
+    if (steps.size() == 1) edge.direction = steps[0].direction;
+    if (std::none_of(steps.begin(), steps.end(), [](const GraphEdge& step) { return step.types.empty(); })) {
+      for (const GraphEdge& step : steps) edge.types.insert(edge.types.end(), step.types.begin(), step.types.end());
+    }
+    add_length(&edge);
     graph_.introduced.insert(edge.slot);
-    for (const auto& [inner, outer] : part->groups) graph_.introduced.insert(outer);
+    for (const auto& group : part->groups) {
+      edge.binds.push_back(group.second);
+      graph_.introduced.insert(group.second);
+      if (steps.size() == 1 && steps[0].kind == EdgeKind::kSimple) draft_.note_length(group.second, edge.length_slot);
+    }
     return edge;
   }
 
   void add_path(PathPattern* path) {
     std::vector<Expr*> walk;  // of the named path
-    const bool shortest = searches_breadth_first(*path);
+    const size_t first_edge = graph_.edges.size();
     for (PatternPart* part : path->parts) {
       if (part->kind == PatternPartKind::kNode) add_node_pattern(part->node);
     }
@@ -173,9 +268,7 @@ class GraphBuilder {
       const Slot from = path->parts[i - 1]->node->slot, to = path->parts[i + 1]->node->slot;
       PatternPart* part = path->parts[i];
       GraphEdge edge = part->kind == PatternPartKind::kRelationship ? relationship_edge(part->relationship, from, to)
-                       : shortest                                   ? repeated_relationship(part, from, to)
                                                                     : quantified_edge(part, from, to);
-      if (shortest) make_shortest(&edge, path);
       if (i == 1) walk.push_back(variable_of(from, arena_));
       walk.push_back(variable_of(edge.slot, arena_));
       walk.push_back(variable_of(to, arena_));
@@ -188,39 +281,19 @@ class GraphBuilder {
     }
     split_conjunction(path->where, &pending_);
     if (path->slot == kNoSlot) return;
-    graph_.introduced.insert(path->slot);
-    if (!shortest) graph_.paths.push_back({path->slot, make_expr(ExprKind::kPath, walk, arena_)});
+    const Slot length = draft_.new_slot(SlotKind::kValue);
+    draft_.note_length(path->slot, length);
+    graph_.introduced.insert({path->slot, length});
+    graph_.paths.push_back(
+        {path->slot, make_expr(ExprKind::kPath, walk, arena_), first_edge, graph_.edges.size() - first_edge, length});
   }
 
   // No edge checks a bound node that stands alone. (n) matches nothing if n is null, and is an error if n is not a
   // node, as in labels(n).
   void require_node(const NodePattern& node) {
     Expr* e = variable_of(node.slot, arena_);
-    if (node.may_be_other) {
-      e = make_expr(ExprKind::kFunction, {e}, arena_);
-      e->name = "labels";
-      e->function = find_function(e->name);
-    }
+    if (node.may_be_other) e = call_of("labels", e, arena_);
     pending_.push_back(make_expr(ExprKind::kIsNotNull, {e}, arena_));
-  }
-
-  // (-[r:T]->){1,5} is -[r:T*1..5]->
-  GraphEdge repeated_relationship(PatternPart* part, Slot from, Slot to) {
-    RelationshipPattern* r = arena_->make<RelationshipPattern>(*part->inner->parts[1]->relationship);
-    r->var_length = true;
-    r->length = part->quantifier;
-    r->slot = part->groups.empty() ? draft_.new_slot(SlotKind::kRelationshipList) : part->groups[0].second;
-    return relationship_edge(r, from, to);
-  }
-
-  void make_shortest(GraphEdge* edge, PathPattern* path) {
-    edge->kind = EdgeKind::kShortest;
-    edge->path = path;
-    edge->unique = false;
-    edge->all_shortest = path->selector == PathSelector::kAllShortestPathsFunction ||
-                         path->selector == PathSelector::kAllShortest ||
-                         path->selector == PathSelector::kShortestGroups;
-    if (path->slot == kNoSlot) path->slot = draft_.new_slot(SlotKind::kPath);
   }
 
   bool unique_;
@@ -230,6 +303,7 @@ class GraphBuilder {
   QueryGraph graph_;
   SlotSet nodes_;  // those of graph_
   std::vector<Expr*> pending_;
+  std::vector<GraphEdge> selected_;
 };
 
 }  // namespace
@@ -237,6 +311,19 @@ class GraphBuilder {
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft) {
   return GraphBuilder(unique, bound, draft).build(patterns, where);
+}
+
+SlotSet read_by_steps(const GraphEdge& e) {
+  SlotSet out;
+  for (const Expr* p : e.step_predicates) collect_slots(p, &out);
+  if (e.inner == nullptr) return out;
+  for (const GraphPredicate& p : e.inner->predicates) collect_slots(p.expression, &out);
+  out.insert(e.inner->nodes.begin(), e.inner->nodes.end());
+  for (const GraphEdge& step : e.inner->edges) {
+    out.insert(step.slot);
+    out.merge(read_by_steps(step));
+  }
+  return out;
 }
 
 std::vector<std::pair<Expr*, Expr*>> take_equalities(const QueryGraph& g, const SlotSet& left, const SlotSet& right,

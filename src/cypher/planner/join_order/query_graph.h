@@ -9,7 +9,10 @@
 
 namespace graft::cypher {
 
-enum class EdgeKind : uint8_t { kSimple, kVarLength, kQuantified, kShortest };
+struct QueryGraph;
+
+// kSelected: a whole path with a selector or inside shortestPath(), seen from outside as one edge between its ends.
+enum class EdgeKind : uint8_t { kSimple, kVarLength, kQuantified, kSelected };
 
 struct GraphEdge {
   EdgeKind kind = EdgeKind::kSimple;
@@ -18,13 +21,17 @@ struct GraphEdge {
   bool bound = false;                 // the relationship was bound by an earlier clause
   graph::Direction direction = graph::Direction::kBoth;
   std::vector<std::string> types;  // empty: any
-  Quantifier length;
-  Slot step = kNoSlot;  // kVarLength, kShortest: the step's relationship in step_predicates
+  Quantifier length;               // kQuantified: in rounds
+  Slot length_slot = kNoSlot;      // kVarLength, kQuantified: the number of relationships
+  Slot step = kNoSlot;             // kVarLength: the step's relationship in step_predicates
   std::vector<Expr*> step_predicates;
   const PatternPart* quantified = nullptr;
-  bool all_shortest = false;
-  PathPattern* path = nullptr;  // kShortest
-  bool unique = true;           // takes part in relationship uniqueness
+  const PathPattern* path = nullptr;  // kSelected
+  QueryGraph* inner = nullptr;        // kQuantified: one round. kSelected: the path, whose edges are in order
+  std::vector<Slot> binds;            // besides `slot` and the ends
+  SlotSet needs;                      // of other parts of the pattern: its steps read them, so those come first
+  bool needs_both_ends = false;       // it is searched from both, so each is found by itself first
+  bool unique = true;                 // takes part in relationship uniqueness
 };
 
 struct GraphPredicate {
@@ -35,11 +42,15 @@ struct GraphPredicate {
 struct NamedPath {
   Slot slot = kNoSlot;
   Expr* expression = nullptr;  // kPath
+  size_t first_edge = 0, edges = 0;
+  Slot length = kNoSlot;
 };
 
 struct QueryGraph {
   std::vector<Slot> nodes;  // each once, in order of appearance
   std::vector<GraphEdge> edges;
+  // Selected paths whose conditions read other patterns of the MATCH. They are searched after everything else.
+  std::vector<GraphEdge> last_edges;
   std::vector<GraphPredicate> predicates;
   std::vector<NamedPath> paths;
   SlotSet introduced;  // everything that the match binds
@@ -48,8 +59,9 @@ struct QueryGraph {
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft);
 
-// Whether PlanShortestPath can find the path, given its selector and shape.
-bool searches_breadth_first(const PathPattern& path);
+// The slots that are read while the edge is searched: those that the patterns and predicates inside it mention.
+SlotSet read_by_steps(const GraphEdge& e);
+bool is_path_function(const PathPattern& path);  // shortestPath() or allShortestPaths()
 
 // Takes the equalities that tie the two sides: (expression of the left side, expression of the right one). They are
 // marked as done.
@@ -59,6 +71,8 @@ std::vector<std::pair<Expr*, Expr*>> take_equalities(const QueryGraph& g, const 
 // Helpers that make expressions.
 Expr* variable_of(Slot slot, Arena* arena);
 Expr* make_expr(ExprKind kind, std::vector<Expr*> children, Arena* arena);
+Expr* integer_literal(int64_t value, Arena* arena);
+Expr* call_of(const char* function, Expr* argument, Arena* arena);
 void split_conjunction(Expr* e, std::vector<Expr*>* out);
 // The names, if the expression is a name or an alternative of names; false for anything else.
 bool plain_alternatives(const LabelExpr* labels, std::vector<std::string>* names);

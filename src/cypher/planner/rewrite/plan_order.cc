@@ -1,24 +1,14 @@
-// Rewrites that depend on order and duplicates: ORDER BY that an index serves, and paths of variable length of which
-// only the ends are needed.
+// Rewrites that save a sort or a plan for each row: ORDER BY that an index serves, and optional expansions.
 
 #include <algorithm>
 
 #include "base/work_meter.h"
-#include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
 namespace graft::cypher {
 namespace {
-
-bool same_result_for_duplicates(const PlanAggregation& aggregation) {
-  return std::all_of(aggregation.aggregations.begin(), aggregation.aggregations.end(), [](const SlotExpr& item) {
-    const Expr* e = item.expression;
-    return e->kind == ExprKind::kFunction &&
-           (e->distinct || (e->function && (e->function->name == "min" || e->function->name == "max")));
-  });
-}
 
 // Whether the operator keeps the order of its left input.
 bool keeps_order(PlanOp op) {
@@ -29,8 +19,7 @@ bool keeps_order(PlanOp op) {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto:
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
+    case PlanOp::kPathSearch:
     case PlanOp::kUnwind:
     case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply:
@@ -90,42 +79,6 @@ bool ordered_by(const PlanIndexSeek& seek, const std::vector<OrderKey>& keys, bo
 }
 
 }  // namespace
-
-bool PlanRewriter::duplicates_matter_below(const PlanNode& n, bool above) {
-  switch (n.op) {
-    case PlanOp::kDistinct: return false;
-    case PlanOp::kEagerAggregation: return !same_result_for_duplicates(static_cast<const PlanAggregation&>(n));
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPruningVarLengthExpand:
-    case PlanOp::kSort:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-    case PlanOp::kApply:
-    case PlanOp::kOptional:
-    case PlanOp::kUnwind:
-    case PlanOp::kCartesianProduct:
-    case PlanOp::kNodeHashJoin:
-    case PlanOp::kValueHashJoin:
-    case PlanOp::kMultiwayJoin: return above;
-    default: return true;
-  }
-}
-
-// If only distinct ends are needed, the paths to them do not matter: searches breadth first.
-void PlanRewriter::prune_paths(PlanNode* n, const SlotSet& needed) {
-  if (n->op != PlanOp::kVarLengthExpandAll) return;
-  auto* expand = static_cast<PlanVarLengthExpand*>(n);
-  if (expand->min > 1 || needed.contains(expand->relationships)) return;
-  n->op = PlanOp::kPruningVarLengthExpand;
-  expand->relationships = kNoSlot;
-}
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
 void PlanRewriter::optional_expand(PlanNode** link) {

@@ -27,9 +27,7 @@ bool may_narrow(PlanOp op) {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto:
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kPruningVarLengthExpand:
+    case PlanOp::kPathSearch:
     case PlanOp::kFilter:
     case PlanOp::kProjection:
     case PlanOp::kEagerAggregation:
@@ -69,11 +67,20 @@ PlanNode** skip_projections(PlanNode** link, SlotSet* reads) {
   return link;
 }
 
+// True: nothing was left of the operator, and *link is the one below.
+bool drop_unread_paths(PlanNode** link, const SlotSet& needed) {
+  auto* projection = (*link)->op == PlanOp::kProjection ? static_cast<PlanProjection*>(*link) : nullptr;
+  if (projection == nullptr || !projection->of_paths) return false;
+  std::erase_if(projection->items, [&](const SlotExpr& item) { return !needed.contains(item.slot); });
+  if (projection->items.empty()) *link = projection->left;
+  return projection->items.empty();
+}
+
 }  // namespace
 
-void PlanRewriter::run() { rewrite(&draft_.plan().root, SlotSet{}, true); }
+void PlanRewriter::run() { rewrite(&draft_.plan().root, SlotSet{}); }
 
-void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, bool duplicates_matter) {
+void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
   bool in_chain = false;
   for (PlanNode** n = link; *n; n = &(*n)->left) {
     while (unnest(n)) {
@@ -84,16 +91,19 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, bool duplicates_matt
     run_once(link);
     serve_order(link);
     optional_expand(link);
-    duplicates_matter = duplicates_matter_below(**link, duplicates_matter);
-    if (!duplicates_matter) prune_paths(*link, needed);
+    while (drop_unread_paths(link, needed)) {
+    }
+    meet_demand(link, demand, &draft_);
     if ((*link)->op == PlanOp::kEagerAggregation || (*link)->op == PlanOp::kDistinct) count_below(link, needed);
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
     in_chain = is_chain_operator(**link);
     PlanNode* n = *link;
     rewrite_expressions(n);
+    Demand on_right = n->right ? demand_on_right(*n, demand) : Demand();
+    demand = demand_on_left(*n, std::move(demand), draft_.arena());
     if (!may_narrow(n->op)) {
-      if (n->right) rewrite(&n->right, set_of(n->right->available), true);
+      if (n->right) rewrite(&n->right, set_of(n->right->available));
       needed = n->left ? set_of(n->left->available) : SlotSet{};
       continue;
     }
@@ -108,7 +118,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, bool duplicates_matt
     const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
     // A Merge takes the slots of its left side from there.
     SlotSet right = semi ? SlotSet{} : n->op == PlanOp::kMerge ? created_slots(*static_cast<PlanMerge*>(n)) : needed;
-    rewrite(&n->right, right, duplicates_matter && !semi);
+    rewrite(&n->right, right, std::move(on_right));
     const bool applies = semi || n->op == PlanOp::kApply || n->op == PlanOp::kMerge;
     if (applies) add_reads_of_tree(n->right, &needed);
   }
@@ -128,13 +138,13 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
       if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost)) {
         e->plan = *link;  // the results of the projections are not read
         e->slot = weight;
-        return rewrite(&e->plan, SlotSet{weight}, true);
+        return rewrite(&e->plan, SlotSet{weight});
       }
-      return rewrite(&e->plan, SlotSet{}, true);
+      return rewrite(&e->plan, SlotSet{});
     }
     const bool row_is_enough =
         e->kind == ExprKind::kExists || (e->kind == ExprKind::kPatternExpression && !e->wants_list);
-    rewrite(&e->plan, row_is_enough ? SlotSet{} : SlotSet{e->slot}, !row_is_enough);
+    rewrite(&e->plan, row_is_enough ? SlotSet{} : SlotSet{e->slot}, row_is_enough ? Demand::one_row() : Demand());
   };
   each_expression(*n, visit);
 }

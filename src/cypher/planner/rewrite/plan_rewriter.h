@@ -1,11 +1,12 @@
 #pragma once
 
-// Optimizes a complete plan top-down, knowing which slots are read above and whether duplicates matter there: rows
+// Optimizes a complete plan top-down, knowing which slots are read above and which rows are needed there: rows
 // carry no unused slots, unused parts of a pattern are only counted, indexes serve ORDER BY, and subqueries run once
 // per row only if they must.
 
 #include <set>
 
+#include "cypher/planner/rewrite/demand.h"
 #include "cypher/planner/rewrite/multiway_rewriter.h"
 
 namespace graft::cypher {
@@ -17,16 +18,14 @@ class PlanRewriter {
   void run();
 
  private:
-  // needed: the slots that are read above; duplicates_matter: whether equal rows count there.
-  void rewrite(PlanNode** link, SlotSet needed, bool duplicates_matter);
+  // needed: the slots that are read above.
+  void rewrite(PlanNode** link, SlotSet needed, Demand demand = {});
   void rewrite_expressions(PlanNode* n);
   void count_below(PlanNode** top, const SlotSet& needed);
   void count_rows(PlanNode* chain, PlanAggregation* aggregation);
   bool count_from_store(PlanNode** top, PlanNode* chain);
 
-  // ---- Order and duplicates (plan_order.cc)
-  static bool duplicates_matter_below(const PlanNode& n, bool above);
-  static void prune_paths(PlanNode* n, const SlotSet& needed);
+  // ---- plan_order.cc
   void optional_expand(PlanNode** link);
   void serve_order(PlanNode** link);
 

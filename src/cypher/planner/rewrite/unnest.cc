@@ -21,9 +21,7 @@ bool takes_rows_singly(PlanOp op) {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto:
-    case PlanOp::kVarLengthExpandAll:
-    case PlanOp::kVarLengthExpandInto:
-    case PlanOp::kShortestPath:
+    case PlanOp::kPathSearch:
     case PlanOp::kProjectEndpoints:
     case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply: return true;

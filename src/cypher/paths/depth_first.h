@@ -1,0 +1,100 @@
+#pragma once
+
+// Lists the paths that match a pattern, with all of its conditions. The present path is a stack, so paths share their
+// prefixes, and a step costs the same at any depth.
+//
+// It can list them in the order of their length, as A* does. A move whose estimate exceeds the present bound is put
+// off; when nothing else is left, the least of those becomes the bound. Estimates ignore the relationships that the
+// path has used, so a part of the graph from which only they lead out would be searched in vain, in all of its paths.
+// After as much work without a result as the test takes, the search therefore looks for the first move that led into
+// such a part.
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <queue>
+#include <vector>
+
+#include "cypher/paths/distances.h"
+
+namespace graft::cypher {
+
+// kPaused lets the caller pass on what it has, since the next result may be far away.
+enum class SearchProgress : uint8_t { kFound, kPaused, kDone };
+
+class DepthFirst {
+ public:
+  struct Task {
+    graph::NodeId origin = graph::kNoId;
+    graph::NodeId goal = graph::kNoId;  // kNoId: any
+    Distances* distances = nullptr;     // to the goal; may be null
+    uint64_t bound = kUnbounded;        // paths up to this length come in any order, then the others, shortest first
+    uint64_t max_length = kUnbounded;
+  };
+
+  explicit DepthFirst(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
+  void start(const Task& task);
+  SearchProgress next();
+  const Route& route() const { return route_; }  // after kFound
+  // Paths that are longer than the present one are not wanted.
+  void stop_at_this_length() { task_.max_length = route_.relationships.size(); }
+
+ private:
+  static constexpr uint32_t kNoLink = ~uint32_t{0};
+  struct Move {
+    enum Kind : uint8_t { kOrigin, kHop, kEndStep, kEndSegment };
+    ProductState state;  // after it
+    graph::RelationshipId relationship = graph::kNoId;
+    Kind kind = kOrigin;
+  };
+  struct Level {
+    enum Stage : uint8_t { kEndSegment, kEndStep, kExpand, kHops, kSpent };  // the moves to try next
+    Move move;
+    size_t begin, next;  // in nodes_ and relationships_
+    uint32_t depth, link;
+    Stage stage;
+  };
+  // A move that is put off, or one on the way to it.
+  struct Link {
+    Move move;
+    uint32_t parent, level;
+    bool dead;
+  };
+  struct Deferred {
+    uint64_t estimate;
+    uint32_t link;
+    // The least estimate is on top, and of these the newest, which shares most with the stack.
+    bool operator<(const Deferred& other) const {
+      return estimate != other.estimate ? estimate > other.estimate : link < other.link;
+    }
+  };
+
+  bool next_move(Level* level, Move* move);
+  bool next_hop(Level* level, Move* move);
+  bool take(const Move& move, uint32_t link);
+  void push(const Move& move, uint32_t link, Level::Stage stage);
+  void pop();
+  uint32_t position_of(graph::RelationshipId relationship) const;
+
+  void defer(const Move& move, uint64_t estimate);
+  uint32_t add_link(const Move& move, uint32_t parent, size_t level);
+  bool restore_prefix(uint32_t link);
+  uint64_t length_without_reuse(size_t level);
+  void leave_dead_end();
+
+  PathAutomaton& automaton_;
+  MemoryAccount memory_;
+  Task task_;
+  Route route_;
+  std::vector<Level> levels_;
+  size_t spent_ = 0;  // levels at the bottom that are only the way to a move that was put off
+  std::vector<uint64_t> nodes_, relationships_;                     // the neighbours of all levels
+  absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, but for its first few
+  std::vector<Link> links_;
+  std::priority_queue<Deferred> deferred_;
+  std::vector<uint32_t> prefix_;
+  size_t charged_ = 0;
+  uint64_t last_progress_ = 0, patience_ = 32;  // in SearchContext::work
+};
+
+}  // namespace graft::cypher

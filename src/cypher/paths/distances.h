@@ -1,0 +1,49 @@
+#pragma once
+
+// The breadth-first side of a path search. It finds the ends and the shortest walks to them, and tells a depth-first
+// search that runs from an end back to the start how long its path will be at least.
+
+#include <memory>
+#include <optional>
+
+#include "cypher/paths/breadth_first.h"
+
+namespace graft::cypher {
+
+class Distances {
+ public:
+  // The automata mirror each other.
+  Distances(PathAutomaton* forward, PathAutomaton* backward);
+
+  // Begins with an open end: the caller expands tree() as far as it needs.
+  void start_at(graph::NodeId from);
+  // Begins with both ends known. None: there is no walk of at most max_length.
+  std::optional<Meeting> start_between(graph::NodeId from, graph::NodeId to, uint64_t max_length);
+  BreadthFirst& tree() { return forward_; }
+  // The walk through the meeting. False if it is no match of the pattern's bounds, or no trail where one is wanted.
+  bool trace(const Meeting& meeting, Route* route);
+
+  // A lower bound of the length of a path that has reached `state` of the backward automaton after `depth`
+  // relationships, or kUnbounded. It is the length of the shortest walk if that is at most `bound`.
+  uint64_t estimate(const ProductState& state, uint64_t depth, uint64_t bound);
+  // The shortest walk from there to the start without the blocked relationships. It costs a search of its own.
+  uint64_t remaining(const ProductState& state, const BreadthFirst::Blocked& blocked, uint64_t max_length);
+
+ private:
+  uint64_t estimate_by_tree(const ProductState& state, uint64_t depth, uint64_t bound);
+  void widen_corridor(uint64_t bound);
+
+  graph::NodeId from_ = graph::kNoId;
+  BreadthFirst forward_, backward_;
+  // With both ends known, the tree from the start is not grown to the far end, which could take the whole graph. The
+  // corridor holds only the states on walks of at most horizon_.
+  BreadthFirst corridor_;
+  bool between_ = false;
+  uint64_t shortest_ = 0;
+  std::optional<uint64_t> horizon_;
+  bool corridor_is_cut_ = false;  // there are longer walks
+  BreadthFirst rest_forward_, rest_backward_;
+  Route tail_;
+};
+
+}  // namespace graft::cypher

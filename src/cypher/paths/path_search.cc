@@ -1,0 +1,209 @@
+#include "cypher/paths/path_search.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+
+namespace graft::cypher {
+
+PathSearch::PathSearch(SearchContext* search, const SearchPattern& forward, const SearchPattern& backward,
+                       const std::vector<bool>& wanted)
+    : wanted_(wanted),
+      forward_(search, forward),
+      backward_(search, backward),
+      min_length_(forward.min_length()),
+      max_length_(forward.max_length()),
+      nested_(forward.is_nested()),
+      local_(forward.has_local_conditions_only()),
+      distances_(&forward_, &backward_),
+      onward_(&forward_),
+      back_(&backward_),
+      kept_tree_(&forward_) {
+  const auto wants = [&](Slot slot) { return slot != kNoSlot && wanted[static_cast<size_t>(slot)]; };
+  int variable = 0;
+  bool lengths = false;
+  for (size_t i = 0; i < forward.segments.size(); ++i) {
+    const PathSegment& segment = forward.segments[i];
+    variable += segment.has_fixed_length() ? 0 : 1;
+    lengths |= wants(segment.length);
+    lengths_only_ &= !wants(forward.junctions[i].node) && !wants(segment.relationships);
+    for (const auto& group : segment.groups) lengths_only_ &= !wants(group.second);
+  }
+  lengths_only_ &= !wants(forward.path) && (!lengths || variable <= 1);
+}
+
+void PathSearch::resolve() {
+  forward_.resolve();
+  backward_.resolve();
+}
+
+void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection& selection) {
+  selection_ = selection;
+  from_ = from;
+  end_ = to;
+  open_end_ = to == graph::kNoId;
+  found_ = 0;
+  source_ = &onward_;
+  tree_ = nullptr;
+  // If any one path will do and no end is refused, the first that the depth-first search comes upon is the cheapest.
+  const SearchPattern& pattern = forward_.pattern();
+  const bool any = selection.one_end && pattern.segments.size() == 1 && pattern.junctions[1].conditions.empty();
+  if (selection.count == 0) {
+    phase_ = Phase::kDone;
+  } else if (selection.kind == PathSelection::kAll ? open_end_ || nested_ : open_end_ && any) {
+    onward_.start({from, to, nullptr, kUnbounded, max_length_});
+    phase_ = Phase::kListing;
+  } else if (nested_) {
+    GRAFT_CHECK(!open_end_);
+    onward_.start({from, to, nullptr, 0, max_length_to(to)});
+    phase_ = Phase::kSelecting;
+  } else if (open_end_) {
+    distances_.start_at(from);
+    next_visit_ = 0;
+    phase_ = Phase::kFindingEnds;
+  } else if (selection.same_tree && find_in_kept_tree(to)) {
+    source_ = nullptr;
+    tree_ = &kept_tree_;
+    phase_ = Phase::kOnePath;
+  } else {
+    start_between(to);
+  }
+}
+
+bool PathSearch::one_path_is_enough() const {
+  return selection_.kind == PathSelection::kShortest && selection_.count == 1 && local_;
+}
+
+uint64_t PathSearch::max_length_to(graph::NodeId to) const {
+  return to == from_ && !selection_.round_trips ? 0 : max_length_;
+}
+
+bool PathSearch::is_match(const BreadthFirst::Visit& visit) const {
+  return one_path_is_enough() && visit.exact && visit.rounds >= forward_.step(visit.step).min;
+}
+
+// False if the tree's walk to the node will not do, though another path may.
+bool PathSearch::find_in_kept_tree(graph::NodeId to) {
+  std::vector<graph::RelationshipId>& excluded = forward_.search().excluded;
+  std::vector<graph::RelationshipId> of_row = std::exchange(excluded, {});
+  if (const auto state = forward_.context().state_read(); state != kept_for_ || kept_tree_[0].node != from_) {
+    kept_for_ = state;
+    kept_tree_.start({from_, {}});
+  }
+  while ((visit_ = kept_tree_.nearest_match(backward_, {to, {}})) == BreadthFirst::kNone && !kept_tree_.exhausted())
+    kept_tree_.expand_next();
+  excluded = std::move(of_row);
+  return visit_ != BreadthFirst::kNone && is_match(kept_tree_[visit_]) &&
+         std::none_of(excluded.begin(), excluded.end(),
+                      [&](graph::RelationshipId id) { return kept_tree_.walk_includes(visit_, id); });
+}
+
+void PathSearch::start_between(graph::NodeId to) {
+  const std::optional<Meeting> meeting = distances_.start_between(from_, to, max_length_to(to));
+  if (!meeting) {
+    phase_ = Phase::kDone;
+  } else if (selection_.kind == PathSelection::kAll) {
+    back_.start({to, from_, &distances_, kUnbounded, max_length_});
+    source_ = &back_;
+    phase_ = Phase::kListing;
+  } else if (one_path_is_enough() && distances_.trace(*meeting, &route_)) {
+    source_ = nullptr;
+    phase_ = Phase::kOnePath;
+  } else {
+    start_selecting(to, meeting->length);
+  }
+}
+
+void PathSearch::start_selecting(graph::NodeId to, uint64_t shortest_walk) {
+  back_.start({to, from_, &distances_, std::max(shortest_walk, min_length_), max_length_to(to)});
+  source_ = &back_;
+  phase_ = Phase::kSelecting;
+}
+
+SearchProgress PathSearch::next() {
+  std::optional<SearchProgress> progress;
+  while (!progress) {
+    switch (phase_) {
+      case Phase::kDone: return SearchProgress::kDone;
+      case Phase::kOnePath: phase_ = Phase::kDone; return SearchProgress::kFound;
+      case Phase::kFindingEnds: progress = next_end(); break;
+      case Phase::kSelecting: progress = next_selected(); break;
+      case Phase::kListing:
+        progress = source_->next();
+        if (*progress != SearchProgress::kFound) break;
+        if (open_end_) end_ = source_->route().nodes.back();
+        if (selection_.one_end) phase_ = Phase::kDone;
+        break;
+    }
+  }
+  return *progress;
+}
+
+// None: the phase has changed.
+std::optional<SearchProgress> PathSearch::next_end() {
+  BreadthFirst& tree = distances_.tree();
+  while (next_visit_ < tree.size()) {
+    forward_.context().tick();
+    const BreadthFirst::Visit visit = tree[next_visit_];
+    if (!tree.is_first_end(next_visit_++) || visit.depth > max_length_to(visit.node) ||
+        !forward_.may_end_segment(visit.state()))
+      continue;
+    end_ = visit.node;
+    found_ = 0;
+    if (!is_match(visit)) {
+      start_selecting(visit.node, visit.depth);
+      return std::nullopt;
+    }
+    found_ = 1;
+    source_ = nullptr;
+    tree_ = &tree;
+    visit_ = next_visit_ - 1;
+    phase_ = after_end();
+    return SearchProgress::kFound;
+  }
+  if (tree.exhausted()) return SearchProgress::kDone;
+  tree.expand_next();
+  return SearchProgress::kPaused;
+}
+
+std::optional<SearchProgress> PathSearch::next_selected() {
+  const SearchProgress progress = source_->next();
+  if (progress == SearchProgress::kDone) {
+    phase_ = after_end();
+    return std::nullopt;
+  }
+  if (progress == SearchProgress::kPaused) return progress;
+  const uint64_t length = source_->route().relationships.size();
+  const bool groups = selection_.kind == PathSelection::kShortestGroups;
+  if (!groups || found_ == 0 || length != found_length_) ++found_;
+  found_length_ = length;
+  if (found_ < selection_.count) return progress;
+  if (groups) source_->stop_at_this_length();
+  else phase_ = after_end();
+  return progress;
+}
+
+void PathSearch::bind() {
+  graph::Value* locals = forward_.search().frame.locals;
+  if (source_ != nullptr)
+    return bind_results((source_ == &back_ ? backward_ : forward_).pattern(), source_->route(), wanted_, locals);
+  if (tree_ != nullptr && lengths_only_) return bind_visit();
+  if (tree_ != nullptr) {
+    tree_->trace(visit_, &route_);
+    route_.segment_ends.push_back(route_.end());
+  }
+  bind_results(forward_.pattern(), route_, wanted_, locals);
+}
+
+// Without going back through the tree, which would make the ends of a chain quadratic.
+void PathSearch::bind_visit() {
+  const uint64_t beyond_min = (*tree_)[visit_].depth - min_length_;
+  for (const PathSegment& segment : forward_.pattern().segments) {
+    if (segment.length == kNoSlot) continue;
+    const uint64_t length = segment.rounds.min * segment.steps.size() + (segment.has_fixed_length() ? 0 : beyond_min);
+    forward_.search().frame.locals[segment.length] = graph::Value::integer(static_cast<int64_t>(length));
+  }
+}
+
+}  // namespace graft::cypher

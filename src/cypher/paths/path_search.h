@@ -1,0 +1,69 @@
+#pragma once
+
+// The one search behind variable lengths, quantified patterns, shortestPath() and the selectors. All paths from a node
+// are listed depth first. Everything else begins breadth first, from both ends if both are known; where one path to an
+// end is enough and the walk found is a match, that is all. Otherwise a depth-first search goes back from the end,
+// along the distances. See docs/adr/0018-path-search.md.
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "cypher/paths/depth_first.h"
+#include "cypher/paths/path_selection.h"
+
+namespace graft::cypher {
+
+class PathSearch {
+ public:
+  // backward: mirrored(forward). wanted: the results to bind, by slot. All must outlive the search.
+  PathSearch(SearchContext* search, const SearchPattern& forward, const SearchPattern& backward,
+             const std::vector<bool>& wanted);
+  void resolve();
+
+  // to: kNoId for any node; not so with a selection of a nested pattern.
+  void start(graph::NodeId from, graph::NodeId to, const PathSelection& selection);
+  SearchProgress next();
+  // After kFound:
+  graph::NodeId end() const { return end_; }
+  void bind();  // puts the wanted results into the locals
+
+ private:
+  enum class Phase : uint8_t { kListing, kFindingEnds, kSelecting, kOnePath, kDone };
+  bool one_path_is_enough() const;
+  bool is_match(const BreadthFirst::Visit& visit) const;
+  bool find_in_kept_tree(graph::NodeId to);
+  void start_between(graph::NodeId to);
+  void start_selecting(graph::NodeId to, uint64_t shortest_walk);
+  uint64_t max_length_to(graph::NodeId to) const;
+  std::optional<SearchProgress> next_end();
+  std::optional<SearchProgress> next_selected();
+  void bind_visit();
+  Phase after_end() const {
+    return open_end_ && !(selection_.one_end && found_ > 0) ? Phase::kFindingEnds : Phase::kDone;
+  }
+
+  const std::vector<bool>& wanted_;
+  PathAutomaton forward_, backward_;
+  const uint64_t min_length_, max_length_;
+  const bool nested_, local_;
+  bool lengths_only_ = true;  // all wanted results follow from a path's end and its length
+  Distances distances_;
+  DepthFirst onward_, back_;
+  BreadthFirst kept_tree_;  // for PathSelection::same_tree; it ignores the row's excluded relationships
+  std::pair<const graph::GraphView*, size_t> kept_for_;
+
+  PathSelection selection_;
+  graph::NodeId from_ = graph::kNoId, end_ = graph::kNoId;
+  bool open_end_ = false;
+  Phase phase_ = Phase::kDone;
+  uint32_t next_visit_ = 0;
+  uint64_t found_ = 0, found_length_ = 0;  // paths or groups to this end
+  // The present result is that of a depth-first search, or a visit of a tree, or else route_.
+  DepthFirst* source_ = nullptr;
+  const BreadthFirst* tree_ = nullptr;
+  uint32_t visit_ = 0;
+  Route route_;
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,95 @@
+#pragma once
+
+// A path pattern as the path search reads it, from the node where the search starts:
+//
+//   junction 0, segment 0, junction 1, ... segment n - 1, junction n
+//
+// A junction is a node. A segment is a list of steps that is repeated; one repetition is a round. -[:T*2..5]-> is a
+// segment of one step and two to five rounds, and a single relationship is one of exactly one round.
+//
+// Conditions read the pattern's own variables from Frame::locals, and all others from the row. A condition is local if
+// it reads one step or one node only. The breadth-first search applies just these; the depth-first search applies all.
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "cypher/parser/ast.h"
+
+namespace graft::cypher {
+
+inline constexpr uint64_t kUnbounded = ~uint64_t{0};
+
+// The breadth-first search counts rounds up to a lower bound, but not beyond this: each count may hold the whole graph.
+inline constexpr uint64_t kMaxCountedRounds = 16;
+
+struct PathStep {
+  graph::Direction direction = graph::Direction::kBoth;
+  std::vector<Token> types;                  // empty: any
+  std::vector<Slot> from, relationship, to;  // the variables that stand for each
+  std::vector<Expr*> conditions;             // local
+  // In a nested segment: how many relationships the step takes, and the variable for their list.
+  Quantifier hops;
+  Slot list = kNoSlot;
+};
+
+struct PathSegment {
+  std::vector<PathStep> steps;
+  Quantifier rounds;
+  bool single = false;    // one relationship, not a list of one
+  bool nested = false;    // a step has a variable length of its own: ((a)-[*1..2]->(b))+
+  bool reversed = false;  // written in the other direction, in which its lists are given
+  // Local conditions on the nodes that a path passes through, which excludes the two junctions.
+  std::vector<Slot> inner_node;
+  std::vector<Expr*> inner_conditions;
+  Slot round_path = kNoSlot;
+  std::vector<Expr*> round_conditions;  // read variables of one round
+  std::vector<Expr*> late_conditions;   // also for each round, but read other parts of the pattern
+  // Results
+  Slot relationships = kNoSlot, length = kNoSlot;
+  std::vector<std::pair<Slot, Slot>> groups;  // variable of a round -> list over the rounds
+
+  bool has_fixed_length() const { return !nested && rounds.max == rounds.min; }
+};
+
+struct PathJunction {
+  Slot node = kNoSlot;            // kNoSlot: an end that the row gives
+  std::vector<Expr*> conditions;  // local
+};
+
+struct SearchPattern {
+  std::vector<PathSegment> segments;
+  std::vector<PathJunction> junctions;
+  Slot path = kNoSlot;  // for path_conditions
+  bool reversed = false;
+  std::vector<Expr*> path_conditions;  // read anything of a complete path
+  bool trail = true;                   // no relationship appears twice
+
+  // In relationships; kUnbounded if there is no bound, or it is too large to count.
+  uint64_t min_length() const;
+  uint64_t max_length() const;
+  bool is_nested() const;
+  bool has_local_conditions_only() const;
+  std::vector<Slot> variables() const;
+  std::vector<Expr*> conditions() const;
+};
+
+// Pattern: SearchPattern, const or not.
+template <class Pattern, class F>
+void each_condition_list(Pattern& pattern, F&& each) {
+  for (auto& segment : pattern.segments) {
+    for (auto& step : segment.steps) each(step.conditions);
+    each(segment.inner_conditions);
+    each(segment.round_conditions);
+    each(segment.late_conditions);
+  }
+  for (auto& junction : pattern.junctions) each(junction.conditions);
+  each(pattern.path_conditions);
+}
+
+// The same paths, from their other end.
+PathSegment mirrored(PathSegment segment);
+SearchPattern mirrored(SearchPattern pattern);
+
+}  // namespace graft::cypher

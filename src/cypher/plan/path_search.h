@@ -1,0 +1,28 @@
+#pragma once
+
+// The operator for all patterns of variable length, with or without a selector.
+
+#include <vector>
+
+#include "cypher/paths/path_selection.h"
+#include "cypher/paths/search_pattern.h"
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+// Returns each input row once for each wanted path from `from`. It sets those results of the pattern that are
+// `available`, and `to` unless that is bound.
+struct PlanPathSearch : PlanNode {
+  PlanPathSearch() : PlanNode(PlanOp::kPathSearch) {}
+  // How the statement has written it, which gives the operator its name.
+  enum Spelling : uint8_t { kVariableLength, kQuantified, kFunction, kSelector };
+  Spelling spelling = kVariableLength;
+  Slot from = kNoSlot, to = kNoSlot;
+  bool to_is_bound = false;
+  SearchPattern pattern, backward;  // backward: mirrored(pattern)
+  std::vector<Slot> unique_with;    // relationships, or lists of them, that a path must not include
+  PathSelection selection;
+  Expr* count = nullptr;  // if set, gives selection.count
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,206 @@
+#include "cypher/planner/path_predicates.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "cypher/functions/registry.h"
+#include "cypher/planner/rewrite/fold.h"
+
+namespace graft::cypher {
+
+namespace {
+
+// The argument, if the expression calls this function. Else null.
+const Expr* argument_of_call(const Expr* e, std::string_view function) {
+  const bool calls = e->kind == ExprKind::kFunction && e->function != nullptr && e->function->name == function;
+  return calls && e->children.size() == 1 ? e->children[0] : nullptr;
+}
+
+std::optional<int64_t> integer_of(const Expr* e) {
+  if (e == nullptr || e->kind != ExprKind::kLiteral || e->literal.type() != graph::ValueType::kInteger)
+    return std::nullopt;
+  return e->literal.as_integer();
+}
+
+// A list without its first element, its last, both or neither.
+struct TrimmedList {
+  const Expr* list;
+  bool first, last;  // are left out
+};
+
+std::optional<TrimmedList> trimmed(const Expr* e) {
+  if (const Expr* list = argument_of_call(e, "tail")) return TrimmedList{list, true, false};
+  if (e->kind != ExprKind::kSlice) return TrimmedList{e, false, false};
+  const bool first = integer_of(e->children[1]) == 1, last = integer_of(e->children[2]) == -1;
+  if ((!first && e->children[1] != nullptr && integer_of(e->children[1]) != 0) || (!last && e->children[2] != nullptr))
+    return std::nullopt;
+  return TrimmedList{e->children[0], first, last};
+}
+
+bool repeats_one_relationship(const GraphEdge& e) {
+  if (e.kind == EdgeKind::kQuantified) return e.inner->edges.size() == 1 && e.inner->edges[0].kind == EdgeKind::kSimple;
+  return e.kind == EdgeKind::kVarLength && !e.bound;
+}
+
+class Distributor {
+ public:
+  Distributor(QueryGraph* g, PlanDraft* draft) : g_(*g), draft_(*draft), arena_(draft->arena()) {}
+
+  void run() {
+    for (GraphPredicate& p : std::exchange(g_.predicates, {})) {
+      if (!split(p) && !narrow(p.expression)) g_.predicates.push_back(std::move(p));
+    }
+  }
+
+ private:
+  const NamedPath* path_in(const Expr* e) const {
+    if (e == nullptr || e->kind != ExprKind::kVariable) return nullptr;
+    const auto found =
+        std::find_if(g_.paths.begin(), g_.paths.end(), [&](const NamedPath& p) { return p.slot == e->slot; });
+    return found == g_.paths.end() ? nullptr : &*found;
+  }
+  std::span<GraphEdge> edges_of(const NamedPath& path) const {
+    return std::span(g_.edges).subspan(path.first_edge, path.edges);
+  }
+
+  bool split(const GraphPredicate& p) {
+    const std::optional<ElementTest> test = element_test_of(p.expression);
+    const std::optional<TrimmedList> list = test ? trimmed(test->list) : std::nullopt;
+    if (!test || !list) return false;
+    const NamedPath* of_nodes = path_in(argument_of_call(list->list, "nodes"));
+    const NamedPath* path = of_nodes != nullptr ? of_nodes : path_in(argument_of_call(list->list, "relationships"));
+    if (path == nullptr) return false;
+    const std::span<GraphEdge> edges = edges_of(*path);
+    if (std::all_of(edges.begin(), edges.end(), [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }))
+      return false;
+    // Where a part may be empty, any node of the pattern may be the first or the last one
+    const bool may_be_empty = std::any_of(edges.begin(), edges.end(), [](const GraphEdge& e) {
+      return e.length.min == 0 || (e.inner != nullptr && e.inner->edges[0].length.min == 0);
+    });
+    const bool only_inner = list->first && list->last && edges.size() == 1;
+    if ((list->first || list->last) && (of_nodes == nullptr || (may_be_empty && !only_inner))) return false;
+    if (of_nodes != nullptr && !list->first) add(*test, list_of(edges.front().from), p);
+    for (const GraphEdge& e : edges) {
+      const bool simple = e.kind == EdgeKind::kSimple;
+      if (of_nodes == nullptr) {
+        add(*test, simple ? list_of(e.slot) : variable(e.slot), p);
+        continue;
+      }
+      if (!simple) add(*test, inner_nodes(e), p);
+      if (!list->last || &e != &edges.back()) add(*test, list_of(e.to), p);
+    }
+    return true;
+  }
+
+  Expr* variable(Slot slot) const {
+    Expr* e = variable_of(slot, arena_);
+    e->name = draft_.plan().slots[static_cast<size_t>(slot)].name;
+    return e;
+  }
+  Expr* list_of(Slot slot) const { return make_expr(ExprKind::kList, {variable(slot)}, arena_); }
+  Expr* inner_nodes(const GraphEdge& e) const {
+    Expr* path = make_expr(ExprKind::kPath, {variable(e.from), variable(e.slot), variable(e.to)}, arena_);
+    return make_expr(ExprKind::kSlice,
+                     {call_of("nodes", path, arena_), integer_literal(1, arena_), integer_literal(-1, arena_)}, arena_);
+  }
+
+  void add(const ElementTest& test, Expr* list, const GraphPredicate& whole) {
+    const Expr* written = whole.expression->kind == ExprKind::kNot ? whole.expression->children[0] : whole.expression;
+    Expr* e = arena_->make<Expr>(*written);
+    e->kind = test.negated ? ExprKind::kNone : ExprKind::kAll;
+    e->children[0] = list;
+    GraphPredicate part{e, slots_of(test.predicate, whole.needs)};
+    collect_slots(list, &part.needs);
+    g_.predicates.push_back(std::move(part));
+  }
+
+  // The one edge whose repetitions make up the measure. Adds the other relationships of a path to *plus.
+  GraphEdge* measured_edge(Slot of, int64_t* plus) const {
+    GraphEdge* found = nullptr;
+    for (GraphEdge& e : g_.edges) {
+      if (e.length_slot == draft_.length_of(of) && repeats_one_relationship(e)) return &e;
+    }
+    for (const NamedPath& path : g_.paths) {
+      for (GraphEdge& e : path.slot == of ? edges_of(path) : std::span<GraphEdge>()) {
+        if (e.kind == EdgeKind::kSimple) ++*plus;
+        else if (found != nullptr || !repeats_one_relationship(e)) return nullptr;
+        else found = &e;
+      }
+    }
+    return found;
+  }
+
+  bool narrow(const Expr* e) {
+    const bool below = e->kind == ExprKind::kLess || e->kind == ExprKind::kLessEqual;
+    const bool above = e->kind == ExprKind::kGreater || e->kind == ExprKind::kGreaterEqual;
+    if (!below && !above && e->kind != ExprKind::kEqual) return false;
+    const bool number_first = e->children[0]->kind == ExprKind::kLiteral;
+    const std::optional<int64_t> number = integer_of(e->children[number_first ? 0 : 1]);
+    std::optional<Measure> measure = measure_of(e->children[number_first ? 1 : 0], draft_);
+    if (!number || !measure || *number < 0 || *number > INT32_MAX) return false;
+    GraphEdge* edge = measured_edge(measure->of, &measure->plus);
+    if (edge == nullptr) return false;
+    const int64_t rounds = *number - measure->plus;
+    const int64_t strict = e->kind == ExprKind::kLess || e->kind == ExprKind::kGreater ? 1 : 0;
+    Quantifier& length = edge->length;
+    if (!(number_first ? above : below) && rounds + strict > 0)
+      length.min = std::max(length.min, static_cast<uint64_t>(rounds + strict));
+    if (number_first ? below : above) return true;
+    const auto most = static_cast<uint64_t>(std::max<int64_t>(rounds - strict, 0));
+    length.max = std::min(length.max.value_or(most), most);
+    if (rounds < strict) length.min = 1;  // no length is left
+    return true;
+  }
+
+  QueryGraph& g_;
+  PlanDraft& draft_;
+  Arena* arena_;
+};
+
+// The parts that are about one end are no concern of the search.
+void distribute_selected(GraphEdge* edge, QueryGraph* g, PlanDraft* draft) {
+  if (edge->kind != EdgeKind::kSelected) return;
+  for (GraphPredicate& p : edge->inner->predicates) p.expression = fold(p.expression, draft->arena());
+  Distributor(edge->inner, draft).run();
+  for (GraphPredicate& p : std::exchange(edge->inner->predicates, {})) {
+    const bool own = std::any_of(edge->binds.begin(), edge->binds.end(), [&](Slot s) { return p.needs.contains(s); });
+    (own ? edge->inner : g)->predicates.push_back(std::move(p));
+  }
+}
+
+}  // namespace
+
+std::optional<ElementTest> element_test_of(const Expr* e) {
+  const bool not_any = e->kind == ExprKind::kNot && e->children[0]->kind == ExprKind::kAny;
+  if (not_any) e = e->children[0];
+  if (!not_any && e->kind != ExprKind::kAll && e->kind != ExprKind::kNone) return std::nullopt;
+  return ElementTest{e->slot, e->children[0], e->children[1], e->kind != ExprKind::kAll};
+}
+
+Slot edge_of_inner_nodes(const Expr* list) {
+  const Expr* path = list->kind == ExprKind::kSlice ? argument_of_call(list->children[0], "nodes") : nullptr;
+  return path != nullptr && path->kind == ExprKind::kPath ? path->children[1]->slot : kNoSlot;
+}
+
+std::optional<Measure> measure_of(const Expr* e, const PlanDraft& draft) {
+  const Expr* sized = argument_of_call(e, "size");
+  const Expr* of_nodes = sized != nullptr ? argument_of_call(sized, "nodes") : nullptr;
+  const Expr* path = sized == nullptr      ? argument_of_call(e, "length")
+                     : of_nodes != nullptr ? of_nodes
+                                           : argument_of_call(sized, "relationships");
+  const Expr* of = path != nullptr ? path : sized;
+  if (of == nullptr || of->kind != ExprKind::kVariable || draft.length_of(of->slot) == kNoSlot) return std::nullopt;
+  return Measure{of->slot, of_nodes != nullptr ? 1 : 0};
+}
+
+void distribute_path_predicates(QueryGraph* g, PlanDraft* draft) {
+  if (std::all_of(g->edges.begin(), g->edges.end(), [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
+      g->last_edges.empty())
+    return;
+  Distributor(g, draft).run();
+  for (GraphEdge& edge : g->edges) distribute_selected(&edge, g, draft);
+  for (GraphEdge& edge : g->last_edges) distribute_selected(&edge, g, draft);
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,183 @@
+// The parts of a MATCH that the path search finds, and named paths.
+
+#include <algorithm>
+#include <cmath>
+
+#include "cypher/planner/join_order/join_order.h"
+#include "cypher/planner/path_predicates.h"
+#include "cypher/planner/plan_builder.h"
+#include "cypher/planner/search_builder.h"
+
+namespace graft::cypher {
+
+namespace {
+
+bool has_nested_length(const GraphEdge& e) {
+  return e.inner != nullptr && std::any_of(e.inner->edges.begin(), e.inner->edges.end(), [&](const GraphEdge& part) {
+           return e.kind == EdgeKind::kQuantified ? part.kind == EdgeKind::kVarLength : has_nested_length(part);
+         });
+}
+
+bool has_equality(const QueryGraph& g, Slot node) {
+  const auto is_property = [&](const Expr* e) {
+    return e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
+           e->children[0]->slot == node;
+  };
+  return std::any_of(g.predicates.begin(), g.predicates.end(), [&](const GraphPredicate& p) {
+    const Expr* e = p.expression;
+    return e->kind == ExprKind::kEqual && (is_property(e->children[0]) || is_property(e->children[1]));
+  });
+}
+
+// Whether a condition on the way can only be tested if this end of the selected path is known beforehand.
+bool is_read_on_the_way(const GraphEdge& e, Slot end) {
+  const auto reads_end = [&](const GraphPredicate& p) {
+    const std::optional<ElementTest> test = element_test_of(p.expression);
+    return test && !slots_of(test->predicate, {end}).empty();
+  };
+  return std::any_of(e.inner->predicates.begin(), e.inner->predicates.end(), reads_end) ||
+         std::any_of(e.inner->edges.begin(), e.inner->edges.end(),
+                     [&](const GraphEdge& part) { return read_by_steps(part).contains(end); });
+}
+
+PathSelection selection_of(const PathPattern& path) {
+  const bool groups = path.selector == PathSelector::kAllShortest || path.selector == PathSelector::kShortestGroups ||
+                      path.selector == PathSelector::kAllShortestPathsFunction;
+  return {.kind = groups ? PathSelection::kShortestGroups : PathSelection::kShortest,
+          .round_trips = !is_path_function(path)};
+}
+
+bool reads_only(const GraphPredicate& p, const SlotSet& bound, const SlotSet& more) {
+  return std::all_of(p.needs.begin(), p.needs.end(), [&](Slot s) { return bound.contains(s) || more.contains(s); });
+}
+
+// Whether the search should go on with this step. If the step has to avoid the search's relationships, it would need
+// their list for every row, and so every path.
+bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& builder, const std::vector<bool>& run,
+               const SlotSet& bound) {
+  if (step.kind != MatchStep::kExpand || bound.contains(builder.end())) return false;
+  const GraphEdge& e = g.edges[static_cast<size_t>(step.edge)];
+  if (e.bound || e.kind == EdgeKind::kSelected || (step.reversed ? e.to : e.from) != builder.end() ||
+      builder.has_node(step.reversed ? e.from : e.to))
+    return false;
+  const SlotSet reads = read_by_steps(e);
+  return !unique_with(g, step.edge, run).empty() && std::none_of(reads.begin(), reads.end(), [&](Slot slot) {
+    return g.introduced.contains(slot) && !bound.contains(slot);
+  });
+}
+
+}  // namespace
+
+// A search from both ends visits about the square root of what one from a single end does, but is one for each pair.
+void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
+  constexpr double kKeyRows = 4;
+  for (GraphEdge& e : g->edges) {
+    const bool selected = e.kind == EdgeKind::kSelected;
+    e.needs_both_ends = selected && has_nested_length(e);
+    if (e.needs_both_ends || !options_.optimise || !is_searched(e) || planned_as_written(*g) ||
+        e.length.max.value_or(kUnbounded) <= 2)
+      continue;
+    AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), true);
+    const auto nodes = static_cast<double>(estimates_.statistics().node_count());
+    const double few = selected ? std::max(kKeyRows, std::sqrt(nodes)) : kKeyRows;
+    const auto known = [&](Slot node) {
+      if (start.bound.contains(node)) return true;
+      MatchState state = start;
+      state.predicate_done.resize(g->predicates.size());
+      std::vector<LeafChoice> leaves;
+      paths.node_leaves(*g, node, state, &leaves);
+      // Without an index nothing is known about a property, but it is mostly a key that people compare
+      if (leaves.size() == 1) return selected && (leaves[0].rows <= few || has_equality(*g, node));
+      return std::any_of(leaves.begin(), leaves.end(), [&](const LeafChoice& leaf) { return leaf.rows <= few; });
+    };
+    const bool from = known(e.from), to = known(e.to);
+    e.needs_both_ends =
+        (from && to) ||
+        (selected && ((!from && is_read_on_the_way(e, e.from)) || (!to && is_read_on_the_way(e, e.to))));
+  }
+}
+
+void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, MatchDone* done, PlanStream* s) {
+  const GraphEdge& first = g->edges[static_cast<size_t>(steps[0].edge)];
+  if (first.kind == EdgeKind::kSelected) {
+    done->edges[static_cast<size_t>(steps[0].edge)] = true;
+    return emit_selected(g, first, steps[0].reversed, done, s);
+  }
+  SearchBuilder builder(&draft_, s->bound, steps[0].reversed ? first.to : first.from, first.unique);
+  std::vector<bool> run(g->edges.size());
+  SlotSet others;
+  size_t taken = 0;
+  do {
+    const MatchStep& step = steps[taken++];
+    builder.add(g->edges[static_cast<size_t>(step.edge)], step.reversed);
+    run[static_cast<size_t>(step.edge)] = true;
+    for (Slot slot : unique_with(*g, step.edge, done->edges)) others.insert(slot);
+  } while (options_.optimise && taken < steps.size() && continues(*g, steps[taken], builder, run, s->bound));
+  builder.close();
+  builder.search()->unique_with.assign(others.begin(), others.end());
+  for (const MatchStep& step : steps.first(taken)) done->edges[static_cast<size_t>(step.edge)] = true;
+  for (size_t i = 0; i < g->predicates.size() && options_.optimise; ++i) {
+    const GraphPredicate& p = g->predicates[i];
+    if (!done->predicates[i] && reads_only(p, s->bound, builder.own()))
+      done->predicates[i] = builder.take_if_local(p.expression);
+  }
+  push_search(&builder, s);
+}
+
+void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s) {
+  const QueryGraph& path = *e.inner;
+  SearchBuilder builder(&draft_, s->bound, reversed ? e.to : e.from, path.edges[0].unique);
+  for (size_t i = 0; i < path.edges.size(); ++i)
+    builder.add(path.edges[reversed ? path.edges.size() - 1 - i : i], reversed);
+  builder.close(e.path->slot, reversed);
+  for (const GraphPredicate& p : path.predicates) builder.take(p.expression);
+  PlanPathSearch* search = builder.search();
+  // Other predicates of the MATCH apply after the selection. For those on the end that makes no difference.
+  for (size_t i = 0; i < g->predicates.size(); ++i) {
+    const GraphPredicate& p = g->predicates[i];
+    if (!done->predicates[i] && reads_only(p, s->bound, {search->to}))
+      done->predicates[i] = builder.take_if_local(p.expression);
+  }
+  search->spelling = is_path_function(*e.path) ? PlanPathSearch::kFunction : PlanPathSearch::kSelector;
+  search->selection = selection_of(*e.path);
+  search->count = builder_.lower(e.path->count, *s);
+  push_search(&builder, s);
+  emit_paths(path, s);
+}
+
+void MatchBuilder::push_search(SearchBuilder* builder, PlanStream* s) {
+  PlanPathSearch* search = builder->search();
+  PlanStream scope = *s;
+  for (Slot slot : search->pattern.variables()) scope.bound.insert(slot);
+  each_condition_list(search->pattern, [&](std::vector<Expr*>& list) { builder_.lower_all(&list, scope); });
+  search->backward = mirrored(search->pattern);
+  draft_.leaf_or_top(s);
+  s->bound.insert(builder->results().begin(), builder->results().end());
+  draft_.push(s, search, s->rows * (search->to_is_bound ? 1 : 10));
+}
+
+void MatchBuilder::emit_paths(const QueryGraph& g, PlanStream* s) {
+  if (g.paths.empty()) return;
+  Arena* arena = draft_.arena();
+  PlanProjection* projection = draft_.node<PlanProjection>();
+  projection->of_paths = true;
+  draft_.leaf_or_top(s);
+  for (const NamedPath& path : g.paths) {
+    std::vector<Expr*> terms;
+    int64_t single = 0;
+    for (const GraphEdge& e : std::span(g.edges).subspan(path.first_edge, path.edges)) {
+      if (e.kind == EdgeKind::kSimple) ++single;
+      else if (e.bound) terms.push_back(call_of("size", variable_of(e.slot, arena), arena));
+      else terms.push_back(variable_of(e.length_slot, arena));
+    }
+    if (single > 0 || terms.empty()) terms.push_back(integer_literal(single, arena));
+    for (size_t i = 0; i + 1 < terms.size(); i += 2)  // a shallow tree, however long the pattern is
+      terms.push_back(make_expr(ExprKind::kAdd, {terms[i], terms[i + 1]}, arena));
+    projection->items.push_back({path.slot, path.expression});
+    projection->items.push_back({path.length, terms.back()});
+    s->bound.insert({path.slot, path.length});
+  }
+  draft_.push(s, projection, s->rows);
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,187 @@
+#include "cypher/planner/search_builder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cypher/planner/path_predicates.h"
+
+namespace graft::cypher {
+
+namespace {
+
+bool has_slot(const std::vector<Slot>& slots, Slot slot) {
+  return std::find(slots.begin(), slots.end(), slot) != slots.end();
+}
+
+bool is_variable_of(const PathStep& step, Slot slot) {
+  return has_slot(step.from, slot) || has_slot(step.relationship, slot) || has_slot(step.to, slot);
+}
+
+// The step that has all these variables, or null.
+PathStep* step_with(PathSegment* segment, const SlotSet& slots) {
+  for (PathStep& step : segment->steps) {
+    const auto has = [&](Slot slot) {
+      return segment->nested ? has_slot(step.relationship, slot) : is_variable_of(step, slot);
+    };
+    if (std::all_of(slots.begin(), slots.end(), has)) return &step;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+SearchBuilder::SearchBuilder(PlanDraft* draft, const SlotSet& bound, Slot from, bool trail)
+    : draft_(*draft), bound_(bound), search_(draft->node<PlanPathSearch>()) {
+  search_->from = from;
+  search_->pattern.junctions.emplace_back();
+  search_->pattern.trail = trail;
+}
+
+// ---- Edges --------------------------------------------------------------------------------------------------------
+
+// Each place in a pattern binds a variable of its own. Where the statement uses one twice, a condition says so.
+Slot SearchBuilder::second_name(Slot slot, std::vector<Expr*>* conditions) {
+  const Slot second = draft_.new_slot(draft_.plan().slots[static_cast<size_t>(slot)].kind);
+  conditions->push_back(make_expr(
+      ExprKind::kEqual, {variable_of(second, draft_.arena()), variable_of(slot, draft_.arena())}, draft_.arena()));
+  return second;
+}
+
+PathStep SearchBuilder::step_of(const GraphEdge& e) {
+  PathStep step{.direction = e.direction, .types = draft_.type_tokens(e.types)};
+  step.relationship = {e.kind == EdgeKind::kSimple ? e.slot : e.step};
+  return step;
+}
+
+void SearchBuilder::add(const GraphEdge& e, bool reversed) {
+  SearchPattern& pattern = search_->pattern;
+  PathSegment segment = e.kind == EdgeKind::kQuantified ? quantified(e) : PathSegment{.steps = {step_of(e)}};
+  segment.rounds = e.length;
+  segment.single = e.kind == EdgeKind::kSimple;
+  segment.relationships = e.bound ? second_name(e.slot, &equalities_) : e.slot;
+  segment.length = e.length_slot;
+  if (segment.single) segment.steps[0].relationship = {segment.relationships};
+  for (Expr* predicate : e.step_predicates) round_predicates_.push_back({pattern.segments.size(), predicate});
+  pattern.segments.push_back(reversed ? mirrored(std::move(segment)) : std::move(segment));
+  pattern.junctions.push_back({reversed ? e.from : e.to, {}});
+  nodes_.insert(end());
+  results_.insert({end(), e.slot});
+  results_.insert(e.binds.begin(), e.binds.end());
+  if (e.kind == EdgeKind::kQuantified) search_->spelling = PlanPathSearch::kQuantified;
+}
+
+PathSegment SearchBuilder::quantified(const GraphEdge& e) {
+  const QueryGraph& round = *e.inner;
+  PathSegment segment{.round_path = e.quantified->inner->slot, .groups = e.quantified->groups};
+  std::vector<Expr*> predicates;
+  SlotSet seen = {round.edges[0].from};
+  for (const GraphEdge& edge : round.edges) {
+    PathStep step = step_of(edge);
+    step.from = segment.steps.empty() ? std::vector<Slot>{edge.from} : segment.steps.back().to;
+    step.to = {seen.insert(edge.to).second ? edge.to : second_name(edge.to, &predicates)};
+    if (edge.kind == EdgeKind::kVarLength) {
+      segment.nested = true;
+      step.hops = edge.length;
+      step.list = edge.slot;
+      step.conditions = edge.step_predicates;
+    }
+    segment.steps.push_back(std::move(step));
+  }
+  for (const GraphPredicate& p : round.predicates) predicates.push_back(p.expression);
+  for (Expr* predicate : predicates) round_predicates_.push_back({search_->pattern.segments.size(), predicate});
+  return segment;
+}
+
+void SearchBuilder::close(Slot path, bool reversed) {
+  SearchPattern& pattern = search_->pattern;
+  pattern.path = path;
+  pattern.reversed = reversed;
+  search_->to = end();
+  search_->to_is_bound = bound_.contains(end());
+  SlotSet seen = {end()};
+  for (size_t i = 1; i + 1 < pattern.junctions.size(); ++i) {
+    Slot& node = pattern.junctions[i].node;
+    if (bound_.contains(node) || !seen.insert(node).second) node = second_name(node, &equalities_);
+  }
+  if (search_->to_is_bound) pattern.junctions.back().node = kNoSlot;
+  for (size_t i = 0; i < pattern.segments.size(); ++i) {
+    if (!pattern.segments[i].single) continue;
+    PathStep& step = pattern.segments[i].steps[0];
+    if (pattern.junctions[i].node != kNoSlot) step.from = {pattern.junctions[i].node};
+    if (pattern.junctions[i + 1].node != kNoSlot) step.to = {pattern.junctions[i + 1].node};
+  }
+  const std::vector<Slot> variables = pattern.variables();
+  own_.insert(variables.begin(), variables.end());
+  for (const RoundPredicate& p : round_predicates_) take_for_rounds(&pattern.segments[p.segment], p.predicate);
+  for (Expr* equality : equalities_) take(equality);
+}
+
+// ---- Predicates ---------------------------------------------------------------------------------------------------
+
+SlotSet SearchBuilder::own_reads(const Expr* e) const { return slots_of(e, own_); }
+
+void SearchBuilder::take_for_rounds(PathSegment* segment, Expr* predicate) {
+  const SlotSet reads = own_reads(predicate);
+  // A nested step may take no relationship at all, and then tests nothing
+  PathStep* step = segment->nested && reads.empty() ? nullptr : step_with(segment, reads);
+  if (step != nullptr) return step->conditions.push_back(predicate);
+  const bool one_round = std::all_of(reads.begin(), reads.end(), [&](Slot slot) {
+    return slot == segment->round_path ||
+           std::any_of(segment->steps.begin(), segment->steps.end(),
+                       [&](const PathStep& each) { return slot == each.list || is_variable_of(each, slot); });
+  });
+  (one_round ? segment->round_conditions : segment->late_conditions).push_back(predicate);
+}
+
+bool SearchBuilder::take_if_local(Expr* predicate) {
+  if (take_element_test(predicate)) return true;
+  const SlotSet reads = own_reads(predicate);
+  if (reads.empty()) return false;
+  for (PathJunction& junction : search_->pattern.junctions) {
+    if (reads.size() > 1 || junction.node != *reads.begin()) continue;
+    junction.conditions.push_back(predicate);
+    return true;
+  }
+  for (PathSegment& segment : search_->pattern.segments) {
+    PathStep* step = segment.single ? step_with(&segment, reads) : nullptr;
+    if (step == nullptr) continue;
+    step->conditions.push_back(predicate);
+    return true;
+  }
+  return false;
+}
+
+void SearchBuilder::take(Expr* predicate) {
+  if (!take_if_local(predicate)) search_->pattern.path_conditions.push_back(predicate);
+}
+
+// The variable of all() or none() becomes another name of the elements of its list.
+bool SearchBuilder::take_element_test(const Expr* predicate) {
+  const std::optional<ElementTest> test = element_test_of(predicate);
+  if (!test || !own_reads(test->predicate).empty()) return false;
+  const Slot inner_of = edge_of_inner_nodes(test->list);
+  const Slot list = test->list->kind == ExprKind::kVariable ? test->list->slot : kNoSlot;
+  bool taken = false;
+  const auto add = [&](std::vector<Slot>* names, std::vector<Expr*>* conditions) {
+    names->push_back(test->variable);
+    conditions->push_back(test->negated ? make_expr(ExprKind::kNot, {test->predicate}, draft_.arena())
+                                        : test->predicate);
+    taken = true;
+  };
+  for (PathSegment& segment : search_->pattern.segments) {
+    if (segment.single || segment.nested) continue;
+    if (segment.relationships == inner_of) add(&segment.inner_node, &segment.inner_conditions);
+    const auto group =
+        std::find_if(segment.groups.begin(), segment.groups.end(), [&](const auto& g) { return g.second == list; });
+    const Slot element = group == segment.groups.end() ? kNoSlot : group->first;
+    for (PathStep& step : segment.steps) {
+      if (segment.relationships == list || has_slot(step.relationship, element))
+        add(&step.relationship, &step.conditions);
+      else if (!taken && has_slot(step.from, element)) add(&step.from, &step.conditions);
+      else if (!taken && has_slot(step.to, element)) add(&step.to, &step.conditions);
+    }
+  }
+  return taken;
+}
+
+}  // namespace graft::cypher
