@@ -16,8 +16,8 @@ GRAPH = [
 ]
 HEAVY_STATEMENTS = {
     "cartesian product": "MATCH (a:Node), (b:Node), (c:Node), (d:Node) WHERE a.i + b.i + c.i + d.i < 0 RETURN count(*)",
-    "variable length": "MATCH p = (a:Node)-[:TO*]->(b) WHERE length(p) < 0 RETURN count(*)",
-    "variable length into": "MATCH (a:Node {i: 1}), (b:Node {i: 3}) MATCH p = (a)-[:TO*1..12]->(b) RETURN count(p)",
+    "variable length": "MATCH p = (a:Node)-[:TO*]->(b) WHERE length(p) % 2 > 1 RETURN count(*)",
+    "variable length into": "MATCH (a:Node {i: 1}), (b:Node {i: 19}) MATCH p = (a)-[:TO*1..12]->(b) RETURN count(p)",
     "distinct ends": (
         "UNWIND range(1, 10000) AS again MATCH (a:Leaf {i: again})-[*..6]-(b) RETURN sum(again), count(DISTINCT b)"
     ),
@@ -31,7 +31,7 @@ HEAVY_STATEMENTS = {
         "RETURN sum(length(p) + again)"
     ),
     "SHORTEST k": (
-        "UNWIND range(1, 1000) AS again MATCH p = SHORTEST 50000 (a:Node {i: 1})-[:TO]-+(b:Node {i: 19}) "
+        "UNWIND range(1, 100000) AS again MATCH p = SHORTEST 50000 (a:Node {i: 1})-[:TO]-+(b:Node {i: 19}) "
         "RETURN sum(length(p) + again)"
     ),
     "walk": (

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
+
 namespace graft::cypher {
 
 using graph::Direction;
@@ -17,6 +19,7 @@ PathAutomaton::PathAutomaton(SearchContext* search, const SearchPattern& pattern
   const auto predicate = [&](const std::vector<Expr*>& conditions) {
     if (conditions.empty()) return Predicate();
     if (locals.empty()) locals = pattern.variables();
+    WorkMeter::steps(locals.size());
     return Predicate(search_.subqueries, context(), conditions, locals);
   };
   bool waits = !pattern.path_conditions.empty();

@@ -1,7 +1,6 @@
 #include "cypher/paths/path_search.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/check.h"
 
@@ -19,7 +18,8 @@ PathSearch::PathSearch(SearchContext* search, const SearchPattern& forward, cons
       distances_(&forward_, &backward_),
       onward_(&forward_),
       back_(&backward_),
-      kept_tree_(&forward_) {
+      from_tree_(&forward_, &backward_),
+      to_tree_(&backward_, &forward_) {
   const auto wants = [&](Slot slot) { return slot != kNoSlot && wanted[static_cast<size_t>(slot)]; };
   int variable = 0;
   bool lengths = false;
@@ -62,10 +62,6 @@ void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection
     distances_.start_at(from);
     next_visit_ = 0;
     phase_ = Phase::kFindingEnds;
-  } else if (selection.same_tree && find_in_kept_tree(to)) {
-    source_ = nullptr;
-    tree_ = &kept_tree_;
-    phase_ = Phase::kOnePath;
   } else {
     start_between(to);
   }
@@ -79,28 +75,32 @@ uint64_t PathSearch::max_length_to(graph::NodeId to) const {
   return to == from_ && !selection_.round_trips ? 0 : max_length_;
 }
 
-bool PathSearch::is_match(const BreadthFirst::Visit& visit) const {
-  return one_path_is_enough() && visit.exact && visit.rounds >= forward_.step(visit.step).min;
+bool PathSearch::is_match(const BreadthFirst& tree, uint32_t visit) const {
+  return one_path_is_enough() && tree[visit].exact && tree[visit].rounds >= tree.automaton().step(tree[visit].step).min;
 }
 
-// False if the tree's walk to the node will not do, though another path may.
-bool PathSearch::find_in_kept_tree(graph::NodeId to) {
-  std::vector<graph::RelationshipId>& excluded = forward_.search().excluded;
-  std::vector<graph::RelationshipId> of_row = std::exchange(excluded, {});
-  if (const auto state = forward_.context().state_read(); state != kept_for_ || kept_tree_[0].node != from_) {
-    kept_for_ = state;
-    kept_tree_.start({from_, {}});
-  }
-  while ((visit_ = kept_tree_.nearest_match(backward_, {to, {}})) == BreadthFirst::kNone && !kept_tree_.exhausted())
-    kept_tree_.expand_next();
-  excluded = std::move(of_row);
-  return visit_ != BreadthFirst::kNone && is_match(kept_tree_[visit_]) &&
-         std::none_of(excluded.begin(), excluded.end(),
-                      [&](graph::RelationshipId id) { return kept_tree_.walk_includes(visit_, id); });
+// False if the tree does not know, or if its walk will not do, though another path may.
+bool PathSearch::answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId end) {
+  const uint32_t visit = kept->find(root, end);
+  phase_ = Phase::kDone;
+  if (visit == BreadthFirst::kNone) return kept->is_complete();
+  const std::vector<graph::RelationshipId>& excluded = forward_.search().excluded;
+  const auto is_used = [&](graph::RelationshipId id) { return kept->tree().walk_includes(visit, id); };
+  if (!is_match(kept->tree(), visit) || std::any_of(excluded.begin(), excluded.end(), is_used)) return false;
+  source_ = nullptr;
+  tree_ = &kept->tree();
+  visit_ = visit;
+  phase_ = Phase::kOnePath;
+  return true;
 }
 
 void PathSearch::start_between(graph::NodeId to) {
+  const bool keeps_trees = one_path_is_enough() && !forward_.pattern().reads_row && to != from_;
+  if (keeps_trees && (answer_from(&from_tree_, from_, to) || answer_from(&to_tree_, to, from_))) return;
+  const uint64_t before = forward_.search().work;
   const std::optional<Meeting> meeting = distances_.start_between(from_, to, max_length_to(to));
+  from_tree_.earn(forward_.search().work - before);
+  to_tree_.earn(forward_.search().work - before);
   if (!meeting) {
     phase_ = Phase::kDone;
   } else if (selection_.kind == PathSelection::kAll) {
@@ -151,7 +151,7 @@ std::optional<SearchProgress> PathSearch::next_end() {
       continue;
     end_ = visit.node;
     found_ = 0;
-    if (!is_match(visit)) {
+    if (!is_match(tree, next_visit_ - 1)) {
       start_selecting(visit.node, visit.depth);
       return std::nullopt;
     }
@@ -193,7 +193,7 @@ void PathSearch::bind() {
     tree_->trace(visit_, &route_);
     route_.segment_ends.push_back(route_.end());
   }
-  bind_results(forward_.pattern(), route_, wanted_, locals);
+  bind_results((tree_ != nullptr ? tree_->automaton() : forward_).pattern(), route_, wanted_, locals);
 }
 
 // Without going back through the tree, which would make the ends of a chain quadratic.

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cypher/paths/depth_first.h"
+#include "cypher/paths/kept_tree.h"
 #include "cypher/paths/path_selection.h"
 
 namespace graft::cypher {
@@ -31,8 +32,8 @@ class PathSearch {
  private:
   enum class Phase : uint8_t { kListing, kFindingEnds, kSelecting, kOnePath, kDone };
   bool one_path_is_enough() const;
-  bool is_match(const BreadthFirst::Visit& visit) const;
-  bool find_in_kept_tree(graph::NodeId to);
+  bool is_match(const BreadthFirst& tree, uint32_t visit) const;
+  bool answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId end);
   void start_between(graph::NodeId to);
   void start_selecting(graph::NodeId to, uint64_t shortest_walk);
   uint64_t max_length_to(graph::NodeId to) const;
@@ -50,8 +51,7 @@ class PathSearch {
   bool lengths_only_ = true;  // all wanted results follow from a path's end and its length
   Distances distances_;
   DepthFirst onward_, back_;
-  BreadthFirst kept_tree_;  // for PathSelection::same_tree; it ignores the row's excluded relationships
-  std::pair<const graph::GraphView*, size_t> kept_for_;
+  KeptTree from_tree_, to_tree_;
 
   PathSelection selection_;
   graph::NodeId from_ = graph::kNoId, end_ = graph::kNoId;

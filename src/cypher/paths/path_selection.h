@@ -10,7 +10,6 @@ struct PathSelection {
   Kind kind = kAll;
   uint64_t count = 1;
   bool one_end = false;     // any one end is enough
-  bool same_tree = false;   // many rows in a row have the same start, and no condition tells them apart
   bool round_trips = true;  // false: between a node and itself there is at most the empty path
 };
 

@@ -64,6 +64,7 @@ struct SearchPattern {
   Slot path = kNoSlot;  // for path_conditions
   bool reversed = false;
   std::vector<Expr*> path_conditions;  // read anything of a complete path
+  bool reads_row = false;              // in a condition
   bool trail = true;                   // no relationship appears twice
 
   // In relationships; kUnbounded if there is no bound, or it is too large to count.

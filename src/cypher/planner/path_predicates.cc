@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/planner/rewrite/fold.h"
 
@@ -56,6 +57,7 @@ class Distributor {
  private:
   const NamedPath* path_in(const Expr* e) const {
     if (e == nullptr || e->kind != ExprKind::kVariable) return nullptr;
+    WorkMeter::steps(g_.paths.size());
     const auto found =
         std::find_if(g_.paths.begin(), g_.paths.end(), [&](const NamedPath& p) { return p.slot == e->slot; });
     return found == g_.paths.end() ? nullptr : &*found;
@@ -117,6 +119,7 @@ class Distributor {
 
   // The one edge whose repetitions make up the measure. Adds the other relationships of a path to *plus.
   GraphEdge* measured_edge(Slot of, int64_t* plus) const {
+    WorkMeter::steps(g_.edges.size() + g_.paths.size());
     GraphEdge* found = nullptr;
     for (GraphEdge& e : g_.edges) {
       if (e.length_slot == draft_.length_of(of) && repeats_one_relationship(e)) return &e;

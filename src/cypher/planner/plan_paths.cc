@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/join_order.h"
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
@@ -150,6 +151,10 @@ void MatchBuilder::push_search(SearchBuilder* builder, PlanStream* s) {
   PlanStream scope = *s;
   for (Slot slot : search->pattern.variables()) scope.bound.insert(slot);
   each_condition_list(search->pattern, [&](std::vector<Expr*>& list) { builder_.lower_all(&list, scope); });
+  SlotSet reads;
+  for (const Expr* condition : search->pattern.conditions()) add_reads(condition, &reads);
+  search->pattern.reads_row =
+      std::any_of(reads.begin(), reads.end(), [&](Slot slot) { return s->bound.contains(slot); });
   search->backward = mirrored(search->pattern);
   draft_.leaf_or_top(s);
   s->bound.insert(builder->results().begin(), builder->results().end());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/work_meter.h"
 #include "cypher/planner/path_predicates.h"
 
 namespace graft::cypher {
@@ -121,6 +122,7 @@ void SearchBuilder::close(Slot path, bool reversed) {
 SlotSet SearchBuilder::own_reads(const Expr* e) const { return slots_of(e, own_); }
 
 void SearchBuilder::take_for_rounds(PathSegment* segment, Expr* predicate) {
+  WorkMeter::steps(segment->steps.size());
   const SlotSet reads = own_reads(predicate);
   // A nested step may take no relationship at all, and then tests nothing
   PathStep* step = segment->nested && reads.empty() ? nullptr : step_with(segment, reads);
@@ -134,6 +136,7 @@ void SearchBuilder::take_for_rounds(PathSegment* segment, Expr* predicate) {
 }
 
 bool SearchBuilder::take_if_local(Expr* predicate) {
+  WorkMeter::steps(own_.size());
   if (take_element_test(predicate)) return true;
   const SlotSet reads = own_reads(predicate);
   if (reads.empty()) return false;

@@ -144,10 +144,6 @@ void check_path_after_steps(PlanNode** link, Demand demand, PlanDraft* draft) {
     if (avoided != nullptr && std::erase_if(*avoided, [&](Slot slot) { return results.contains(slot); }) > 0)
       check->unique_with = sorted_union(check->unique_with, relationships_of_steps(*n));
   }
-  SlotSet reads, row(search->left->available.begin(), search->left->available.end());
-  for (const Expr* e : search->pattern.conditions()) add_reads(e, &reads);
-  row.erase(search->from);
-  check->selection.same_tree = !share_a_slot(reads, row);
   check->to_is_bound = true;
   check->pattern.junctions.back() = {};
   check->backward = mirrored(check->pattern);
