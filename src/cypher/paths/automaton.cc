@@ -1,6 +1,7 @@
 #include "cypher/paths/automaton.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/work_meter.h"
 
@@ -8,6 +9,24 @@ namespace graft::cypher {
 
 using graph::Direction;
 using graph::Value;
+
+namespace {
+
+Quantifier rounds_within_limits(const PathSegment& segment, const QueryContext& context) {
+  Quantifier rounds = segment.rounds;
+  for (const RoundLimit& limit : segment.limits) {
+    const Value& value = context.parameter(limit.parameter);
+    const double bound = value.type() == graph::ValueType::kInteger ? static_cast<double>(value.as_integer())
+                         : value.type() == graph::ValueType::kFloat ? value.as_float()
+                                                                    : -1;  // the comparison is null
+    const double most = (limit.strict ? std::ceil(bound) - 1 : std::floor(bound)) - static_cast<double>(limit.others);
+    if (std::isnan(most) || most < 0) return {1, 0};
+    if (most < UINT32_MAX) rounds.max = std::min(rounds.max.value_or(kUnbounded), static_cast<uint64_t>(most));
+  }
+  return rounds;
+}
+
+}  // namespace
 
 PathAutomaton::PathAutomaton(SearchContext* search, const SearchPattern& pattern)
     : search_(*search),
@@ -26,9 +45,10 @@ PathAutomaton::PathAutomaton(SearchContext* search, const SearchPattern& pattern
   for (uint32_t i = 0; i < pattern.segments.size(); ++i) {
     const PathSegment& segment = pattern.segments[i];
     const auto first = static_cast<uint32_t>(steps_.size()), count = static_cast<uint32_t>(segment.steps.size());
+    const Quantifier rounds = rounds_within_limits(segment, context());
     for (const PathStep& step : segment.steps) {
-      steps_.push_back({&step, &segment, i, first, count, segment.rounds.min, segment.rounds.max.value_or(kUnbounded),
-                        std::min(segment.rounds.min, kMaxCountedRounds), TypeList(step.types), false,
+      steps_.push_back({&step, &segment, i, first, count, rounds.min, rounds.max.value_or(kUnbounded),
+                        std::min(rounds.min, kMaxCountedRounds), TypeList(step.types), false,
                         predicate(step.conditions)});
     }
     segments_.push_back({predicate(segment.inner_conditions), predicate(segment.round_conditions),

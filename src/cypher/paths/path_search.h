@@ -3,7 +3,7 @@
 // The one search behind variable lengths, quantified patterns, shortestPath() and the selectors. All paths from a node
 // are listed depth first. Everything else begins breadth first, from both ends if both are known; where one path to an
 // end is enough and the walk found is a match, that is all. Otherwise a depth-first search goes back from the end,
-// along the distances. See docs/adr/0018-path-search.md.
+// along the distances. See docs/adr/0019-path-search.md.
 
 #include <cstdint>
 #include <optional>

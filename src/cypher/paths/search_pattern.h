@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -34,9 +35,17 @@ struct PathStep {
   Slot list = kNoSlot;
 };
 
+// length(p) <= $n, where a quantifier cannot have a parameter: rounds + others <= parameter, or < if strict.
+struct RoundLimit {
+  std::string parameter;
+  int64_t others = 0;
+  bool strict = false;
+};
+
 struct PathSegment {
   std::vector<PathStep> steps;
   Quantifier rounds;
+  std::vector<RoundLimit> limits;
   bool single = false;    // one relationship, not a list of one
   bool nested = false;    // a step has a variable length of its own: ((a)-[*1..2]->(b))+
   bool reversed = false;  // written in the other direction, in which its lists are given

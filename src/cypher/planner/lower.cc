@@ -75,6 +75,8 @@ Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
 Expr* PlanBuilder::lower(Expr* e, const PlanStream& s) {
   if (!e || e->plan) return e;
   if (Expr* length = known_length(e, s)) return length;
+  bool none = false;
+  if (Expr* exists = count_as_exists(e, &none)) e = none ? make_expr(ExprKind::kNot, {exists}, draft_.arena()) : exists;
   e = size_as_count(e);
   if (e->pattern || e->query) {
     lower_subquery(e, s);

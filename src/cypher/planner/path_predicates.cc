@@ -138,21 +138,24 @@ class Distributor {
     const bool below = e->kind == ExprKind::kLess || e->kind == ExprKind::kLessEqual;
     const bool above = e->kind == ExprKind::kGreater || e->kind == ExprKind::kGreaterEqual;
     if (!below && !above && e->kind != ExprKind::kEqual) return false;
-    const bool number_first = e->children[0]->kind == ExprKind::kLiteral;
-    const std::optional<int64_t> number = integer_of(e->children[number_first ? 0 : 1]);
-    std::optional<Measure> measure = measure_of(e->children[number_first ? 1 : 0], draft_);
-    if (!number || !measure || *number < 0 || *number > INT32_MAX) return false;
-    GraphEdge* edge = measured_edge(measure->of, &measure->plus);
-    if (edge == nullptr) return false;
-    const int64_t rounds = *number - measure->plus;
+    const bool length_first = measure_of(e->children[0], draft_).has_value();
+    std::optional<Measure> measure = measure_of(e->children[length_first ? 0 : 1], draft_);
+    GraphEdge* edge = measure ? measured_edge(measure->of, &measure->plus) : nullptr;
+    if (!measure || edge == nullptr) return false;
+    const Expr* bound = e->children[length_first ? 1 : 0];
+    const bool at_most = !(length_first ? above : below), at_least = !(length_first ? below : above);
     const int64_t strict = e->kind == ExprKind::kLess || e->kind == ExprKind::kGreater ? 1 : 0;
+    if (bound->kind == ExprKind::kParameter && at_most) {
+      edge->limits.push_back({bound->name, measure->plus, strict != 0});
+      return !at_least;
+    }
+    const std::optional<int64_t> number = integer_of(bound);
+    if (!number || *number < 0 || *number > INT32_MAX) return false;
+    const int64_t rounds = *number - measure->plus;
     Quantifier& length = edge->length;
-    if (!(number_first ? above : below) && rounds + strict > 0)
-      length.min = std::max(length.min, static_cast<uint64_t>(rounds + strict));
-    if (number_first ? below : above) return true;
-    const auto most = static_cast<uint64_t>(std::max<int64_t>(rounds - strict, 0));
-    length.max = std::min(length.max.value_or(most), most);
-    if (rounds < strict) length.min = 1;  // no length is left
+    if (at_least && rounds + strict > 0) length.min = std::max(length.min, static_cast<uint64_t>(rounds + strict));
+    if (at_most && rounds < strict) length = {1, 0};  // no length is left
+    else if (at_most) length.max = std::min(length.max.value_or(kUnbounded), static_cast<uint64_t>(rounds - strict));
     return true;
   }
 

@@ -58,6 +58,7 @@ void SearchBuilder::add(const GraphEdge& e, bool reversed) {
   SearchPattern& pattern = search_->pattern;
   PathSegment segment = e.kind == EdgeKind::kQuantified ? quantified(e) : PathSegment{.steps = {step_of(e)}};
   segment.rounds = e.length;
+  segment.limits = e.limits;
   segment.single = e.kind == EdgeKind::kSimple;
   segment.relationships = e.bound ? second_name(e.slot, &equalities_) : e.slot;
   segment.length = e.length_slot;

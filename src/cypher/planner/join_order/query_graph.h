@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cypher/paths/search_pattern.h"
 #include "cypher/plan/plan_draft.h"
 
 namespace graft::cypher {
@@ -22,8 +23,9 @@ struct GraphEdge {
   graph::Direction direction = graph::Direction::kBoth;
   std::vector<std::string> types;  // empty: any
   Quantifier length;               // kQuantified: in rounds
-  Slot length_slot = kNoSlot;      // kVarLength, kQuantified: the number of relationships
-  Slot step = kNoSlot;             // kVarLength: the step's relationship in step_predicates
+  std::vector<RoundLimit> limits;
+  Slot length_slot = kNoSlot;  // kVarLength, kQuantified: the number of relationships
+  Slot step = kNoSlot;         // kVarLength: the step's relationship in step_predicates
   std::vector<Expr*> step_predicates;
   const PatternPart* quantified = nullptr;
   const PathPattern* path = nullptr;  // kSelected

@@ -84,6 +84,7 @@ bool maps_rows(PlanOp op) {
     case PlanOp::kCartesianProduct:
     case PlanOp::kNodeHashJoin:
     case PlanOp::kValueHashJoin:
+    case PlanOp::kDelete:  // a second time changes nothing
     case PlanOp::kMultiwayJoin: return true;
     default: return false;
   }
@@ -106,10 +107,11 @@ Demand through_operator(const PlanNode& n, Demand demand) {
 }  // namespace
 
 Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
-  const bool source =
-      n.op == PlanOp::kDistinct || n.op == PlanOp::kEagerAggregation || n.op == PlanOp::kTop || n.op == PlanOp::kLimit;
+  const bool source = n.op == PlanOp::kDistinct || n.op == PlanOp::kEagerAggregation || n.op == PlanOp::kTop ||
+                      n.op == PlanOp::kLimit || n.op == PlanOp::kEmptyResult;
   if ((above.every_row && !source) || has_random_expression(n)) return {};
   switch (n.op) {
+    case PlanOp::kEmptyResult: return Demand::one_row();
     case PlanOp::kDistinct: {
       Demand demand = Demand::one_row();
       add_reads(n, &demand.observed);
