@@ -116,6 +116,9 @@ class RaftNodeImpl final : public RaftNode {
   Status read_index(std::string context) override;
   Status transfer_leader(MemberId to) override { return status_of(graft_raft_transfer_leader(raft_, to, &error_)); }
   void campaign() override { drop(graft_raft_campaign(raft_, &error_)); }
+  Status learn_commit(LogIndex index, Term term) override {
+    return status_of(graft_raft_learn_commit(raft_, index, term, &error_));
+  }
 
   bool has_ready() const override { return graft_raft_has_ready(raft_) != 0; }
   Ready ready() override;

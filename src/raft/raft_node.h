@@ -175,6 +175,9 @@ class RaftNode {
   // Aborts by itself after an election timeout. kNotLeader; kInvalidArgument: not another voter.
   virtual Status transfer_leader(MemberId to) = 0;
   virtual void campaign() = 0;
+  // Another member has applied this entry, so it is committed here too, also without a leader. kInvalidArgument: the
+  // log lacks it.
+  virtual Status learn_commit(LogIndex index, Term term) = 0;
 
   virtual bool has_ready() const = 0;
   virtual Ready ready() = 0;                             // async-append protocol: several may be outstanding

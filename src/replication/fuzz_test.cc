@@ -133,6 +133,8 @@ std::vector<Kind> kinds() {
        FrameType::kAnswer,
        {encode_heal_answer({HealAnswer::Kind::kOffer, "text", members[0], members, 9, 2, "id"})},
        decoder(decode_heal_answer)},
+      {"heal request", FrameType::kCall, {encode_heal_request({raft::LogEnd{2, 900}})}, decoder(decode_heal_request)},
+      {"member list", FrameType::kCall, {encode_member_list(members)}, decoder(decode_member_list)},
       {"healing note",
        FrameType::kCall,
        {encode_healing_note({"reason", "damaged-1", members})},

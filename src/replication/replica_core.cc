@@ -96,7 +96,11 @@ Status ReplicaCore::start_peers() {
   starts_ = std::make_unique<PeerStarts>(options_.self.id, fs_, files_->directory() + "/peers", *reports_, clock_, raft,
                                          role(roles_.background), [this](Error error) { fail(std::move(error)); });
   reinstatement_answers_ = std::make_unique<ReinstatementAnswers>(
-      board_, *directory_, *starts_, *peers_, [this] { return running_ ? running_->promises() : files_->promises(); },
+      board_, *directory_, *starts_, *peers_,
+      [this]() -> std::optional<Promises> {
+        if (files_->healing()) return std::nullopt;  // an answer also vouches for the list of voters, which is lost
+        return running_ ? running_->promises() : files_->promises();
+      },
       raft, role(roles_.log));
   return {};
 }
@@ -135,12 +139,9 @@ void ReplicaCore::on_reinstated(const Promises& forgotten) {
   if (!begun.ok()) fail(std::move(begun).error());
 }
 
-// Starts from the existing state, or obtains one: from the leader, by founding, or by joining.
+// Starts from the existing state, or obtains one: from another member, by founding, or by joining.
 Status ReplicaCore::obtain_state() {
-  if (files_->healing()) {
-    begin_healing();
-    return {};
-  }
+  if (files_->healing()) return begin_healing();
   if (files_->has_state()) return start_member();
   const bool alone = options_.initial_peers.size() <= 1 && files_->identity().cluster_id.empty() && !files_->copied();
   if (!alone && !files_->seed().alone) {
@@ -159,19 +160,39 @@ void ReplicaCore::ask_peers() {
   expire_while_starting();
 }
 
-void ReplicaCore::begin_healing() {
-  const HealingNote& note = files_->healing_note();
-  board_.set_state(ReplicaState::kHealing, "this node is being rebuilt: " + note.reason);
-  snapshots_->receive_into(files_->stores(), store_options());
+Status ReplicaCore::begin_healing() {
+  board_.set_state(ReplicaState::kHealing, "this node is being rebuilt: " + files_->healing_note().reason);
+  GRAFT_TRY_ASSIGN(const HealRequest request, files_->heal_request());
   std::vector<Member> members = options_.initial_peers;
   complete(&members, files_->identity().founders);
-  std::vector<Member> noted = note.members;
+  std::vector<Member> noted = files_->known_members();
   forget_formers(files_->identity(), &noted);
   members.insert(members.end(), noted.begin(), noted.end());
-  healer_ = std::make_unique<Healer>(directory_->self(), members, *files_, room_, board_, *peers_, *snapshots_, *this,
-                                     role(roles_.raft), role(roles_.log));
-  role(roles_.raft).post([this] { healer_->run(); });
-  expire_while_starting();
+  search_ = std::make_unique<SnapshotSearch>(options_.self.id, members, request, *files_, room_, board_, *peers_,
+                                             *snapshots_, *this, role(roles_.raft));
+  if (files_->log_lost()) {
+    snapshots_->receive_into(files_->stores(), store_options());
+    healer_ = std::make_unique<Healer>(*files_, room_, *this, role(roles_.raft), role(roles_.log));
+    expire_while_starting();
+  } else {
+    directory_->join(search_->members());
+    GRAFT_TRY(start_member());
+  }
+  role(roles_.raft).post([this] { search_->run(healer_ ? static_cast<SnapshotHost&>(*healer_) : *running_); });
+  return {};
+}
+
+// A member without pages has to know the others to vote.
+void ReplicaCore::on_members_learned(const std::vector<Member>& members) {
+  if (!running_) return;
+  directory_->join(members);
+  directory_->update();
+}
+
+Status ReplicaCore::on_pages_received() {
+  GRAFT_TRY(files_->end_healing_of_pages());
+  published_ = running_.get();
+  return {};
 }
 
 // Expires waiters until Raft's ticks take over.
@@ -216,7 +237,7 @@ Status ReplicaCore::start_member() {
                               *snapshots_,
                               *monitor_};
   running_ = std::make_unique<RunningMember>(context, point, *this);
-  published_ = running_.get();
+  if (!files_->healing()) published_ = running_.get();
   role(roles_.raft).post([this, history = files_->start_history()] { peers_->set_history(history); });
   running_->start();
   return {};
@@ -265,8 +286,10 @@ void ReplicaCore::reach_member(raft::MemberId id, std::string client, std::share
 std::optional<Refusal> ReplicaCore::judge(const Hello& hello) {
   if (!started_) return Refusal{RefusalCode::kNotReady, fmt::format("node {} is starting", options_.self.id)};
   if (hello.purpose == Purpose::kCall) return std::nullopt;  // the call's handler checks the sender
-  if (files_->healing())
-    return Refusal{RefusalCode::kNotYet, fmt::format("node {} is being rebuilt", options_.self.id)};
+  if (files_->healing() && !running_) {
+    const std::string advice = search_ && !search_->advice().empty() ? ", and " + search_->advice() : "";
+    return Refusal{RefusalCode::kNotYet, fmt::format("node {} is being rebuilt{}", options_.self.id, advice)};
+  }
   if (reinstater_ && !running_)
     return Refusal{RefusalCode::kNotYet, fmt::format("node {} does not take part yet", options_.self.id)};
   if (std::optional<Refusal> refusal = directory_->judge(hello)) return refusal;
@@ -330,9 +353,9 @@ void ReplicaCore::on_snapshot_connection(const Hello& hello, std::shared_ptr<Fra
 void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request, Respond respond) {
   if (kind == CallKind::kProbe) return answer_probe(hello.from, std::move(respond));
   if (kind == CallKind::kReinstate) return reinstatement_answers_->answer(hello.from, request, std::move(respond));
+  if (kind == CallKind::kHeal) return answer_heal(hello.from, request, std::move(respond));
   if (!running_) return;  // the connection ends without an answer, and the other asks again
   if (kind == CallKind::kRegister) return running_->membership().answer_register(hello, std::move(respond));
-  if (kind == CallKind::kHeal) return running_->answer_heal(hello.from, std::move(respond));
   if (!directory_->is_member(hello.from)) return;
   if (kind == CallKind::kRemove) return running_->membership().answer_remove(request, std::move(respond));
   if (kind == CallKind::kHistory) return respond(monitor_->encoded_history());
@@ -340,6 +363,21 @@ void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request
     respond("");
     running_->on_room_report(hello.from.id, request);
   }
+}
+
+void ReplicaCore::answer_heal(const Member& from, std::string_view request, Respond respond) {
+  if (running()) return running_->answer_heal(from, request, std::move(respond));
+  HealAnswer answer;
+  answer.self = directory_->self();
+  if (!files_->healing()) {
+    answer.text = "does not take part yet";
+  } else if (snapshots_->receiving()) {
+    answer.text = "receives a snapshot itself";
+  } else {
+    answer.text = files_->log_lost() ? "has lost its log" : "has lost its pages";
+    answer.lack = files_->log_lost() ? HealAnswer::Lack::kLog : HealAnswer::Lack::kPages;
+  }
+  respond(encode_heal_answer(answer));
 }
 
 void ReplicaCore::answer_probe(const Member& from, Respond respond) {
@@ -367,8 +405,21 @@ void ReplicaCore::on_cluster_changed() {
                    stored.error().message);
     });
   }
+  store_members();
   directory_->update();
   monitor_->on_members_changed();
+}
+
+// A full disk leaves the older list, which is only a hint. A failed sync must not be repeated.
+void ReplicaCore::store_members() {
+  std::vector<Member> members = board_.cluster().members;
+  if (board_.halted() || !files_->note_members(members)) return;
+  role(roles_.background).post([this, members = std::move(members)] {
+    if (members_unwritable_) return;
+    const Status stored = files_->store_members(members);
+    members_unwritable_ = !stored.ok() && !env::lacks_room(stored);
+    if (members_unwritable_) role(roles_.raft).post([this, error = stored.error()] { fail(error); });
+  });
 }
 
 // ---- damage and shutdown
@@ -392,7 +443,12 @@ void ReplicaCore::on_store_damage(const Error& error) {
 }
 
 void ReplicaCore::fail(Error error) {
-  if (error.code == ErrorCode::kCorruption && heal(error, false)) return;
+  if (error.code == ErrorCode::kCorruption && heal(error, Damage::kPages)) return;
+  halt(ReplicaState::kFailed, error.message);
+}
+
+void ReplicaCore::fail_log(Error error) {
+  if (error.code == ErrorCode::kCorruption && heal(error, Damage::kLog)) return;
   halt(ReplicaState::kFailed, error.message);
 }
 
@@ -402,11 +458,12 @@ void ReplicaCore::halt(ReplicaState state, const std::string& reason) {
 }
 
 // Everything stops; once no role works on the files any more, another core takes over, which finds the note.
-bool ReplicaCore::heal(const Error& error, bool diverged) {
+bool ReplicaCore::heal(const Error& error, Damage damage) {
   if (!inheritance_.reopen || !running_ || board_.halted()) return false;
   const std::vector<Member> members = directory_->members();  // the store's list may be damaged
+  const bool log_kept = damage == Damage::kPages, diverged = damage == Damage::kState;
   const bool has_help = std::ranges::any_of(
-      members, [this](const Member& member) { return member.id != options_.self.id && !member.learner; });
+      members, [&](const Member& member) { return member.id != options_.self.id && (log_kept || !member.learner); });
   if (!has_help) return false;
   if (diverged && inheritance_.diverged_lately) {
     halt(ReplicaState::kFailed,
@@ -417,8 +474,10 @@ bool ReplicaCore::heal(const Error& error, bool diverged) {
   }
   const std::string reason = error.message;
   halt(ReplicaState::kHealing, "this node is being rebuilt: " + reason);
-  running_->leave_files([this, reason, diverged] {
-    replace_core([this, reason] { return files_->write_healing_note(reason, directory_->members()); }, diverged);
+  running_->leave_files([this, reason, log_kept, diverged] {
+    replace_core(
+        [this, reason, log_kept] { return files_->write_healing_note(reason, directory_->members(), log_kept); },
+        diverged);
   });
   return true;
 }

@@ -14,6 +14,7 @@
 #include "replication/recovery/healer.h"
 #include "replication/recovery/reinstatement_answers.h"
 #include "replication/recovery/reinstater.h"
+#include "replication/recovery/snapshot_search.h"
 #include "replication/recovery/startup.h"
 #include "replication/running_member.h"
 
@@ -24,6 +25,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
                           public PeerHandler,
                           public StartupHost,
                           public HealerHost,
+                          public SnapshotSearchHost,
                           public ReinstaterHost,
                           public MemberHost {
  public:
@@ -44,7 +46,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   ReplicaStatus status() const;
   StatusBoard& board() { return board_; }
   const ClusterMonitor& monitor() const { return *monitor_; }
-  RunningMember* running() const { return published_; }  // null until the files are open
+  RunningMember* running() const { return published_; }  // null until the files are open, and while pages heal
   std::vector<std::shared_ptr<storage::Store>> stores() const;
   void stop(std::function<void()> done);
   void reach_member(raft::MemberId id, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
@@ -53,6 +55,8 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void give_up(const Error& error);  // the core could not be replaced; raft role
 
  private:
+  enum class Damage : uint8_t { kPages, kLog, kState };
+
   // ---- PeerHandler
   std::optional<Refusal> judge(const Hello& hello) override;
   void on_message(raft::MemberId from, std::string message) override;
@@ -65,18 +69,21 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void on_peer_report(raft::MemberId from, std::string_view report) override { monitor_->on_peer_report(from, report); }
   void on_call(CallKind kind, const Hello& hello, std::string request, Respond respond) override;
   void on_snapshot_connection(const Hello& hello, std::shared_ptr<FrameChannel> channel) override;
-  // ---- StartupHost, HealerHost, ReinstaterHost
+  // ---- StartupHost, HealerHost, SnapshotSearchHost, ReinstaterHost
   void on_started(const std::vector<Member>& members) override;
   void on_startup_failed(Error error) override { fail(std::move(error)); }
   void on_removed(const std::string& reason) override { halt(ReplicaState::kRemoved, reason); }
   void on_healed() override;
-  void on_heal_failed(ReplicaState state, const std::string& reason) override { halt(state, reason); }
+  void on_heal_failed(const std::string& reason) override { halt(ReplicaState::kFailed, reason); }
+  void on_members_learned(const std::vector<Member>& members) override;
   void on_reinstated(const Promises& forgotten) override;
   void on_not_reinstated(ReplicaState state, const std::string& reason) override { leave_to_other(state, reason); }
   // ---- MemberHost
   void on_cluster_changed() override;
   void fail(Error error) override;
-  bool heal_state(const Error& error) override { return heal(error, true); }
+  void fail_log(Error error) override;
+  Status on_pages_received() override;
+  bool heal_state(const Error& error) override { return heal(error, Damage::kState); }
 
   env::RoleHandle role(env::TaskRunner& runner) { return env::RoleHandle(runner, weak_from_this()); }
   storage::StoreOptions store_options();
@@ -89,12 +96,14 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   Status obtain_state();
   void ask_peers();
   void ask_promises(Reinstatement reinstatement);
-  void begin_healing();
+  Status begin_healing();
+  void answer_heal(const Member& from, std::string_view request, Respond respond);
+  void store_members();
   void expire_while_starting();
   Status start_member();
   // Stops serving.
   void halt(ReplicaState state, const std::string& reason);
-  bool heal(const Error& error, bool diverged);
+  bool heal(const Error& error, Damage damage);
   // Other members know a newer state of this member than its files hold.
   void on_outdated(const std::string& reason);
   // Another process speaks for this member, or it was removed.
@@ -124,9 +133,12 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   std::unique_ptr<ReinstatementAnswers> reinstatement_answers_;
   std::atomic<bool> started_{false};  // start() is done; until then peers must retry
 
+  bool members_unwritable_ = false;  // background role
+
   // Owned by start(), then by the raft role.
   std::unique_ptr<Startup> startup_;
   std::unique_ptr<Healer> healer_;
+  std::unique_ptr<SnapshotSearch> search_;
   std::unique_ptr<Reinstater> reinstater_;
   std::map<raft::MemberId, env::Duration> contested_since_;  // by the member that hears another process
   std::unique_ptr<RunningMember> running_;

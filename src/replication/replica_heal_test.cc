@@ -5,11 +5,14 @@
 #include <iterator>
 #include <set>
 
+#include <gmock/gmock.h>
+
 #include "base/checksum.h"
 #include "env/posix/file_system.h"
 #include "graph/pages/layout.h"
+#include "raft/log_file.h"
 #include "replication/consensus/vote_file.h"
-#include "replication/recovery/healing.h"
+#include "replication/recovery/healing_advice.h"
 #include "replication/test_replica.h"
 
 namespace graft::replication {
@@ -136,6 +139,38 @@ class HealTest : public ReplicaTest {
     while (!*(*checkpoint)->step(1 << 20)) {
     }
   }
+  // Columns are not read at start.
+  static void damage_columns(const TestNode& n) {
+    std::string bytes = content_of(page_file(n));
+    std::vector<size_t> extents = extents_of(bytes, static_cast<storage::TableId>(graph::LocalTable::kFixedEnd));
+    ASSERT_FALSE(extents.empty());
+    for (size_t at : extents) bytes[at] = static_cast<char>(bytes[at] ^ 1);
+    write_content(page_file(n), bytes);
+  }
+  static std::unique_ptr<raft::LogFile> log_of(const TestNode& n) {
+    static env::PosixFileSystem fs;
+    return raft::LogFile::open(fs, path(n, "log").string()).value();
+  }
+  // As after checkpoints: the log of a stopped member begins after its last entry.
+  static void drop_entries(const TestNode& n) {
+    const std::unique_ptr<raft::LogFile> log = log_of(n);
+    raft::HardState hard_state = log->hard_state();
+    hard_state.commit = log->last_index();
+    EXPECT_TRUE(log->reset(hard_state.commit, log->term(hard_state.commit).value(), hard_state).ok());
+  }
+  std::vector<TestNode*> others_than(const TestNode& n) {
+    std::vector<TestNode*> others;
+    for (auto& other : nodes_) {
+      if (other.get() != &n) others.push_back(other.get());
+    }
+    return others;
+  }
+  void start_all() {
+    for (auto& n : nodes_) ASSERT_TRUE(n->running() || n->start().ok());
+  }
+  static bool says(TestNode& n, const std::string& text) {
+    return eventually([&] { return n.replica().status().reason.find(text) != std::string::npos; });
+  }
   static stdfs::path path(const TestNode& n, const std::string& name) { return stdfs::path(n.directory()) / name; }
   static stdfs::path page_file(const TestNode& n) {
     return path(n, "store") / content_of(path(n, "store/CURRENT")) / "pages.graft";
@@ -170,15 +205,10 @@ TEST_F(HealTest, DamagedPages) {
   heals(n);
 }
 
-// Columns are not read at start.
 TEST_F(HealTest, DamagedPagesAreMetWhileItServes) {
   start_three();
   TestNode& n = stopped_follower();
-  std::string bytes = content_of(page_file(n));
-  std::vector<size_t> extents = extents_of(bytes, static_cast<storage::TableId>(graph::LocalTable::kFixedEnd));
-  ASSERT_FALSE(extents.empty());
-  for (size_t at : extents) bytes[at] = static_cast<char>(bytes[at] ^ 1);
-  write_content(page_file(n), bytes);
+  damage_columns(n);
   ASSERT_TRUE(n.start().ok());
   ASSERT_TRUE(eventually([&] { return n.replica().status().state == ReplicaState::kServing; })) << describe_all();
   ReadVersion held = n.replica().applied();  // a reader of before keeps it, and is told that it means nothing any more
@@ -298,7 +328,7 @@ TEST_F(HealTest, StatesThatDifferOnMost) {
 TEST_F(HealTest, WaitsForALeaderAndSaysSo) {
   start_three();
   TestNode& n = stopped_follower();
-  stdfs::remove_all(path(n, "store"));
+  stdfs::remove_all(path(n, "log"));
   for (auto& other : nodes_) other->kill();
   ASSERT_TRUE(n.start().ok());
   ASSERT_TRUE(eventually([&] { return n.replica().status().reason.find("waits for a leader") != std::string::npos; }))
@@ -327,9 +357,155 @@ TEST_F(HealTest, BeginsAnewAfterACrashOnTheWay) {
   EXPECT_TRUE(all_equal()) << describe_all();
 }
 
+// One of them finds its damage only when it is asked for its pages, or when they are read.
+TEST_F(HealTest, PagesOfTwoWhileTheThirdIsBehind) {
+  start_three();
+  const std::vector<TestNode*> damaged = others_than(stopped_follower());
+  write(30);
+  for (TestNode* n : damaged) n->stop();
+  stdfs::remove_all(path(*damaged[0], "store"));
+  damage_columns(*damaged[1]);
+  start_all();
+  EXPECT_TRUE(all_equal()) << describe_all();
+  write(5);
+  EXPECT_TRUE(all_equal()) << describe_all();
+  for (TestNode* n : damaged) {
+    EXPECT_TRUE(stdfs::exists(path(*n, "damaged-1/store")));
+    EXPECT_FALSE(stdfs::exists(path(*n, "damaged-1/log")));
+    EXPECT_FALSE(stdfs::exists(path(*n, "healing")));
+  }
+}
+
+// The whole member has the entries that the others have dropped, but has not heard that they are committed, and its log
+// is too short for it to be elected.
+TEST_F(HealTest, PagesOfTwoWhileTheThirdDoesNotKnowWhatIsCommitted) {
+  start_three();
+  TestNode& whole = stopped_follower();
+  const std::vector<TestNode*> damaged = others_than(whole);
+  write(30);
+  for (TestNode* n : damaged) n->stop();
+  {
+    const std::unique_ptr<raft::LogFile> behind = log_of(whole);
+    const raft::LogIndex first = behind->last_index() + 1, last = first + 10;
+    for (TestNode* n : damaged) {
+      const std::unique_ptr<raft::LogFile> log = log_of(*n);
+      raft::HardState hard_state = log->hard_state();
+      if (behind->last_index() < last) {
+        const raft::HardState uninformed{hard_state.term, 0, behind->hard_state().commit};
+        ASSERT_TRUE(behind->append(log->entries(first, last + 1, SIZE_MAX).value(), &uninformed).ok());
+        ASSERT_TRUE(behind->sync().ok());
+      }
+      const std::vector<raft::LogEntry> rest = log->entries(last + 1, log->last_index() + 1, SIZE_MAX).value();
+      ASSERT_TRUE(log->reset(last, log->term(last).value(), {hard_state.term, hard_state.vote, last}).ok());
+      ASSERT_TRUE(log->append(rest, &hard_state).ok());
+      ASSERT_TRUE(log->sync().ok());
+      stdfs::remove_all(path(*n, "store"));
+    }
+  }
+  start_all();
+  EXPECT_TRUE(all_equal()) << describe_all();
+}
+
+// It takes entries, but no snapshot.
+class CrampedDisk final : public env::DiskMeter {
+ public:
+  Result<env::DiskSpace> space(const std::string&) override { return env::DiskSpace{1000, 2000}; }
+  Result<std::string> file_identity(const std::string& path) override { return files_.file_identity(path); }
+
+ private:
+  env::PosixFileSystem files_;
+};
+
+TEST_F(HealTest, VotesAndAppendsWithoutPages) {
+  start_three();
+  TestNode& n = stopped_follower();
+  const std::vector<TestNode*> whole = others_than(n);
+  for (TestNode* other : whole) other->stop();
+  stdfs::remove_all(path(n, "store"));
+  static CrampedDisk disk;
+  n.disk = &disk;
+  ASSERT_TRUE(n.start().ok());
+  ASSERT_TRUE(whole[0]->start().ok());
+  write(50);  // only with its vote and its acknowledgements
+  EXPECT_EQ(n.replica().status().state, ReplicaState::kHealing);
+  EXPECT_FALSE(n.read(false).ok());
+  EXPECT_TRUE(says(n, "needs disk space")) << n.replica().status().reason;
+  n.kill();
+  n.disk = nullptr;
+  start_all();
+  EXPECT_TRUE(all_equal()) << describe_all();
+}
+
+TEST_F(HealTest, PagesOfOneAndLogOfAnother) {
+  start_three();
+  for (auto& n : nodes_) n->stop();
+  stdfs::remove_all(path(node(0), "store"));
+  stdfs::remove_all(path(node(1), "log"));
+  start_all();
+  EXPECT_TRUE(all_equal()) << describe_all();
+}
+
+TEST_F(HealTest, PagesOfAllAndItSaysSo) {
+  start_three();
+  for (auto& n : nodes_) n->stop();
+  for (auto& n : nodes_) stdfs::remove_all(path(*n, "store"));
+  start_all();
+  for (auto& n : nodes_) EXPECT_TRUE(says(*n, "no member has whole pages: restore a backup")) << describe_all();
+}
+
+TEST_F(HealTest, PagesThatNoLogContinuesAreNotTaken) {
+  start_three();
+  TestNode& whole = stopped_follower();
+  const std::vector<TestNode*> damaged = others_than(whole);
+  write(30);
+  for (TestNode* n : damaged) n->stop();
+  for (TestNode* n : damaged) {
+    drop_entries(*n);
+    stdfs::remove_all(path(*n, "store"));
+  }
+  start_all();
+  for (TestNode* n : damaged)
+    EXPECT_TRUE(says(*n, "lgraph_backup recover on node " + std::to_string(whole.id()))) << describe_all();
+  EXPECT_NE(whole.replica().status().raft.role, raft::Role::kLeader);
+}
+
+// An earlier version was started while the pages healed: it has set the log aside, and begun an empty one.
+TEST_F(HealTest, LogThatWasSetAsideIsNotTakenForKept) {
+  start_three();
+  TestNode& n = stopped_follower();
+  for (auto& other : nodes_) other->kill();
+  write_content(path(n, "healing"), encode_healing_note({"a reason", "damaged-1", {}, true}));
+  stdfs::create_directory(path(n, "damaged-1"));
+  stdfs::rename(path(n, "log"), path(n, "damaged-1/log"));
+  log_of(n);
+  ASSERT_TRUE(n.start().ok());
+  EXPECT_TRUE(says(n, "waits for a leader")) << n.replica().status().reason;
+}
+
+TEST(HealingAdvice, NamesWhatTheOperatorHasToDo) {
+  using Lack = HealAnswer::Lack;
+  const std::vector<Member> three{{.id = 1}, {.id = 2}, {.id = 3}};
+  const auto advice = [&](const HealRequest& request, Lack second, std::optional<Lack> third) {
+    HealAnswers answers;
+    answers.emplace(2, HealAnswer{.lack = second});
+    if (third) answers.emplace(3, HealAnswer{.lack = *third});
+    return healing_advice(1, request, three, answers);
+  };
+  using ::testing::HasSubstr;
+  const HealRequest pages{raft::LogEnd{1, 1}}, log;
+  EXPECT_EQ(advice(pages, Lack::kPages, Lack::kNone), "");
+  EXPECT_THAT(advice(pages, Lack::kPages, std::nullopt), HasSubstr("needs node 3"));
+  EXPECT_THAT(advice(pages, Lack::kPages, Lack::kLog), HasSubstr("no member has whole pages"));
+  EXPECT_THAT(advice(pages, Lack::kEntries, Lack::kPages), HasSubstr("recover on node 2"));
+  EXPECT_EQ(advice(log, Lack::kPages, Lack::kNone), "");
+  EXPECT_THAT(advice(log, Lack::kNone, std::nullopt), HasSubstr("needs node 3"));
+  EXPECT_THAT(advice(log, Lack::kLog, Lack::kNone), HasSubstr("2 of 3 voters have lost their logs"));
+  EXPECT_THAT(advice(log, Lack::kLog, Lack::kNone), HasSubstr("recover on node 3"));
+}
+
 TEST(HealingMessages, RoundTrip) {
   Member one{.id = 1, .ip = "10.0.0.1", .bolt_port = 1, .bolt_raft_port = 2, .incarnation = "ab"};
-  HealingNote note{"a reason", "damaged-3", {one, one}};
+  HealingNote note{"a reason", "damaged-3", {one, one}, true};
   auto decoded = decode_healing_note(encode_healing_note(note));
   ASSERT_TRUE(decoded.ok());
   EXPECT_EQ(*decoded, note);
@@ -346,6 +522,11 @@ TEST(HealingMessages, RoundTrip) {
   ASSERT_TRUE(decode_heal_answer(encoded).ok());
   EXPECT_EQ(decode_heal_answer(encoded)->index, 7u);
   for (size_t n = 0; n < encoded.size(); ++n) EXPECT_FALSE(decode_heal_answer(encoded.substr(0, n)).ok()) << n;
+  answer.lack = HealAnswer::Lack::kEntries;
+  EXPECT_EQ(decode_heal_answer(encode_heal_answer(answer))->lack, answer.lack);
+  EXPECT_TRUE(encode_heal_answer(answer).starts_with(encoded));  // earlier versions read no further
+  EXPECT_EQ(encode_heal_request({}), "");                        // as they ask
+  EXPECT_EQ(decode_heal_request(encode_heal_request({raft::LogEnd{3, 700}}))->before_log, (raft::LogEnd{3, 700}));
   EXPECT_FALSE(decode_vote("graft vote 1\n").ok());
 }
 

@@ -93,8 +93,8 @@ void RunningMember::start() {
   publish_applied(point);
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
   context_.raft.post([this, index = point.index, configuration = std::move(configuration)] {
-    Status started = driver_.start(index, configuration);
-    if (!started.ok()) return host_.fail(std::move(started).error());
+    Status started = context_.files.healing() ? driver_.start_without_pages() : driver_.start(index, configuration);
+    if (!started.ok()) return host_.fail_log(std::move(started).error());
     context_.directory.update();
     context_.transport.set_applied(index);
     const bool alone = configuration.voters.size() == 1 && configuration.voters[0] == self_;
@@ -294,7 +294,9 @@ void RunningMember::on_room_report(raft::MemberId from, const std::string& bytes
 // During the transfer, another leader may have advanced this member through the log. From here on nothing more is
 // committed, so what is applied cannot pass the snapshot.
 bool RunningMember::suspend_for_snapshot(const storage::CheckpointMeta& snapshot) {
-  if (driver_.status().commit >= snapshot.applied_index) return false;
+  const bool useful = context_.files.healing() ? snapshot.applied_index + 1 >= context_.files.log().first_index()
+                                               : snapshot.applied_index > driver_.status().commit;
+  if (!useful) return false;
   driver_.suspend();
   return true;
 }
@@ -303,6 +305,9 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
   const storage::CheckpointMeta meta = store->durable_meta();
   const Result<ChainMark> mark = decode_checkpoint_extra(meta.extra);
   if (!mark.ok()) return done(mark.error());
+  if (context_.files.healing()) {
+    if (Status healed = host_.on_pages_received(); !healed.ok()) return done(std::move(healed));
+  }
   const AppliedPoint point{store->applied(), meta.applied_index, meta.applied_term, *mark};
   context_.apply.post([this, store = std::move(store), point, done = std::move(done)] {
     applier_.clear();
@@ -311,8 +316,12 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
     publish_applied(point);
     raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
     context_.raft.post([this, index = point.index, term = point.term, configuration = std::move(configuration), done] {
-      outgrow_forgotten(term);
-      driver_.restart_from_snapshot(index, term, configuration, done);
+      driver_.restart_from_snapshot(index, term, configuration, [this, index, term, done](Status restarted) {
+        // Not before the log covers the snapshot: the log is all that remains if the pages are lost.
+        if (restarted.ok() && driver_.running()) outgrow_forgotten(term);
+        context_.transport.set_applied(doubts_.vouched(index));
+        done(std::move(restarted));
+      });
     });
   });
 }

@@ -1,7 +1,8 @@
 #pragma once
 
 // A member whose files are open: the components that read, write, replicate and apply. They call one another directly.
-// This class constructs them and dispatches events that concern several of them.
+// This class constructs them and dispatches events that concern several of them. A member that heals its pages
+// runs on an empty store, like one that joins, until it has a snapshot.
 
 #include <functional>
 #include <memory>
@@ -43,8 +44,11 @@ struct MemberContext {
 class MemberHost {  // called on the raft role
  public:
   virtual ~MemberHost() = default;
-  virtual void on_cluster_changed() = 0;  // the cluster records on the board changed
-  virtual void fail(Error error) = 0;     // the member heals, or stops serving permanently
+  virtual void on_cluster_changed() = 0;   // the cluster records on the board changed
+  virtual void fail(Error error) = 0;      // the member heals, or stops serving permanently
+  virtual void fail_log(Error error) = 0;  // likewise, and healing gives up the log
+  // A member that ran without pages has a current store again.
+  virtual Status on_pages_received() = 0;
   // The state is not the leader's, or an entry cannot be applied. False: the member cannot heal.
   virtual bool heal_state(const Error& error) = 0;
 };
@@ -70,7 +74,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void on_snapshot_finished(raft::MemberId to, bool ok) { driver_.report_snapshot(to, ok); }
   void on_room_report(raft::MemberId from, const std::string& bytes);
   std::optional<Promises> promises() const { return driver_.promises(); }
-  void answer_heal(const Member& from, Respond respond) { heal_offers_.answer(from, std::move(respond)); }
+  void answer_heal(const Member& from, std::string_view request, Respond respond) {
+    heal_offers_.answer(from, request, std::move(respond));
+  }
 
   // ---- shutdown
   // Stops serving and fails all waiters with the reason. Raft role.
@@ -91,7 +97,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
 
   void on_raft_state(const RaftState& state) override;
   void on_tick(const raft::RaftStatus& status) override;
-  void on_log_failed(Error error) override { host_.fail(std::move(error)); }
+  void on_log_failed(Error error) override { host_.fail_log(std::move(error)); }
   std::optional<raft::SnapshotDescriptor> offer_snapshot(raft::LogIndex at_least, raft::MemberId to) override {
     return context_.snapshots.offer(to, at_least, chain_.standing());
   }

@@ -72,6 +72,8 @@ replication::ReplicaOptions SimCluster::options(int i) const {
   o.checkpoint_interval = seconds(3);
   o.scrub_interval = seconds(2);
   o.log_segment_bytes = 32 << 10;
+  // Damage may go unnoticed for long, and the only whole member may fall behind meanwhile.
+  if (machines_[static_cast<size_t>(i)]->needs_log) o.kept_log_bytes = uint64_t{1} << 40;
   o.store.map_reserve_bytes = uint64_t{1} << 30;
   o.max_in_index_slice = 4;
   // In two of three runs nearly every commit reaches the log in parts.
@@ -193,7 +195,7 @@ void SimCluster::renew(int i) {
   GRAFT_CHECK(m.process == nullptr);
   m.disk.erase_all();
   m.id = next_id_++;
-  m.founder = m.member = m.damaged = m.outdated = false;
+  m.founder = m.member = m.damaged = m.outdated = m.needs_log = m.leaving = false;
 }
 
 int SimCluster::leader() {

@@ -32,6 +32,8 @@ struct Machine {
   bool retired = false;       // its disk was given up, and its name belongs to another machine
   bool outdated = false;      // its files were rolled back, and it is not yet reinstated
   bool damaged = false;       // its files were damaged, and it has not healed since
+  bool needs_log = false;     // most page files were damaged at once: until it has healed, its log has to stay
+  bool leaving = false;       // its removal was asked for
   std::string healed_before;  // its newest damaged-<n> when they were damaged
 
   // State of the current process. Empty while the machine is down.
@@ -76,6 +78,9 @@ class SimCluster {
   // Damages the files of a machine. False: there is nothing to damage, or too many voters are damaged already.
   bool rot(int i);  // some byte of some page (of a machine that is down) or of an older log segment
   bool lose_files(int i, bool log, bool store);  // of a machine that is down
+  // Kills the members other than `keeper`, or most of them, and damages or loses their pages. False: some machine is
+  // damaged already, or the keeper's files do not reach all their logs.
+  bool damage_pages_of_others(int keeper);
   // The number of voters beyond a majority that have all their files, on one machine only.
   int voters_to_spare(raft::MemberId without = 0);
 
@@ -111,6 +116,8 @@ class SimCluster {
   replication::ReplicaOptions options(int i) const;
   void start_failed(Machine& m, const Error& error);
   bool may_damage(int i);
+  void flip_bits(const Disk::FilePtr& file, uint64_t begin, uint64_t times);
+  void damage_pages(Machine& m);
   void note_damage(Machine& m);
   void note_healed(Machine& m);
   void note_reinstated(Machine& m);

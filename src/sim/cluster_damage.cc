@@ -1,4 +1,4 @@
-// Damage to the files of a machine, as bad sectors and operators cause it: never more at once than a majority can heal.
+// Damage to the files of a machine, as bad sectors and operators cause it: never more at once than can heal.
 #include <algorithm>
 
 #include "replication/replica.h"
@@ -36,7 +36,7 @@ int SimCluster::voters_to_spare(raft::MemberId without) {
 }
 
 bool SimCluster::may_damage(int i) {
-  return machine(i).member && machine(i).lives > 0 && machines_of(machine(i).id) == 1 &&
+  return machine(i).member && machine(i).lives > 0 && machines_of(machine(i).id) == 1 && !machine(i).needs_log &&
          (machine(i).damaged || voters_to_spare() > 0);
 }
 
@@ -48,8 +48,14 @@ void SimCluster::note_damage(Machine& m) {
 // A member has healed when it serves and the damaged files have been set aside.
 void SimCluster::note_healed(Machine& m) {
   if (newest_damaged(m.disk) == m.healed_before || m.disk.find(std::string(kData) + "healing")) return;
-  m.damaged = false;
+  m.damaged = m.needs_log = false;
   report_.count("members healed");
+}
+
+void SimCluster::flip_bits(const Disk::FilePtr& file, uint64_t begin, uint64_t times) {
+  for (uint64_t k = 0; k < times && file->bytes.size() > begin; k++) {
+    file->bytes.data()[begin + random_.below(file->bytes.size() - begin)] ^= static_cast<char>(1 << random_.below(8));
+  }
 }
 
 bool SimCluster::rot(int i) {
@@ -68,10 +74,7 @@ bool SimCluster::rot(int i) {
   const Disk::FilePtr file = m.disk.find(from[random_.below(from.size())]);
   const uint64_t begin = page ? kFirstPage : 0;
   if (file->bytes.size() <= begin) return false;
-  const uint64_t times = page ? random_.between(1, 200) : 1;  // much of a page file is free space
-  for (uint64_t k = 0; k < times; k++) {
-    file->bytes.data()[begin + random_.below(file->bytes.size() - begin)] ^= static_cast<char>(1 << random_.below(8));
-  }
+  flip_bits(file, begin, page ? random_.between(1, 200) : 1);  // much of a page file is free space
   note_damage(m);
   report_.count(page ? "page files damaged" : "log segments damaged");
   return true;
@@ -85,6 +88,45 @@ bool SimCluster::lose_files(int i, bool log, bool store) {
   note_damage(m);
   report_.count(log && store ? "logs and stores lost" : log ? "logs lost" : "stores lost");
   return true;
+}
+
+bool SimCluster::damage_pages_of_others(int keeper) {
+  const auto serves = [](const Machine& m) {
+    return m.member && m.up() && m.replica->status().state == replication::ReplicaState::kServing;
+  };
+  const auto whole = [this](const auto& m) {
+    return !m->member || (!m->damaged && !m->outdated && !m->faults.full && machines_of(m->id) == 1);
+  };
+  if (!serves(machine(keeper)) || machine(keeper).leaving || !std::ranges::all_of(machines_, whole)) return false;
+  const raft::LogIndex applied = machine(keeper).replica->applied().position.index;
+  std::vector<int> victims;
+  for (int i = 0; i < size(); i++) {
+    if (i == keeper || !serves(machine(i)) || random_.chance(0.1)) continue;
+    const replication::ReplicaStatus status = machine(i).replica->status();
+    const replication::Member* known = replication::find_member(status.members, machine(keeper).id);
+    if (status.log_first > applied + 1 || known == nullptr || known->promoting || known->learner) return false;
+    victims.push_back(i);
+  }
+  for (int i : victims) {
+    Machine& m = machine(i);
+    kill(i, random_.chance(0.5));
+    note_damage(m);
+    m.needs_log = true;
+    m.stays_down = scheduler_.now() + std::chrono::milliseconds(2);
+    scheduler_.after(std::chrono::milliseconds(1), [this, &m] { damage_pages(m); });
+  }
+  if (victims.size() > 1) report_.count("page files damaged on several members at once");
+  return !victims.empty();
+}
+
+void SimCluster::damage_pages(Machine& m) {
+  if (m.process != nullptr) return;
+  const std::string store = std::string(kData) + "store";
+  if (random_.chance(0.3)) return m.disk.lose(store);
+  for (const std::string& path : m.disk.files()) {
+    if (path.starts_with(store) && path.ends_with("pages.graft"))
+      flip_bits(m.disk.find(path), kFirstPage, random_.between(1, 400));
+  }
 }
 
 int SimCluster::machines_of(raft::MemberId id) const {

@@ -33,6 +33,7 @@ constexpr const char* kFaultNames[] = {
     "lost files",
     "old files",
     "copied member",
+    "pages of most members",
 };
 
 }  // namespace
@@ -97,6 +98,7 @@ void FaultInjector::inject(Kind kind) {
     case Kind::kLostFiles: return damage_files(kind, i);
     case Kind::kOldFiles: return put_old_files_back(i);
     case Kind::kCopiedMember: return copy_member(i);
+    case Kind::kMostPages: return damage_most_pages(i);
     case Kind::kKinds: return;
   }
 }
@@ -188,6 +190,7 @@ void FaultInjector::inject_disk(Kind kind, int i) {
       faults.sync_failure = 0.5;  // until the process dies; bury() resets it
       return;
     default:
+      if (cluster_.machine(i).needs_log) return;  // it would give up older log
       faults.full = true;
       faults.room = random_.below(200'000);
       cluster_.scheduler().after(milliseconds(random_.between(200, 2000)), [&faults] { faults.full = false; });
@@ -210,6 +213,7 @@ void FaultInjector::change_members(Kind kind) {
   const int i = any_up();
   Machine& m = cluster_.machine(i);
   if (!m.member || cluster_.voters_to_spare(m.id) < 0) return;
+  m.leaving = true;
   cluster_.remove_member(leader, m.id, [this, i, id = m.id](Status status) {
     cluster_.report().count(status.ok() ? "members removed" : "removals refused");
     if (!status.ok() || cluster_.machine(i).id != id) return;
@@ -234,6 +238,21 @@ void FaultInjector::damage_files(Kind kind, int i) {
     const uint64_t which = random_.below(3);
     const bool done = kind == Kind::kBitRot ? cluster_.rot(i) : cluster_.lose_files(i, which != 1, which != 0);
     if (!done) cluster_.report().count("nothing to damage");
+  });
+}
+
+// Often the member that keeps its pages is cut off first, so that its log is shorter and it cannot be elected.
+void FaultInjector::damage_most_pages(int keeper) {
+  Duration delay{0};
+  if (random_.chance(0.6)) {
+    for (int i = 0; i < cluster_.size(); i++) {
+      if (i != keeper) cluster_.network().block(i, keeper);
+    }
+    heal_later();
+    delay = milliseconds(random_.between(5, 600));
+  }
+  cluster_.scheduler().after(delay, [this, keeper] {
+    if (running_ && !cluster_.damage_pages_of_others(keeper)) cluster_.report().count("nothing to damage");
   });
 }
 

@@ -39,6 +39,7 @@ class FaultInjector {
     kLostFiles,
     kOldFiles,
     kCopiedMember,
+    kMostPages,
     kKinds,
   };
   void next();
@@ -48,6 +49,7 @@ class FaultInjector {
   void inject_disk(Kind kind, int i);
   void change_members(Kind kind);
   void damage_files(Kind kind, int i);
+  void damage_most_pages(int keeper);
   void put_old_files_back(int i);
   void copy_member(int i);
   void add_member(int leader, int i);

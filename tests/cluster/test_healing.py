@@ -3,7 +3,8 @@
 import pathlib
 import shutil
 
-from harness import wait_for
+import pytest
+from harness import Cluster, wait_for
 
 NODES = 20000
 
@@ -83,3 +84,81 @@ def test_damaged_pages_a_lost_log_and_a_lost_store(cluster):
     healed(cluster, server, total)
     write(cluster, total, 100)
     cluster.wait_applied(60)
+
+
+def data(server):
+    return pathlib.Path(server.config["directory"])
+
+
+def page_file(server):
+    return data(server) / "store" / (data(server) / "store" / "CURRENT").read_text() / "pages.graft"
+
+
+def damage_one_text(server):
+    """Flips a bit where neither a start nor a count reads."""
+    content = bytearray(page_file(server).read_bytes())
+    content[content.rindex(b"text of 1234")] ^= 4
+    page_file(server).write_bytes(content)
+
+
+def says(server, text):
+    wait_for(lambda: text in server.command("-d", "status").stdout, f"the status of node {server.node_id} has '{text}'")
+    wait_for(lambda: text in server.console(), f"the log of node {server.node_id} has '{text}'")
+
+
+@pytest.mark.parametrize("behind", [False, True], ids=["level", "behind"])
+def test_two_damaged_page_files(cluster, behind):
+    write(cluster, 0, 2000)
+    cluster.wait_applied()
+    leader, (follower, whole) = cluster.leader(), cluster.followers()
+    if behind:
+        whole.kill()
+    write(cluster, 2000, 100)
+    for server in (follower, leader):
+        assert server.stop() == 0
+    damage(page_file(follower))
+    damage_one_text(leader)
+    for server in cluster.servers.values():
+        if not server.running():
+            server.start()
+
+    texts = "MATCH (n:big) WHERE n.text = 'text of ' + toString(n.id) RETURN count(n) AS n"
+    for server in (follower, leader, whole):
+        wait_for(lambda s=server: s.query(texts) == [{"n": 2100}], f"node {server.node_id} has every text", 60)
+    cluster.wait_serving()
+    write(cluster, 2100, 100)
+    healed(cluster, leader, 2200)
+    for server in (follower, leader):
+        assert [path.name for path in data(server).glob("damaged-*/*")] == ["store"]
+
+
+def test_damaged_pages_in_a_cluster_of_two(tmp_path):
+    with Cluster(tmp_path, size=2) as cluster:
+        write(cluster, 0, 100)
+        server = cluster.leader()
+        server.kill()
+        page_file(server).unlink()
+        server.start()
+        wait_for(lambda: server.query("MATCH (n:big) RETURN count(n) AS n") == [{"n": 100}], "it has healed")
+
+
+def test_without_whole_pages_the_members_name_the_remedy(cluster):
+    for server in cluster.servers.values():
+        server.kill()
+        shutil.rmtree(data(server) / "store")
+    for server in cluster.start().alive():
+        says(server, "no member has whole pages: restore a backup")
+
+
+def test_without_most_logs_the_members_name_the_remedy(cluster):
+    cluster.wait_applied()
+    whole, *others = cluster.alive()
+    for server in others:
+        server.kill()
+        shutil.rmtree(data(server) / "log")
+    for server in others:
+        server.start()
+    remedy = f"run lgraph_backup recover on node {whole.node_id}"
+    for server in others:
+        says(server, remedy)
+    wait_for(lambda: remedy in str(whole.query("CALL db.bolt.listRaftHealth()")), "the whole member shows it too")

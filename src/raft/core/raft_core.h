@@ -148,6 +148,7 @@ int32_t graft_raft_propose_change(graft_raft* raft, uint64_t term, int32_t kind,
 int32_t graft_raft_read_index(graft_raft* raft, graft_slice context, graft_error* error);
 int32_t graft_raft_transfer_leader(graft_raft* raft, uint64_t to, graft_error* error);
 int32_t graft_raft_campaign(graft_raft* raft, graft_error* error);
+int32_t graft_raft_learn_commit(graft_raft* raft, uint64_t index, uint64_t term, graft_error* error);
 int32_t graft_raft_report_unreachable(graft_raft* raft, uint64_t member, graft_error* error);
 int32_t graft_raft_report_snapshot(graft_raft* raft, uint64_t member, int32_t ok, graft_error* error);
 int32_t graft_raft_set_window(graft_raft* raft, uint64_t member, uint32_t max_inflight_messages, graft_error* error);

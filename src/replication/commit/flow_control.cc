@@ -9,6 +9,9 @@ env::Duration FlowControl::tick(std::map<raft::MemberId, raft::LogIndex> applied
   GRAFT_CHECK(role_.is_current());
   const raft::LogIndex own = chain_.applied().index;
   applied[self] = own;
+  for (auto& [id, index] : applied) {
+    if (index == 0) index = own;  // a voter without pages waits for a snapshot, which slower writes would not hasten
+  }
   const env::Duration lag = lag_.observe(clock_.monotonic(), own, applied, voters);
   const bool throttled = lag >= (throttled_ ? ApplyLag::kResumeAt : ApplyLag::kSlowAt);
   if (std::exchange(throttled_, throttled) != throttled) {

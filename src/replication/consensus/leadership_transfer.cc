@@ -93,6 +93,7 @@ raft::MemberId LeadershipTransfer::best_successor() const {
   for (const raft::Progress& progress : driver_.status().progress) {
     if (progress.id == options_.self || std::ranges::find(voters, progress.id) == voters.end()) continue;
     if (!transport_.connected(progress.id) || admission_.is_short(progress.id, clock_.monotonic())) continue;
+    if (reports_.applied(progress.id) == 0) continue;  // it has no pages
     const bool answers = reports_.silence_of(progress.id) < options_.election_timeout;
     const std::pair<bool, raft::LogIndex> rank{answers, progress.match};
     if (best != 0 && rank <= best_rank) continue;
@@ -104,7 +105,8 @@ raft::MemberId LeadershipTransfer::best_successor() const {
 
 PeerReports::Ready LeadershipTransfer::keeps_up() const {
   return [this, commit = driver_.status().commit](raft::MemberId id) {
-    if (!driver_.leads()) return true;  // the caller's next step fails for that reason
+    if (!driver_.leads()) return true;            // the caller's next step fails for that reason
+    if (reports_.applied(id) == 0) return false;  // it has no pages
     const auto stored = [&](const raft::Progress& progress) { return progress.id == id && progress.match >= commit; };
     return !admission_.is_short(id, clock_.monotonic()) && std::ranges::any_of(driver_.status().progress, stored);
   };

@@ -105,6 +105,10 @@ void LogWriter::fail(Error error) {
   raft_role_.post([this, error = std::move(error)] { failed_(error); });
 }
 
+void LogWriter::stop() {
+  log_role_.post([this] { broken_ = true; });
+}
+
 void LogWriter::compact(raft::LogIndex index) {
   log_role_.post([this, index] {
     if (broken_) return;

@@ -51,6 +51,8 @@ class LogWriter {
   // all later entries, which may have been acknowledged. Writes waiting for disk space are dropped: they were never
   // acknowledged, and this hard state is at least as new. done: called on the raft role.
   void reset(raft::LogIndex index, raft::Term term, raft::HardState hard_state, std::function<void()> done);
+  // Writes nothing after the queued writes, and drops those that wait for disk space: another core may open the log.
+  void stop();
 
  private:
   void run();

@@ -35,6 +35,17 @@ RaftDriver::RaftDriver(RaftDriverOptions options, raft::LogFile& log, VoteFile& 
 RaftDriver::~RaftDriver() = default;
 
 Status RaftDriver::start(raft::LogIndex applied, const raft::Configuration& configuration) {
+  has_pages_ = true;
+  return create_node(applied, configuration);
+}
+
+// What is committed counts as applied, so that the node does not read it from the log in vain.
+Status RaftDriver::start_without_pages() {
+  has_pages_ = false;
+  return create_node(std::max(log_.first_index() - 1, log_.hard_state().commit), {});
+}
+
+Status RaftDriver::create_node(raft::LogIndex applied, const raft::Configuration& configuration) {
   GRAFT_CHECK(role_.is_current() && node_ == nullptr);
   if (stopped_) return {};
   raft::RaftOptions options;
@@ -61,7 +72,8 @@ Status RaftDriver::start(raft::LogIndex applied, const raft::Configuration& conf
 
 void RaftDriver::restart_from_snapshot(raft::LogIndex index, raft::Term term, raft::Configuration configuration,
                                        std::function<void(Status)> done) {
-  GRAFT_CHECK(node_ == nullptr);  // suspended: nothing may be on its way to the log that is reset
+  GRAFT_CHECK(node_ == nullptr);                 // suspended: nothing may be on its way to the log that is reset
+  GRAFT_CHECK(index + 1 >= log_.first_index());  // or acknowledged entries would be dropped
   raft::HardState hard_state = hard_state_;
   if (hard_state.term < term) hard_state = raft::HardState{term, 0, index};
   hard_state.commit = index;
@@ -84,6 +96,7 @@ void RaftDriver::stop() {
   stopped_ = true;
   node_.reset();
   held_.clear();
+  writer_.stop();
   reads_.abandon(Error{ErrorCode::kUnavailable, "this member is stopping"});
 }
 
@@ -123,7 +136,7 @@ void RaftDriver::tick() {
   if (tick_counts()) node_->tick();
   reads_.tick(*node_);
   update_state();
-  host_.on_tick(node_->status());
+  host_.on_tick(status());
   schedule_ready();
 }
 
@@ -202,6 +215,12 @@ void RaftDriver::campaign() {
   schedule_ready();
 }
 
+Status RaftDriver::learn_commit(raft::LogEnd entry) {
+  GRAFT_CHECK(role_.is_current() && node_ != nullptr);
+  schedule_ready();
+  return node_->learn_commit(entry.index, entry.term);
+}
+
 void RaftDriver::report_unreachable(raft::MemberId member) {
   if (node_) node_->report_unreachable(member);
 }
@@ -216,7 +235,11 @@ void RaftDriver::set_window(raft::MemberId member, uint32_t messages) {
   if (node_) node_->set_window(member, messages);
 }
 
-raft::RaftStatus RaftDriver::status() const { return node_ ? node_->status() : raft::RaftStatus{}; }
+raft::RaftStatus RaftDriver::status() const {
+  raft::RaftStatus status = node_ ? node_->status() : raft::RaftStatus{};
+  if (!has_pages_) status.applied = 0;
+  return status;
+}
 
 void RaftDriver::applied(raft::LogIndex index, std::vector<AppliedChange> changes) {
   GRAFT_CHECK(role_.is_current());
@@ -313,7 +336,7 @@ void RaftDriver::carry_out(raft::Ready ready) {
 }
 
 void RaftDriver::hand_over_committed(raft::Ready& ready, bool hold) {
-  if (ready.committed_entries.empty()) return;
+  if (ready.committed_entries.empty() || !has_pages_) return;
   if (hold) {
     held_.push_back(Held{ready.number, std::move(ready.committed_entries)});
   } else {

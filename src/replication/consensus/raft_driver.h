@@ -67,7 +67,10 @@ class RaftDriver final : public Consensus, public raft::LogReader {
 
   // Starts from the applied index and the log after it.
   Status start(raft::LogIndex applied, const raft::Configuration& configuration);
-  // After suspend: begins the log after the snapshot, then starts.
+  // For a member that has its log but no pages. Until restart_from_snapshot it votes and appends, but applies nothing,
+  // and is no candidate: it does not know the voters.
+  Status start_without_pages();
+  // After suspend: begins the log after the snapshot, unless it holds the snapshot's last entry, then starts.
   void restart_from_snapshot(raft::LogIndex index, raft::Term term, raft::Configuration configuration,
                              std::function<void(Status)> done);
   // Pauses Raft while a snapshot is put in place, until restart_from_snapshot is done.
@@ -89,6 +92,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   std::optional<Promises> promises() const;
   Status transfer_leader(raft::MemberId to);
   void campaign();
+  Status learn_commit(raft::LogEnd entry);  // see RaftNode
   void report_unreachable(raft::MemberId member);
   void report_snapshot(raft::MemberId member, bool ok);
   void set_window(raft::MemberId member, uint32_t messages);
@@ -115,6 +119,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
     uint64_t ready_number = 0;
     std::vector<raft::LogEntry> entries;
   };
+  Status create_node(raft::LogIndex applied, const raft::Configuration& configuration);
   void schedule_tick();
   void tick();
   bool tick_counts();
@@ -145,6 +150,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   std::unique_ptr<raft::RaftNode> node_;
   uint64_t node_number_ = 0;  // of node_
   bool stopped_ = false;
+  bool has_pages_ = true;
   bool ticking_ = false;
   env::Duration last_tick_{0};
   uint32_t grace_ = 0;  // ticks that are not counted

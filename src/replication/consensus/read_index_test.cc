@@ -23,6 +23,7 @@ class SilentNode final : public raft::RaftNode {
   }
   Status transfer_leader(raft::MemberId) override { return {}; }
   void campaign() override {}
+  Status learn_commit(raft::LogIndex, raft::Term) override { return {}; }
   bool has_ready() const override { return false; }
   raft::Ready ready() override { return {}; }
   void on_persisted(uint64_t) override {}

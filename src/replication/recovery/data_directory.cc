@@ -169,22 +169,38 @@ Status DataDirectory::remove_file(const std::string& file) {
 
 // ---- healing
 
+std::vector<Member> DataDirectory::member_list() const {
+  const Result<std::string> text = fs_.read_file(path_ + "/members");
+  if (!text.ok()) return {};
+  Result<std::vector<Member>> members = decode_member_list(*text);
+  return members.ok() ? std::move(*members) : std::vector<Member>();
+}
+
+Status DataDirectory::write_member_list(const std::vector<Member>& members) {
+  return env::replace_file(fs_, path_ + "/members", encode_member_list(members));
+}
+
 Result<std::optional<HealingNote>> DataDirectory::healing_note() const {
   std::string file = path_ + "/healing";
   GRAFT_TRY_ASSIGN(bool exists, fs_.exists(file));
   if (!exists) return std::optional<HealingNote>();
   GRAFT_TRY_ASSIGN(std::string text, fs_.read_file(file));
   Result<HealingNote> note = decode_healing_note(text);
-  if (note.ok() && !note->aside.empty()) return std::optional<HealingNote>(std::move(*note));
+  if (note.ok() && !note->aside.empty()) {
+    // An earlier version moves the log aside whatever the note says, and may have begun an empty one.
+    GRAFT_TRY_ASSIGN(const bool log_moved, fs_.exists(path_ + "/" + note->aside + "/log"));
+    if (log_moved) note->log_kept = false;
+    return std::optional<HealingNote>(std::move(*note));
+  }
   return std::optional<HealingNote>(
       HealingNote{"the node was being rebuilt, and the note that says why is damaged", "damaged-1", {}});
 }
 
 Status DataDirectory::write_healing_note(HealingNote* note) {
-  for (int n = 1;; ++n) {
-    note->aside = fmt::format("{}{}", kDamagedPrefix, n);
-    GRAFT_TRY_ASSIGN(bool exists, fs_.exists(path_ + "/" + note->aside));
-    if (!exists) break;
+  for (int n = 1; note->aside.empty(); ++n) {
+    std::string name = fmt::format("{}{}", kDamagedPrefix, n);
+    GRAFT_TRY_ASSIGN(bool exists, fs_.exists(path_ + "/" + name));
+    if (!exists) note->aside = std::move(name);
   }
   return env::replace_file(fs_, path_ + "/healing", encode_healing_note(*note));
 }
@@ -199,6 +215,7 @@ Status DataDirectory::move_damaged(const HealingNote& note) {
   std::string aside = path_ + "/" + note.aside;
   GRAFT_TRY(fs_.create_directories(aside));
   for (const char* name : {"store", "log"}) {
+    if (note.log_kept && name == std::string_view("log")) continue;
     std::string from = path_ + "/" + name;
     std::string to = aside + "/" + name;
     GRAFT_TRY_ASSIGN(bool exists, fs_.exists(from));

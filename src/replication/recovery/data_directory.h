@@ -9,8 +9,9 @@
 //   log/         Raft log
 //   clean-stop   written by a clean stop: lengths and checksums of all files; removed at start
 //   seed         until a cluster is founded on restored or imported data (see SeedNote)
+//   members      the members as last applied, for when the pages are lost
 //   healing      while the member is being rebuilt: why (see HealingNote)
-//   damaged-<n>  store and log from before the last healing
+//   damaged-<n>  the store, and perhaps the log, from before the last healing
 
 #include <memory>
 #include <optional>
@@ -64,13 +65,16 @@ class DataDirectory {
   Result<bool> clean_stop_matches() const;
   Status remove_clean_stop();  // before anything else is written
 
+  std::vector<Member> member_list() const;  // empty if the file is missing or damaged
+  Status write_member_list(const std::vector<Member>& members);
+
   // nullopt: the member is not healing. A damaged note counts as one without content.
   Result<std::optional<HealingNote>> healing_note() const;
-  // Chooses the directory for the damaged files and writes the note durably. Then call move_damaged.
+  // Writes the note durably, with a new directory for the damaged files if it names none. Then call move_damaged.
   Status write_healing_note(HealingNote* note);
   Status remove_healing_note();
-  // Moves store and log to the directory that the note names, or removes them if that has been done; removes older such
-  // directories. Leaves an empty store and no log.
+  // Moves the store, and the log unless it is kept, to the directory that the note names, or removes them if that has
+  // been done; removes older such directories. Leaves an empty store.
   Status move_damaged(const HealingNote& note);
 
   Status remove_seed_note() { return remove_file(path_ + "/seed"); }

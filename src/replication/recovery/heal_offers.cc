@@ -13,8 +13,10 @@ constexpr env::Duration kTimeToOffer = std::chrono::milliseconds(1500);
 
 }  // namespace
 
-void HealOffers::answer(const Member& from, Respond respond) {
+void HealOffers::answer(const Member& from, std::string_view request, Respond respond) {
   GRAFT_CHECK(role_.is_current());
+  const Result<HealRequest> asked = decode_heal_request(request);
+  if (!asked.ok()) return;
   HealAnswer answer;
   answer.self = directory_.self();
   const auto refuse = [&](HealAnswer::Kind kind, std::string text) {
@@ -31,8 +33,28 @@ void HealOffers::answer(const Member& from, Respond respond) {
   if (!directory_.is_member(from)) return refuse(HealAnswer::Kind::kLater, unknown_key(from.id));
   answer.members = directory_.members();
   if (!driver_.running()) return refuse(HealAnswer::Kind::kLater, "is not serving either");
+  if (const std::optional<raft::LogEnd> before_log = asked->before_log)
+    return offer_pages(from.id, *before_log, std::move(answer), respond);
   if (!driver_.leads()) return refuse(HealAnswer::Kind::kLater, "does not lead");
   confirm_and_offer(from.id, std::move(answer), std::move(respond));
+}
+
+// The asker has applied the entry before its log. This member may hold that entry without knowing that it is committed,
+// and there may be no leader to tell it until the asker has healed.
+void HealOffers::offer_pages(raft::MemberId to, raft::LogEnd before_log, HealAnswer answer, const Respond& respond) {
+  const raft::LogIndex applied = chain_.applied().index;
+  if (!board_.check_serving().ok() || board_.doubtful()) {
+    answer.text = "cannot vouch for its pages";
+  } else if (applied >= before_log.index) {
+    return offer(to, before_log.index, std::move(answer), respond);
+  } else if (driver_.learn_commit(before_log).ok()) {
+    answer.text = fmt::format("is applying its log up to index {}", before_log.index);
+  } else {
+    answer.text = fmt::format("lacks log entry {}", before_log.index);
+    answer.lack = HealAnswer::Lack::kEntries;
+    answer.index = applied;
+  }
+  respond(encode_heal_answer(answer));
 }
 
 // Everything the member acknowledged to this leader is now in the leader's log. Leadership is confirmed afterwards, so
@@ -64,8 +86,12 @@ void HealOffers::confirm_and_offer(raft::MemberId to, HealAnswer answer, Respond
 }
 
 void HealOffers::offer(raft::MemberId to, raft::LogIndex at_least, HealAnswer answer, const Respond& respond) {
-  snapshots_.withdraw(to);  // a snapshot offered before the request may be too old
-  if (const std::optional<raft::SnapshotDescriptor> offered = snapshots_.offer(to, at_least, chain_.standing())) {
+  std::optional<raft::SnapshotDescriptor> offered = snapshots_.offer(to, at_least, chain_.standing());
+  if (offered && offered->index < at_least) {  // it was offered before the request
+    snapshots_.withdraw(to);
+    offered = snapshots_.offer(to, at_least, chain_.standing());
+  }
+  if (offered) {
     answer.kind = HealAnswer::Kind::kOffer;
     answer.index = offered->index;
     answer.term = offered->term;

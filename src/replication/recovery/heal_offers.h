@@ -9,8 +9,9 @@
 
 namespace graft::replication {
 
-// The leader's side of healing: on request, offers a snapshot covering everything the member may have acknowledged.
-// Raft role. docs/adr/0007-healing.md says why that breaks no promise.
+// The whole member's side of healing: offers a snapshot on request. Any member does so if the asker has kept its log.
+// Otherwise only the leader does, with everything the asker may have acknowledged. Raft role.
+// docs/adr/0007-healing.md says why that breaks no promise.
 class HealOffers {
  public:
   HealOffers(RaftDriver& driver, const Chain& chain, AppliedWaiters& waiters, const StatusBoard& board,
@@ -25,9 +26,10 @@ class HealOffers {
         clock_(clock),
         role_(std::move(raft_role)) {}
 
-  void answer(const Member& from, Respond respond);
+  void answer(const Member& from, std::string_view request, Respond respond);
 
  private:
+  void offer_pages(raft::MemberId to, raft::LogEnd before_log, HealAnswer answer, const Respond& respond);
   void confirm_and_offer(raft::MemberId to, HealAnswer answer, Respond respond);
   void offer(raft::MemberId to, raft::LogIndex at_least, HealAnswer answer, const Respond& respond);
 

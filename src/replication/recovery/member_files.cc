@@ -133,31 +133,42 @@ void MemberFiles::set_cluster_id(const std::string& cluster_id) {
 Status MemberFiles::open_log_and_store() {
   if (copied_) return {};
   GRAFT_TRY(start_->begin(start_number_, is_member()));
-  GRAFT_TRY_ASSIGN(std::optional<HealingNote> note, directory_->healing_note());
-  if (note) {
-    healing_ = std::move(*note);
-    return begin_healing(healing_->reason);
-  }
+  member_list_ = directory_->member_list();
+  GRAFT_TRY_ASSIGN(healing_, directory_->healing_note());
+  if (log_lost()) return begin_healing(healing_->reason, false);
+  const auto damaged = [this](const Status& status) {
+    return !status.ok() && status.error().code == ErrorCode::kCorruption && is_member();
+  };
   GRAFT_TRY_ASSIGN(bool has_log, directory_->has_log());
   if (is_member() && !has_log) {
     return begin_healing(fmt::format("the Raft log in {} is missing, and with it what this member has acknowledged",
-                                     directory_->log_directory()));
+                                     directory_->log_directory()),
+                         false);
   }
   Status opened = open_log_and_vote();
-  if (opened.ok()) opened = open_store();
-  if (!opened.ok() && opened.error().code == ErrorCode::kCorruption && is_member())
-    return begin_healing(opened.error().message);
+  if (damaged(opened)) return begin_healing(opened.error().message, false);
   GRAFT_TRY(opened);
-  raft::LogIndex applied = store_->durable_meta().applied_index;
+  if (healing_) return begin_healing(healing_->reason, true);
+  opened = open_store();
+  if (damaged(opened)) return begin_healing(opened.error().message, true);
+  GRAFT_TRY(opened);
+  return check_store();
+}
+
+// Whether the log continues the store.
+Status MemberFiles::check_store() {
+  const raft::LogIndex applied = store_->durable_meta().applied_index;
   if (!is_member() && applied == 0) return open_seed();
   if (applied == 0 && log_->last_index() > 0) {
     return begin_healing(
-        fmt::format("the store in {} is missing or empty, and the Raft log is not", directory_->stores().current()));
+        fmt::format("the store in {} is missing or empty, and the Raft log is not", directory_->stores().current()),
+        true);
   }
   if (log_->first_index() > applied + 1) {
     return begin_healing(
         fmt::format("the Raft log in {} begins at entry {}, but the newest checkpoint ends at {}: entries are missing",
-                    directory_->log_directory(), log_->first_index(), applied));
+                    directory_->log_directory(), log_->first_index(), applied),
+        true);
   }
   return {};
 }
@@ -172,6 +183,7 @@ Status MemberFiles::open_log() {
 // version, or when one of them was lost.
 Status MemberFiles::open_log_and_vote() {
   GRAFT_TRY(open_log());
+  GRAFT_TRY(log_->sync());  // the last writer may have stopped before its sync, and Raft takes all of it for durable
   raft::HardState hard_state = log_->hard_state();
   VoteFile& file = directory_->vote();
   bool file_is_newer =
@@ -277,7 +289,7 @@ Status MemberFiles::open_copy() {
 
 // ---- healing
 
-Status MemberFiles::begin_healing(std::string reason) {
+Status MemberFiles::begin_healing(std::string reason, bool log_kept) {
   if (!directory_->vote().kept()) {
     return Error{
         ErrorCode::kCorruption,
@@ -286,8 +298,8 @@ Status MemberFiles::begin_healing(std::string reason) {
             "db.bolt.removeRaftNode({}), empty its directory and add it under a new id with db.bolt.addRaftNode",
             reason, directory_->vote().path(), options_.self.id)};
   }
-  if (!healing_) {
-    HealingNote note{reason, {}, members_in_store()};
+  if (!healing_ || healing_->log_kept != log_kept) {
+    HealingNote note{reason, healing_ ? healing_->aside : "", known_members(), log_kept};
     GRAFT_TRY(directory_->write_healing_note(&note));
     healing_ = std::move(note);
   }
@@ -303,12 +315,24 @@ Status MemberFiles::begin_healing(std::string reason) {
                                                      reason)};
   }
   store_ = nullptr;
-  log_ = nullptr;
+  if (!log_kept) log_ = nullptr;
   GRAFT_TRY(directory_->move_damaged(*healing_));
-  env::trace(env::TraceLevel::kError, "replica",
-             "node {} has to be rebuilt by the leader: {}; what was there is kept in {}/{}", options_.self.id, reason,
-             directory_->path(), healing_->aside);
-  return {};
+  env::trace(env::TraceLevel::kError, "replica", "node {} {}: {}; what was there is kept in {}/{}", options_.self.id,
+             log_kept ? "needs the pages of another member, and votes meanwhile" : "has to be rebuilt by the leader",
+             reason, directory_->path(), healing_->aside);
+  return log_kept ? open_store() : Status();
+}
+
+Result<HealRequest> MemberFiles::heal_request() const {
+  if (log_lost()) return HealRequest{};
+  const raft::LogIndex index = log_->first_index() - 1;
+  GRAFT_TRY_ASSIGN(const raft::Term term, log_->term(index));
+  return HealRequest{raft::LogEnd{term, index}};
+}
+
+bool MemberFiles::note_members(const std::vector<Member>& members) {
+  GRAFT_CHECK(raft_role_.is_current());
+  return !members.empty() && std::exchange(member_list_, members) != members;
 }
 
 std::vector<Member> MemberFiles::members_in_store() const {
@@ -318,9 +342,9 @@ std::vector<Member> MemberFiles::members_in_store() const {
   return members;
 }
 
-Status MemberFiles::write_healing_note(const std::string& reason, std::vector<Member> members) {
+Status MemberFiles::write_healing_note(const std::string& reason, std::vector<Member> members, bool log_kept) {
   GRAFT_CHECK(raft_role_.is_current());
-  HealingNote note{reason, {}, std::move(members)};
+  HealingNote note{reason, healing_ ? healing_->aside : "", std::move(members), log_kept};
   return directory_->write_healing_note(&note);
 }
 
@@ -341,14 +365,25 @@ Result<std::unique_ptr<raft::LogFile>> MemberFiles::begin_log_after(const storag
 }
 
 void MemberFiles::end_healing(std::unique_ptr<raft::LogFile> log, std::shared_ptr<storage::Store> store) {
-  GRAFT_CHECK(raft_role_.is_current());
-  GRAFT_CHECK(healing_.has_value());
-  env::trace(env::TraceLevel::kWarning, "replica",
-             "node {} has been rebuilt and takes part again; the cause was: {}; its former files are in {}/{}",
-             options_.self.id, healing_->reason, directory_->path(), healing_->aside);
+  GRAFT_CHECK(raft_role_.is_current() && log_lost());
+  trace_healed();
   log_ = std::move(log);
   store_ = std::move(store);
   healing_.reset();
+}
+
+Status MemberFiles::end_healing_of_pages() {
+  GRAFT_CHECK(raft_role_.is_current() && healing() && !log_lost());
+  GRAFT_TRY(directory_->remove_healing_note());
+  trace_healed();
+  healing_.reset();
+  return {};
+}
+
+void MemberFiles::trace_healed() const {
+  env::trace(env::TraceLevel::kWarning, "replica",
+             "node {} has been rebuilt and takes part again; the cause was: {}; its former files are in {}/{}",
+             options_.self.id, healing_->reason, directory_->path(), healing_->aside);
 }
 
 // ---- promises
@@ -359,7 +394,10 @@ StartHistory MemberFiles::start_history() const {
   return {{starts.begin() + 1, starts.end()}, log_->last_index()};
 }
 
-std::vector<Member> MemberFiles::known_members() const { return healing_ ? healing_->members : members_in_store(); }
+std::vector<Member> MemberFiles::known_members() const {
+  std::vector<Member> members = healing_ ? healing_->members : members_in_store();
+  return members.empty() ? member_list_ : members;
+}
 
 std::optional<Promises> MemberFiles::promises() const {
   if (!log_) return std::nullopt;
@@ -385,8 +423,8 @@ Status MemberFiles::reinstate(Promises forgotten) {
 // ---- recovery
 
 Result<AppliedPoint> MemberFiles::recover() {
-  GRAFT_CHECK(!healing_ && store_ != nullptr);
-  if (!has_state()) return AppliedPoint{.version = store_->applied()};  // the leader will fill this member
+  GRAFT_CHECK(!log_lost() && store_ != nullptr);
+  if (!has_state()) return AppliedPoint{.version = store_->applied()};  // another member will fill this one
   storage::CheckpointMeta meta = store_->durable_meta();
   GRAFT_TRY_ASSIGN(const ChainMark mark, decode_checkpoint_extra(meta.extra));
   GRAFT_TRY(match_log(meta));

@@ -45,7 +45,8 @@ class MemberFiles {
                                                    const env::TaskRunner& raft_role, const env::TaskRunner& log_role,
                                                    Options options);
 
-  // Opens log and store, unless the directory was copied. Afterwards the member is healing(), or both are intact.
+  // Opens log and store, unless the directory was copied. Afterwards both are intact, or the member is healing(): with
+  // its log and an empty store, or with neither.
   Status open_log_and_store();
 
   const std::string& directory() const { return directory_->path(); }
@@ -60,6 +61,8 @@ class MemberFiles {
   Status write_coming_identity();
   bool healing() const { return healing_.has_value(); }
   const HealingNote& healing_note() const { return *healing_; }
+  bool log_lost() const { return healing_ && !healing_->log_kept; }
+  Result<HealRequest> heal_request() const;  // healing()
   uint64_t start_number() const { return start_number_; }
   StartHistory start_history() const;  // once the log is open
   // Why this member may have forgotten promises; empty: it vouches for its files.
@@ -77,10 +80,11 @@ class MemberFiles {
   // it may be tried again.
   Result<std::unique_ptr<raft::LogFile>> begin_log_after(const storage::CheckpointMeta& snapshot);
   void end_healing(std::unique_ptr<raft::LogFile> log, std::shared_ptr<storage::Store> store);
+  Status end_healing_of_pages();  // a snapshot that reaches the kept log is the current store
 
   // ---- a member that may have forgotten promises
-  std::vector<Member> known_members() const;  // as applied, or as the healing note says; perhaps none
-  // The promises on disk, or nullopt while the log is being rebuilt.
+  std::vector<Member> known_members() const;  // as applied, or as last noted; perhaps none
+  // The promises on disk, or nullopt while there is no log.
   std::optional<Promises> promises() const;
   // Records the upper bound on this member's promises, as reported by the others.
   Status reinstate(Promises forgotten);
@@ -95,9 +99,12 @@ class MemberFiles {
   StoreGenerations& stores() { return directory_->stores(); }
 
   // Damage was found while the member ran: the next start heals it.
-  Status write_healing_note(const std::string& reason, std::vector<Member> members);
+  Status write_healing_note(const std::string& reason, std::vector<Member> members, bool log_kept);
   Status write_clean_stop() { return directory_->write_clean_stop(); }  // any role, after the last write
   Status store_identity(const Identity& identity) { return directory_->write_identity(identity); }  // any role
+  // True: the list differs from the last one, and has to be stored.
+  bool note_members(const std::vector<Member>& members);
+  Status store_members(const std::vector<Member>& list) { return directory_->write_member_list(list); }  // any role
   void release() { directory_->release(); }  // unlocks the directory
 
  private:
@@ -114,7 +121,9 @@ class MemberFiles {
   Status open_seed();
   Status open_copy();
   Status take_over_copy();
-  Status begin_healing(std::string reason);
+  Status check_store();
+  Status begin_healing(std::string reason, bool log_kept);
+  void trace_healed() const;
   std::vector<Member> members_in_store() const;
   Status match_log(const storage::CheckpointMeta& meta);
 
@@ -132,6 +141,7 @@ class MemberFiles {
   bool copied_ = false;
   bool copied_cleanly_ = false;  // it was not in use when it was copied
   std::optional<HealingNote> healing_;
+  std::vector<Member> member_list_;  // as in the file `members`
   std::unique_ptr<raft::LogFile> log_;
   std::shared_ptr<storage::Store> store_;  // until it is taken
 };

@@ -159,6 +159,11 @@ pub unsafe extern "C" fn graft_raft_campaign(raft: *mut Raft, error: *mut ErrorT
 }
 
 #[no_mangle]
+pub unsafe extern "C" fn graft_raft_learn_commit(raft: *mut Raft, index: u64, term: u64, error: *mut ErrorText) -> i32 {
+    code(call(raft, error, |n| n.learn_commit(index, term)))
+}
+
+#[no_mangle]
 pub unsafe extern "C" fn graft_raft_report_unreachable(raft: *mut Raft, member: u64, error: *mut ErrorText) -> i32 {
     code(call(raft, error, |n| {
         n.raw.report_unreachable(member);

@@ -281,6 +281,26 @@ impl Node {
         Ok(())
     }
 
+    /// Does what the crate does with the commit index in a vote message.
+    pub fn learn_commit(&mut self, index: u64, term: u64) -> Outcome<()> {
+        let raft = &mut self.raw.raft;
+        if index <= raft.raft_log.committed {
+            return Ok(());
+        }
+        if term == 0 || !raft.raft_log.match_term(index, term) {
+            return invalid(format!("the log lacks entry {index} of term {term}"));
+        }
+        if raft.state == StateRole::Leader {
+            return Ok(()); // it commits its whole log anyway
+        }
+        raft.raft_log.commit_to(index);
+        if raft.state != StateRole::Follower {
+            // The entries may change the voters by which this candidate counts its majority.
+            raft.become_follower(raft.term, raft::INVALID_ID);
+        }
+        Ok(())
+    }
+
     pub fn report_snapshot(&mut self, member: u64, ok: bool) {
         let status = if ok { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
         self.raw.report_snapshot(member, status);
