@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb test-packaging
+.PHONY: programs install uninstall deb test-packaging test-upgrade
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -60,7 +60,14 @@ test-full: test
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	@for w in bank append unique schema; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
+	$(MAKE) test-upgrade
 	$(MAKE) test-packaging
+
+# From the last release to this build and back. Builds that release once, unless GRAFT_OLD_BIN names its programs.
+test-upgrade: programs
+	@scripts/setup --tests
+	@test -n "$$GRAFT_OLD_BIN" || JOBS=$(JOBS) scripts/build-release
+	.venv/bin/python -m pytest -q --timeout 900 tests/upgrade
 
 # Package, image and Helm chart in a clean Debian root. Needs root.
 test-packaging: programs
