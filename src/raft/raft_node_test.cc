@@ -121,6 +121,25 @@ TEST(RaftNode, MalformedMessagesAreRefusedNeverFatal) {
   EXPECT_FALSE(inspect_message("\xff").ok());
 }
 
+TEST(RaftNode, NestedProtobufGroupsAreRefusedAtEveryLevel) {
+  const auto field = [](char tag, const std::string& value) {
+    std::string bytes(1, tag);
+    size_t size = value.size();
+    for (; size >= 0x80; size >>= 7) bytes += static_cast<char>(size | 0x80);
+    return bytes + static_cast<char>(size) + value;
+  };
+  std::string groups;
+  for (int i = 0; i < 1'000'000; ++i) groups += "\xa3\x06";  // field 100 begins a group
+  constexpr char kEntry = 0x3a, kSnapshot = 0x4a, kMetadata = 0x12, kConfState = 0x0a;
+  Cluster c({1, 2, 3});
+  for (const std::string& m :
+       {groups, field(kEntry, groups), field(kSnapshot, groups), field(kSnapshot, field(kMetadata, groups)),
+        field(kSnapshot, field(kMetadata, field(kConfState, groups)))}) {
+    EXPECT_EQ(c.node(1).step(m).error().message, "not a Raft message: a field is a group");
+    EXPECT_FALSE(inspect_message(m).ok());
+  }
+}
+
 // A disk that lost data: the leader knows that we have entries that our log has lost. The crate panics; the border
 // holds.
 TEST(RaftNode, APanicIsCaughtAndTheNodeStaysFailed) {

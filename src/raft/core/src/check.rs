@@ -1,15 +1,13 @@
 //! Checks messages from the network before the crate sees them: the crate takes many invalid ones for a programmer's
 //! error and panics. Also splits outgoing messages, since the crate's batching has no size limit.
 
-use protobuf::Message as _;
 use raft::eraftpb::{Message, MessageType};
 
 use crate::tail::entry_bytes;
+use crate::wire;
 
 pub fn parse(bytes: &[u8]) -> Result<Message, String> {
-    let mut m = Message::default();
-    m.merge_from_bytes(bytes).map_err(|e| format!("not a Raft message: {e}"))?;
-    Ok(m)
+    wire::parse(bytes, &wire::RAFT_MESSAGE).map_err(|e| format!("not a Raft message: {e}"))
 }
 
 /// The first fault of a message for member `id`.

@@ -7,6 +7,7 @@ mod ffi;
 mod node;
 mod tail;
 mod trace;
+mod wire;
 
 use std::cell::RefCell;
 use std::panic::{catch_unwind, AssertUnwindSafe};

@@ -9,7 +9,7 @@ use slog::Logger;
 
 use crate::ffi::*;
 use crate::tail::Tail;
-use crate::{check, ffi};
+use crate::{check, ffi, wire};
 
 /// Limits the committed entries in one Ready: between two Readys the raft role handles heartbeats.
 const MAX_COMMITTED_BYTES_PER_READY: u64 = 4 << 20;
@@ -252,8 +252,8 @@ impl Node {
 
     /// Err(INVALID): nothing changed, on this member or any other.
     pub fn apply_change(&mut self, data: &[u8]) -> Outcome<()> {
-        let mut change = ConfChange::default();
-        change.merge_from_bytes(data).map_err(|e| (INVALID, format!("not a configuration change: {e}")))?;
+        let change: ConfChange =
+            wire::parse(data, &wire::FLAT).map_err(|e| (INVALID, format!("not a configuration change: {e}")))?;
         self.raw.apply_conf_change(&change).map(|_| ()).map_err(|e| (INVALID, e.to_string()))
     }
 
