@@ -4,6 +4,7 @@
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
+INSTALLED = $(addprefix $(DESTDIR)$(PREFIX)/bin/lgraph_,server cli backup import export)
 
 all: build
 
@@ -27,14 +28,18 @@ server: configure
 # What is installed, without the tests.
 programs: configure
 	cmake --build build -j $(JOBS) --target programs
+	@[ ! -e build/page.cc.failed ] || [ -n "$(WITHOUT_PAGE)" ] || \
+	  { echo "The browser page could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
 
 # docs/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
+# The names of the functions stay in the programs, for crash reports.
 install: $(if $(SUDO_USER),,programs)
-	cmake --install build --strip --prefix $(PREFIX)
+	cmake --install build --prefix $(PREFIX)
+	strip --strip-debug $(INSTALLED)
 
 # Leaves the configuration and the data.
 uninstall:
-	rm -f $(addprefix $(DESTDIR)$(PREFIX)/bin/lgraph_,server cli backup import export)
+	rm -f $(INSTALLED)
 	rm -rf $(DESTDIR)$(PREFIX)/share/doc/graft
 
 deb: programs

@@ -1,8 +1,8 @@
 # Three nodes on this host's network, on 127.0.0.2-4 with the same ports. For three machines: one service on each, with
 # that machine's addresses in its lgraph.json.
 x-node: &node
-  build: .
   image: graft
+  pull_policy: never
   network_mode: host
   environment: [GRAFT_PASSWORD]  # of admin, at the first start
   restart: unless-stopped
@@ -11,6 +11,7 @@ x-node: &node
 services:
   node1:
     <<: *node
+    build: .  # for all three: several builds of one tag collide
     volumes:
       - ./packaging/compose/node1.json:/usr/local/etc/lgraph.json:ro
       - data1:/var/lib/lgraph/data

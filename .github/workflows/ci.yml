@@ -19,19 +19,45 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 python3-venv
-      - run: make setup && cmake --preset dev && cmake --build build/dev
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
+      - run: scripts/setup --unit && cmake --preset dev && cmake --build build/dev
+
+  programs:  # the other systems that docs/install.md names
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {machine: ubuntu-latest, image: "debian:13"}
+          - {machine: ubuntu-latest, image: "ubuntu:24.04"}
+          - {machine: ubuntu-24.04-arm, image: "debian:13"}
+    runs-on: ${{ matrix.machine }}
+    container: ${{ matrix.image }}
+    timeout-minutes: 60
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make python3 rustup
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: rustup default stable && make programs && build/bin/lgraph_server --version
 
   test:
     runs-on: ubuntu-latest
-    container: rust:1-bookworm
+    container:
+      image: rust:1-bookworm
+      options: --privileged  # tests mount file systems, make namespaces and use ptrace
+    env:
+      GRAFT_NO_SKIPS: 1
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 python3-venv
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: examples/go/go.mod
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 default-jdk-headless maven
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
@@ -45,5 +71,5 @@ jobs:
         sanitizer: [asan, tsan]
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 python3-venv
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
       - run: make setup && scripts/run-sanitizers ${{ matrix.sanitizer }}

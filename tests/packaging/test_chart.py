@@ -52,6 +52,15 @@ def test_the_objects_fit_together(helm):
     assert ("Secret", "db-graft") not in render(helm, "auth.existingSecret=mine")
 
 
+def test_a_password_of_digits_is_never_changed_into_a_float(helm, tmp_path):
+    values = tmp_path / "values.yaml"
+    values.write_text("auth: {password: 12345678}")
+    done = run(helm, "template", "db", *CHART, "--values", values, check=False)
+    assert done.returncode != 0 and "password" in done.stdout and "string" in done.stdout
+    values.write_text('auth: {password: "12345678"}')
+    assert 'password: "MTIzNDU2Nzg="' in run(helm, "template", "db", *CHART, "--values", values).stdout
+
+
 def test_pods_come_and_go(helm, image, network, tmp_path):
     with Kubernetes(render(helm), image, network, tmp_path) as cluster:
         scale(cluster, 3, [1, 2, 3])

@@ -79,8 +79,10 @@ def test_it_starts_with_tugraphs_commands(image, network, tmp_path):
 
 def test_compose_makes_a_cluster(image, network, tmp_path):
     host, nodes = network.host("192.0.2.1"), []
+    services = yaml.safe_load((ROOT / "compose.yaml").read_text())["services"].values()
+    assert sum("build" in service for service in services) == 1
     with contextlib.ExitStack() as stack:
-        for service in yaml.safe_load((ROOT / "compose.yaml").read_text())["services"].values():
+        for service in services:
             assert service["network_mode"] == "host"
             mounts = {}
             for source, target, *_ in (volume.split(":") for volume in service["volumes"]):

@@ -8,7 +8,7 @@ image:
   pullSecrets: []
 
 auth:
-  password: ""        # of admin; default: a random one
+  password: ""        # of admin; default: a random one. Quote one of digits, or use --set-string
   existingSecret: ""  # instead: a Secret with the keys password and cluster-secret
 
 tls:
@@ -22,12 +22,15 @@ config: {}
 envFrom: []
 
 storage:
-  size: 10Gi
+  size: 10Gi  # cannot be changed by an upgrade: see docs/install.md
   className: ""
 
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
+
+# How long a stopping pod may wait for another member to return or catch up, if its stop would cost the majority.
+terminationGracePeriodSeconds: 600
 
 service:
   type: ClusterIP

@@ -1,6 +1,6 @@
 {{- if not .Values.auth.existingSecret }}
 {{- $kept := (lookup "v1" "Secret" .Release.Namespace (include "graft.name" .)).data | default dict }}
-{{- $password := .Values.auth.password | toString | b64enc | default (get $kept "password") }}
+{{- $password := .Values.auth.password | b64enc | default (get $kept "password") }}
 apiVersion: v1
 kind: Secret
 metadata: {{- include "graft.metadata" . | nindent 2 }}

@@ -8,7 +8,9 @@ spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-members
   podManagementPolicy: Parallel  # no founder is ready before all of them run
-  minReadySeconds: 15  # in a rolling update, a member catches up before the next one stops
+  # Only lets clients find a member again. Many versions of Kubernetes ignore it under Parallel, and stop a pod while
+  # another is down: the readiness probe and the preStop hook are what keeps the majority.
+  minReadySeconds: 15
   selector:
     matchLabels: {{- include "graft.selector" . | nindent 6 }}
   template:
@@ -20,7 +22,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 120
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
