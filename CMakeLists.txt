@@ -38,6 +38,9 @@ if(MOLD_PROGRAM)
 endif()
 
 add_compile_options(-Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer)
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")  # members on different processors must compute the same results
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 if(GRAFT_WERROR)
   add_compile_options(-Werror)
 endif()

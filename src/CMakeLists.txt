@@ -11,6 +11,7 @@ graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a 
 
 graft_layer(base LIBS xxhash fmt::fmt)
 graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl)
+target_link_libraries(graft_env PRIVATE absl::symbolize absl::civil_time)
 # By itself, so that libcurl's macros reach no other file.
 set_source_files_properties(env/posix/aws_client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it

@@ -1,12 +1,25 @@
 #include "base/check.h"
 
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/failed_check.h"
+
 namespace graft {
+namespace {
+
+std::atomic<const char*> failed_check_message{nullptr};
+
+}  // namespace
+
+const char* failed_check() { return failed_check_message; }
 
 void check_failed(const char* condition, const char* file, int line) {
-  std::fprintf(stderr, "%s:%d: CHECK failed: %s\n", file, line, condition);
+  char message[512];  // this frame lasts until the process ends
+  std::snprintf(message, sizeof message, "%s:%d: CHECK failed: %s", file, line, condition);
+  failed_check_message = message;
+  std::fprintf(stderr, "%s\n", message);
   std::fflush(stderr);
   std::abort();
 }

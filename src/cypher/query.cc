@@ -11,6 +11,7 @@
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
 #include "env/heap.h"
+#include "env/running_statement.h"
 #include "graph/read/read_access.h"
 
 namespace graft::cypher {
@@ -82,9 +83,10 @@ bool has_transaction_apply(const PlanNode* node) {
 
 class Prepared final : public PreparedQuery {
  public:
-  Prepared(PlannedStatement planned, std::vector<Notification> notifications, QueryMode mode,
+  Prepared(std::string_view text, PlannedStatement planned, std::vector<Notification> notifications, QueryMode mode,
            const PlanProcedureCall* server_side, bool restricted, uint64_t bytes)
-      : planned_(std::move(planned)),
+      : text_(text.substr(0, kMaxTextBytes)),
+        planned_(std::move(planned)),
         notifications_(std::move(notifications)),
         mode_(mode),
         server_side_(server_side),
@@ -111,11 +113,15 @@ class Prepared final : public PreparedQuery {
   bool administers() const override { return administration_ != Administration::kNone; }
   bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
 
+  std::string_view text() const { return text_; }
   const std::shared_ptr<const Plan>& plan_tree() const { return planned_.plan; }
   const PlanProcedureCall* server_side() const { return server_side_; }
   const std::vector<CountUsed>& counts_used() const { return planned_.counts_used; }
 
  private:
+  static constexpr size_t kMaxTextBytes = 2048;  // more than a crash report shows
+
+  std::string text_;
   PlannedStatement planned_;
   std::vector<Notification> notifications_;
   QueryMode mode_;
@@ -146,6 +152,7 @@ class Engine final : public QueryEngine {
                                                                          const graph::GraphView& view,
                                                                          Planning* limits) override {
     if (auto cached = find_prepared(text, view)) return cached;
+    const env::RunningStatement running(text);
     try {
       std::shared_ptr<const PreparedQuery> query =
           limits == nullptr ? make(text, view) : limits->run([&] { return make(text, view); });
@@ -175,12 +182,14 @@ class Engine final : public QueryEngine {
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     options.procedures = procedures_.get();
-    return start_execution(prepared.plan_tree(), prepared.mode(), view, transaction, std::move(options));
+    std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_tree().get());  // keeps the text alive too
+    return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }
 
   std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                    const ExecutionOptions& options) override {
     const PlanProcedureCall& call = *static_cast<const Prepared&>(query).server_side();
+    const env::RunningStatement running(static_cast<const Prepared&>(query).text());
     try {
       require_executable(*call.procedure, options.procedure_context);
       std::vector<graph::Value> arguments;
@@ -219,7 +228,7 @@ class Engine final : public QueryEngine {
                        {}};
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
-    return std::make_shared<Prepared>(std::move(planned), std::move(notifications), statement.mode, server_side,
+    return std::make_shared<Prepared>(text, std::move(planned), std::move(notifications), statement.mode, server_side,
                                       view.access() != nullptr, bytes);
   }
 

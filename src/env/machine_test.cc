@@ -46,6 +46,37 @@ TEST_F(MemoryLimit, OfTheFirstVersionToo) {
   EXPECT_EQ(read(), 30'000'000u);
 }
 
+TEST_F(MemoryLimit, IsWhereTheKernelBeginsToThrottle) {
+  write("own", "0::/graft");
+  write("groups/graft/memory.max", "50000000");
+  write("groups/graft/memory.high", "40000000");
+  EXPECT_EQ(read(), 40'000'000u);
+}
+
+class ProcessorQuota : public MemoryLimit {
+ protected:
+  uint64_t quota() { return processor_quota(root_ / "groups", root_ / "own"); }
+};
+
+TEST_F(ProcessorQuota, IsTheLeastOfTheGroupsAroundRoundedUp) {
+  write("own", "0::/pods/graft");
+  write("groups/pods/graft/cpu.max", "max 100000");
+  EXPECT_EQ(quota(), UINT64_MAX);
+  write("groups/pods/cpu.max", "400000 100000");
+  EXPECT_EQ(quota(), 4u);
+  write("groups/pods/graft/cpu.max", "150000 100000");
+  EXPECT_EQ(quota(), 2u);
+}
+
+TEST_F(ProcessorQuota, OfTheFirstVersionToo) {
+  write("own", "5:cpu,cpuacct:/docker/abc");
+  write("groups/cpu/cpu.cfs_period_us", "100000");
+  write("groups/cpu/cpu.cfs_quota_us", "-1");
+  EXPECT_EQ(quota(), UINT64_MAX);
+  write("groups/cpu/cpu.cfs_quota_us", "50000");
+  EXPECT_EQ(quota(), 1u);
+}
+
 TEST(AvailableMemory, IsSomeOfTheMachines) {
   EXPECT_GT(available_memory_bytes(), 0u);
   EXPECT_LT(available_memory_bytes(), memory_bytes());

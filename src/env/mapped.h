@@ -9,7 +9,8 @@
 
 namespace graft::env {
 
-inline constexpr size_t kSystemPageBytes = 4096;
+// 4 KiB on x86; also 16 or 64 KiB on arm64.
+size_t system_page_bytes();
 
 // Asks the system to read the range in the background.
 void prefetch_mapped(const char* begin, size_t n);

@@ -441,7 +441,9 @@ Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   Server server(config, env::raise_descriptor_limit());
   GRAFT_TRY(server.probe());
   if (config.log_format == "json") env::trace_as_json();
-  GRAFT_TRY(env::trace_setup(trace_options(config, launch == nullptr)));
+  const env::TraceOptions trace = trace_options(config, launch == nullptr);
+  GRAFT_TRY(env::trace_setup(trace));
+  env::trace_fatal_signals(fmt::format("lgraph_server {}", kVersion), trace);
   if (!parsed.ignored.empty())
     env::trace(env::TraceLevel::kWarning, "config", "{}", ignored_keys_warning(parsed.ignored));
   if (!keys_are_safe) env::trace(env::TraceLevel::kWarning, "server", "core files would have private keys in them");

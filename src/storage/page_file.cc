@@ -240,7 +240,7 @@ void PageFile::ask_disk_for(uint64_t slot) const {
   thread_local ReadAhead ahead;  // alternating between two files only costs some useless read-ahead
   const auto [begin, end] = extent_range(slot);
   if (begin >= end) return;
-  if (begin / env::kSystemPageBytes != (end - 1) / env::kSystemPageBytes)
+  if (begin / env::system_page_bytes() != (end - 1) / env::system_page_bytes())
     env::prefetch_mapped(base_ + begin, end - begin);
   ReadAhead::Range next = ahead.touch(begin, end);
   next.end = std::min(next.end, written_end_.load(std::memory_order_acquire));
@@ -253,11 +253,12 @@ void PageFile::forget_absent() {
   uint64_t begin = looked_at_, end = std::min(begin + kLookedAtOnce, written);
   looked_at_ = end;
   std::vector<bool> present = env::mapped_pages_present(base_ + begin, end - begin);
-  constexpr uint64_t kGranules = env::kSystemPageBytes >> kGranuleShift;
-  for (uint64_t i = 0; i < present.size(); ++i) {
-    if (present[i]) continue;
-    uint64_t first = (begin >> kGranuleShift) + i * kGranules;
-    uint64_t mask = ((uint64_t{1} << kGranules) - 1) << (first & 63);
+  // The bits of a system page are a part of one word, or several whole words.
+  const uint64_t per_page = env::system_page_bytes() >> kGranuleShift, step = std::min<uint64_t>(per_page, 64);
+  for (uint64_t granule = 0; granule < present.size() * per_page; granule += step) {
+    if (present[granule / per_page]) continue;
+    uint64_t first = (begin >> kGranuleShift) + granule;
+    uint64_t mask = (UINT64_MAX >> (64 - step)) << (first & 63);
     std::atomic<uint64_t>& word = verified_[first >> 6];
     if (word.load(std::memory_order_relaxed) & mask) word.fetch_and(~mask, std::memory_order_relaxed);
   }

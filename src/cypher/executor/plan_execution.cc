@@ -5,6 +5,7 @@
 #include "cypher/plan/describe.h"
 #include "env/fiber.h"
 #include "env/memory_shortage.h"
+#include "env/running_statement.h"
 
 namespace graft::cypher {
 
@@ -14,9 +15,10 @@ namespace {
 
 class PlanExecution final : public Execution {
  public:
-  PlanExecution(std::shared_ptr<const Plan> plan, QueryMode mode, const graph::GraphView& view,
+  PlanExecution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode, const graph::GraphView& view,
                 graph::GraphTransaction* transaction, ExecutionOptions options)
-      : explain_(mode == QueryMode::kExplain),
+      : text_(text),
+        explain_(mode == QueryMode::kExplain),
         executor_(std::move(plan), mode, &view, transaction, std::move(options)),
         repair_(executor_.repair_of(executor_.plan().repairable_scan)) {
     if (repair_ != nullptr) repair_->needed = true;
@@ -26,11 +28,13 @@ class PlanExecution final : public Execution {
   }
 
   Result<RowBatch> next(size_t max_rows, bool* done) override {
+    const env::RunningStatement running(text_);
     const QueryContext::Stretch stretch(executor_.context());
     return run(max_rows, done);
   }
 
   Status run_within(const std::function<Status()>& work) override {
+    const env::RunningStatement running(text_);
     QueryContext& context = executor_.context();
     const QueryContext::Stretch stretch(context);
     const size_t before = context.heap_held();
@@ -147,6 +151,7 @@ class PlanExecution final : public Execution {
     for (size_t i = 0; i < row->size(); ++i) (*row)[i] = Value::integer(repair_->counts[i] += (*row)[i].as_integer());
   }
 
+  const std::string_view text_;
   bool explain_;
   Executor executor_;
   Repair* const repair_;
@@ -163,10 +168,11 @@ class PlanExecution final : public Execution {
 
 }  // namespace
 
-std::unique_ptr<Execution> start_execution(std::shared_ptr<const Plan> plan, QueryMode mode,
+std::unique_ptr<Execution> start_execution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode,
                                            const graph::GraphView& view, graph::GraphTransaction* transaction,
                                            ExecutionOptions options) {
-  return std::make_unique<PlanExecution>(std::move(plan), mode, view, transaction, std::move(options));
+  const env::RunningStatement running(text);
+  return std::make_unique<PlanExecution>(std::move(plan), text, mode, view, transaction, std::move(options));
 }
 
 }  // namespace graft::cypher

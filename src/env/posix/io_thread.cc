@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include "env/posix/crash_report.h"
 #include "env/posix/stream_connection.h"
 
 namespace graft::env {
@@ -14,6 +15,7 @@ IoThread::IoThread(const std::string& name) : work_(asio::make_work_guard(contex
   std::string shown = name.substr(0, 15);
   thread_ = std::thread([this, shown] {
     pthread_setname_np(pthread_self(), shown.c_str());
+    use_signal_stack();
     own_thread();
     context_.run();
   });

@@ -9,25 +9,36 @@
 #include <fstream>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace graft::env {
 namespace {
 
-// "max" or a missing file means no limit.
+// "max", -1 or a missing file means no limit.
 uint64_t limit_in(const std::filesystem::path& file) {
   std::ifstream in(file);
-  uint64_t bytes = 0;
-  return in >> bytes ? bytes : UINT64_MAX;
+  int64_t limit = 0;
+  return in >> limit && limit >= 0 ? static_cast<uint64_t>(limit) : UINT64_MAX;
 }
 
-// The lowest limit of a group and its ancestors. A container sees its own group as the root, whatever its name.
-uint64_t min_limit(const std::filesystem::path& root, const std::string& group, const char* file) {
-  uint64_t least = limit_in(root / file);
-  for (std::filesystem::path path = std::filesystem::path(group).relative_path(); !path.empty();
-       path = path.parent_path()) {
-    least = std::min(least, limit_in(root / path / file));
+// The folders of the process's groups and their ancestors: those of v2, and those of v1 that have the controller. A
+// container sees its own group as the root, whatever its name.
+std::vector<std::filesystem::path> group_folders(const std::filesystem::path& groups, const std::string& own,
+                                                 const std::string& controller) {
+  std::vector<std::filesystem::path> folders;
+  std::ifstream in(own);
+  for (std::string line; std::getline(in, line);) {  // "0::/group" in v2, "4:memory:/group" in v1
+    const size_t first = line.find(':'), second = line.find(':', first + 1);
+    if (second == std::string::npos) continue;
+    const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
+    if (controllers != ",," && controllers.find("," + controller + ",") == std::string::npos) continue;
+    const std::filesystem::path root = controllers == ",," ? groups : groups / controller;
+    folders.push_back(root);
+    for (auto path = std::filesystem::path(line.substr(second + 1)).relative_path(); !path.empty();
+         path = path.parent_path())
+      folders.push_back(root / path);
   }
-  return least;
+  return folders;
 }
 
 // The value in bytes from a file of lines "Name: 123 kB". nullopt: no such file or line.
@@ -43,15 +54,22 @@ std::optional<uint64_t> kilobytes_in(const char* file, std::string_view name) {
 
 uint64_t memory_bytes(const std::string& groups, const std::string& own) {
   uint64_t least = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGE_SIZE));
-  std::ifstream in(own);
-  for (std::string line; std::getline(in, line);) {  // "0::/group" in v2, "4:memory:/group" in v1
-    const size_t first = line.find(':'), second = line.find(':', first + 1);
-    if (second == std::string::npos) continue;
-    const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",",
-                      group = line.substr(second + 1);
-    if (controllers == ",,") least = std::min(least, min_limit(groups, group, "memory.max"));
-    if (controllers.find(",memory,") != std::string::npos)
-      least = std::min(least, min_limit(groups + "/memory", group, "memory.limit_in_bytes"));
+  for (const std::filesystem::path& folder : group_folders(groups, own, "memory")) {
+    for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"})
+      least = std::min(least, limit_in(folder / file));
+  }
+  return least;
+}
+
+uint64_t processor_quota(const std::string& groups, const std::string& own) {
+  uint64_t least = UINT64_MAX;
+  for (const std::filesystem::path& folder : group_folders(groups, own, "cpu")) {
+    uint64_t quota = 0, period = 0;
+    if (std::ifstream v2(folder / "cpu.max"); !(v2 >> quota >> period)) {
+      quota = limit_in(folder / "cpu.cfs_quota_us");
+      period = limit_in(folder / "cpu.cfs_period_us");
+    }
+    if (quota != UINT64_MAX && quota > 0 && period > 0) least = std::min(least, (quota - 1) / period + 1);
   }
   return least;
 }

@@ -11,7 +11,10 @@ namespace graft::env {
 // ancestors (cgroup v2 or v1). `groups` is where they are mounted, `own` names the process's own group.
 uint64_t memory_bytes(const std::string& groups = "/sys/fs/cgroup", const std::string& own = "/proc/self/cgroup");
 
-// How much of that is still available. The page cache counts as free, since files can be read again.
+// The lowest CPU quota of those groups, rounded up to whole processors. UINT64_MAX: there is none.
+uint64_t processor_quota(const std::string& groups = "/sys/fs/cgroup", const std::string& own = "/proc/self/cgroup");
+
+// How much of memory_bytes() is still available. The page cache counts as free, since files can be read again.
 uint64_t available_memory_bytes();
 
 // This process's resource usage.

@@ -9,11 +9,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+
+#include "env/posix/machine.h"
 
 namespace graft::env {
 namespace {
@@ -128,21 +131,7 @@ std::optional<pid_t> pid_file_holder(const std::string& path) {
   const std::string text = held ? read_all(descriptor) : std::string();
   ::close(descriptor);
   const long pid = std::strtol(text.c_str(), nullptr, 10);
-  return pid > 1 ? std::optional<pid_t>(static_cast<pid_t>(pid)) : std::nullopt;
-}
-
-Status stop_pid_file_holder(const std::string& path, Duration timeout) {
-  const std::optional<pid_t> pid = pid_file_holder(path);
-  if (!pid) return Error{ErrorCode::kNotFound, path + ": no server runs with this directory"};
-  if (::kill(*pid, SIGTERM) != 0 && errno != ESRCH) return system_error(path, "signal the server");
-  constexpr Duration kStep = std::chrono::milliseconds(20);
-  for (Duration waited{0}; waited < timeout; waited += kStep) {
-    if (pid_file_holder(path) != pid) return {};
-    const timespec pause{0, static_cast<long>(kStep.count())};
-    ::nanosleep(&pause, nullptr);
-  }
-  return Error{ErrorCode::kTimeout,
-               "the server (process " + std::to_string(*pid) + ") has been asked to stop and has not ended yet"};
+  return pid > 0 ? std::optional<pid_t>(static_cast<pid_t>(pid)) : std::nullopt;
 }
 
 // ---- signals ----
@@ -151,6 +140,7 @@ void take_signals() {
   const sigset_t set = watched_signals();
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
   ::signal(SIGPIPE, SIG_IGN);
+  ::signal(SIGHUP, SIG_IGN);  // systemd takes a death by it for a clean end, and would not restart the server
 }
 
 Signal wait_for_signal(Duration timeout) {
@@ -197,7 +187,7 @@ void raise_thread_priority() { static_cast<void>(::setpriority(PRIO_PROCESS, 0, 
 size_t processor_count() {
   cpu_set_t set;
   if (::sched_getaffinity(0, sizeof set, &set) != 0) return 1;
-  return static_cast<size_t>(CPU_COUNT(&set));
+  return std::min<uint64_t>(CPU_COUNT(&set), processor_quota());
 }
 
 }  // namespace graft::env

@@ -43,15 +43,11 @@ class PidFile {
   int descriptor_;
 };
 
-// The process that holds the pid file, if any.
+// The number in the pid file, if a process holds it. It counts in that process's PID namespace, which may not be ours.
 std::optional<pid_t> pid_file_holder(const std::string& path);
 
-// Asks the holder to stop (SIGTERM) and waits until it has. kNotFound: nobody holds the file; kTimeout: it did not stop
-// in time.
-Status stop_pid_file_holder(const std::string& path, Duration timeout);
-
-// Call before any thread starts: SIGTERM, SIGINT and the program's own wake-up go to wait_for_signal only; SIGPIPE is
-// ignored.
+// Call before any thread starts: SIGTERM, SIGINT and the program's own wake-up go to wait_for_signal only; SIGPIPE and
+// SIGHUP are ignored.
 void take_signals();
 enum class Signal { kStop, kWakeUp, kTimeout };
 Signal wait_for_signal(Duration timeout);  // 0: for ever
@@ -63,7 +59,7 @@ Status check_directory_writable(const std::string& directory);
 // Raises the calling thread's priority, if this user may do that (CAP_SYS_NICE).
 void raise_thread_priority();
 
-// Number of processors this process may use.
+// Number of processors this process may use, by its affinity and its control group's quota.
 size_t processor_count();
 
 }  // namespace graft::env

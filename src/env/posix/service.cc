@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
+#include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -19,6 +20,7 @@
 
 #include <fmt/format.h>
 
+#include "env/posix/crash_report.h"
 #include "env/posix/process.h"
 
 namespace graft::env {
@@ -67,13 +69,16 @@ UnixAddress status_address(const struct stat& pid_file) {
   return UnixAddress(fmt::format("@graft-status-{}-{}", pid_file.st_dev, pid_file.st_ino));
 }
 
-bool peer_is_root_or(uid_t user, int connection) {
+// The process at the other end, if it is root's or `user`'s. Its number is 0 if our PID namespace does not contain it.
+std::optional<pid_t> peer_of_root_or(uid_t user, int connection) {
   ucred peer{};
   socklen_t size = sizeof peer;
-  return ::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && (peer.uid == 0 || peer.uid == user);
+  if (::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return std::nullopt;
+  return peer.uid == 0 || peer.uid == user ? std::optional(peer.pid) : std::nullopt;
 }
 
 void answer_status(int listener, const std::function<std::string()>& status) {
+  use_signal_stack();
   while (true) {
     const int connection = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (connection < 0 && errno == EINVAL) return;  // shut down
@@ -81,7 +86,7 @@ void answer_status(int listener, const std::function<std::string()>& status) {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
       continue;
     }
-    if (peer_is_root_or(::geteuid(), connection)) {
+    if (peer_of_root_or(::geteuid(), connection)) {
       const std::string text = status();
       ::send(connection, text.data(), text.size(), MSG_NOSIGNAL);
     }
@@ -98,11 +103,42 @@ std::string receive_status(const struct stat& pid_file) {
   const UnixAddress address = status_address(pid_file);
   std::string text(kMaxStatusBytes, '\0');
   ssize_t size = 0;
-  if (::connect(connection, address.get(), address.size) == 0 && peer_is_root_or(pid_file.st_uid, connection))
+  if (::connect(connection, address.get(), address.size) == 0 && peer_of_root_or(pid_file.st_uid, connection))
     size = ::recv(connection, text.data(), text.size(), 0);
   ::close(connection);
   text.resize(size > 0 ? static_cast<size_t>(size) : 0);
   return text;
+}
+
+// The process that listens on the status socket, or 0. It need not answer, so this also finds one that hangs.
+pid_t status_listener(const struct stat& pid_file) {
+  const int connection = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (connection < 0) return 0;
+  const UnixAddress address = status_address(pid_file);
+  const bool connected = ::connect(connection, address.get(), address.size) == 0;
+  const pid_t pid = connected ? peer_of_root_or(pid_file.st_uid, connection).value_or(0) : 0;
+  ::close(connection);
+  return pid;
+}
+
+bool has_open(pid_t pid, const struct stat& file) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(fmt::format("/proc/{}/fd", pid), error), end; !error && entry != end;
+       entry.increment(error)) {
+    struct stat open{};
+    if (::stat(entry->path().c_str(), &open) == 0 && open.st_dev == file.st_dev && open.st_ino == file.st_ino)
+      return true;
+  }
+  return false;
+}
+
+// The holder's number in our PID namespace, or 0. The number `written` in the file serves where the socket does not,
+// as in another network namespace, but only if the process of that number has the file open.
+pid_t visible_holder(const std::string& pid_file, pid_t written) {
+  struct stat file{};
+  if (::stat(pid_file.c_str(), &file) != 0) return 0;
+  if (const pid_t listener = status_listener(file); listener > 0) return listener;
+  return has_open(written, file) ? written : 0;
 }
 
 }  // namespace
@@ -168,6 +204,26 @@ Result<std::string> ask_status(const std::string& pid_file) {
   if (!pid) return nobody;
   return Error{ErrorCode::kTimeout,
                fmt::format("process {} does not answer: it is stopping, hangs, or runs in another container", *pid)};
+}
+
+Status stop_pid_file_holder(const std::string& pid_file, Duration timeout) {
+  const std::optional<pid_t> written = pid_file_holder(pid_file);
+  if (!written) return Error{ErrorCode::kNotFound, pid_file + ": no server runs with this directory"};
+  const pid_t pid = visible_holder(pid_file, *written);
+  if (pid == 0) {
+    if (!pid_file_holder(pid_file)) return {};  // it has just ended
+    return Error{
+        ErrorCode::kUnavailable,
+        pid_file + ": the server runs in another container or as another user; stop it there, or as that user"};
+  }
+  if (::kill(pid, SIGTERM) != 0 && errno != ESRCH) return service_error(pid_file + ": signal the server");
+  constexpr Duration kStep = std::chrono::milliseconds(20);
+  for (Duration waited{0}; waited < timeout; waited += kStep) {
+    if (pid_file_holder(pid_file) != written) return {};
+    std::this_thread::sleep_for(kStep);
+  }
+  return Error{ErrorCode::kTimeout,
+               fmt::format("the server (process {}) has been asked to stop and has not ended yet", pid)};
 }
 
 }  // namespace graft::env

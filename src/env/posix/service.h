@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "env/clock.h"
 
 namespace graft::env {
 
@@ -40,5 +41,9 @@ class StatusSocket {
 
 // Queries the status of the pid file's holder. kNotFound: nobody holds it; other errors: its state is unknown.
 Result<std::string> ask_status(const std::string& pid_file);
+
+// Asks the pid file's holder to stop (SIGTERM) and waits until it has. kNotFound: nobody holds the file; kUnavailable:
+// the holder is not visible from here; kTimeout: it did not stop in time.
+Status stop_pid_file_holder(const std::string& pid_file, Duration timeout);
 
 }  // namespace graft::env

@@ -42,6 +42,17 @@ std::string endpoint_text(const Tcp::socket& socket) {
   return Address{endpoint.address().to_string(), endpoint.port()}.to_string();
 }
 
+// Ends the idle connection of a machine that has vanished, after two minutes. The system's default is two hours.
+void enable_keep_alive(int socket) {
+  const auto set = [socket](int level, int option, int value) {
+    ::setsockopt(socket, level, option, &value, sizeof value);
+  };
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 10);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 6);
+}
+
 }  // namespace
 
 StreamConnection::StreamConnection(IoThread& thread, Tcp::socket socket)
@@ -54,6 +65,7 @@ void StreamConnection::begin(std::shared_ptr<ConnectionHandler> handler) {
   SystemError ignored;
   socket_.non_blocking(true, ignored);
   socket_.set_option(Tcp::no_delay(true), ignored);
+  enable_keep_alive(socket_.native_handle());
   thread_.add(shared_from_this());
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "env/posix/crash_report.h"
 
 namespace graft::env {
 
@@ -19,6 +20,7 @@ void ThreadRunner::add_thread(bool numbered) {
   const std::string shown = (numbered ? name_ + "-" + std::to_string(threads_.size()) : name_).substr(0, 15);
   threads_.emplace_back([this, shown] {
     pthread_setname_np(pthread_self(), shown.c_str());
+    use_signal_stack();
     serve();
   });
 }

@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/mutex.h"
+#include "env/posix/crash_report.h"
 #include "env/trace_limited.h"
 
 namespace graft::env {
@@ -75,9 +76,15 @@ std::shared_ptr<spdlog::logger> configured(std::shared_ptr<spdlog::logger> logge
   return logger;
 }
 
+std::string log_file(const TraceOptions& options) {
+  return options.directory.empty() ? "" : options.directory + "/lgraph.log";
+}
+
 Output make_output(spdlog::sink_ptr sink) {
-  auto writer = std::make_shared<spdlog::details::thread_pool>(kMaxQueuedLines, 1,
-                                                               [] { pthread_setname_np(pthread_self(), "trace"); });
+  auto writer = std::make_shared<spdlog::details::thread_pool>(kMaxQueuedLines, 1, [] {
+    pthread_setname_np(pthread_self(), "trace");
+    use_signal_stack();
+  });
   return {writer, configured(std::make_shared<spdlog::async_logger>("graft", std::move(sink), writer,
                                                                     spdlog::async_overflow_policy::overrun_oldest))};
 }
@@ -159,8 +166,8 @@ Status trace_setup(const TraceOptions& options) {
   if (options.terminal) sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_mt>());
   if (!options.directory.empty()) {
     try {
-      sinks.push_back(std::make_shared<spdlog::sinks::rotating_file_sink_mt>(options.directory + "/lgraph.log",
-                                                                             kFileBytes, kFilesKept));
+      sinks.push_back(
+          std::make_shared<spdlog::sinks::rotating_file_sink_mt>(log_file(options), kFileBytes, kFilesKept));
     } catch (const spdlog::spdlog_ex& e) {
       return Error{ErrorCode::kIo, "log_dir " + options.directory + " cannot be written: " + e.what()};
     }
@@ -170,6 +177,10 @@ Status trace_setup(const TraceOptions& options) {
   for (spdlog::sink_ptr& sink : sinks) s.outputs->push_back(make_output(std::move(sink)));
   s.level.store(options.level);
   return {};
+}
+
+void trace_fatal_signals(std::string program, const TraceOptions& options) {
+  report_fatal_signals({std::move(program), log_file(options), options.terminal, state().json});
 }
 
 void trace_sink(Sink sink, TraceLevel level) {
