@@ -63,6 +63,7 @@ test-full: test
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
+	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
 	@for w in bank append unique schema; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-upgrade
