@@ -163,6 +163,11 @@ class Engine final : public QueryEngine {
       return with_picture(std::move(error), text);
     } catch (Planning::Ended& ended) {
       return std::move(ended.why);
+    } catch (const std::bad_alloc&) {
+      throw;                                 // for the caller's env::expendable
+    } catch (const std::exception& error) {  // from a library: it ends the statement, not the server
+      return QueryError{
+          ErrorCode::kInternal, std::string("Planning the query failed unexpectedly: ") + error.what(), {}};
     }
   }
 

@@ -435,6 +435,7 @@ Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   GRAFT_TRY(leave_root(config));
   const bool keys_are_safe = env::protect_key_memory();
   env::take_signals();
+  env::require_thread_stacks();
   env::wait_for_memory_when_short();
   env::return_free_memory_in_background();
   std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free

@@ -4,6 +4,7 @@
 #include "cypher/executor/neighbour_lists.h"
 #include "cypher/executor/operator.h"
 #include "cypher/expression/evaluators.h"
+#include "cypher/functions/operators.h"
 #include "cypher/plan/plan_slots.h"
 
 namespace graft::cypher {
@@ -83,7 +84,7 @@ class Subquery final : public Evaluator {
         out.push_back(column.get(row));
       }
     }
-    Value made = Value::list(std::move(out));
+    Value made = make_list(std::move(out));
     executor_.context().note_long(made);
     return made;
   }

@@ -35,42 +35,54 @@ class IndexSeek final : public Operator {
  private:
   void start() override {
     growth_.reset();
-    combinations_.clear();
     combination_ = 0;
     cursor_ = nullptr;
-    List prefix;
-    add_combinations(0, &prefix);
+    combinations_.resize(1);
+    combinations_[0].clear();
+    for (size_t key = 0; key < seek_.keys.size() && !combinations_.empty(); ++key) {
+      const SeekKind kind = seek_.keys[key].kind;
+      if (kind != SeekKind::kEqual && kind != SeekKind::kIn) break;
+      const Value value = lowers_[key]->eval(argument_frame());
+      if (kind == SeekKind::kIn) combine_with(values_in(value));
+      else if (may_be_stored(value)) append_to_all(value);
+      else combinations_.clear();
+    }
   }
 
-  // Makes a list of leading values for each combination of the keys' IN lists.
-  void add_combinations(size_t key, List* prefix) {
-    if (key == seek_.keys.size() ||
-        (seek_.keys[key].kind != SeekKind::kEqual && seek_.keys[key].kind != SeekKind::kIn)) {
-      combinations_.push_back(*prefix);
-      return;
+  // No stored value equals null, NaN, a map ...
+  static bool may_be_stored(const Value& value) { return is_storable(value) && compare_equal(value, value) == 1; }
+
+  // The distinct values of an IN list that the index may have, in the order of the seek.
+  List values_in(const Value& list) const {
+    if (list.type() != ValueType::kList) {
+      if (!list.is_null()) throw_type("List", list);
+      return {};
     }
-    Value value = lowers_[key]->eval(argument_frame());
-    if (seek_.keys[key].kind == SeekKind::kEqual) return add_value(key, value, prefix);
-    if (value.type() != ValueType::kList) {
-      if (!value.is_null()) throw_type("List", value);
-      return;
-    }
-    List values = value.as_list();
+    List values = list.as_list();
+    std::erase_if(values, [this](const Value& value) { return context().tick(), !may_be_stored(value); });
     std::sort(values.begin(), values.end(), [](const Value& a, const Value& b) { return compare_order(a, b) < 0; });
     if (seek_.ordered && seek_.descending) std::reverse(values.begin(), values.end());
     values.erase(
         std::unique(values.begin(), values.end(), [](const Value& a, const Value& b) { return equivalent(a, b); }),
         values.end());
-    for (const Value& item : values) add_value(key, item, prefix);
+    return values;
   }
 
-  void add_value(size_t key, const Value& value, List* prefix) {
-    context().tick();
-    if (!is_storable(value) || compare_equal(value, value) != 1)
-      return;  // null, NaN, maps ...: no stored value equals them
-    prefix->push_back(value);
-    add_combinations(key + 1, prefix);
-    prefix->pop_back();
+  void append_to_all(const Value& value) {
+    for (List& prefix : combinations_) {
+      context().tick();
+      prefix.push_back(value);
+    }
+  }
+
+  // Replaces each list of leading values by one for each of `values`.
+  void combine_with(const List& values) {
+    for (const List& prefix : std::exchange(combinations_, {})) {
+      for (const Value& value : values) {
+        context().tick();
+        combinations_.emplace_back(prefix).push_back(value);
+      }
+    }
   }
 
   Batch* next() override {

@@ -90,6 +90,8 @@ class PlanExecution final : public Execution {
       });
     } catch (const QueryError& e) {
       return Error{e.code, e.message};
+    } catch (const std::exception& e) {  // from a library: it ends the statement, not the server
+      return Error{ErrorCode::kInternal, std::string("The query failed unexpectedly: ") + e.what()};
     }
   }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
 
 namespace graft::cypher {
@@ -36,7 +37,7 @@ class Collect final : public Aggregator {
   Value finish(QueryContext& context) override {
     context.release(charged_);
     charged_ = 0;
-    return Value::list(std::move(list_));
+    return make_list(std::move(list_));
   }
 
  private:

@@ -39,6 +39,7 @@ Expr* Parser::finish(Expr* e) {
   if (e->height > kMaxExpressionHeight)
     fail("The expression is too complex: more than " + std::to_string(kMaxExpressionHeight) + " operators deep",
          e->position);
+  tallest_ = std::max(tallest_, e->height);
   return e;
 }
 
@@ -104,7 +105,10 @@ Expr* Parser::not_or_operand(int min_precedence) {
     for (; count > 0; --count) operand = make(ExprKind::kNot, position, {operand});
     return operand;
   }
-  return unary();
+  const uint32_t outside = std::exchange(tallest_, 0);
+  Expr* operand = unary();
+  tallest_ = std::max(tallest_, outside);
+  return operand;
 }
 
 Expr* Parser::binary(int min_precedence) {
@@ -165,6 +169,7 @@ Expr* Parser::postfix_predicate(Expr* left, bool* matched) {
     const Position position = here();
     ++next_;
     Expr* e = make(ExprKind::kIsTyped, position, {left});
+    postfix_lists_ = 0;
     e->type = type_expression();
     return e;
   }
@@ -179,6 +184,7 @@ Expr* Parser::is_predicate(Expr* left) {
   if (word("NULL")) return make(negated ? ExprKind::kIsNotNull : ExprKind::kIsNull, position, {left});
   if (symbol("::") || word("TYPED")) {
     Expr* e = make(negated ? ExprKind::kIsNotTyped : ExprKind::kIsTyped, position, {left});
+    postfix_lists_ = 0;
     e->type = type_expression();
     return e;
   }
@@ -232,6 +238,8 @@ Expr* Parser::postfix() { return postfix_on(atom()); }
 
 Expr* Parser::postfix_on(Expr* subject) {
   for (;;) {
+    // Expressions in its subquery, pattern or labels are not its children, but later passes descend into them too.
+    subject->height = std::max(subject->height, tallest_);
     const Position position = here();
     if (symbol(".")) {
       Expr* e = make(ExprKind::kProperty, position, {subject});
@@ -372,6 +380,8 @@ TypeExpr* Parser::type_atom() {
       list->kind = TypeKind::kList;
       list->members.push_back(type);
       type = list;
+      if (++postfix_lists_ > kMaxNesting)
+        fail("The query is nested too deeply: more than " + std::to_string(kMaxNesting) + " levels", here());
     } else {
       return type;
     }

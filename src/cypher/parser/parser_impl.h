@@ -199,7 +199,9 @@ class Parser {
   size_t next_ = 0;
   size_t repeated_ = 0;
   int depth_ = 0;
-  bool no_bar_ = false;                // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
+  int postfix_lists_ = 0;  // in the type that is being parsed: INTEGER LIST LIST nests without the parser recursing
+  uint32_t tallest_ = 0;   // the greatest height of an expression within the operand that is being parsed
+  bool no_bar_ = false;    // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
   mutable std::vector<std::string_view> expected_;
   mutable size_t expected_at_ = 0;

@@ -9,9 +9,9 @@
 namespace graft::cypher {
 namespace {
 
-void check_depth(const PlanNode& top) {
+void check_depth(int depth) {
   constexpr int kMaxPlanDepth = 3000;
-  if (top.depth <= kMaxPlanDepth) return;
+  if (depth <= kMaxPlanDepth) return;
   throw QueryError{ErrorCode::kSyntax,
                    "The query is too long: its plan has more than " + std::to_string(kMaxPlanDepth) +
                        " operators one above the other",
@@ -63,7 +63,7 @@ void PlanDraft::add(PlanNode* n) {
   made_.push_back(n);
   if (n->left != nullptr) n->depth = std::max(n->depth, n->left->depth + 1);
   if (n->right != nullptr) n->depth = std::max(n->depth, n->right->depth + 1);
-  check_depth(*n);
+  check_depth(n->depth);
 }
 
 void PlanDraft::place(PlanStream* s, PlanNode* n, double rows) {
@@ -102,9 +102,18 @@ void PlanDraft::replace(PlanNode** link, PlanNode* by, PlanNode* left, std::vect
   *link = by;
 }
 
+PlanNode* PlanDraft::end_subplan(PlanStream* s) {
+  PlanNode* top = leaf_or_top(s);
+  const int depth = top->depth + subplan_depths_.back();
+  check_depth(depth);
+  subplan_depths_.pop_back();
+  subplan_depths_.back() = std::max(subplan_depths_.back(), depth);
+  return top;
+}
+
 std::shared_ptr<const Plan> PlanDraft::finish() {
   GRAFT_CHECK(plan_->node_count == 0 && plan_->root != nullptr);
-  check_depth(*plan_->root);
+  check_depth(plan_->root->depth + subplan_depths_.back());
   for (PlanNode* n : made_) n->id = -1;
   int next = 0;
   number(plan_->root, &next);

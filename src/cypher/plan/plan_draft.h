@@ -53,6 +53,11 @@ class PlanDraft {
   // Puts `by`, with `left` below it, where *link points.
   void replace(PlanNode** link, PlanNode* by, PlanNode* left, std::vector<Slot> available, double rows);
 
+  // Enclose the planning of an expression's subquery; end_subplan returns its top. A subplan runs on top of the stack
+  // of the plan around it, so their depths count together.
+  void begin_subplan() { subplan_depths_.push_back(0); }
+  PlanNode* end_subplan(PlanStream* s);
+
   // Numbers the operators. Called once, when the tree is complete.
   std::shared_ptr<const Plan> finish();
 
@@ -62,7 +67,8 @@ class PlanDraft {
   std::shared_ptr<Plan> plan_;
   const graph::Catalog& catalog_;
   std::map<Slot, Slot> lengths_;
-  std::vector<PlanNode*> made_;  // all operators, also those that a rewrite has dropped
+  std::vector<PlanNode*> made_;         // all operators, also those that a rewrite has dropped
+  std::vector<int> subplan_depths_{0};  // for each plan that is being made: its deepest subplan, with those inside that
 };
 
 }  // namespace graft::cypher

@@ -103,6 +103,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s) {
   const SlotSet saved = std::exchange(locals_, SlotSet{});
   const bool one_row = e->kind == ExprKind::kExists || (e->kind == ExprKind::kPatternExpression && !e->wants_list);
   const bool few = std::exchange(few_rows_wanted_, one_row);
+  draft_.begin_subplan();
   PlanStream inner;
   switch (e->kind) {
     case ExprKind::kPatternExpression: inner = match_.pattern_stream({e->pattern}, nullptr, outer, true); break;
@@ -129,7 +130,7 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s) {
   }
   locals_ = saved;
   few_rows_wanted_ = few;
-  e->plan = draft_.leaf_or_top(&inner);
+  e->plan = draft_.end_subplan(&inner);
 }
 
 // ---- Predicates ---------------------------------------------------------------------------------------------------

@@ -17,7 +17,7 @@ using nlohmann::json;
 json parse(std::string_view text) {
   try {
     return json::parse(text);
-  } catch (const json::parse_error& error) {
+  } catch (const json::exception& error) {
     bad(std::string("it is not JSON: ") + error.what());
   }
 }

@@ -1,6 +1,7 @@
 #include "env/posix/process.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/file.h>
@@ -16,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "env/fiber.h"
 #include "env/posix/machine.h"
 
 namespace graft::env {
@@ -180,6 +182,16 @@ Status check_directory_writable(const std::string& directory) {
     path = path.parent_path();
   }
   return {};
+}
+
+void require_thread_stacks() {
+  pthread_attr_t attributes;
+  if (::pthread_getattr_default_np(&attributes) != 0) return;
+  size_t bytes = 0;
+  ::pthread_attr_getstacksize(&attributes, &bytes);
+  ::pthread_attr_setstacksize(&attributes, std::max(bytes, Fiber::kStackBytes));
+  ::pthread_setattr_default_np(&attributes);
+  ::pthread_attr_destroy(&attributes);
 }
 
 void raise_thread_priority() { static_cast<void>(::setpriority(PRIO_PROCESS, 0, -10)); }  // 0: this thread (Linux)

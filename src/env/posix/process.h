@@ -56,6 +56,10 @@ void wake_up();                            // any thread: wait_for_signal return
 // Whether `directory` is writable, or can be created. Writes nothing.
 Status check_directory_writable(const std::string& directory);
 
+// Gives threads that start from now on a stack of at least 8 MiB, for which the limits on nesting are chosen. The
+// default follows `ulimit -s`, and is 2 MiB if that is unlimited.
+void require_thread_stacks();
+
 // Raises the calling thread's priority, if this user may do that (CAP_SYS_NICE).
 void raise_thread_priority();
 
