@@ -16,19 +16,27 @@ namespace graft {
 class WorkMeter {
  public:
   using Check = void (*)(void* owner);
+  using Room = void (*)(void* owner, size_t bytes);
 
   static void steps(size_t n) {
     if ((left_ -= static_cast<int64_t>(n)) < 0) look();
   }
 
+  // Call before a large allocation. Throws if the statement may not have that much memory.
+  static void room_for(size_t bytes) {
+    if (room_ != nullptr) room_(owner_, bytes);
+  }
+
   class Scope {
    public:
-    Scope(Check check, void* owner)
+    Scope(Check check, void* owner, Room room = nullptr)
         : check_(std::exchange(WorkMeter::check_, check)),
+          room_(std::exchange(WorkMeter::room_, room)),
           owner_(std::exchange(WorkMeter::owner_, owner)),
           left_(std::exchange(WorkMeter::left_, kStepsPerCheck)) {}
     ~Scope() {
       WorkMeter::check_ = check_;
+      WorkMeter::room_ = room_;
       WorkMeter::owner_ = owner_;
       WorkMeter::left_ = left_;
     }
@@ -37,6 +45,7 @@ class WorkMeter {
 
    private:
     Check check_;  // the enclosing one
+    Room room_;
     void* owner_;
     int64_t left_;
   };
@@ -50,6 +59,7 @@ class WorkMeter {
 
   static inline constinit thread_local int64_t left_ = kStepsPerCheck;
   static inline constinit thread_local Check check_ = nullptr;
+  static inline constinit thread_local Room room_ = nullptr;
   static inline constinit thread_local void* owner_ = nullptr;
 };
 

@@ -6,6 +6,7 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/operators.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/runtime/held_values.h"
 
 namespace graft::cypher {
 
@@ -76,11 +77,12 @@ class Subquery final : public Evaluator {
   }
   Value collect() {
     graph::List out;
+    HeldValues held;
     MemoryAccount memory(executor_.context());
     while (Batch* batch = plan_->pull()) {
       const Column& column = batch->column(expression_.slot);
       for (uint32_t row : batch->rows()) {
-        memory.charge(column.bytes_of(row));
+        memory.charge(sizeof(Value) + held.add(column.get(row)));
         out.push_back(column.get(row));
       }
     }

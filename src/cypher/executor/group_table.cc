@@ -36,6 +36,7 @@ void GroupTable::clear() {
   groups_ = 0;
   keys_.clear();
   hashes_.clear();
+  held_.clear();
   memory_.reset();
 }
 
@@ -65,7 +66,7 @@ uint32_t GroupTable::find_or_add(std::span<const Value> key) {
     }
   }
   size_t bytes = 32;  // hash and index, which grow by doubling
-  for (const Value& v : key) bytes += sizeof(Value) + v.heap_bytes();
+  for (const Value& v : key) bytes += sizeof(Value) + held_.add(v);
   memory_.charge(bytes);
   auto group = static_cast<uint32_t>(groups_++);
   index_->slots[index_->find(hash, [](uint32_t) { return false; })] = group;

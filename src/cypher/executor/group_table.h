@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "cypher/runtime/held_values.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/value/value.h"
 
@@ -30,6 +31,7 @@ class GroupTable {
   std::vector<uint64_t> hashes_;
   std::unique_ptr<Index> index_;
   QueryContext& context_;
+  HeldValues held_;
   MemoryAccount memory_;
 };
 

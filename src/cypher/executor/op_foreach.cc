@@ -48,10 +48,10 @@ class Foreach final : public Operator {
     if (list.type() != ValueType::kList) throw_type("List", list);
     inner_.clear_all();
     inner_.append_repeated(batch, row, 1, row_slots_);
-    for (const Value& item : list.as_list()) {
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       context().tick();
       inner_.column(foreach_.slot).clear();
-      inner_.column(foreach_.slot).set(0, item);
+      inner_.column(foreach_.slot).set(0, list.list_item(i));
       run({&inner_, 0});
     }
   }

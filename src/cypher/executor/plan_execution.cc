@@ -139,7 +139,9 @@ class PlanExecution final : public Execution {
       for (; position_ < end && *bytes < kMaxBytes; ++position_) {
         for (const auto& column : *columns_) {
           out->values.push_back(batch_->column(column.second).get(rows[position_]));
-          *bytes += out->values.back().heap_bytes();
+          const Value& value = out->values.back();
+          if (value.type() == graph::ValueType::kList) value.items();  // a range is built within the statement's limits
+          *bytes += value.heap_bytes();
         }
       }
     } else {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cypher/expression/batch.h"
+#include "cypher/runtime/held_values.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -16,6 +17,7 @@ class RowBuffer {
 
   void clear() {
     rows_.clear(kept_);
+    held_.clear();
     memory_.reset();
   }
   // Adds the selected rows.
@@ -24,7 +26,7 @@ class RowBuffer {
     rows_.append(batch, rows, kept_);
     size_t bytes = 0;
     for (Slot slot : kept_) {
-      for (uint32_t row : rows) bytes += batch.column(slot).bytes_of(row);
+      for (uint32_t row : rows) bytes += bytes_of(batch.column(slot), row);
     }
     memory_.charge(bytes);
   }
@@ -33,10 +35,11 @@ class RowBuffer {
     Batch next = rows_.empty_copy();
     next.append(rows_, rows, kept_);
     rows_ = std::move(next);
+    held_.clear();
     memory_.reset();
     size_t bytes = 0;
     for (Slot slot : kept_) {
-      for (uint32_t row = 0; row < rows_.size; ++row) bytes += rows_.column(slot).bytes_of(row);
+      for (uint32_t row = 0; row < rows_.size; ++row) bytes += bytes_of(rows_.column(slot), row);
     }
     memory_.charge(bytes);
   }
@@ -46,7 +49,13 @@ class RowBuffer {
   const std::vector<Slot>& kept() const { return kept_; }
 
  private:
+  size_t bytes_of(const Column& column, uint32_t row) {
+    if (column.form() != Column::Form::kValues) return sizeof(uint64_t);
+    return sizeof(graph::Value) + (row < column.values().size() ? held_.add(column.values()[row]) : 0);
+  }
+
   Batch rows_;
+  HeldValues held_;
   std::vector<Slot> kept_;
   MemoryAccount memory_;
 };

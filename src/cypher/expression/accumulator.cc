@@ -32,8 +32,14 @@ class ReadFinder {
       later->entries.insert(e.name);
     } else if (e.kind == ExprKind::kCase) {
       visit_case(e, later);
+    } else if (is_sum(e) && starts_with_accumulator(e) && may_read(*e.children[1], accumulator_)) {
+      found_.insert(&e);
+      visit(*e.children[0], later);
+      visit(*e.children[1], later);
     } else if (evaluates_in_order(e)) {
-      for (size_t i = e.children.size(); i-- > 0;) visit(*e.children[i], later);
+      for (size_t i = e.children.size(); i-- > 0;) {
+        if (e.children[i] != nullptr) visit(*e.children[i], later);
+      }
     } else if (may_read(e, accumulator_)) {
       later->whole = true;
     }
@@ -51,11 +57,25 @@ class ReadFinder {
     }
   }
 
-  // The expression evaluates each child exactly once, from first to last.
+  static bool is_sum(const Expr& e) { return e.kind == ExprKind::kAdd || e.kind == ExprKind::kConcat; }
+
+  // Whether the first operand is the accumulator, or an entry or a part of it.
+  bool starts_with_accumulator(const Expr& sum) const {
+    const Expr* e = &sum;
+    while (is_sum(*e) || e->kind == ExprKind::kSlice || e->kind == ExprKind::kProperty ||
+           (e->kind == ExprKind::kFunction && e->children.size() == 1))
+      e = e->children[0];
+    return is_variable(*e, accumulator_);
+  }
+
+  // The expression evaluates each child at most once, from first to last.
   static bool evaluates_in_order(const Expr& e) {
     switch (e.kind) {
       case ExprKind::kList:
       case ExprKind::kMap:
+      case ExprKind::kIndex:
+      case ExprKind::kSlice:
+      case ExprKind::kFunction:
       case ExprKind::kAdd:
       case ExprKind::kConcat:
       case ExprKind::kSubtract:

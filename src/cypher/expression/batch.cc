@@ -140,11 +140,6 @@ void Column::append_repeated(const Column& from, uint32_t row, uint32_t times, u
 
 void Column::append_null(uint32_t times, uint32_t size) { pad(size + times); }
 
-size_t Column::bytes_of(uint32_t row) const {
-  if (form_ != Form::kValues) return sizeof(uint64_t);
-  return sizeof(Value) + (row < values_.size() ? values_[row].heap_bytes() : 0);
-}
-
 std::span<const uint32_t> Batch::rows() const {
   if (selected) return selection;
   return identity_rows(size);

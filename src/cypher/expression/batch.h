@@ -47,7 +47,6 @@ class Column {
   void append(const Column& from, std::span<const uint32_t> rows, uint32_t size);
   void append_repeated(const Column& from, uint32_t row, uint32_t times, uint32_t size);
   void append_null(uint32_t times, uint32_t size);
-  size_t bytes_of(uint32_t row) const;
 
  private:
   void adopt(const Column& from, uint32_t size);  // changes to a form that can also hold the rows of `from`

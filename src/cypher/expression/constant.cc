@@ -17,7 +17,9 @@ Value evaluate_constant(const Expr& expression, const std::vector<std::pair<std:
   Batch empty(0);
   empty.size = 1;
   EvaluatorPtr evaluator = compile(nullptr, context, expression);
-  return evaluator->eval(Frame{context, &empty, 0, locals.data()});
+  Value value = evaluator->eval(Frame{context, &empty, 0, locals.data()});
+  if (value.type() == graph::ValueType::kList) value.items();  // a range is built within the limits
+  return value;
 }
 
 }  // namespace graft::cypher

@@ -78,7 +78,10 @@ class Property final : public Evaluator {
     const bool repeat = 2 * firsts_.size() <= ids.size();
     const std::span<const uint64_t> read = repeat ? std::span<const uint64_t>(firsts_) : ids;
     const std::span<Value> values(out, read.size());
-    if (nodes) {
+    if (repeat && read.size() == 1 && read[0] != graph::kNoId) {  // its rows may go on for many batches
+      const graph::EntityKind entity = nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+      values[0] = frame.context.property_cache().read(entity, read[0], key);
+    } else if (nodes) {
       frame.context.view().node_property_batch(read, key, values);
     } else {
       frame.context.view().relationship_property_batch(read, key, values);
@@ -149,16 +152,15 @@ class Slice final : public Evaluator {
     if (list.type() != ValueType::kList) throw_type("List", list);
     if (from.type() != ValueType::kInteger) throw_type("Integer", from);
     if (to.type() != ValueType::kInteger) throw_type("Integer", to);
-    const graph::List& items = list.as_list();
-    auto size = static_cast<int64_t>(items.size());
-    int64_t begin = bound(from.as_integer(), size), end = bound(to.as_integer(), size);
-    if (begin >= end) return Value::list({});
-    frame.context.room_for(static_cast<size_t>(end - begin) * sizeof(Value));
-    return Value::list(graph::List(items.begin() + begin, items.begin() + end));
+    const size_t size = list.list_size();
+    const size_t begin = bound(from.as_integer(), size), end = open ? size : bound(to.as_integer(), size);
+    return list.slice(begin, std::max(begin, end));
   }
 
  private:
-  static int64_t bound(int64_t i, int64_t size) { return std::clamp<int64_t>(i < 0 ? i + size : i, 0, size); }
+  static size_t bound(int64_t i, __int128 size) {
+    return static_cast<size_t>(std::clamp<__int128>(i < 0 ? i + size : i, 0, size));
+  }
   std::vector<EvaluatorPtr> children_;
 };
 

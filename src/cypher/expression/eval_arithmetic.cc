@@ -13,9 +13,13 @@ using UnaryOperation = Value (*)(const Value&);
 
 class Binary final : public Evaluator {
  public:
-  Binary(EvaluatorPtr left, EvaluatorPtr right, BinaryOperation operation)
-      : left_(std::move(left)), right_(std::move(right)), operation_(operation) {}
+  Binary(EvaluatorPtr left, EvaluatorPtr right, BinaryOperation operation, bool right_first)
+      : left_(std::move(left)), right_(std::move(right)), operation_(operation), right_first_(right_first) {}
   Value eval(const Frame& frame) override {
+    if (right_first_) {
+      const Value b = right_->eval(frame);
+      return operate(frame.context, left_->eval(frame), b);
+    }
     Value a = left_->eval(frame);
     return operate(frame.context, std::move(a), right_->eval(frame));
   }
@@ -53,6 +57,7 @@ class Binary final : public Evaluator {
 
   EvaluatorPtr left_, right_;
   BinaryOperation operation_;
+  bool right_first_;  // see last_reads()
   std::vector<Value> other_;
 };
 
@@ -88,7 +93,8 @@ EvaluatorPtr make_arithmetic(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kNegate) return std::make_unique<Unary>(compiler.compile(*e.children[0]), negate);
   if (e.kind == ExprKind::kPlus) return std::make_unique<Unary>(compiler.compile(*e.children[0]), unary_plus);
   BinaryOperation operation = operation_of(e);
-  return std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), operation);
+  return std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), operation,
+                                  compiler.takes(e));
 }
 
 }  // namespace graft::cypher

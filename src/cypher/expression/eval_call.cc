@@ -34,6 +34,7 @@ class Call final : public Evaluator {
  public:
   Call(const FunctionInfo& function, std::vector<EvaluatorPtr> arguments, Position position)
       : function_(function), arguments_(std::move(arguments)), position_(position) {
+    is_view_ = function.name == "tail" || function.name == "range";
     invariant_ = function.stability != Stability::kNever && !arguments_.empty() &&
                  std::all_of(arguments_.begin(), arguments_.end(),
                              [](const EvaluatorPtr& a) { return a->constant() != nullptr; });
@@ -84,7 +85,7 @@ class Call final : public Evaluator {
     }
     Value result = function_.call(frame.context, values);
     remember(values, result);
-    const bool large = (result.type() == ValueType::kList && result.as_list().size() > kLarge) ||
+    const bool large = (result.type() == ValueType::kList && result.list_size() > kLarge) ||
                        (result.type() == ValueType::kString && result.as_string().size() > kLarge);
     if (large) {
       frame.context.note_long(result);
@@ -97,7 +98,7 @@ class Call final : public Evaluator {
   void remember(const Values& values, const Value& result) {
     constexpr size_t kWorthKeeping = 64;
     const bool keep = function_.stability == Stability::kForever && result.type() == ValueType::kList &&
-                      result.as_list().size() >= kWorthKeeping;
+                      result.list_size() >= kWorthKeeping && !is_view_;
     if (!keep && last_values_.empty()) return;
     last_values_ = keep ? values : Values();
     last_result_ = keep ? result : Value();
@@ -107,9 +108,9 @@ class Call final : public Evaluator {
   static bool same(const Value& a, const Value& b) {
     if (a.type() != b.type()) return false;
     switch (a.type()) {
-      case ValueType::kList: return &a.as_list() == &b.as_list();
-      case ValueType::kMap: return &a.as_map() == &b.as_map();
-      case ValueType::kPath: return &a.as_path() == &b.as_path();
+      case ValueType::kList:
+      case ValueType::kMap:
+      case ValueType::kPath: return a.address() == b.address();
       case ValueType::kString:
         return a.as_string().data() == b.as_string().data() ||
                (a.as_string().size() < 16 && a.as_string() == b.as_string());
@@ -141,6 +142,7 @@ class Call final : public Evaluator {
   std::vector<std::vector<Value>> columns_;
   Position position_;
   bool invariant_ = false, known_ = false;  // the same for every row: called once, when the first row needs it
+  bool is_view_ = false;  // the result costs nothing to make, and keeping it would prevent appending in place
   Value value_;
   Values last_values_;  // the arguments of last_result_; empty: there is none
   Value last_result_;

@@ -124,8 +124,8 @@ class InAccumulator final : public Evaluator {
     if (list.type() != graph::ValueType::kList) return in_list(frame.context, item, list);
     if (round_ != *rounds_) items_.clear();
     round_ = *rounds_;
-    items_.follow(list.as_list());
-    return items_.contains(item, list.as_list());
+    items_.follow(list.items());
+    return items_.contains(item, list.items());
   }
 
  private:

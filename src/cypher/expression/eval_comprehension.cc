@@ -12,11 +12,11 @@ using graph::ValueType;
 
 namespace {
 
-// The list to iterate over; null: none. The value keeps the items alive.
-const List* items_of(const Value& v) {
-  if (v.is_null()) return nullptr;
+// False for null.
+bool is_list_to_iterate(const Value& v) {
+  if (v.is_null()) return false;
   if (v.type() != ValueType::kList) throw_type("List", v);
-  return &v.as_list();
+  return true;
 }
 
 class ListComprehension final : public Evaluator {
@@ -29,14 +29,18 @@ class ListComprehension final : public Evaluator {
 
   Value eval(const Frame& frame) override {
     Value list = bytes_as_list(frame.context, list_->eval(frame));
-    const List* items = items_of(list);
-    if (items == nullptr) return {};
+    if (!is_list_to_iterate(list)) return {};
     List out;
-    for (const Value& item : *items) {
+    if (predicate_ == nullptr) {
+      frame.context.room_for(list.heap_bytes());
+      out.reserve(list.list_size());
+    }
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       frame.context.tick();
-      frame.locals[slot_] = item;
+      frame.locals[slot_] = list.list_item(i);
       if (predicate_ != nullptr && truth(predicate_->eval(frame)) != 1) continue;
-      out.push_back(projection_ == nullptr ? item : projection_->eval(frame));
+      if (out.size() == out.capacity()) frame.context.room_for(2 * out.size() * sizeof(Value));
+      out.push_back(projection_ == nullptr ? frame.locals[slot_] : projection_->eval(frame));
     }
     Value made = make_list(std::move(out));
     frame.context.note_long(made);
@@ -57,12 +61,11 @@ class QuantifierTest final : public Evaluator {
 
   Value eval(const Frame& frame) override {
     Value list = bytes_as_list(frame.context, list_->eval(frame));
-    const List* items = items_of(list);
-    if (items == nullptr) return {};
+    if (!is_list_to_iterate(list)) return {};
     uint64_t trues = 0, unknowns = 0, falses = 0;
-    for (const Value& item : *items) {
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       frame.context.tick();
-      frame.locals[slot_] = item;
+      frame.locals[slot_] = list.list_item(i);
       int t = truth(predicate_->eval(frame));
       ++(t == 1 ? trues : t == 0 ? falses : unknowns);
       if (decided(trues, falses)) break;
@@ -106,15 +109,14 @@ class Reduce final : public Evaluator {
 
   Value eval(const Frame& frame) override {
     Value list = bytes_as_list(frame.context, list_->eval(frame));
-    const List* items = items_of(list);
-    if (items == nullptr) return {};
+    if (!is_list_to_iterate(list)) return {};
     ++rounds_;
     Value result = initial_->eval(frame);
-    if (front_ != nullptr) return add_in_front(frame, *items, std::move(result));
-    for (const Value& item : *items) {
+    if (front_ != nullptr) return add_in_front(frame, list, std::move(result));
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       frame.context.tick();
       frame.locals[accumulator_] = Value(std::move(result));  // now the only reference to the value
-      frame.locals[variable_] = item;
+      frame.locals[variable_] = list.list_item(i);
       result = step_->eval(frame);
     }
     return result;
@@ -122,11 +124,11 @@ class Reduce final : public Evaluator {
 
  private:
   // x + acc: the list is assembled once, at the end.
-  Value add_in_front(const Frame& frame, const List& items, Value result) {
+  Value add_in_front(const Frame& frame, const Value& list, Value result) {
     List pieces;
-    for (const Value& item : items) {
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       frame.context.tick();
-      frame.locals[variable_] = item;
+      frame.locals[variable_] = list.list_item(i);
       Value piece = front_->eval(frame);
       const bool joins = result.type() == ValueType::kList
                              ? !piece.is_null()

@@ -2,6 +2,8 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <algorithm>
+
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
@@ -102,9 +104,19 @@ class MapProjection final : public Evaluator {
 }  // namespace
 
 EvaluatorPtr make_constructor(Compiler& compiler, const Expr& e) {
-  if (e.kind == ExprKind::kList) return std::make_unique<ListConstructor>(compiler.compile_all(e.children));
-  if (e.kind == ExprKind::kMap) return std::make_unique<MapConstructor>(e.names, compiler.compile_all(e.children));
-  return std::make_unique<MapProjection>(compiler, e);
+  if (e.kind == ExprKind::kMapProjection) return std::make_unique<MapProjection>(compiler, e);
+  std::vector<EvaluatorPtr> items = compiler.compile_all(e.children);
+  // A literal table in a loop is built once.
+  const bool constant = std::ranges::all_of(items, [](const EvaluatorPtr& item) {
+    return item->constant() != nullptr && item->constant()->depth() < graph::kMaxValueDepth;
+  });
+  EvaluatorPtr made;
+  if (e.kind == ExprKind::kList) {
+    made = std::make_unique<ListConstructor>(std::move(items));
+  } else {
+    made = std::make_unique<MapConstructor>(e.names, std::move(items));
+  }
+  return constant ? make_constant(made->eval(Frame{compiler.context()})) : std::move(made);
 }
 
 }  // namespace graft::cypher

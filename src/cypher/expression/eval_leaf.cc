@@ -53,6 +53,8 @@ class LocalTake final : public Evaluator {
 
 }  // namespace
 
+EvaluatorPtr make_constant(Value value) { return std::make_unique<Constant>(std::move(value)); }
+
 EvaluatorPtr make_leaf(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kLiteral) return std::make_unique<Constant>(e.literal);
   if (e.kind == ExprKind::kParameter) return std::make_unique<Constant>(compiler.context().parameter(e.name));

@@ -28,7 +28,8 @@ class Compiler {
 
   // The step of a reduce(). rounds: counts the runs of the reduce().
   EvaluatorPtr compile_step(const Expr& reduce, const uint64_t* rounds);
-  // Whether this read of an accumulator, or of an entry of it, may move the value out.
+  // Whether this read of an accumulator, or of an entry of it, may move the value out. For a sum: whether its right
+  // operand is evaluated first.
   bool takes(const Expr& read) const { return taking_.contains(&read); }
   // The round counter of the reduce() that only appends to this accumulator. Null: there is none.
   const uint64_t* rounds_of(Slot accumulator) const;
@@ -47,6 +48,7 @@ class Compiler {
   int depth_ = 0;
 };
 
+EvaluatorPtr make_constant(graph::Value value);
 EvaluatorPtr make_leaf(Compiler& compiler, const Expr& expression);         // literal, parameter, variable
 EvaluatorPtr make_access(Compiler& compiler, const Expr& expression);       // property, index, slice, labels, type
 EvaluatorPtr make_constructor(Compiler& compiler, const Expr& expression);  // list, map, map projection

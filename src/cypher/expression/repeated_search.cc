@@ -17,7 +17,7 @@ constexpr size_t kMaxShapes = 64;
 
 bool has_null_inside(const Value& v) {
   if (v.type() == ValueType::kList)
-    return std::any_of(v.as_list().begin(), v.as_list().end(),
+    return std::any_of(v.items().begin(), v.items().end(),
                        [](const Value& item) { return item.is_null() || has_null_inside(item); });
   if (v.type() == ValueType::kMap)
     return std::any_of(v.as_map().begin(), v.as_map().end(),
@@ -25,17 +25,17 @@ bool has_null_inside(const Value& v) {
   return false;
 }
 
-bool has_null_deeper(const List& list) { return std::any_of(list.begin(), list.end(), has_null_inside); }
+bool has_null_deeper(std::span<const Value> list) { return std::any_of(list.begin(), list.end(), has_null_inside); }
 
-std::vector<bool> shape_of(const List& list) {
+std::vector<bool> shape_of(std::span<const Value> list) {
   std::vector<bool> nulls;
   for (const Value& item : list) nulls.push_back(item.is_null());
   return nulls;
 }
 
 // The list with null wherever one of the shapes has it. False: it has an item that equals nothing, not even itself.
-bool blank(const List& list, const std::vector<bool>& a, const std::vector<bool>& b, Value* out) {
-  List items = list;
+bool blank(std::span<const Value> list, const std::vector<bool>& a, const std::vector<bool>& b, Value* out) {
+  List items(list.begin(), list.end());
   for (size_t i = 0; i < items.size(); ++i) {
     if (a[i] || b[i]) items[i] = Value();
   }
@@ -55,7 +55,7 @@ void ItemSet::clear() {
   memory_.reset();
 }
 
-void ItemSet::follow(const List& list) {
+void ItemSet::follow(std::span<const Value> list) {
   for (; followed_ < list.size(); ++followed_) {
     context_.tick();
     add(list[followed_]);
@@ -68,9 +68,9 @@ void ItemSet::add(const Value& item) {
     return;
   }
   const bool open = has_null_inside(item);
-  if (item.type() == ValueType::kList && !has_null_deeper(item.as_list()) && lists_.size() < kMaxShapes) {
+  if (item.type() == ValueType::kList && !has_null_deeper(item.items()) && lists_.size() < kMaxShapes) {
     memory_.charge(sizeof(Value));
-    lists_[shape_of(item.as_list())].push_back(item);
+    lists_[shape_of(item.items())].push_back(item);
     blanked_.clear();
   } else if (open || item.type() == ValueType::kList) {
     memory_.charge(sizeof(Value));
@@ -82,7 +82,7 @@ void ItemSet::add(const Value& item) {
 
 // Whether a list equals the item in everything but nulls.
 bool ItemSet::may_equal_lists(const Value& item) {
-  const Shape nulls = shape_of(item.as_list());
+  const Shape nulls = shape_of(item.items());
   const bool open = std::find(nulls.begin(), nulls.end(), true) != nulls.end();
   for (const auto& [shape, lists] : lists_) {
     if (shape.size() != nulls.size() || (!open && std::find(shape.begin(), shape.end(), true) == shape.end())) continue;
@@ -90,19 +90,19 @@ bool ItemSet::may_equal_lists(const Value& item) {
     Value blanked;
     for (size_t i = 0; fresh && i < lists.size(); ++i) {
       context_.tick();
-      if (blank(lists[i].as_list(), shape, nulls, &blanked) && at->second.insert(blanked).second)
+      if (blank(lists[i].items(), shape, nulls, &blanked) && at->second.insert(blanked).second)
         memory_.charge(2 * sizeof(Value) + blanked.heap_bytes());
     }
-    if (blank(item.as_list(), shape, nulls, &blanked) && at->second.contains(blanked)) return true;
+    if (blank(item.items(), shape, nulls, &blanked) && at->second.contains(blanked)) return true;
   }
   return false;
 }
 
-Value ItemSet::contains(const Value& item, const List& list) {
+Value ItemSet::contains(const Value& item, std::span<const Value> list) {
   if (list.empty()) return Value::boolean(false);
   if (item.is_null()) return {};
   const bool is_list = item.type() == ValueType::kList;
-  if (is_list ? has_null_deeper(item.as_list()) : has_null_inside(item)) return in_items(context_, item, list);
+  if (is_list ? has_null_deeper(item.items()) : has_null_inside(item)) return in_items(context_, item, list);
   if (known_.contains(item)) return Value::boolean(true);
   if (has_null_ || (is_list && may_equal_lists(item))) return {};
   const auto may_equal = [&](const Value& other) {
@@ -114,9 +114,10 @@ Value ItemSet::contains(const Value& item, const List& list) {
 }
 
 Value ListSearch::contains(const Value& item, const Value& list) {
-  if (list.type() != ValueType::kList || list.as_list().size() < kShort) return in_list(context_, item, list);
-  const List& items = list.as_list();
-  std::unique_ptr<ItemSet>* known = known_.find(list, &items);
+  if (list.type() != ValueType::kList || list.list_size() < kShort || list.as_range() != nullptr)
+    return in_list(context_, item, list);
+  const std::span<const Value> items = list.items();
+  std::unique_ptr<ItemSet>* known = known_.find(list, list.address());
   if (known == nullptr) return in_items(context_, item, items);
   if (*known == nullptr) {
     *known = std::make_unique<ItemSet>(context_);

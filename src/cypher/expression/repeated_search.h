@@ -24,9 +24,9 @@ class ItemSet {
   explicit ItemSet(QueryContext& context) : context_(context), memory_(context) {}
   void clear();
   // Adds the items that the list has gained since the last call.
-  void follow(const graph::List& list);
+  void follow(std::span<const graph::Value> list);
   // `item IN list` for the list that was followed: true, false or null.
-  graph::Value contains(const graph::Value& item, const graph::List& list);
+  graph::Value contains(const graph::Value& item, std::span<const graph::Value> list);
 
  private:
   struct Hash {

@@ -28,11 +28,19 @@ Value to_map(const QueryContext& context, const graph::PropertyList& properties)
 
 Value list_element(const Value& list, const Value& index) {
   if (index.type() != ValueType::kInteger) throw_type("Integer", index);
-  const auto& items = list.as_list();
-  int64_t i = index.as_integer();
-  auto size = static_cast<int64_t>(items.size());
-  if (i < 0) i += size;
-  return i < 0 || i >= size ? Value() : items[static_cast<size_t>(i)];
+  const __int128 size = list.list_size();
+  const __int128 i = index.as_integer() + (index.as_integer() < 0 ? size : 0);
+  return i < 0 || i >= size ? Value() : list.list_item(static_cast<size_t>(i));
+}
+
+Value property_map(QueryContext& context, graph::EntityKind entity, uint64_t id) {
+  Value map = context.property_cache().find_map(entity, id);
+  if (!map.is_null()) return map;
+  const graph::GraphView& view = context.view();
+  map =
+      to_map(context, entity == graph::EntityKind::kNode ? view.node_properties(id) : view.relationship_properties(id));
+  context.property_cache().keep_map(entity, id, map);
+  return map;
 }
 
 }  // namespace
@@ -67,22 +75,22 @@ void require_relationship(const QueryContext& context, graph::RelationshipId id)
 
 Value node_property(QueryContext& context, graph::NodeId id, graph::PropertyKeyId key) {
   require_node(context, id);
-  return key == graph::kNoToken ? Value() : context.view().node_property(id, key);
+  return key == graph::kNoToken ? Value() : context.property_cache().read(graph::EntityKind::kNode, id, key);
 }
 
 Value relationship_property(QueryContext& context, graph::RelationshipId id, graph::PropertyKeyId key) {
   require_relationship(context, id);
-  return key == graph::kNoToken ? Value() : context.view().relationship_property(id, key);
+  return key == graph::kNoToken ? Value() : context.property_cache().read(graph::EntityKind::kRelationship, id, key);
 }
 
 Value node_properties(QueryContext& context, graph::NodeId id) {
   require_node(context, id);
-  return to_map(context, context.view().node_properties(id));
+  return property_map(context, graph::EntityKind::kNode, id);
 }
 
 Value relationship_properties(QueryContext& context, graph::RelationshipId id) {
   require_relationship(context, id);
-  return to_map(context, context.view().relationship_properties(id));
+  return property_map(context, graph::EntityKind::kRelationship, id);
 }
 
 Value label_names(QueryContext& context, graph::NodeId id) {

@@ -7,6 +7,7 @@
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
+#include "cypher/runtime/held_values.h"
 
 namespace graft::cypher {
 namespace {
@@ -30,8 +31,9 @@ class Collect final : public Aggregator {
  public:
   void add(QueryContext& context, Arguments args) override {
     if (args[0].is_null()) return;
-    context.charge(sizeof(Value) + args[0].heap_bytes());
-    charged_ += sizeof(Value) + args[0].heap_bytes();
+    const size_t bytes = sizeof(Value) + held_.add(args[0]);
+    context.charge(bytes);
+    charged_ += bytes;
     list_.push_back(args[0]);
   }
   Value finish(QueryContext& context) override {
@@ -42,6 +44,7 @@ class Collect final : public Aggregator {
 
  private:
   List list_;
+  HeldValues held_;
   size_t charged_ = 0;
 };
 

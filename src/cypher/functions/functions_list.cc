@@ -11,24 +11,21 @@ using graph::List;
 using graph::Value;
 using graph::ValueType;
 
+size_t size_of_list(const Value& v) {
+  if (v.type() != ValueType::kList) throw_type("List", v);
+  return v.list_size();
+}
+
 Value head(QueryContext&, Arguments args) {
-  if (args[0].is_null()) return Value();
-  const List& list = list_argument(args[0]);
-  return list.empty() ? Value() : list.front();
+  return args[0].is_null() || size_of_list(args[0]) == 0 ? Value() : args[0].list_item(0);
 }
 
 Value last(QueryContext&, Arguments args) {
-  if (args[0].is_null()) return Value();
-  const List& list = list_argument(args[0]);
-  return list.empty() ? Value() : list.back();
+  return args[0].is_null() || size_of_list(args[0]) == 0 ? Value() : args[0].list_item(args[0].list_size() - 1);
 }
 
-Value tail(QueryContext& context, Arguments args) {
-  if (args[0].is_null()) return Value();
-  const List& list = list_argument(args[0]);
-  List out;
-  if (!list.empty()) append_items(context, &out, list.begin() + 1, list.end());
-  return Value::list(std::move(out));
+Value tail(QueryContext&, Arguments args) {
+  return args[0].is_null() || size_of_list(args[0]) == 0 ? args[0] : args[0].slice(1, args[0].list_size());
 }
 
 Value size(QueryContext& context, Arguments args) {
@@ -38,14 +35,16 @@ Value size(QueryContext& context, Arguments args) {
   if (args[0].type() == ValueType::kVector)
     return Value::integer(static_cast<int64_t>(args[0].as_vector().dimension()));
   if (args[0].type() != ValueType::kList) throw_type("String or List", args[0]);
-  return Value::integer(static_cast<int64_t>(args[0].as_list().size()));
+  if (args[0].list_size() > INT64_MAX)
+    throw_error(ErrorCode::kArithmetic, "integer overflow: the size of the range does not fit in 64 bits");
+  return Value::integer(static_cast<int64_t>(args[0].list_size()));
 }
 
 Value is_empty(QueryContext&, Arguments args) {
   switch (args[0].type()) {
     case ValueType::kNull: return Value();
     case ValueType::kString: return Value::boolean(args[0].as_string().empty());
-    case ValueType::kList: return Value::boolean(args[0].as_list().empty());
+    case ValueType::kList: return Value::boolean(args[0].list_size() == 0);
     case ValueType::kMap: return Value::boolean(args[0].as_map().empty());
     default: throw_type("String, List or Map", args[0]);
   }
@@ -64,27 +63,21 @@ Value reverse(QueryContext& context, Arguments args) {
     return Value::string(text);
   }
   if (args[0].type() != ValueType::kList) throw_type("String or List", args[0]);
+  if (const graph::IntegerRange* r = args[0].as_range(); r != nullptr && r->step != INT64_MIN)
+    return Value::range({r->at(r->count - 1), -r->step, r->count});
   List out;
-  append_items(context, &out, args[0].as_list().rbegin(), args[0].as_list().rend());
+  append_items(context, &out, args[0].items().rbegin(), args[0].items().rend());
   return Value::list(std::move(out));
 }
 
-Value range(QueryContext& context, Arguments args) {
+Value range(QueryContext&, Arguments args) {
   int64_t start = integer_argument(args[0]), end = integer_argument(args[1]);
   int64_t step = args.size() > 2 ? integer_argument(args[2]) : 1;
   if (step == 0) throw_error(ErrorCode::kArgument, "The step of range() must not be 0");
   __int128 span = static_cast<__int128>(end) - start;
   __int128 count = (span < 0) != (step < 0) && span != 0 ? 0 : span / step + 1;
-  if (count > (int64_t{1} << 40))
-    throw_error(ErrorCode::kOutOfMemory, "range() gives more elements than fit into memory");
-  context.room_for(static_cast<size_t>(count) * sizeof(Value));
-  List list;
-  list.reserve(static_cast<size_t>(count));
-  for (__int128 i = 0; i < count; ++i) {
-    context.tick();
-    list.push_back(Value::integer(static_cast<int64_t>(start + i * step)));
-  }
-  return Value::list(std::move(list));
+  if (count > UINT64_MAX) throw_error(ErrorCode::kArgument, "range() cannot hold all 2^64 integers: narrow its bounds");
+  return Value::range({start, step, static_cast<uint64_t>(count)});
 }
 
 const graph::Path& path_argument(const Value& v) {

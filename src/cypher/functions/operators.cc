@@ -37,16 +37,26 @@ bool both_integers(const Value& a, const Value& b) {
 bool both_numbers(const Value& a, const Value& b) { return a.is_number() && b.is_number(); }
 bool either_null(const Value& a, const Value& b) { return a.is_null() || b.is_null(); }
 
+// The items of a list, or else the value as the only one.
+std::span<const Value> as_items(const Value& v) { return v.type() == ValueType::kList ? v.items() : std::span(&v, 1); }
+
 Value add_lists(const Value& a, const Value& b) {
+  const std::span<const Value> left = as_items(a), right = as_items(b);
   List out;
-  if (a.type() == ValueType::kList) out = a.as_list();
-  else out.push_back(a);
-  if (b.type() == ValueType::kList) {
-    out.insert(out.end(), b.as_list().begin(), b.as_list().end());
-  } else {
-    out.push_back(b);
-  }
+  out.reserve(left.size() + right.size());
+  out.insert(out.end(), left.begin(), left.end());
+  out.insert(out.end(), right.begin(), right.end());
   return make_list(std::move(out));
+}
+
+Value in_range(const Value& item, const graph::IntegerRange& range) {
+  if (item.is_null() && range.count > 0) return {};
+  if (!item.is_number() || !(std::abs(item.as_number()) <= 0x1p63)) return Value::boolean(false);
+  const __int128 number =
+      item.type() == ValueType::kInteger ? item.as_integer() : static_cast<__int128>(item.as_float());
+  const __int128 i = (number - range.first) / range.step;
+  return Value::boolean(i >= 0 && i < range.count &&
+                        compare_equal(item, Value::integer(range.at(static_cast<uint64_t>(i)))) == 1);
 }
 
 // Whether `+` can join the value to a string.
@@ -76,16 +86,10 @@ Value make_map(graph::Map entries) {
 }
 
 Value join_lists(QueryContext& context, const Value& a, const Value& b) {
+  const std::span<const Value> left = as_items(a), right = as_items(b);
   List out;
-  out.reserve((a.type() == ValueType::kList ? a.as_list().size() : 1) +
-              (b.type() == ValueType::kList ? b.as_list().size() : 1));
-  for (const Value* v : {&a, &b}) {
-    if (v->type() == ValueType::kList) {
-      append_items(context, &out, v->as_list().begin(), v->as_list().end());
-    } else {
-      out.push_back(*v);
-    }
-  }
+  out.reserve(left.size() + right.size());
+  for (const std::span<const Value> items : {left, right}) append_items(context, &out, items.begin(), items.end());
   return make_list(std::move(out));
 }
 
@@ -116,11 +120,10 @@ bool add_in_place(QueryContext& context, Value* a, const Value& b) {
     return b.type() == ValueType::kString ? a->append(b.as_string()) : a->append(graph::to_text(b));
   }
   if (a->type() != ValueType::kList || b.is_null()) return false;
-  if (const List& items = a->as_list(); items.size() == items.capacity())
-    context.room_for(2 * items.size() * sizeof(Value));
-  const bool joins = b.type() == ValueType::kList;
-  if (joins && b.as_list().size() > kStretch) return false;  // join_lists() can be interrupted
-  if (!(joins ? a->append(b.as_list().data(), b.as_list().size()) : a->append(&b, 1))) return false;
+  const size_t size = a->list_size(), added = b.type() == ValueType::kList ? b.list_size() : 1;
+  if (added > kStretch || a->as_range() != nullptr) return false;  // join_lists() can be interrupted
+  if (std::bit_width(size) != std::bit_width(size + added)) context.room_for(2 * (size + added) * sizeof(Value));
+  if (!a->append(as_items(b).data(), added)) return false;
   if (a->depth() > graph::kMaxValueDepth) throw_too_deep();
   return true;
 }
@@ -207,10 +210,11 @@ Value in_list(QueryContext& context, const Value& item, const Value& list) {
   if (list.is_null()) return {};
   if (list.type() == ValueType::kBytes) return in_list(context, item, bytes_as_list(context, list));
   if (list.type() != ValueType::kList) throw_type("List", list);
-  return in_items(context, item, list.as_list());
+  if (const graph::IntegerRange* range = list.as_range()) return in_range(item, *range);
+  return in_items(context, item, list.items());
 }
 
-Value in_items(QueryContext& context, const Value& item, const List& items) {
+Value in_items(QueryContext& context, const Value& item, std::span<const Value> items) {
   bool unknown = false;
   for (const Value& candidate : items) {
     context.tick();
@@ -234,10 +238,10 @@ Value bytes_as_list(QueryContext& context, Value value) {
 
 int equal_to_list(const Value& bytes, const Value& list) {
   const std::string_view numbers = bytes.as_bytes();
-  if (numbers.size() != list.as_list().size()) return 0;
+  if (numbers.size() != list.list_size()) return 0;
   int out = 1;
   for (size_t i = 0; i < numbers.size() && out != 0; ++i) {
-    const int equal = compare_equal(Value::integer(static_cast<signed char>(numbers[i])), list.as_list()[i]);
+    const int equal = compare_equal(Value::integer(static_cast<signed char>(numbers[i])), list.list_item(i));
     out = equal == 1 ? out : equal;
   }
   return out;

@@ -22,7 +22,7 @@ graph::Value unary_plus(const graph::Value& a);
 graph::Value concatenate(const graph::Value& a, const graph::Value& b);  // ||: strings or lists only
 
 graph::Value in_list(QueryContext& context, const graph::Value& item, const graph::Value& list);
-graph::Value in_items(QueryContext& context, const graph::Value& item, const graph::List& items);
+graph::Value in_items(QueryContext& context, const graph::Value& item, std::span<const graph::Value> items);
 graph::Value starts_with(const graph::Value& a, const graph::Value& b);
 graph::Value ends_with(const graph::Value& a, const graph::Value& b);
 graph::Value contains(const graph::Value& a, const graph::Value& b);

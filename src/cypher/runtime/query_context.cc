@@ -64,6 +64,7 @@ QueryContext::~QueryContext() {
 }
 
 void QueryContext::set_ground(const Ground& ground) {
+  ++ground_changes_;
   view_ = ground.view;
   transaction_ = ground.transaction;
   options_.procedure_context.view = ground.view;

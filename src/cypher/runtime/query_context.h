@@ -18,6 +18,7 @@
 #include "base/work_meter.h"
 #include "cypher/parser/position.h"
 #include "cypher/runtime/execution.h"
+#include "cypher/runtime/property_cache.h"
 #include "cypher/runtime/text_positions.h"
 #include "graph/read/view.h"
 #include "graph/value/value.h"
@@ -43,6 +44,7 @@ class QueryContext {
   };
   Ground ground() const { return {view_, transaction_}; }
   void set_ground(const Ground& ground);
+  uint64_t ground_changes() const { return ground_changes_; }  // calls of set_ground()
   // Identifies the present state of the graph: an equal pair means the same graph.
   std::pair<const graph::GraphView*, size_t> state_read() const {
     return {view_, transaction_ == nullptr ? 0 : transaction_->change_bytes()};
@@ -54,6 +56,7 @@ class QueryContext {
   env::Duration monotonic() const;
 
   TextPositions& text_positions() { return text_positions_; }
+  PropertyCache& property_cache() { return property_cache_; }
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
   // called for every element of a list; check() always checks.
@@ -103,7 +106,9 @@ class QueryContext {
   class Stretch {
    public:
     explicit Stretch(QueryContext& context)
-        : context_(context), meter_([](void* c) { static_cast<QueryContext*>(c)->check(); }, &context) {
+        : context_(context),
+          meter_([](void* c) { static_cast<QueryContext*>(c)->check(); }, &context,
+                 [](void* c, size_t bytes) { static_cast<QueryContext*>(c)->room_for(bytes); }) {
       context.enter_thread();
     }
     ~Stretch() { context_.leave_thread(); }
@@ -157,6 +162,8 @@ class QueryContext {
   std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
+  uint64_t ground_changes_ = 0;
+  PropertyCache property_cache_{*this};
   const std::shared_ptr<Stoppable> stoppable_;
 };
 

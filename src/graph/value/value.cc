@@ -7,26 +7,10 @@
 
 #include "base/check.h"
 #include "env/memory_shortage.h"
+#include "graph/value/value_heap.h"
 #include "graph/value/vector.h"
 
 namespace graft::graph {
-
-struct Value::Heap {
-  std::atomic<uint32_t> references{1};
-  uint32_t depth = 0;
-};
-
-template <class T>
-struct Value::HeapOf : Value::Heap {
-  explicit HeapOf(T v) : content(std::move(v)) {}
-  T content;
-};
-
-// Strings, bytes, vectors and UUIDs: one allocation, with the characters after the header.
-struct Value::TextHeap : Value::Heap {
-  size_t size = 0;
-  char* data() { return reinterpret_cast<char*>(this + 1); }
-};
 
 namespace {
 
@@ -35,15 +19,21 @@ uint64_t to_bits(T* p) {
   return static_cast<uint64_t>(reinterpret_cast<uintptr_t>(p));
 }
 
+// Builds the items of a range, so that only a whole value can be one that is not built yet.
+uint32_t depth_as_item(const Value& v) {
+  if (v.type() == ValueType::kList) v.items();
+  return v.depth();
+}
+
 uint32_t depth_of(const List& list) {
   uint32_t depth = 0;
-  for (const Value& v : list) depth = std::max(depth, v.depth());
+  for (const Value& v : list) depth = std::max(depth, depth_as_item(v));
   return depth + 1;
 }
 
 uint32_t depth_of(const Map& map) {
   uint32_t depth = 0;
-  for (const auto& entry : map) depth = std::max(depth, entry.second.depth());
+  for (const auto& entry : map) depth = std::max(depth, depth_as_item(entry.second));
   return depth + 1;
 }
 
@@ -72,7 +62,13 @@ void Value::release() {
       static_cast<TextHeap*>(heap)->~TextHeap();
       std::free(heap);
       break;
-    case ValueType::kList: delete static_cast<HeapOf<List>*>(heap); break;
+    case ValueType::kList:
+      if (heap->is_list_view) {
+        delete static_cast<ListView*>(heap);
+      } else {
+        delete static_cast<HeapOf<List>*>(heap);
+      }
+      break;
     case ValueType::kMap: delete static_cast<HeapOf<Map>*>(heap); break;
     case ValueType::kPath: delete static_cast<HeapOf<Path>*>(heap); break;
     case ValueType::kTime: delete static_cast<HeapOf<Time>*>(heap); break;
@@ -87,7 +83,7 @@ void Value::release() {
 template <class T>
 Value Value::make(ValueType t, T v, uint32_t depth) {
   auto* heap = new HeapOf<T>(std::move(v));
-  heap->depth = depth;
+  heap->set_depth(depth);
   return Value(t, to_bits<Heap>(heap));
 }
 
@@ -164,7 +160,6 @@ std::string_view Value::as_bytes() const {
   GRAFT_CHECK(type_ == ValueType::kBytes);
   return text();
 }
-const List& Value::as_list() const { return heap<List>(ValueType::kList); }
 const Map& Value::as_map() const { return heap<Map>(ValueType::kMap); }
 NodeId Value::as_node() const {
   GRAFT_CHECK(type_ == ValueType::kNode);
@@ -216,23 +211,31 @@ bool Value::append(std::string_view s) {
   auto* heap = static_cast<TextHeap*>(memory);
   if (!s.empty()) std::memcpy(heap->data() + size, s.data(), s.size());
   heap->size = size + s.size();
+  heap->forget_hash();
   return true;
 }
 
 bool Value::append(const Value* items, size_t count) {
-  GRAFT_CHECK(type_ == ValueType::kList);
-  if (!alone()) return false;
-  auto* heap = static_cast<HeapOf<List>*>(reinterpret_cast<Heap*>(bits_));
+  if (!take_over_items()) return false;
+  uint32_t levels = depth();
+  for (size_t i = 0; i < count; ++i) levels = std::max(levels, depth_as_item(items[i]) + 1);
+  header()->set_depth(levels);
+  header()->forget_hash();
+  if (ListView* view = list_view()) {
+    view->size += count;
+    return view->whole.append(items, count);
+  }
+  auto* heap = static_cast<HeapOf<List>*>(header());
   heap->content.insert(heap->content.end(), items, items + count);
-  for (size_t i = 0; i < count; ++i) heap->depth = std::max(heap->depth, items[i].depth() + 1);
   return true;
 }
 
 Value Value::take(std::string_view key) {
   const Value* found = find(key);
   if (found == nullptr) return {};
-  if (alone()) return std::move(const_cast<Value&>(*found));
-  return *found;
+  if (!alone()) return *found;
+  header()->forget_hash();
+  return std::move(const_cast<Value&>(*found));
 }
 
 uint32_t Value::depth() const {
@@ -245,7 +248,11 @@ size_t Value::heap_bytes() const {
     case ValueType::kString:
     case ValueType::kVector:
     case ValueType::kBytes: return sizeof(TextHeap) + text().size();
-    case ValueType::kList: return sizeof(HeapOf<List>) + as_list().capacity() * sizeof(Value);
+    case ValueType::kList: {
+      constexpr size_t kMaxCounted = size_t{1} << 40;  // sums of sizes must not overflow
+      const ListView* view = list_view();
+      return sizeof(HeapOf<List>) + (view ? std::min(view->size, kMaxCounted) : as_list().capacity()) * sizeof(Value);
+    }
     case ValueType::kMap: {
       size_t n = sizeof(HeapOf<Map>);
       for (const auto& entry : as_map()) n += sizeof(entry) + entry.first.size();

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -81,6 +82,15 @@ struct Path {
   std::vector<RelationshipId> relationships;  // in traversal order; a relationship may be traversed backwards
 };
 
+// The integers first, first + step, ...: all of them fit in 64 bits.
+struct IntegerRange {
+  int64_t first = 0, step = 1;
+  uint64_t count = 0;
+  int64_t at(uint64_t i) const {
+    return static_cast<int64_t>(static_cast<uint64_t>(first) + i * static_cast<uint64_t>(step));
+  }
+};
+
 inline constexpr size_t kUuidBytes = 16;
 inline constexpr uint32_t kMaxValueDepth = 1000;
 
@@ -110,6 +120,9 @@ class Value {  // many methods: a constructor and an accessor for each type
   static Value string(std::string_view s);
   static Value bytes(std::string_view b);
   static Value list(List l);
+  // A list whose items are not built until items() or as_list() asks for them, or it is put into a list or map. That
+  // may throw (base/work_meter.h), so call items() before the value leaves its statement.
+  static Value range(const IntegerRange& r);
   static Value map(Map m);
   static Value node(NodeId id) { return Value(ValueType::kNode, id); }
   static Value relationship(RelationshipId id) { return Value(ValueType::kRelationship, id); }
@@ -135,7 +148,7 @@ class Value {  // many methods: a constructor and an accessor for each type
   double as_number() const;  // integer or float
   std::string_view as_string() const;
   std::string_view as_bytes() const;
-  const List& as_list() const;
+  const List& as_list() const;  // the first call copies the items of a slice: prefer items()
   const Map& as_map() const;
   NodeId as_node() const;
   RelationshipId as_relationship() const;
@@ -150,6 +163,16 @@ class Value {  // many methods: a constructor and an accessor for each type
   Vector as_vector() const;
   std::string_view as_uuid() const;
 
+  // Of a list. All but items() take constant time, also for a range.
+  std::span<const Value> items() const;
+  size_t list_size() const;
+  Value list_item(size_t i) const;
+  Value slice(size_t begin, size_t end) const;  // begin <= end <= list_size(); a long one shares the list's items
+  const IntegerRange* as_range() const;         // null: the list was not made as a range
+
+  // The same for all copies of a value that is on the heap; null for other values.
+  const void* address() const { return on_heap() ? reinterpret_cast<const void*>(bits_) : nullptr; }
+
   const Value* find(std::string_view key) const;  // map entry or null
 
   // Changes the value in place if it has no other owner; otherwise returns false and does nothing. The argument must
@@ -162,11 +185,14 @@ class Value {  // many methods: a constructor and an accessor for each type
   // Nesting of lists and maps: 0 for anything else, 1 for [1], 2 for [[1]]. Functions here recurse this deep, so code
   // that builds values from outside input (a query, a client) must refuse more than kMaxValueDepth. O(1).
   uint32_t depth() const;
-  // Approximate memory beyond the value's own 16 bytes; shared parts count fully. Looks one level into lists and maps.
+  // Approximate memory beyond the value's own 16 bytes; shared parts, and the items of a range, count fully. Looks one
+  // level into lists and maps.
   size_t heap_bytes() const;
 
  private:
+  friend uint64_t hash_equivalent(const Value& v);
   struct Heap;
+  struct ListView;
   template <class T>
   struct HeapOf;
   Value(ValueType t, uint64_t bits) : type_(t), bits_(bits) {}
@@ -183,6 +209,9 @@ class Value {  // many methods: a constructor and an accessor for each type
   static Value text(ValueType t, std::string_view s);
   std::string_view text() const;
   void release();
+  Heap* header() const { return reinterpret_cast<Heap*>(bits_); }
+  ListView* list_view() const;  // null: the list holds its own items
+  bool take_over_items();
   template <class T>
   static Value make(ValueType t, T v, uint32_t depth = 0);
   template <class T>
@@ -197,7 +226,7 @@ bool identical(const Value& a, const Value& b);
 
 // Cypher's equivalence (DISTINCT, grouping, set membership in keys): null equals null, NaN equals NaN, 1 equals 1.0.
 bool equivalent(const Value& a, const Value& b);
-uint64_t hash_equivalent(const Value& v);
+uint64_t hash_equivalent(const Value& v);  // computed once for a value on the heap
 
 // Cypher's global sort order over all types (orderability); null last, ascending. -1, 0, 1.
 int compare_order(const Value& a, const Value& b);

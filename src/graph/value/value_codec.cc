@@ -54,8 +54,8 @@ void put_content(const Value& v, ByteWriter& w) {
     case ValueType::kString: return w.bytes(v.as_string());
     case ValueType::kBytes: return w.bytes(v.as_bytes());
     case ValueType::kList:
-      w.varint(v.as_list().size());
-      for (const Value& item : v.as_list()) put(item, w);
+      w.varint(v.items().size());
+      for (const Value& item : v.items()) put(item, w);
       return;
     case ValueType::kMap: return put_map(v.as_map(), w);
     case ValueType::kNode: return w.varint(v.as_node());
@@ -228,10 +228,10 @@ bool is_storable(const Value& v) {
     case ValueType::kRelationship:
     case ValueType::kPath: return false;
     case ValueType::kList:
-      for (const Value& item : v.as_list()) {
+      for (const Value& item : v.items()) {
         bool scalar = item.type() != ValueType::kList && item.type() != ValueType::kBytes &&
                       item.type() != ValueType::kVector && is_storable(item);
-        if (!scalar || item.type() != v.as_list().front().type()) return false;
+        if (!scalar || item.type() != v.items().front().type()) return false;
       }
       return true;
     default: return true;

@@ -7,12 +7,18 @@
 #include "base/checksum.h"
 #include "base/work_meter.h"
 #include "graph/value/value.h"
+#include "graph/value/value_heap.h"
 #include "graph/value/value_order.h"
 #include "graph/value/vector.h"
 
 namespace graft::graph {
 
 namespace {
+
+using Items = std::span<const Value>;
+
+// Whether one is a copy of the other. That makes them equivalent but not equal: they may hold null or NaN.
+bool are_copies(const Value& a, const Value& b) { return a.address() != nullptr && a.address() == b.address(); }
 
 template <class T>
 int three_way(const T& a, const T& b) {
@@ -78,7 +84,7 @@ int order_points(const Point& a, const Point& b) {
   return order_floats(a.z, b.z);
 }
 
-int order_lists(const List& a, const List& b) {
+int order_lists(Items a, Items b) {
   size_t n = std::min(a.size(), b.size());
   WorkMeter::steps(n);
   for (size_t i = 0; i < n; ++i) {
@@ -134,7 +140,7 @@ int order_same_rank(const Value& a, const Value& b) {
     case ValueType::kFloat: return order_numbers(a, b);
     case ValueType::kString: return three_way(a.as_string(), b.as_string());
     case ValueType::kBytes: return three_way(a.as_bytes(), b.as_bytes());
-    case ValueType::kList: return order_lists(a.as_list(), b.as_list());
+    case ValueType::kList: return order_lists(a.items(), b.items());
     case ValueType::kMap: return order_maps(a.as_map(), b.as_map());
     case ValueType::kNode: return three_way(a.as_node(), b.as_node());
     case ValueType::kRelationship: return three_way(a.as_relationship(), b.as_relationship());
@@ -157,7 +163,7 @@ int order_same_rank(const Value& a, const Value& b) {
 }
 
 // `=` of lists and maps: false wins over unknown.
-int equal_lists(const List& a, const List& b) {
+int equal_lists(Items a, Items b) {
   if (a.size() != b.size()) return 0;
   WorkMeter::steps(a.size());
   int result = 1;
@@ -188,7 +194,7 @@ bool equal_points(const Point& a, const Point& b) {
   return a.srid == b.srid && a.x == b.x && a.y == b.y && (is_flat(a.srid) || a.z == b.z);
 }
 
-bool same_lists(const List& a, const List& b, bool (*same)(const Value&, const Value&)) {
+bool same_lists(Items a, Items b, bool (*same)(const Value&, const Value&)) {
   if (a.size() != b.size()) return false;
   WorkMeter::steps(a.size());
   for (size_t i = 0; i < a.size(); ++i) {
@@ -223,7 +229,7 @@ Comparison compare_maps(const Map& a, const Map& b) {
   return Comparison::kEqual;
 }
 
-Comparison compare_lists(const List& a, const List& b) {
+Comparison compare_lists(Items a, Items b) {
   size_t n = std::min(a.size(), b.size());
   WorkMeter::steps(n);
   for (size_t i = 0; i < n; ++i) {
@@ -299,9 +305,10 @@ bool is_flat(uint32_t srid) { return srid == 7203 || srid == 4326; }
 
 bool identical(const Value& a, const Value& b) {
   if (a.type() != b.type()) return false;
+  if (are_copies(a, b)) return true;
   switch (a.type()) {
     case ValueType::kFloat: return same_bits(a.as_float(), b.as_float()) || (is_nan(a) && is_nan(b));
-    case ValueType::kList: return same_lists(a.as_list(), b.as_list(), identical);
+    case ValueType::kList: return same_lists(a.items(), b.items(), identical);
     case ValueType::kMap: return same_maps(a.as_map(), b.as_map(), identical);
     case ValueType::kDuration: return a.as_duration() == b.as_duration();
     case ValueType::kVector:
@@ -317,14 +324,17 @@ bool identical(const Value& a, const Value& b) {
 bool equivalent(const Value& a, const Value& b) {
   if (a.is_number() && b.is_number()) return order_numbers(a, b) == 0;
   if (a.type() != b.type()) return false;
+  if (are_copies(a, b)) return true;
   switch (a.type()) {
-    case ValueType::kList: return same_lists(a.as_list(), b.as_list(), equivalent);
+    case ValueType::kList: return same_lists(a.items(), b.items(), equivalent);
     case ValueType::kMap: return same_maps(a.as_map(), b.as_map(), equivalent);
     default: return order_same_rank(a, b) == 0;
   }
 }
 
-uint64_t hash_equivalent(const Value& v) {
+namespace {
+
+uint64_t compute_hash(const Value& v) {
   switch (v.type()) {
     case ValueType::kNull: return 0x6e;
     case ValueType::kBoolean: return v.as_boolean() ? 0x747275 : 0x66616c;
@@ -335,9 +345,9 @@ uint64_t hash_equivalent(const Value& v) {
     case ValueType::kUuid: return checksum64(v.as_uuid(), 2);
     case ValueType::kVector: return hash_equivalent(vector_as_list(v));
     case ValueType::kList: {
-      WorkMeter::steps(v.as_list().size());
+      WorkMeter::steps(v.items().size());
       uint64_t h = 7;
-      for (const Value& item : v.as_list()) h = mix(h, hash_equivalent(item));
+      for (const Value& item : v.items()) h = mix(h, hash_equivalent(item));
       return h;
     }
     case ValueType::kMap: return hash_map(v.as_map());
@@ -369,7 +379,19 @@ uint64_t hash_equivalent(const Value& v) {
   return 0;
 }
 
+}  // namespace
+
+uint64_t hash_equivalent(const Value& v) {
+  if (!v.on_heap()) return compute_hash(v);
+  uint64_t hash = v.header()->hash.load(std::memory_order_relaxed);
+  if (hash != Value::Heap::kNoHash) return hash;
+  hash = compute_hash(v);
+  v.header()->hash.store(hash, std::memory_order_relaxed);
+  return hash;
+}
+
 int compare_order(const Value& a, const Value& b) {
+  if (are_copies(a, b)) return 0;
   int left = order_rank(a.type()), right = order_rank(b.type());
   return left != right ? three_way(left, right) : order_same_rank(a, b);
 }
@@ -382,9 +404,10 @@ int compare_equal(const Value& a, const Value& b) {
   }
   if (a.type() != b.type()) return 0;
   switch (a.type()) {
-    case ValueType::kList: return equal_lists(a.as_list(), b.as_list());
+    case ValueType::kList: return equal_lists(a.items(), b.items());
     case ValueType::kMap: return equal_maps(a.as_map(), b.as_map());
     case ValueType::kPoint: return equal_points(a.as_point(), b.as_point()) ? 1 : 0;
+    case ValueType::kString: return are_copies(a, b) || a.as_string() == b.as_string() ? 1 : 0;
     default: return order_same_rank(a, b) == 0 ? 1 : 0;
   }
 }
@@ -397,7 +420,7 @@ Comparison compare(const Value& a, const Value& b) {
   }
   if (a.type() != b.type()) return Comparison::kNull;
   switch (a.type()) {
-    case ValueType::kList: return compare_lists(a.as_list(), b.as_list());
+    case ValueType::kList: return compare_lists(a.items(), b.items());
     case ValueType::kMap: return compare_maps(a.as_map(), b.as_map());
     case ValueType::kNode:
     case ValueType::kRelationship:

@@ -184,7 +184,7 @@ void put_point_text(const Point& p, std::string* out) {
 // Longer lists and maps are truncated: with shared parts the text could be practically endless.
 constexpr size_t kLongestText = size_t{1} << 20;
 
-void put_list(const List& list, std::string* out) {
+void put_list(std::span<const Value> list, std::string* out) {
   out->push_back('[');
   for (size_t i = 0; i < list.size(); ++i) {
     if (i != 0) out->append(", ");
@@ -240,7 +240,7 @@ void put(const Value& v, std::string* out) {
     case ValueType::kFloat: return put_float(v.as_float(), out);
     case ValueType::kString: return put_quoted(v.as_string(), out);
     case ValueType::kBytes: return put_bytes(v.as_bytes(), out);
-    case ValueType::kList: return put_list(v.as_list(), out);
+    case ValueType::kList: return put_list(v.items(), out);
     case ValueType::kMap: return put_map(v.as_map(), out);
     case ValueType::kNode: out->append("(").append(std::to_string(v.as_node())).append(")"); return;
     case ValueType::kRelationship: out->append("[").append(std::to_string(v.as_relationship())).append("]"); return;

@@ -41,6 +41,15 @@ struct WriteCounters {  // the statistics in SUCCESS
   bool contains_system_updates() const { return system_updates != 0; }
 };
 
+// What a transaction did to a node or relationship. Creating and deleting it also changes its properties.
+struct EntityChange {
+  enum class Kind : uint8_t { kCreated, kDeleted, kProperty, kLabels };
+  Kind kind;
+  EntityKind entity;
+  uint64_t id;
+  PropertyKeyId key = kNoToken;  // kProperty
+};
+
 // The encoded, versioned bytes that Raft replicates; the log adds the checksum.
 using ChangeSetBytes = std::string;
 
@@ -131,6 +140,11 @@ class GraphTransaction {  // many methods: one for each kind of change
   // Valid until take_change_set or until a rollback to an older one.
   Savepoint savepoint();
   void rollback_to(Savepoint savepoint);
+
+  // For those who derive something from the graph and keep it up to date. A position is valid like a savepoint.
+  size_t change_position() const;
+  // Appends the changes since the position, oldest first. False: anything may have changed.
+  bool changes_since(size_t position, std::vector<EntityChange>* out) const;
 
   const WriteCounters& counters() const;  // since construction or take_change_set
   bool has_changes() const;

@@ -17,6 +17,27 @@ void GraphTransaction::State::back_to(const Mark& mark) {
   counters = mark.counters;
 }
 
+size_t GraphTransaction::change_position() const { return state_->undo.size(); }
+
+bool GraphTransaction::changes_since(size_t position, std::vector<EntityChange>* out) const {
+  using Kind = UndoRecord::Kind;
+  using enum EntityChange::Kind;
+  if (position > state_->undo.size()) return false;
+  for (const UndoRecord& r : std::span(state_->undo).subspan(position)) {
+    switch (r.kind) {
+      case Kind::kCreatedNode: out->push_back({kCreated, EntityKind::kNode, r.id}); break;
+      case Kind::kDeletedNode: out->push_back({kDeleted, EntityKind::kNode, r.id}); break;
+      case Kind::kCreatedRelationship: out->push_back({kCreated, EntityKind::kRelationship, r.id}); break;
+      case Kind::kDeletedRelationship: out->push_back({kDeleted, EntityKind::kRelationship, r.id}); break;
+      case Kind::kProperty: out->push_back({kProperty, r.entity, r.id, r.token}); break;
+      case Kind::kLabels: out->push_back({kLabels, EntityKind::kNode, r.id}); break;
+      case Kind::kDropAll: return false;
+      default: break;
+    }
+  }
+  return true;
+}
+
 void GraphTransaction::State::undo_one(const UndoRecord& r) {
   using Kind = UndoRecord::Kind;
   switch (r.kind) {

@@ -46,9 +46,9 @@ class Encoder {
       case ValueType::kString: return text(v.as_string());
       case ValueType::kBytes: return out_.bytes(v.as_bytes());
       case ValueType::kList:
-        WorkMeter::steps(v.as_list().size());
-        out_.list_header(v.as_list().size());
-        for (const Value& item : v.as_list()) write(item);
+        WorkMeter::steps(v.items().size());
+        out_.list_header(v.items().size());
+        for (const Value& item : v.items()) write(item);
         return;
       case ValueType::kMap:
         WorkMeter::steps(v.as_map().size());

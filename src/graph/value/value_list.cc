@@ -1,0 +1,117 @@
+// The three forms of a list: its own items, a slice that shares those of another list, and a range of integers.
+
+#include <algorithm>
+#include <memory>
+
+#include "base/check.h"
+#include "base/work_meter.h"
+#include "graph/value/value.h"
+#include "graph/value/value_heap.h"
+
+namespace graft::graph {
+
+namespace {
+
+// A shorter slice is copied: that costs little, and does not keep a long list alive.
+constexpr size_t kMinSharedItems = 64;
+
+List items_of_range(const IntegerRange& range) {
+  const size_t reserved = std::min<size_t>(range.count, size_t{1} << 40);  // more than any memory, without overflow
+  WorkMeter::room_for(reserved * sizeof(Value));
+  List items;
+  items.reserve(reserved);
+  for (uint64_t i = 0; i < range.count; ++i) {
+    WorkMeter::steps(1);
+    items.push_back(Value::integer(range.at(i)));
+  }
+  return items;
+}
+
+}  // namespace
+
+const List& Value::ListView::as_list() {
+  const List* known = built.load(std::memory_order_acquire);
+  if (known != nullptr) return *known;
+  auto items = std::make_unique<List>();
+  if (is_range()) {
+    *items = items_of_range(range);
+  } else {
+    const std::span<const Value> part = whole.items().subspan(offset, size);
+    items->assign(part.begin(), part.end());
+  }
+  // Another thread may have been faster.
+  return built.compare_exchange_strong(known, items.get(), std::memory_order_acq_rel) ? *items.release() : *known;
+}
+
+Value Value::range(const IntegerRange& r) {
+  auto* view = new ListView();
+  view->set_depth(1);
+  view->size = r.count;
+  view->range = r;
+  return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
+}
+
+Value::ListView* Value::list_view() const {
+  GRAFT_CHECK(type_ == ValueType::kList);
+  return header()->is_list_view ? static_cast<ListView*>(header()) : nullptr;
+}
+
+const List& Value::as_list() const {
+  ListView* view = list_view();
+  return view != nullptr ? view->as_list() : static_cast<HeapOf<List>*>(header())->content;
+}
+
+std::span<const Value> Value::items() const {
+  const ListView* view = list_view();
+  if (view == nullptr || view->is_range()) return as_list();
+  return std::span(view->whole.as_list()).subspan(view->offset, view->size);
+}
+
+size_t Value::list_size() const {
+  const ListView* view = list_view();
+  return view != nullptr ? view->size : as_list().size();
+}
+
+const IntegerRange* Value::as_range() const {
+  const ListView* view = list_view();
+  return view != nullptr && view->is_range() ? &view->range : nullptr;
+}
+
+Value Value::list_item(size_t i) const {
+  const IntegerRange* integers = as_range();
+  return integers != nullptr ? integer(integers->at(i)) : items()[i];
+}
+
+Value Value::slice(size_t begin, size_t end) const {
+  GRAFT_CHECK(begin <= end && end <= list_size());
+  if (end - begin == list_size()) return *this;
+  if (const IntegerRange* integers = as_range()) return range({integers->at(begin), integers->step, end - begin});
+  const std::span<const Value> part = items().subspan(begin, end - begin);
+  if (part.size() < kMinSharedItems) return list(List(part.begin(), part.end()));
+  const ListView* outer = list_view();
+  auto* view = new ListView();
+  view->set_depth(depth());
+  view->whole = outer != nullptr ? outer->whole : *this;
+  view->offset = begin + (outer != nullptr ? outer->offset : 0);
+  view->size = part.size();
+  return {ValueType::kList, reinterpret_cast<uintptr_t>(static_cast<Heap*>(view))};
+}
+
+// Prepares appending in place. False: another value may see the items. A slice drops the items behind it, and those
+// before it once they are the majority, so that a queue (`tail(acc) + x`) takes constant time per step on average.
+bool Value::take_over_items() {
+  ListView* view = list_view();
+  if (!alone()) return false;
+  if (view == nullptr) return true;
+  if (view->is_range() || !view->whole.alone()) return false;
+  delete view->built.exchange(nullptr, std::memory_order_acq_rel);
+  List& all = static_cast<HeapOf<List>*>(view->whole.header())->content;
+  all.resize(view->offset + view->size);
+  if (view->offset > view->size) {
+    all.erase(all.begin(), all.begin() + static_cast<ptrdiff_t>(view->offset));
+    view->offset = 0;
+  }
+  return true;
+}
+
+}  // namespace graft::graph
