@@ -158,7 +158,11 @@ class Runner {
  private:
   void run_query(Statement s) {
     check_plan(&s);
-    Result<QueryAnswer> answer = session_->run(s.text, parameters_);
+    const std::optional<int64_t> most_hits = take_hit_limit(&s);
+    Result<QueryAnswer> answer = session_->run((most_hits ? "PROFILE " : "") + s.text, parameters_);
+    if (most_hits && answer.ok()) {
+      EXPECT_LE(hits_of(answer->profile.value()), *most_hits) << s.text;
+    }
     check_error(s, answer.ok() ? nullptr : &answer.error());
     if (!answer.ok() || s.expected.empty() || s.expected[0].starts_with("error ")) return;
     std::string columns;
@@ -172,6 +176,21 @@ class Runner {
       std::sort(expected.begin(), expected.end());
     }
     EXPECT_EQ(rows, expected) << s.text;
+  }
+
+  static std::optional<int64_t> take_hit_limit(Statement* s) {
+    constexpr std::string_view kHead = "hits at most ";
+    if (s->expected.empty() || !s->expected[0].starts_with(kHead)) return std::nullopt;
+    const int64_t most = std::stoll(s->expected[0].substr(kHead.size()));
+    s->expected.erase(s->expected.begin());
+    return most;
+  }
+
+  static int64_t hits_of(const PlanDescription& plan) {
+    int64_t hits = 0;
+    for (const auto& [name, value] : plan.arguments) hits += name == "DbHits" ? value.as_integer() : 0;
+    for (const PlanDescription& child : plan.children) hits += hits_of(child);
+    return hits;
   }
 
   // Removes and returns the lines about the plan and the notifications of the statement.

@@ -29,6 +29,7 @@ struct QueryAnswer {
   std::vector<std::string> columns;
   std::vector<std::vector<graph::Value>> rows;
   graph::WriteCounters counters;
+  std::optional<PlanDescription> profile;  // of a statement with PROFILE
 };
 
 class InProcessDatabase {
@@ -267,6 +268,7 @@ class InProcessDatabase {
     answer.columns = query->columns();
     std::unique_ptr<Execution> execution = engine_->start(query, seen, writer, options);
     GRAFT_TRY(drain(*execution, &answer));
+    if (query->mode() == QueryMode::kProfile) answer.profile = execution->profile();
     if (!in_batches) answer.counters = work.counters();
     return answer;
   }

@@ -43,9 +43,11 @@ class RandomQueries {
   std::string query() {
     nodes_.clear();
     relationships_.clear();
-    std::string text = below(6) == 0 ? "UNWIND [0, 1, 2] AS u " : "";
-    const bool unwound = !text.empty();
+    std::string text = below(4) == 0 ? "UNWIND [0, 1, 2] AS u " : "";
+    const bool unwound = unwound_ = !text.empty();
+    if (below(8) == 0) return text + extremes();
     text += "MATCH " + patterns() + where(unwound);
+    for (int n = nodes_.empty() ? 0 : below(6) - 3; n > 0; --n) text += filtering_with();
     if (below(6) == 0) {  // connected by a value at most
       text += " MATCH (v" + either_label() + " {x: " + std::to_string(below(4)) + "})" +
               (below(2) == 0 ? "" : hop() + "(w)");
@@ -54,11 +56,12 @@ class RandomQueries {
     }
     if (below(5) == 0) {
       const std::string kept = node();
+      unwound_ = false;
       text += " WITH " + kept + (below(2) == 0 ? "" : ", count(*) AS k") + " MATCH (" + kept + ")" + hop() + "(z)";
       nodes_ = {kept, "z"};
       relationships_.clear();
     } else if (below(6) == 0) {
-      text += " OPTIONAL MATCH (" + node() + ")" + hop() + "(z)";
+      text += " OPTIONAL MATCH (" + node() + ")" + hop() + "(z" + (below(2) == 0 ? "" : either_label() + key()) + ")";
       nodes_.push_back("z");
     }
     return text + " RETURN " + result();
@@ -81,7 +84,44 @@ class RandomQueries {
     return out;
   }
 
-  std::string either_label() { return pick({"", ":A", ":B", ":A|B", ":B|C"}); }
+  std::string either_label() {
+    if (below(4) == 0) return pick({":$('A')", ":$(['A', 'B'])", ":$any(['B'])", ":$any(['A', 'C'])", ":A:$('C')"});
+    return pick({"", ":A", ":B", ":A|B", ":B|C"});
+  }
+  std::string number() {
+    return unwound_ && below(2) == 0 ? pick({"u", "u + 1", "u * 1.0"}) : std::to_string(below(4));
+  }
+  std::string key() { return " {x: " + number() + (below(4) == 0 ? ", y: 1}" : "}"); }
+
+  // Passes all variables on; the nodes perhaps under new names.
+  std::string filtering_with() {
+    const bool renamed = below(2) == 0;
+    std::string text = pick({" WITH ", " WITH ", " WITH DISTINCT ", " WITH count(*) AS rows, "});
+    text += node() + ".x AS px" + (unwound_ ? ", u" : "");
+    for (const std::string& name : relationships_) text += ", " + name;
+    for (std::string& name : nodes_) {
+      text += ", " + name + (renamed ? " AS " + name + "2" : "");
+      if (renamed) name += "2";
+    }
+    if (below(4) > 0) return text + where(unwound_);
+    return text + pick({" WHERE px = " + number(), " WHERE px <> 0 WITH * WHERE 6 / px > 2"});
+  }
+
+  // min() and max() of properties with an index. B's y is of mixed types.
+  std::string extremes() {
+    const int kind = below(5);
+    const std::string value = kind == 3 ? "a.y" : kind == 4 ? "r.w" : "a.x";
+    const std::string pattern = kind == 0   ? "(a:A)" + hop() + "()"
+                                : kind == 3 ? "(a:B {x: " + number() + "})"
+                                : kind == 4 ? "(a)-[r:R]-()"
+                                            : "(a:A)";
+    std::string text = (below(4) == 0 ? "OPTIONAL MATCH " : "MATCH ") + pattern;
+    text +=
+        pick({"", "", " WHERE " + value + " < " + number(), " WHERE " + value + " IN [0, 2, 't']", " WHERE a.id > 2"});
+    text += pick({" RETURN ", " RETURN ", unwound_ ? " RETURN u, " : " RETURN a.s AS s, "});
+    const std::string least = "min(" + value + ") AS least", greatest = "max(" + value + ") AS greatest";
+    return text + pick({least, greatest, least + ", " + greatest, greatest + ", count(*) AS n"});
+  }
 
   std::string hop() {
     std::string inside;
@@ -90,8 +130,8 @@ class RandomQueries {
       inside = relationships_.back();
     }
     const int kind = below(6);
-    if (kind > 0) inside += ":" + pick({"R", "S", "T", "R|S", "R", "R"});
-    if (inside.starts_with("r") && below(4) == 0) inside += " {w: " + std::to_string(below(4)) + "}";
+    if (kind > 0) inside += ":" + pick({"R", "S", "T", "R|S", "R", "R", "$('R')"});
+    if (inside.starts_with("r") && below(4) == 0) inside += " {w: " + number() + "}";
     if (!inside.empty() && inside[0] == ':' && below(8) == 0) inside += pick({"*1..2", "*0..1", "*2", "*..3"});
     const std::string box = inside.empty() ? "" : "[" + inside + "]";
     switch (below(3)) {
@@ -106,7 +146,7 @@ class RandomQueries {
     if (!nodes_.empty() && below(3) == 0) return "(" + node() + ")";
     nodes_.push_back(std::string(1, static_cast<char>('a' + nodes_.size())));
     std::string text = "(" + nodes_.back() + (below(6) == 0 ? either_label() : labels(1));
-    if (below(8) == 0) text += " {x: " + std::to_string(below(4)) + "}";
+    if (below(6) == 0) text += key();
     return text + ")";
   }
 
@@ -193,6 +233,7 @@ class RandomQueries {
 
   std::mt19937 random_;
   std::vector<std::string> nodes_, relationships_;
+  bool unwound_ = false;  // `u` is in scope
 };
 
 // A text for each row; sorted unless the query orders them.

@@ -78,14 +78,17 @@ HEAVY_STATEMENTS = {
         "RETURN sum(CASE WHEN t =~ ('.*' + toString(x) + '(a|b)*c') THEN 1 ELSE 0 END)"
     ),
     "list functions": (
-        "UNWIND range(1, 100000) AS x WITH range(1, 200000 + x % 2) AS l RETURN max(size(reverse(tail(l))))"
+        "UNWIND range(1, 100000) AS x WITH range(1, 200000) + x AS l RETURN max(size(reverse(tail(l))))"
     ),
-    "long list functions": "WITH range(1, 8000000) AS l UNWIND range(1, 1000) AS x RETURN sum(size(reverse(tail(l))))",
+    "long list functions": (
+        "WITH [i IN range(1, 8000000) | i] AS l UNWIND range(1, 1000) AS x RETURN sum(size(reverse(tail(l))))"
+    ),
     "equality of long lists": (
         "WITH range(1, 8000000) AS l UNWIND range(1, 10000) AS x WITH l, x WHERE l + [x] = l + [0] RETURN count(*)"
     ),
     "IN a long list": (
-        "WITH range(1, 8000000) AS l UNWIND range(1, 10000) AS x RETURN sum(CASE WHEN -x IN l THEN 1 ELSE 0 END)"
+        "WITH [i IN range(1, 8000000) | i] AS l UNWIND range(1, 10000) AS x "
+        "RETURN sum(CASE WHEN -x IN l THEN 1 ELSE 0 END)"
     ),
     "text": (
         "UNWIND range(1, 1000000) AS x "

@@ -4,6 +4,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
+#include "cypher/executor/keyed_neighbours.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/walked.h"
 #include "cypher/search/neighbours.h"
@@ -22,6 +23,7 @@ class Expand final : public Operator {
         keep_(slots_kept(expand_, {expand_.relationship, expand_.to})),
         types_(expand_.types),
         neighbours_(context(), expand_.direction),
+        keyed_(KeyedNeighbours::make(context(), &executor, expand_)),
         predicate_(&executor, context(), expand_.predicates) {}
 
  private:
@@ -87,7 +89,8 @@ class Expand final : public Operator {
     if (position_ % graph::GraphView::kPrefetchNodes == 0) prefetch();
     graph::NodeId from = in_->column(expand_.from).node(row);
     nothing_ = from == graph::kNoId || !has_types_;
-    if (!nothing_) neighbours_.open(from, types_);
+    by_key_ = !nothing_ && keyed_ != nullptr && keyed_->open(frame(*in_, row), from, types_.ids());
+    if (!nothing_ && !by_key_) neighbours_.open(from, types_);
     hit();
   }
 
@@ -106,8 +109,10 @@ class Expand final : public Operator {
   bool take(uint32_t row) {
     if (nothing_) return false;
     auto before = static_cast<uint32_t>(nodes_->size());
-    uint32_t given = neighbours_.next(capacity_ - static_cast<uint32_t>(sources_.size()), nodes_,
-                                      needs_relationships_ ? relationships_ : nullptr);
+    const uint32_t most = capacity_ - static_cast<uint32_t>(sources_.size());
+    std::vector<uint64_t>* relationships = needs_relationships_ ? relationships_ : nullptr;
+    uint32_t given =
+        by_key_ ? keyed_->next(most, nodes_, relationships) : neighbours_.next(most, nodes_, relationships);
     if (given == 0) return false;
     hit(given);
     if (!expand_.unique_with.empty()) drop_walked(row, before);
@@ -149,12 +154,13 @@ class Expand final : public Operator {
   std::vector<Slot> keep_;
   TypeList types_;
   Neighbours neighbours_;
+  std::unique_ptr<KeyedNeighbours> keyed_;  // null: there is no key
   Predicate predicate_;
 
   Batch* in_ = nullptr;
   uint32_t position_ = 0;
   bool open_ = false, nothing_ = false, carried_match_ = false, has_types_ = false, in_done_ = false;
-  bool needs_relationships_ = false;
+  bool needs_relationships_ = false, by_key_ = false;
   uint32_t capacity_ = 64;
   std::vector<uint64_t>* nodes_ = nullptr;
   std::vector<uint64_t>* relationships_ = nullptr;

@@ -4,6 +4,7 @@
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/expand_output.h"
+#include "cypher/executor/keyed_neighbours.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/walked.h"
 #include "cypher/search/neighbours.h"
@@ -21,6 +22,7 @@ class ExpandInto final : public Operator {
         out_(make_batch()),
         keep_(slots_kept(expand_, {expand_.relationship})),
         types_(expand_.types),
+        keyed_(KeyedNeighbours::make(context(), &executor, expand_)),
         predicate_(&executor, context(), expand_.predicates) {}
 
  private:
@@ -73,7 +75,11 @@ class ExpandInto final : public Operator {
     graph::NodeId from = in_->column(expand_.from).node(row), to = in_->column(expand_.to).node(row);
     if (from == graph::kNoId || to == graph::kNoId || !has_types_) return;
     hit();
-    context().view().relationships_between(from, to, expand_.direction, types_.ids(), &pending_);
+    if (keyed_ != nullptr) {
+      keyed_->between(frame(*in_, row), from, to, types_.ids(), &pending_);
+    } else {
+      context().view().relationships_between(from, to, expand_.direction, types_.ids(), &pending_);
+    }
     if (from == to && expand_.direction == graph::Direction::kBoth) {
       std::sort(pending_.begin(), pending_.end());
       pending_.erase(std::unique(pending_.begin(), pending_.end()), pending_.end());
@@ -101,6 +107,7 @@ class ExpandInto final : public Operator {
   Batch out_;
   std::vector<Slot> keep_;
   TypeList types_;
+  std::unique_ptr<KeyedNeighbours> keyed_;  // null: there is no key
   Predicate predicate_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;

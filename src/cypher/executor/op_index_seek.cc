@@ -117,14 +117,25 @@ class IndexSeek final : public Operator {
     return &out_;
   }
 
-  bool open_next_cursor() {
+  // The entries whose leading keys have these values.
+  void open_all_with(const List& prefix) {
     const graph::GraphView& view = context().view();
+    if (prefix.empty()) {
+      cursor_ = view.index_range(seek_.index, nullptr, nullptr, seek_.descending);
+    } else if (seek_.descending && prefix.size() < seek_.properties.size()) {
+      const IndexBound lower{prefix, true}, upper{prefix, true};
+      cursor_ = view.index_range(seek_.index, &lower, &upper, true);
+    } else {
+      cursor_ = view.index_seek(seek_.index, prefix);
+    }
+  }
+
+  bool open_next_cursor() {
     while (combination_ < combinations_.size()) {
       const List& prefix = combinations_[combination_++];
       check_key_ = -1;
       if (prefix.size() == seek_.keys.size()) {
-        cursor_ = prefix.empty() ? view.index_range(seek_.index, nullptr, nullptr, seek_.descending)
-                                 : view.index_seek(seek_.index, prefix);
+        open_all_with(prefix);
         return true;
       }
       if (open_range(prefix)) return true;
@@ -140,8 +151,7 @@ class IndexSeek final : public Operator {
     lower_value_ = lowers_[key] == nullptr ? Value() : lowers_[key]->eval(argument_frame());
     upper_value_ = uppers_[key] == nullptr ? Value() : uppers_[key]->eval(argument_frame());
     if (seek.kind == SeekKind::kExists) {
-      cursor_ = prefix.empty() ? view.index_range(seek_.index, nullptr, nullptr, seek_.descending)
-                               : view.index_seek(seek_.index, prefix);
+      open_all_with(prefix);
       return true;
     }
     if (seek.kind == SeekKind::kContains || seek.kind == SeekKind::kEndsWith) return open_strings(key);

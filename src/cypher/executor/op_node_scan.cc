@@ -2,6 +2,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
@@ -16,7 +17,8 @@ class NodeScan final : public Operator {
       : Operator(executor, plan),
         scan_(static_cast<const PlanNodeScan&>(plan)),
         out_(make_batch()),
-        keep_(slots_but({scan_.node})) {
+        keep_(slots_but({scan_.node})),
+        finder_(EntityFinder::make(context(), &executor, plan.lookup, graph::EntityKind::kNode)) {
     for (const Token& label : scan_.labels) labels_.emplace_back(LateToken::kLabel, label.name, label.id);
   }
 
@@ -48,7 +50,19 @@ class NodeScan final : public Operator {
     return nullptr;
   }
 
+  // False: the scan has to read its own label.
+  bool open_by_key() {
+    if (const std::vector<uint64_t>* found = finder_->find(argument_frame(), EntityFinder::kWholeScan)) {
+      cursor_ = std::make_unique<CandidateCursor>(*found);
+    } else if (labels_.empty()) {
+      cursor_ = open_cursor(finder_->rarest_name());
+    }
+    if (cursor_ != nullptr) position_ = 1;
+    return cursor_ != nullptr;
+  }
+
   bool open_next_cursor() {
+    if (finder_ != nullptr && position_ == 0 && open_by_key()) return true;
     if (labels_.empty()) {
       if (position_++ > 0) return false;
       cursor_ = open_cursor(graph::kNoToken);
@@ -77,6 +91,7 @@ class NodeScan final : public Operator {
   const PlanNodeScan& scan_;
   Batch out_;
   std::vector<Slot> keep_;
+  std::unique_ptr<EntityFinder> finder_;  // null: there is no key; else at most one label
   std::vector<LateToken> labels_;
   size_t position_ = 0;
   std::unique_ptr<graph::NodeCursor> cursor_;

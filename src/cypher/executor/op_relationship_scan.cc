@@ -1,3 +1,4 @@
+#include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
@@ -7,6 +8,24 @@ namespace graft::cypher {
 
 namespace {
 
+// Candidates with their ends.
+class CandidateRelationships final : public graph::RelationshipCursor {
+ public:
+  CandidateRelationships(const graph::GraphView& view, std::span<const uint64_t> ids) : view_(view), rest_(ids) {}
+  size_t next(std::span<Item> out) override {
+    size_t n = 0;
+    for (; n < out.size() && !rest_.empty(); rest_ = rest_.subspan(1)) {
+      const graph::RelationshipRecord record = view_.relationship(rest_[0]);
+      if (record.type != graph::kNoToken) out[n++] = {rest_[0], record.start, record.end};
+    }
+    return n;
+  }
+
+ private:
+  const graph::GraphView& view_;
+  std::span<const uint64_t> rest_;
+};
+
 class RelationshipScan final : public Operator {
  public:
   RelationshipScan(Executor& executor, const PlanNode& plan)
@@ -14,7 +33,8 @@ class RelationshipScan final : public Operator {
         scan_(static_cast<const PlanRelationshipScan&>(plan)),
         out_(make_batch()),
         keep_(slots_but({scan_.relationship, scan_.from, scan_.to})),
-        rows_(scan_.relationship, scan_.from, scan_.to, scan_.directed) {
+        rows_(scan_.relationship, scan_.from, scan_.to, scan_.directed),
+        finder_(EntityFinder::make(context(), &executor, plan.lookup, graph::EntityKind::kRelationship)) {
     for (const Token& type : scan_.types) types_.emplace_back(LateToken::kType, type.name, type.id);
   }
 
@@ -42,7 +62,19 @@ class RelationshipScan final : public Operator {
     return nullptr;
   }
 
+  // False: the scan has to read its own type.
+  bool open_by_key() {
+    if (const std::vector<uint64_t>* found = finder_->find(argument_frame(), EntityFinder::kWholeScan)) {
+      cursor_ = std::make_unique<CandidateRelationships>(context().view(), *found);
+    } else if (types_.empty()) {
+      cursor_ = open_cursor(finder_->rarest_name());
+    }
+    if (cursor_ != nullptr) position_ = 1;
+    return cursor_ != nullptr;
+  }
+
   bool open_next_cursor() {
+    if (finder_ != nullptr && position_ == 0 && open_by_key()) return true;
     if (types_.empty()) {
       if (position_++ > 0) return false;
       cursor_ = open_cursor(graph::kNoToken);
@@ -68,6 +100,7 @@ class RelationshipScan final : public Operator {
   Batch out_;
   std::vector<Slot> keep_;
   RelationshipRows rows_;
+  std::unique_ptr<EntityFinder> finder_;  // null: there is no key; else at most one type
   std::vector<LateToken> types_;
   size_t position_ = 0;
   std::unique_ptr<graph::RelationshipCursor> cursor_;

@@ -70,14 +70,16 @@ Value reverse(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
-Value range(QueryContext&, Arguments args) {
+Value range(QueryContext& context, Arguments args) {
   int64_t start = integer_argument(args[0]), end = integer_argument(args[1]);
   int64_t step = args.size() > 2 ? integer_argument(args[2]) : 1;
   if (step == 0) throw_error(ErrorCode::kArgument, "The step of range() must not be 0");
   __int128 span = static_cast<__int128>(end) - start;
   __int128 count = (span < 0) != (step < 0) && span != 0 ? 0 : span / step + 1;
   if (count > UINT64_MAX) throw_error(ErrorCode::kArgument, "range() cannot hold all 2^64 integers: narrow its bounds");
-  return Value::range({start, step, static_cast<uint64_t>(count)});
+  Value list = Value::range({start, step, static_cast<uint64_t>(count)});
+  context.note_long(list);  // it may yet be built
+  return list;
 }
 
 const graph::Path& path_argument(const Value& v) {

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/utf8.h"
+#include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
 
@@ -10,6 +11,13 @@ namespace graft::cypher {
 namespace {
 
 using graph::Value;
+
+std::string lookup_text(const KeyLookup* lookup) {
+  if (lookup == nullptr) return "";
+  std::string text;
+  each_lookup_expression(*lookup, [&](const Expr* e) { text += (text.empty() ? " by key " : ", ") + to_text(*e); });
+  return text;
+}
 
 // Names the slots of one plan.
 class Describer {
@@ -21,7 +29,8 @@ class Describer {
   PlanDescription describe(const PlanNode& node) {
     PlanDescription d;
     d.operator_name = operator_name(node);
-    if (const std::string text = bytes_left_ > 0 ? spend(details(node)) : "..."; !text.empty())
+    if (const std::string text = bytes_left_ > 0 ? spend(details(node) + lookup_text(node.lookup)) : "...";
+        !text.empty())
       d.arguments.emplace_back("Details", Value::string(text));
     d.arguments.emplace_back("Id", Value::integer(node.id));
     if (with_estimates_) d.arguments.emplace_back("EstimatedRows", Value::floating(node.estimated_rows));

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
@@ -153,6 +154,7 @@ class AccessReader::Collector {
     if (types.empty()) return reads->types.add_any();
     reads->types.add(types);
   }
+  void lookup(const KeyLookup& lookup);
   void index_seek(const PlanIndexSeek& seek);
   void counts(const PlanCountStore& count);
   void step(const MultiwayStep& step);
@@ -239,6 +241,7 @@ const T& node_as(const PlanNode& op) {
 
 void AccessReader::Collector::operation(const PlanNode& op) {
   each_expression(op, [&](const Expr* e) { expression(e); });
+  if (op.lookup != nullptr) lookup(*op.lookup);
   switch (op.op) {
     case PlanOp::kAllNodesScan: reads(node_as<PlanNodeScan>(op).node).all_nodes = true; return;
     case PlanOp::kNodeByLabelScan:
@@ -283,6 +286,19 @@ void AccessReader::Collector::operation(const PlanNode& op) {
       return;
     default: return;
   }
+}
+
+// The operator reads what the filter above it is going to read.
+void AccessReader::Collector::lookup(const KeyLookup& lookup) {
+  if (lookup.node) {
+    GraphReads& node = reads(lookup.node->entity);
+    for (const std::string& name : lookup.node->names) node.labels.add(name);
+    if (!lookup.node->dynamic_names.empty()) node.labels.add_any();
+    for (const auto& property : lookup.node->properties) node.node_properties.add(property.first);
+  }
+  if (!lookup.relationship) return;
+  for (const auto& property : lookup.relationship->properties)
+    reads(lookup.relationship->entity).relationship_properties.add(property.first);
 }
 
 void AccessReader::Collector::index_seek(const PlanIndexSeek& seek) {

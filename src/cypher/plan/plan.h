@@ -84,14 +84,17 @@ enum class PlanOp : uint8_t {
   kUnion,
 };
 
+struct KeyLookup;  // key_lookup.h
+
 struct PlanNode {
   PlanOp op;
   PlanNode* left = nullptr;
   PlanNode* right = nullptr;
   double estimated_rows = 0;
   std::vector<Slot> available;
-  int depth = 1;  // of the tree below: bounded, since operators call one another
-  int id = 0;     // preorder number, dense from 0, over all plans of the statement: keys runtime counters
+  const KeyLookup* lookup = nullptr;  // of a scan or an expansion; null: none
+  int depth = 1;                      // of the tree below: bounded, since operators call one another
+  int id = 0;  // preorder number, dense from 0, over all plans of the statement: keys runtime counters
 
   explicit PlanNode(PlanOp o) : op(o) {}
   virtual ~PlanNode() = default;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
 
@@ -62,6 +63,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
   const auto items = [&](const std::vector<SlotExpr>& list) {
     for (const SlotExpr& item : list) one(item.expression);
   };
+  if (node.lookup) each_lookup_expression(*node.lookup, one);
   switch (node.op) {
     case PlanOp::kNodeByIdSeek:
     case PlanOp::kRelationshipByIdSeek: return one(as<PlanIdSeek>(node).ids);

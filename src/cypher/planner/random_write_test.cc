@@ -58,6 +58,29 @@ class RandomStatements {
     return out_;
   }
 
+  // Many rows that find or create entities by keys, beside writes that change those keys. Each row's effect is the same
+  // whichever of its matches comes first.
+  std::string merging() {
+    const std::string key = pick({"k", "v", "x"}), value = pick({"i % 9", "i % 9 * 1.0", "i / 3"});
+    const std::string keyed =
+        pick({":A", ":B", ":C", "", ":A:B", ":$(['A', 'B', 'C'][i % 3])"}) + " {" + key + ": " + value + "})";
+    const std::string type = pick({":R", ":T", ":$(['R', 'S'][i % 2])"}), arrow = pick({"->", "-"});
+    const std::string found =
+        pick({"MERGE (n" + keyed, "MERGE (n" + keyed, "MERGE (h)-[" + type + "]" + arrow + "(n" + keyed,
+              "MERGE (h)-[" + type + " {w: " + value + "}]" + arrow + "(n:B)",
+              "MERGE (n:B {u: 45}) MERGE (h)-[" + type + " {" + pick({"w", "x"}) + ": " + value + "}]" + arrow + "(n)",
+              "OPTIONAL MATCH (h)-[" + type + "]" + arrow + "(n" + keyed, "OPTIONAL MATCH (n" + keyed});
+    const std::string change = pick({"SET n." + key + " = (i + 1) % 9", "REMOVE n." + key, "SET n:C", "REMOVE n:A:C",
+                                     "SET n.c = 1", "CREATE (:A:C {" + key + ": i % 9 + 1})"});
+    const std::string head = "MATCH (h:A {u: " + number(4) + "}) UNWIND range(0, 29) AS i ";
+    switch (below(4)) {
+      case 0: return head + found + " RETURN count(n) AS c";
+      case 1: return head + "SET h." + key + " = 3 WITH h, i " + found + " RETURN count(n) AS c";
+      case 2: return head + "CALL (h, i) { " + found + " WITH n WHERE n <> h AND i % 4 = 0 DETACH DELETE n }";
+      default: return head + "CALL (h, i) { " + found + " " + change + " RETURN count(n) AS c } RETURN i, c";
+    }
+  }
+
   // Another client's write. Most add to what a scan finds.
   std::string other_write() {
     const std::string u = std::to_string(next_unique_++), old = "{u: " + number(50) + "}";
@@ -378,6 +401,23 @@ TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
     }
   }
   EXPECT_GT(ran, wanted / 2);
+}
+
+TEST(RandomWrites, LookupsByKeyDoAsThePlainPlan) {
+  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000) / 6;
+  InProcessDatabase plain(PlannerOptions{.optimise = false});
+  for (const std::string& text : RandomStatements::graph()) ASSERT_TRUE(plain.run(text).ok()) << text;
+  int ran = 0, different = 0;
+  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const auto database = filled_database(seed);
+    RandomStatements random(static_cast<uint32_t>(seed));
+    for (int i = 0; i < kPerDatabase && n < wanted; ++i, ++n) {
+      const std::string text = random.merging();
+      different += same_outcome(*database, text, plain, text, &ran) ? 0 : 1;
+    }
+  }
+  EXPECT_GT(ran, wanted * 9 / 10);
 }
 
 TEST(RandomWrites, ARepairedStatementDoesAsOneThatRanAfterTheOthers) {

@@ -33,6 +33,7 @@ bool goes_row_by_row(const PlanNode& op) {
 }
 
 bool scans_one_name_or_all(const PlanNode& leaf) {
+  if (leaf.lookup != nullptr) return false;
   if (leaf.op == PlanOp::kRelationshipScan) return static_cast<const PlanRelationshipScan&>(leaf).types.size() <= 1;
   return leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
 }

@@ -1,9 +1,38 @@
 #include "cypher/planner/join_order/access_paths.h"
 
+#include <algorithm>
+
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 
 namespace graft::cypher {
+
+namespace {
+
+// A scan that is given a dynamic label or type reads only those entities, or finds them by key (plan/key_lookup.h).
+void narrow_by_dynamic_name(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* scan) {
+  const auto is_entity = [&](const Expr* e) { return e->kind == ExprKind::kVariable && e->slot == entity; };
+  const auto is_key = [&](const Expr* property, const Expr* value) {
+    return property->kind == ExprKind::kProperty && is_entity(property->children[0]) &&
+           value_known(value, entity, g, state);
+  };
+  bool named = false, keyed = false;
+  for (const GraphPredicate& p : g.predicates) {
+    const Expr* e = p.expression;
+    named |= e->labels && e->labels->dynamic && is_entity(e->children[0]) &&
+             value_known(e->labels->dynamic, entity, g, state);
+  }
+  for (size_t i = 0; named && i < g.predicates.size(); ++i) {
+    const Expr* e = g.predicates[i].expression;
+    keyed |= e->kind == ExprKind::kEqual &&
+             (is_key(e->children[0], e->children[1]) || is_key(e->children[1], e->children[0]));
+  }
+  if (!named) return;
+  scan->rows = keyed ? std::min(scan->rows, 1.0) : scan->rows / 2;
+  scan->cost = scan->rows + 1;
+}
+
+}  // namespace
 
 std::vector<LeafChoice> AccessPaths::leaves(const QueryGraph& g, const MatchState& state) {
   std::vector<LeafChoice> out;
@@ -28,6 +57,7 @@ std::vector<LeafChoice> AccessPaths::leaves(const QueryGraph& g, const MatchStat
     }
     if (e.direction == graph::Direction::kBoth) leaf.rows *= 2;
     leaf.cost = leaf.rows + 1;
+    if (use_indexes_) narrow_by_dynamic_name(g, e.slot, state, &leaf);
     out.push_back(std::move(leaf));
     relationship_leaves(g, static_cast<int>(i), state, &out);
   }
@@ -60,6 +90,7 @@ void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& 
     if (names.size() == 1) labels.push_back(names[0]);
     if (best.op == PlanOp::kAllNodesScan || scan.rows < best.rows) best = scan;
   }
+  if (use_indexes_ && best.op == PlanOp::kAllNodesScan) narrow_by_dynamic_name(g, node, state, &best);
   out->push_back(best);
   if (use_indexes_) index_leaves(g, node, graph::EntityKind::kNode, labels, state, out);
   union_leaves(g, node, -1, state, out);

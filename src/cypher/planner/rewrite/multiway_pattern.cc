@@ -2,18 +2,10 @@
 
 #include <algorithm>
 
-#include "cypher/functions/registry.h"
+#include "cypher/planner/rewrite/repeatable.h"
 
 namespace graft::cypher {
 namespace {
-
-// Whether the expression may be evaluated once per node, or not at all, without changing the result.
-bool repeatable(const Expr* e) {
-  if (e->plan || e->pattern || e->query) return false;
-  if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever) return false;
-  return std::all_of(e->children.begin(), e->children.end(),
-                     [](const Expr* child) { return !child || repeatable(child); });
-}
 
 bool two_variables(const Expr* e) {
   return e->children.size() == 2 && e->children[0] && e->children[1] && e->children[0]->kind == ExprKind::kVariable &&
@@ -61,6 +53,7 @@ class Taker {
   }
 
   bool take_scan(const PlanNode& bottom) {
+    if (bottom.lookup != nullptr) return false;
     if (bottom.op == PlanOp::kAllNodesScan || bottom.op == PlanOp::kNodeByLabelScan) {
       const auto& scan = static_cast<const PlanNodeScan&>(bottom);
       if (scan.hinted) return false;
@@ -115,7 +108,7 @@ class Taker {
   }
 
   bool take_predicate(Expr* e) {
-    if (!repeatable(e)) return false;
+    if (!is_repeatable(e)) return false;
     if (e->kind == ExprKind::kUniqueRelationships) {
       for (const Expr* child : e->children) {
         if (child->kind != ExprKind::kVariable) return false;
@@ -225,6 +218,7 @@ bool MultiwayPattern::binds(Slot slot) const {
 }
 
 bool is_chain_operator(const PlanNode& node) {
+  if (node.lookup != nullptr) return false;
   switch (node.op) {
     case PlanOp::kExpandAll:
     case PlanOp::kFilter: return true;

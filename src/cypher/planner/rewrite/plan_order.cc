@@ -58,7 +58,8 @@ bool see_through(const PlanProjection& projection, OrderKey* key) {
 
 // Whether the seek returns its entries in the order of the keys.
 bool ordered_by(const PlanIndexSeek& seek, const std::vector<OrderKey>& keys, bool descending) {
-  if (seek.index_kind == graph::IndexKind::kPoint) return false;
+  // A text index keeps only the beginning of long strings.
+  if (seek.index_kind == graph::IndexKind::kPoint || seek.index_kind == graph::IndexKind::kText) return false;
   size_t at = 0, equal = 0;
   while (equal < seek.keys.size() && seek.keys[equal].kind == SeekKind::kEqual) ++equal;
   if (descending && equal > 0) return false;
@@ -103,6 +104,7 @@ void PlanRewriter::optional_expand(PlanNode** link) {
   out->to = expand.to;
   out->direction = expand.direction;
   out->types = expand.types;
+  out->lookup = expand.lookup;
   out->predicates = std::move(predicates);
   draft_.replace(link, out, (*link)->left, (*link)->available, (*link)->estimated_rows);
 }

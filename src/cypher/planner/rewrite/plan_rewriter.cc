@@ -6,6 +6,7 @@
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
+#include "cypher/planner/rewrite/index_extremes.h"
 
 namespace graft::cypher {
 namespace {
@@ -90,6 +91,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     WorkMeter::steps(needed.size() + (*link)->available.size());
     run_once(link);
     serve_order(link);
+    serve_extremes(*link, &draft_);
     optional_expand(link);
     while (drop_unread_paths(link, needed)) {
     }

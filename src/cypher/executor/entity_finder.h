@@ -1,0 +1,82 @@
+#pragma once
+
+// Finds the nodes or relationships that may have a key (plan/key_lookup.h): by an index if the labels of this row have
+// one, else by a KeyTable. That is built once the operator has spent as much on reading entities one by one as the
+// table costs, so it at most doubles the work and is never built for a few rows.
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "cypher/executor/key_table.h"
+#include "cypher/expression/evaluator.h"
+#include "cypher/functions/entities.h"
+#include "cypher/plan/key_lookup.h"
+
+namespace graft::cypher {
+
+// Returns candidates in portions, as a scan does. The list must outlive it.
+class CandidateCursor final : public graph::NodeCursor {
+ public:
+  explicit CandidateCursor(std::span<const uint64_t> ids) : rest_(ids) {}
+  size_t next(std::span<uint64_t> out) override {
+    const size_t n = std::min(out.size(), rest_.size());
+    std::copy_n(rest_.begin(), n, out.begin());
+    rest_ = rest_.subspan(n);
+    return n;
+  }
+
+ private:
+  std::span<const uint64_t> rest_;
+};
+
+class EntityFinder {
+ public:
+  EntityFinder(QueryContext& context, SubqueryFactory* subqueries, graph::EntityKind entity, const EntityKey& key,
+               uint64_t few);
+
+  // Null if there is no lookup, or it has no key for this kind of entity.
+  static std::unique_ptr<EntityFinder> make(QueryContext& context, SubqueryFactory* subqueries, const KeyLookup* lookup,
+                                            graph::EntityKind entity);
+
+  static constexpr uint64_t kWholeScan = ~uint64_t{0};
+  // The candidates, each once and with all the labels or the type; valid until the next call. otherwise_read: how many
+  // entities the caller has to read without them. Null: it should do that.
+  const std::vector<uint64_t>* find(const Frame& frame, uint64_t otherwise_read);
+  // After find(): the rarest of the labels, or the type. kNoToken: none is known.
+  uint32_t rarest_name() const { return rarest_; }
+
+ private:
+  struct Table {
+    uint64_t read_without = 0;        // entities
+    std::unique_ptr<KeyTable> built;  // null: not yet
+  };
+  enum class Key : uint8_t { kKnown, kUnknown, kMatchesNothing };
+
+  Key evaluate(const Frame& frame);
+  Key evaluate_names(const Frame& frame);
+  uint64_t count_of(uint32_t name) const;
+  const graph::IndexDefinition* best_index() const;
+  bool find_in_index(const graph::IndexDefinition& index, uint64_t most);
+  bool find_in_table(uint64_t otherwise_read, uint64_t most);
+  bool has_all_names(uint64_t id) const;
+
+  QueryContext& context_;
+  const graph::EntityKind entity_;
+  const EntityKey& key_;
+  const uint64_t few_;
+  std::vector<LateToken> static_names_, key_tokens_;
+  std::vector<EvaluatorPtr> dynamic_names_, value_expressions_;
+  std::map<uint32_t, Table> tables_;  // by label or type
+
+  // Of the present row
+  std::vector<uint32_t> names_;
+  uint32_t rarest_ = graph::kNoToken;
+  std::vector<graph::PropertyKeyId> keys_;
+  std::vector<graph::Value> values_;
+  std::vector<uint64_t> found_;
+};
+
+}  // namespace graft::cypher

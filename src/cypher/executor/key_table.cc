@@ -1,0 +1,117 @@
+#include "cypher/executor/key_table.h"
+
+#include <algorithm>
+
+#include "cypher/expression/batch.h"
+#include "cypher/functions/operators.h"
+
+namespace graft::cypher {
+
+namespace {
+
+constexpr size_t kKeyEntryBytes = 80;  // with the free slots of a table that has just grown
+
+}  // namespace
+
+KeyTable::KeyTable(QueryContext& context, graph::EntityKind entity, uint32_t label_or_type,
+                   std::vector<graph::PropertyKeyId> keys)
+    : context_(context),
+      entity_(entity),
+      label_or_type_(label_or_type),
+      keys_(std::move(keys)),
+      changes_(context),
+      memory_(context) {
+  changes_.restart();
+  add_all();
+}
+
+bool KeyTable::has_room(const QueryContext& context, uint64_t entries) {
+  return context.reserved() + entries * kKeyEntryBytes <= context.options().memory_budget_bytes / 4 * 3;
+}
+
+void KeyTable::add_all() {
+  const graph::GraphView& view = context_.view();
+  const bool any = label_or_type_ == graph::kNoToken;
+  if (entity_ == graph::EntityKind::kNode) {
+    const auto cursor = any ? view.scan_nodes() : view.scan_nodes(label_or_type_);
+    std::vector<graph::NodeId> ids(kBatchRows);
+    while (const size_t n = cursor->next(ids)) {
+      for (size_t i = 0; i < n; ++i) add(ids[i]);
+    }
+    return;
+  }
+  const auto cursor = any ? view.scan_relationships() : view.scan_relationships(label_or_type_);
+  std::vector<graph::RelationshipCursor::Item> items(kBatchRows);
+  while (const size_t n = cursor->next(items)) {
+    for (size_t i = 0; i < n; ++i) add(items[i].id);
+  }
+}
+
+void KeyTable::add(uint64_t id) {
+  context_.tick();
+  const std::optional<uint64_t> hash = hash_of_entity(id);
+  if (!hash) return;
+  auto& ids = entities_[*hash];
+  if (!ids.empty() && ids.back() == id) return;
+  memory_.charge(ids.empty() ? kKeyEntryBytes : sizeof(id));
+  ids.push_back(id);
+}
+
+bool KeyTable::is_member(uint64_t id) const {
+  const graph::GraphView& view = context_.view();
+  if (entity_ == graph::EntityKind::kNode)
+    return label_or_type_ == graph::kNoToken ? view.node_exists(id) : view.has_label(id, label_or_type_);
+  const graph::TypeId type = view.relationship(id).type;
+  return type != graph::kNoToken && (label_or_type_ == graph::kNoToken || type == label_or_type_);
+}
+
+// Values that are equal get the same hash; a byte array equals the list of its numbers.
+uint64_t KeyTable::combine(uint64_t hash, const graph::Value& value) const {
+  return (hash ^ hash_equivalent(bytes_as_list(context_, value))) * 0x9E3779B97F4A7C15ull + (hash >> 29);
+}
+
+std::optional<uint64_t> KeyTable::hash_of_entity(uint64_t id) const {
+  const graph::GraphView& view = context_.view();
+  uint64_t hash = 0;
+  for (const graph::PropertyKeyId key : keys_) {
+    const graph::Value value =
+        entity_ == graph::EntityKind::kNode ? view.node_property(id, key) : view.relationship_property(id, key);
+    if (value.is_null()) return std::nullopt;
+    hash = combine(hash, value);
+  }
+  return hash;
+}
+
+bool KeyTable::catch_up() {
+  using Kind = graph::EntityChange::Kind;
+  const std::vector<graph::EntityChange>* changes = changes_.next();
+  if (changes == nullptr || !has_room(context_, 0)) return false;
+  // The labels of a node decide which of its relationships a restricted user sees.
+  const bool depends_on_ends = entity_ == graph::EntityKind::kRelationship && context_.view().restriction() != nullptr;
+  for (const graph::EntityChange& change : *changes) {
+    context_.tick();
+    if (change.kind == Kind::kLabels && depends_on_ends) return false;
+    const bool may_match = change.kind == Kind::kLabels || std::ranges::count(keys_, change.key) > 0;
+    if (change.entity == entity_ && may_match && is_member(change.id)) add(change.id);
+  }
+  return true;
+}
+
+bool KeyTable::find(std::span<const graph::Value> values, uint64_t most, std::vector<uint64_t>* out) {
+  uint64_t hash = 0;
+  for (const graph::Value& value : values) hash = combine(hash, value);
+  out->clear();
+  const auto found = entities_.find(hash);
+  if (found == entities_.end()) return true;
+  auto& ids = found->second;
+  if (ids.size() > most) return false;
+  std::ranges::sort(ids);
+  for (const uint64_t id : ids) {
+    context_.tick();
+    if ((out->empty() || out->back() != id) && is_member(id) && hash_of_entity(id) == hash) out->push_back(id);
+  }
+  ids.assign(out->begin(), out->end());
+  return true;
+}
+
+}  // namespace graft::cypher

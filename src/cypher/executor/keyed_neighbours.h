@@ -1,0 +1,46 @@
+#pragma once
+
+// The relationships of a hub that a filter may accept, found by their key or by that of their other end instead of by
+// walking all of them.
+
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "cypher/executor/entity_finder.h"
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+class KeyedNeighbours {
+ public:
+  // Null if the expansion has no lookup.
+  static std::unique_ptr<KeyedNeighbours> make(QueryContext& context, SubqueryFactory* subqueries,
+                                               const PlanExpand& expand);
+  KeyedNeighbours(QueryContext& context, SubqueryFactory* subqueries, const PlanExpand& expand);
+
+  // Like Neighbours. False: walking the relationships of the node is cheaper.
+  bool open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types);
+  uint32_t next(uint32_t most, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
+
+  // Like GraphView::relationships_between. Uses the key while the last two nodes that it read had many between them.
+  void between(const Frame& frame, graph::NodeId from, graph::NodeId to, std::span<const graph::TypeId> types,
+               std::vector<graph::RelationshipId>* out);
+
+ private:
+  void add_by_nodes(std::span<const uint64_t> candidates, graph::NodeId from, std::span<const graph::TypeId> types);
+  void add_by_relationships(std::span<const uint64_t> candidates, graph::NodeId from,
+                            std::span<const graph::TypeId> types);
+  void add_by_type(graph::TypeId type, graph::NodeId from);
+  void clear();
+
+  QueryContext& context_;
+  const graph::Direction direction_;
+  const uint64_t few_;
+  std::unique_ptr<EntityFinder> node_finder_, relationship_finder_;  // one may be null
+  std::vector<uint64_t> nodes_, relationships_;
+  size_t given_ = 0;
+  uint64_t last_parallel_ = 0;  // relationships between two nodes
+};
+
+}  // namespace graft::cypher

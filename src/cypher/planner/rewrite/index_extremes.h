@@ -1,0 +1,14 @@
+#pragma once
+
+#include "cypher/plan/plan_draft.h"
+
+namespace graft::cypher {
+
+// If the operator is an aggregation of nothing but min() and max() of one indexed property, makes the seek below it
+// stop at its first row in that order. Indexes order values of all types as these functions do, and hold no nulls.
+void serve_extremes(PlanNode* op, PlanDraft* draft);
+
+// 1 for max(x), -1 for min(x), otherwise 0.
+int extreme_of(const Expr& aggregation);
+
+}  // namespace graft::cypher

@@ -1,0 +1,254 @@
+// A predicate that moves is evaluated on rows that it would not have seen, so it must not fail on them: in
+// `WHERE n.x <> 0 WITH n WHERE 10 / n.x > 1` the second one stays. Only comparisons move, and an operand that may fail
+// only if it is known before the MATCH and nothing on the way has filtered by its variables.
+
+#include "cypher/planner/rewrite/predicate_pushdown.h"
+
+#include <algorithm>
+#include <map>
+
+#include "cypher/functions/registry.h"
+#include "cypher/planner/join_order/query_graph.h"
+#include "cypher/planner/rewrite/index_extremes.h"
+#include "cypher/semantic/analyzer.h"
+
+namespace graft::cypher {
+namespace {
+
+// These keep planning linear: a statement may have a thousand clauses, and each alias may double an expression.
+constexpr size_t kMaxClausesPassed = 32;
+constexpr int kMaxMovedNodes = 2000;
+
+void find_aggregations(const Expr* e, std::vector<const Expr*>* out) {
+  if (e == nullptr) return;
+  if (is_aggregation(e)) return out->push_back(e);
+  for (const Expr* child : e->children) find_aggregations(child, out);
+}
+
+class PredicatePushdown {
+ public:
+  PredicatePushdown(MatchClause* match, const SlotSet& bound, PlanDraft* draft)
+      : match_(*match), bound_(bound), draft_(*draft) {
+    for (const PathPattern* path : match->patterns) {
+      for (const PatternPart* part : path->parts) {
+        if (part->node) own_.insert(part->node->slot);
+        if (part->relationship && !part->relationship->var_length) own_.insert(part->relationship->slot);
+      }
+      guard(path);
+    }
+    std::erase_if(own_, [&](Slot slot) { return bound.contains(slot); });
+    split_conjunction(match->where, &predicates_);
+    for (const Expr* e : predicates_) {
+      SlotSet slots;
+      collect_slots(e, &slots);
+      if (!all_bound(slots, bound)) guard(e);  // the others are evaluated before the pattern
+    }
+  }
+
+  void run(std::span<Clause* const> later) {
+    const size_t written = predicates_.size();
+    for (Clause* clause : later) {
+      if (!pass(clause)) break;
+    }
+    if (predicates_.size() > written) match_.where = conjunction(predicates_);
+  }
+
+ private:
+  // Takes what it can of the clause. False: no predicate can move across it.
+  bool pass(Clause* clause) {
+    if (clause->kind == ClauseKind::kWith || clause->kind == ClauseKind::kReturn)
+      return pass_projection(static_cast<ProjectionClause*>(clause));
+    if (match_.optional) return false;
+    if (clause->kind == ClauseKind::kUnwind) {
+      guard(static_cast<const UnwindClause*>(clause)->list);
+      return true;
+    }
+    if (clause->kind != ClauseKind::kMatch) return false;
+    auto* match = static_cast<MatchClause*>(clause);
+    for (const PathPattern* path : match->patterns) guard(path);
+    if (!match->optional) take_from(&match->where);
+    guard(match->where);
+    return true;
+  }
+
+  bool pass_projection(ProjectionClause* c) {
+    std::vector<const Expr*> aggregations, keys;
+    for (const ProjectionItem& item : c->items) {
+      const size_t before = aggregations.size();
+      find_aggregations(item.expression, &aggregations);
+      if (aggregations.size() > before) continue;
+      keys.push_back(item.expression);
+      if (item.expression->kind != ExprKind::kVariable || item.expression->slot != item.slot)
+        aliases_[item.slot] = item.expression;
+    }
+    if (!aggregations.empty()) {
+      for (const SortItem& item : c->order) find_aggregations(item.expression, &aggregations);
+      skip_nulls_of_extremes(aggregations, keys);
+    }
+    if (match_.optional || c->skip || c->limit || (!aggregations.empty() && keys.empty())) return false;
+    grouped_ |= c->distinct || !aggregations.empty();
+    take_from(&c->where);
+    return true;
+  }
+
+  // min(n.key) and max(n.key) ignore nodes without the key. Saying so lets an index on it stand in for the label.
+  void skip_nulls_of_extremes(const std::vector<const Expr*>& aggregations, const std::vector<const Expr*>& keys) {
+    // A group must keep a row, as OPTIONAL MATCH does for each of its input rows.
+    const auto is_from_input = [&](const Expr* key) {
+      const Expr* value = translated(key);
+      return match_.optional && value != nullptr && slots_of(value, own_).empty();
+    };
+    const auto is_same_extreme = [&](const Expr* e) {
+      return extreme_of(*e) != 0 && same_expression(e->children[0], aggregations[0]->children[0]);
+    };
+    if (!std::ranges::all_of(aggregations, is_same_extreme) || !std::ranges::all_of(keys, is_from_input)) return;
+    Expr* value = translated(aggregations[0]->children[0]);
+    if (value == nullptr || value->kind != ExprKind::kProperty || value->children[0]->kind != ExprKind::kVariable ||
+        !own_.contains(value->children[0]->slot))
+      return;
+    const graph::PropertyKeyId key = draft_.catalog().property_key(value->name).value_or(graph::kNoToken);
+    const auto has_key = [&](const graph::IndexDefinition& index) {
+      return index.kind == graph::IndexKind::kRange && std::ranges::count(index.keys, key) > 0;
+    };
+    if (std::ranges::any_of(draft_.catalog().indexes(), has_key))
+      predicates_.push_back(make_expr(ExprKind::kIsNotNull, {value}, draft_.arena()));
+  }
+
+  void take_from(Expr** where) {
+    std::vector<Expr*> conjuncts, staying, guards;
+    split_conjunction(*where, &conjuncts);
+    for (Expr* e : conjuncts) {
+      Expr* moved = translated(e);
+      const bool about_match = moved != nullptr && !slots_of(moved, own_).empty();
+      if (moved != nullptr && may_move(moved, about_match)) {
+        predicates_.push_back(moved);
+        if (about_match) guards.push_back(e);
+      } else {
+        staying.push_back(e);
+        guard(e);
+      }
+    }
+    for (const Expr* e : guards) guard(e);
+    if (staying.size() < conjuncts.size()) *where = conjunction(staying);
+  }
+
+  Expr* conjunction(const std::vector<Expr*>& conjuncts) const {
+    if (conjuncts.size() > 1) return make_expr(ExprKind::kAnd, conjuncts, draft_.arena());
+    return conjuncts.empty() ? nullptr : conjuncts[0];
+  }
+
+  // Notes that rows may have been dropped because of the variables in an expression or a path.
+  template <class Part>
+  void guard(const Part* part) {
+    SlotSet slots;
+    collect_slots(part, &slots);
+    for (Slot slot : slots) {
+      const auto alias = aliases_.find(slot);
+      if (guarded_.insert(slot).second && alias != aliases_.end()) guard(alias->second);
+    }
+  }
+
+  // A copy of the expression in terms of the variables that the MATCH sees. Null: there is none.
+  Expr* translated(const Expr* e) {
+    nodes_left_ = kMaxMovedNodes;
+    return is_translatable(e) ? translate(e) : nullptr;
+  }
+  const Expr* without_alias(const Expr* e) const {
+    while (e->kind == ExprKind::kVariable && aliases_.contains(e->slot)) e = aliases_.at(e->slot);
+    return e;
+  }
+  bool is_translatable(const Expr* e) {
+    e = without_alias(e);
+    if (--nodes_left_ < 0 || is_aggregation(e)) return false;
+    if (e->kind == ExprKind::kVariable) return own_.contains(e->slot) || bound_.contains(e->slot);
+    if (e->pattern || e->query || e->slot != kNoSlot || (e->labels && !is_static(*e->labels))) return false;
+    if (e->function && e->function->stability == Stability::kNever) return false;
+    return std::ranges::all_of(e->children, [&](const Expr* child) { return !child || is_translatable(child); });
+  }
+  static bool is_static(const LabelExpr& labels) {
+    return !labels.dynamic && std::ranges::all_of(labels.children, [](const LabelExpr* l) { return is_static(*l); });
+  }
+  Expr* translate(const Expr* e) const {
+    Expr* copy = draft_.arena()->make<Expr>(*without_alias(e));
+    for (Expr*& child : copy->children) child = child ? translate(child) : nullptr;
+    return copy;
+  }
+
+  bool is_entity(const Expr* e) const {
+    if (e->kind != ExprKind::kVariable) return false;
+    const SlotKind kind = draft_.plan().slots[static_cast<size_t>(e->slot)].kind;
+    return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
+  }
+
+  bool cannot_fail(const Expr* e) const {
+    switch (e->kind) {
+      case ExprKind::kLiteral:
+      case ExprKind::kParameter:
+      case ExprKind::kVariable: return true;
+      case ExprKind::kProperty: return is_entity(e->children[0]);
+      case ExprKind::kList:
+        return std::ranges::all_of(e->children, [&](const Expr* item) { return cannot_fail(item); });
+      case ExprKind::kFunction:
+        return e->function && (e->function->name == "id" || e->function->name == "elementId") &&
+               is_entity(e->children[0]);
+      default: return false;
+    }
+  }
+
+  bool may_be_computed_early(const Expr* e) const {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    // A group holds both 1 and 1.0, which a computation can tell apart.
+    while (e->kind == ExprKind::kProperty) e = e->children[0];
+    if (grouped_ && !slots.empty() && e->kind != ExprKind::kVariable) return false;
+    return std::ranges::none_of(slots, [&](Slot slot) { return own_.contains(slot) || guarded_.contains(slot); });
+  }
+
+  // about_match: the predicate will be evaluated after all those that only read earlier variables.
+  bool may_move(const Expr* e, bool about_match) const {
+    const auto is_early = [&](const Expr* operand) { return about_match && may_be_computed_early(operand); };
+    const auto is_operand = [&](const Expr* operand) { return cannot_fail(operand) || is_early(operand); };
+    switch (e->kind) {
+      case ExprKind::kAnd:
+      case ExprKind::kOr:
+      case ExprKind::kNot:
+        return std::ranges::all_of(e->children, [&](const Expr* child) { return may_move(child, about_match); });
+      case ExprKind::kEqual:
+      case ExprKind::kNotEqual:
+      case ExprKind::kLess:
+      case ExprKind::kLessEqual:
+      case ExprKind::kGreater:
+      case ExprKind::kGreaterEqual:
+      case ExprKind::kStartsWith:
+      case ExprKind::kEndsWith:
+      case ExprKind::kContains:
+      case ExprKind::kIsNull:
+      case ExprKind::kIsNotNull: return std::ranges::all_of(e->children, is_operand);
+      case ExprKind::kIn:
+        return is_operand(e->children[0]) &&
+               (e->children[1]->kind == ExprKind::kList ? is_operand(e->children[1]) : is_early(e->children[1]));
+      case ExprKind::kHasLabels: return is_entity(e->children[0]);
+      default: return false;
+    }
+  }
+
+  MatchClause& match_;
+  const SlotSet& bound_;
+  PlanDraft& draft_;
+  SlotSet own_;                          // the single nodes and relationships that the MATCH binds
+  std::vector<Expr*> predicates_;        // of the MATCH
+  std::map<Slot, const Expr*> aliases_;  // of the projections passed
+  SlotSet guarded_;
+  bool grouped_ = false;  // DISTINCT or an aggregation was passed
+  int nodes_left_ = 0;
+};
+
+}  // namespace
+
+void push_down_predicates(std::span<Clause* const> clauses, const SlotSet& bound, PlanDraft* draft) {
+  if (clauses[0]->kind != ClauseKind::kMatch) return;
+  PredicatePushdown(static_cast<MatchClause*>(clauses[0]), bound, draft)
+      .run(clauses.subspan(1, std::min(clauses.size() - 1, kMaxClausesPassed)));
+}
+
+}  // namespace graft::cypher
