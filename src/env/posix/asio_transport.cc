@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <csignal>
+#include <utility>
 #include <vector>
 
 #include "env/posix/io_thread.h"
@@ -13,6 +14,9 @@
 namespace graft::env {
 
 struct AsioTransport::Impl {
+  explicit Impl(NameLookup lookup) : resolver(std::move(lookup)) {}
+
+  NameResolver resolver;
   std::vector<std::unique_ptr<IoThread>> threads;
   std::atomic<size_t> turn{0};
   uint64_t descriptors = UINT64_MAX;
@@ -38,6 +42,8 @@ struct AsioTransport::Impl {
 namespace {
 
 constexpr Duration kAcceptBackOff = std::chrono::milliseconds(100);
+// How long a name server may take before the name's last addresses are tried instead.
+constexpr Duration kFreshAnswerTime = std::chrono::milliseconds(50);
 
 // The accepting socket; lives until the Listener and the pending accept are gone.
 struct Acceptor : std::enable_shared_from_this<Acceptor> {
@@ -144,9 +150,10 @@ Status open_acceptor(Tcp::acceptor& socket, const Tcp::endpoint& endpoint, const
 // One connect call: resolve, try each address, give up at the deadline. All on one io thread.
 struct Connector : std::enable_shared_from_this<Connector> {
   using Connected = std::function<void(std::shared_ptr<StreamConnection>)>;
-  Connector(IoThread& thread, Address address, std::shared_ptr<ConnectionHandler> handler, Connected connected)
+  Connector(IoThread& thread, NameResolver& resolver, Address address, std::shared_ptr<ConnectionHandler> handler,
+            Connected connected)
       : thread(thread),
-        resolver(thread.context()),
+        resolver(resolver),
         socket(thread.context()),
         address(std::move(address)),
         handler(std::move(handler)),
@@ -155,20 +162,35 @@ struct Connector : std::enable_shared_from_this<Connector> {
   // member_tls: null for a plain connection.
   void start(Duration timeout, std::shared_ptr<TlsContext> member_tls) {
     tls = std::move(member_tls);
-    deadline = thread.post_after(timeout, [self = shared_from_this()] { self->fail("no answer in time"); });
+    deadline = thread.post_after(timeout, [self = shared_from_this()] {
+      self->fail(self->resolved ? "no answer in time" : "cannot resolve the name in time");
+    });
     SystemError error;
-    const asio::ip::address numeric = asio::ip::make_address(address.host, error);
-    if (!error) {
-      endpoints.emplace_back(numeric, address.port);
-      return try_next("no address");
+    asio::ip::make_address(address.host, error);
+    if (!error) return connect_to(HostAddresses{address.host});
+    // The deadline's timer keeps this object; a look-up may outlast it by minutes.
+    const std::weak_ptr<Connector> weak = weak_from_this();
+    HostAddresses last = resolver.resolve(address.host, [weak, &home = thread](Result<HostAddresses> found) {
+      home.post([weak, found = std::move(found)] {
+        if (const auto self = weak.lock()) self->connect_to(found);
+      });
+    });
+    if (last.empty()) return;
+    thread.post_after(kFreshAnswerTime, [weak, last = std::move(last)] {
+      if (const auto self = weak.lock()) self->connect_to(last);
+    });
+  }
+
+  // The first answer counts.
+  void connect_to(const Result<HostAddresses>& found) {
+    if (done || std::exchange(resolved, true)) return;
+    if (!found.ok()) return fail("cannot resolve the name: " + found.error().message);
+    for (const std::string& text : *found) {
+      SystemError error;
+      const asio::ip::address numeric = asio::ip::make_address(text, error);
+      if (!error) endpoints.emplace_back(numeric, address.port);
     }
-    resolver.async_resolve(
-        address.host, std::to_string(address.port),
-        [self = shared_from_this()](const SystemError& error, const Tcp::resolver::results_type& found) {
-          if (self->done) return;
-          for (const auto& entry : found) self->endpoints.push_back(entry.endpoint());
-          self->try_next(error ? "cannot resolve the name: " + error.message() : "no address");
-        });
+    try_next("no address");
   }
 
   void try_next(const std::string& last_failure) {
@@ -205,14 +227,13 @@ struct Connector : std::enable_shared_from_this<Connector> {
     if (done) return;
     done = true;
     thread.cancel(deadline);
-    resolver.cancel();
     SystemError ignored;
     socket.close(ignored);
     handler->on_closed(error);
   }
 
   IoThread& thread;
-  Tcp::resolver resolver;
+  NameResolver& resolver;
   Tcp::socket socket;
   const Address address;
   const std::shared_ptr<ConnectionHandler> handler;
@@ -222,13 +243,14 @@ struct Connector : std::enable_shared_from_this<Connector> {
   std::vector<Tcp::endpoint> endpoints;
   size_t tried = 0;
   TimerId deadline = 0;
+  bool resolved = false;
   bool done = false;
 };
 
 }  // namespace
 
-AsioTransport::AsioTransport(const std::string& name, size_t threads, uint64_t descriptors)
-    : impl_(std::make_unique<Impl>()) {
+AsioTransport::AsioTransport(const std::string& name, size_t threads, uint64_t descriptors, NameLookup lookup)
+    : impl_(std::make_unique<Impl>(std::move(lookup))) {
   impl_->descriptors = descriptors;
   GRAFT_CHECK(threads > 0);
   std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL
@@ -240,6 +262,7 @@ AsioTransport::AsioTransport(const std::string& name, size_t threads, uint64_t d
 AsioTransport::~AsioTransport() { stop(); }
 
 void AsioTransport::stop() {
+  impl_->resolver.stop();
   for (auto& thread : impl_->threads) thread->stop();
 }
 
@@ -293,7 +316,8 @@ void AsioTransport::renew_certificates() {
 void AsioTransport::connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                             std::function<void(std::shared_ptr<Connection>)> connected) {
   IoThread& thread = impl_->next_thread();
-  auto connector = std::make_shared<Connector>(thread, address, std::move(handler), std::move(connected));
+  auto connector =
+      std::make_shared<Connector>(thread, impl_->resolver, address, std::move(handler), std::move(connected));
   asio::post(thread.context(), [connector, timeout] { connector->start(timeout, nullptr); });
 }
 
@@ -301,7 +325,8 @@ void AsioTransport::connect(const Address& address, const KeyPair& own, Duration
                             std::shared_ptr<ConnectionHandler> handler,
                             std::function<void(std::shared_ptr<MemberConnection>)> connected) {
   IoThread& thread = impl_->next_thread();
-  auto connector = std::make_shared<Connector>(thread, address, std::move(handler), std::move(connected));
+  auto connector =
+      std::make_shared<Connector>(thread, impl_->resolver, address, std::move(handler), std::move(connected));
   asio::post(thread.context(), [connector, timeout, tls = impl_->member_tls(own)]() mutable {
     connector->start(timeout, std::move(tls));
   });

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "env/member_transport.h"
+#include "env/posix/name_resolver.h"
 #include "env/task_runner.h"
 #include "env/transport.h"
 
@@ -22,7 +23,8 @@ class AsioTransport final : public Transport, public MemberTransport {
  public:
   // descriptors: listeners refuse connections while more files than that are open, so that the process can still open
   // others.
-  explicit AsioTransport(const std::string& name, size_t threads = 1, uint64_t descriptors = UINT64_MAX);
+  explicit AsioTransport(const std::string& name, size_t threads = 1, uint64_t descriptors = UINT64_MAX,
+                         NameLookup lookup = look_up_in_system);
   ~AsioTransport() override;
 
   Result<std::unique_ptr<Listener>> listen(const Address& address, const TlsFiles* tls,
