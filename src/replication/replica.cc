@@ -108,6 +108,7 @@ class ReplicaHandle final : public Replica {
   std::vector<MemberHealth> health() const override { return life_->core()->monitor().health(); }
   std::vector<ClusterEvent> events() const override { return life_->core()->monitor().events(); }
   raft::MemberId leader_hint() const override { return life_->core()->board().leader_hint(); }
+  bool misses_member() const override { return life_->core()->board().misses_member(); }
   void wait_for_leader(env::Duration timeout, std::function<void(Status)> done) override {
     life_->core()->board().wait_for_leader(timeout, std::move(done));
   }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "env/printable.h"
 #include "env/trace.h"
 #include "replication/peers/client_stream.h"
 
@@ -303,23 +304,27 @@ void ReplicaCore::on_message(raft::MemberId from, std::string message) {
 }
 
 void ReplicaCore::on_peer_applied(raft::MemberId from, raft::LogIndex index) {
-  if (index != 0 && reports_->applied(from) == 0) board_.set_filled(from);
+  board_.on_frame(from, index);
   reports_->note(from, index);
   monitor_->on_peer_applied(from, index);
 }
 
-void ReplicaCore::on_peer_connected(raft::MemberId id) {
-  contested_since_.erase(id);
-  board_.set_reachable(id);
+void ReplicaCore::on_peer_report(raft::MemberId from, std::string_view bytes) {
+  SelfReport report = decode_self_report(bytes);
+  const bool serves = report.health != Health::kFailed && report.health != Health::kHealing;
+  board_.on_pong(from, {report.term, report.leader, serves, report.ready, report.cut_off});
+  monitor_->on_peer_report(from, std::move(report));
 }
 
-void ReplicaCore::on_peer_unreachable(raft::MemberId id, const Error& reason) {
-  board_.set_unreachable(id);
-  monitor_->on_peer_unreachable(id, reason);
+void ReplicaCore::on_peer_connected(raft::MemberId id) { contested_since_.erase(id); }
+
+void ReplicaCore::on_peer_unreachable(raft::MemberId id, Direction direction, const Error& reason) {
+  board_.on_connection_failed(id, direction, env::printable(reason.message));
   if (running_) running_->on_unreachable(id);
 }
 
 void ReplicaCore::on_peer_refused(raft::MemberId id, const Refusal& refusal) {
+  board_.on_connection_failed(id, Direction::kOutgoing, env::printable(refusal.text));
   if (refusal.code == RefusalCode::kRemoved) {
     halt(ReplicaState::kRemoved, refusal.text);
   } else if (refusal.code == RefusalCode::kSecondProcess) {
@@ -359,6 +364,7 @@ void ReplicaCore::on_call(CallKind kind, const Hello& hello, std::string request
   if (!directory_->is_member(hello.from)) return;
   if (kind == CallKind::kRemove) return running_->membership().answer_remove(request, std::move(respond));
   if (kind == CallKind::kHistory) return respond(monitor_->encoded_history());
+  if (kind == CallKind::kOutcome) return respond(running_->answer_outcome(request));
   if (kind == CallKind::kRoom) {
     respond("");
     running_->on_room_report(hello.from.id, request);

@@ -62,11 +62,11 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void on_message(raft::MemberId from, std::string message) override;
   void on_peer_applied(raft::MemberId from, raft::LogIndex index) override;
   void on_peer_connected(raft::MemberId id) override;
-  void on_peer_unreachable(raft::MemberId id, const Error& reason) override;
+  void on_peer_unreachable(raft::MemberId id, Direction direction, const Error& reason) override;
   void on_peer_refused(raft::MemberId id, const Refusal& refusal) override;
   void on_peer_congested(raft::MemberId id, bool congested) override;
   std::string self_report() const override { return monitor_->self_report(); }
-  void on_peer_report(raft::MemberId from, std::string_view report) override { monitor_->on_peer_report(from, report); }
+  void on_peer_report(raft::MemberId from, std::string_view bytes) override;
   void on_call(CallKind kind, const Hello& hello, std::string request, Respond respond) override;
   void on_snapshot_connection(const Hello& hello, std::shared_ptr<FrameChannel> channel) override;
   // ---- StartupHost, HealerHost, SnapshotSearchHost, ReinstaterHost

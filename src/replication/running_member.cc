@@ -17,6 +17,8 @@ constexpr uint64_t kKeptLogFactor = 4;
 // Larger Raft messages carry entries; they are not inspected.
 constexpr size_t kMaxSmallMessage = 64 << 10;
 constexpr uint64_t kLastCheckpointBytes = 64 << 20;
+// A member has caught up when it applies what was committed at most this long ago.
+constexpr env::Duration kCatchUpTime = std::chrono::seconds(3);
 
 RaftDriverOptions driver_options(const MemberContext& context) {
   const ReplicaOptions& options = context.options;
@@ -71,8 +73,9 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       format_upgrade_(self_, context.options.newest_format, lane_, context.board, context.transport, context.raft),
       cluster_watch_(cluster_options(context), chain_, lane_, context.board, membership_, context.random,
                      context.apply),
-      room_watch_({self_, context.options.directory}, context.room, admission_, driver_, context.board, transfer_,
-                  context.transport, context.directory, context.clock, context.raft),
+      room_watch_({self_, context.options.directory}, context.room, admission_, driver_, chain_, lane_, context.board,
+                  transfer_, context.transport, context.directory, context.clock, context.raft),
+      outcomes_(chain_, context.board, context.directory, context.clock),
       doubts_(
           self_, driver_, lane_, waiters_, context.board, transfer_, context.transport, context.reports,
           [this](const Error& error) { return host_.heal_state(error); }, context.raft),
@@ -89,6 +92,7 @@ std::function<void(Error)> RunningMember::failure_callback() {
 }
 
 void RunningMember::start() {
+  context_.board.begin_catching_up();
   const AppliedPoint point = chain_.applied();
   publish_applied(point);
   raft::Configuration configuration = configuration_of(members_of(graph::GraphView(point.version)));
@@ -99,6 +103,21 @@ void RunningMember::start() {
     context_.transport.set_applied(index);
     const bool alone = configuration.voters.size() == 1 && configuration.voters[0] == self_;
     if (alone) driver_.campaign();  // nobody to wait for
+    catch_up();
+  });
+}
+
+// A linearizable read proves it: a leader has confirmed its commit index with a majority, and that is applied here.
+void RunningMember::catch_up() {
+  if (context_.board.halted()) return;
+  const env::Duration deadline = context_.clock.monotonic() + kCatchUpTime;
+  const auto applied = [this](const Status& status) {
+    if (status.ok()) return context_.board.set_caught_up();
+    context_.raft.post_after(context_.options.tick_interval, [this] { catch_up(); });
+  };
+  driver_.read_index(deadline, [this, deadline, applied](const Result<ReadPoint>& point) {
+    if (!point.ok()) return applied(point.error());
+    waiters_.wait(point->index, deadline, Error{ErrorCode::kUnavailable, "this member is behind"}, applied);
   });
 }
 
@@ -195,6 +214,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   context_.board.set_raft(status);
   context_.board.expire_waiters();
   chain_.expire();
+  outcomes_.on_tick();
   waiters_.expire();
   schema_builder_.expire();
   transfer_.on_tick(status);
@@ -260,7 +280,6 @@ void RunningMember::compact_log(raft::LogIndex durable) {
 
 void RunningMember::on_message(raft::MemberId from, const std::string& message) {
   if (!driver_.running()) return;
-  context_.board.heard_from(from);
   if (message.size() <= kMaxSmallMessage) {  // votes, acknowledgements, heartbeats, offers of a snapshot
     const Result<raft::MessageInfo> info = raft::inspect_message(message);
     if (!info.ok() || info->from != from || take_snapshot_offer(from, *info)) return;

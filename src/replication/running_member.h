@@ -13,6 +13,7 @@
 #include "replication/consensus/cluster_watch.h"
 #include "replication/consensus/format_upgrade.h"
 #include "replication/consensus/membership_changes.h"
+#include "replication/consensus/outcome_inquiry.h"
 #include "replication/consensus/room_watch.h"
 #include "replication/health/cluster_monitor.h"
 #include "replication/recovery/checkpointer.h"
@@ -77,6 +78,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void answer_heal(const Member& from, std::string_view request, Respond respond) {
     heal_offers_.answer(from, request, std::move(respond));
   }
+  std::string answer_outcome(std::string_view request) const { return outcomes_.answer(request); }
 
   // ---- shutdown
   // Stops serving and fails all waiters with the reason. Raft role.
@@ -108,6 +110,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
 
   void publish_applied(const AppliedPoint& point);
   void outgrow_forgotten(raft::Term applied);
+  void catch_up();
   void lead();
   void poll_background();
   void measure();
@@ -134,6 +137,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   FormatUpgrade format_upgrade_;
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
+  OutcomeInquiry outcomes_;
   Doubts doubts_;
   HealOffers heal_offers_;
   ClientWork clients_;

@@ -164,7 +164,7 @@ void FaultInjector::inject_network(Kind kind) {
       return heal_later();
     }
     case Kind::kOneWay: network.block(a, b); return heal_later();
-    case Kind::kReset: return network.reset_one(a, b);
+    case Kind::kReset: return random_.chance(0.5) ? network.reset_one(a, b) : network.reset_opened(a, b);
     default: break;
   }
   const Duration time = milliseconds(random_.between(100, 2000));

@@ -67,6 +67,12 @@ void SimNetwork::reset_one(int a, int b) {
   }
 }
 
+void SimNetwork::reset_opened(int from, int to) {
+  for (const auto& link : links()) {
+    if (link->node(0) == from && link->node(1) == to) link->reset();
+  }
+}
+
 void SimNetwork::on_death(SimProcess& process, bool silent) {
   std::erase_if(listening_, [&](const auto& entry) { return entry.second.process.get() == &process; });
   if (silent) silent_.insert(process.node());

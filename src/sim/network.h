@@ -47,6 +47,8 @@ class SimNetwork {
   bool blocked(int from, int to) const { return blocked_.count({from, to}) > 0; }
   // Breaks one connection between the two, if there is one.
   void reset_one(int a, int b);
+  // Breaks all connections that `from` has opened to `to`, and none of those in the other direction.
+  void reset_opened(int from, int to);
 
   // A process is dead. Its peers notice immediately or, if the machine fell silent, only much later.
   void on_death(SimProcess& process, bool silent);

@@ -6,6 +6,7 @@
 
 #include "env/trace.h"
 #include "sim/checkers/replicas.h"
+#include "sim/checkers/routing.h"
 #include "sim/cluster.h"
 #include "sim/faults.h"
 #include "sim/workload.h"
@@ -131,6 +132,8 @@ class Run {
     }
     const replication::ReadVersion read = cluster_.machine(cluster_.leader()).replica->applied();
     workload_->check_end(graph::GraphView(read.version));
+    if (!run_until(kHealTime, [&] { return check_routing(cluster_).ok(); }) && result_.report.ok())
+      result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
   }
 
   // There is a leader, and every member that it knows is up, serves and has applied what the leader has committed.

@@ -4,7 +4,6 @@ cluster recovers by itself."""
 import pathlib
 import shutil
 import subprocess
-import threading
 import time
 
 import neo4j
@@ -13,26 +12,35 @@ from harness import AUTH, Cluster, Server, wait_for
 
 SIZE_MB = 192
 
-# fdatasync of files below DIRECTORY/data blocks while DIRECTORY/hang exists.
+# fdatasync of files below DIRECTORY/data blocks while DIRECTORY/hang exists, and writes find no space while
+# DIRECTORY/full exists.
 HANGING_DISK = r"""
 #define _GNU_SOURCE
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-int fdatasync(int fd) {
+static int has_gate(int fd, const char* name) {
   char link[64], path[PATH_MAX];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t n = readlink(link, path, sizeof path - 8);
   path[n > 0 ? n : 0] = 0;
   char* data = strstr(path, "/data/");
-  if (data) {
-    strcpy(data, "/hang");
-    while (access(path, F_OK) == 0) usleep(10000);
-  }
+  return data && access((strcpy(data, name), path), F_OK) == 0;
+}
+
+int fdatasync(int fd) {
+  while (has_gate(fd, "/hang")) usleep(10000);
   return syscall(SYS_fdatasync, fd);
+}
+
+ssize_t pwrite(int fd, const void* bytes, size_t size, off_t at) {
+  if (!has_gate(fd, "/full")) return syscall(SYS_pwrite64, fd, bytes, size, at);
+  errno = ENOSPC;
+  return -1;
 }
 """
 
@@ -85,14 +93,6 @@ def write(driver, number):
         session.execute_write(lambda tx: tx.run("CREATE (:written {id: $id})", id=number).consume())
 
 
-def attempt(server):
-    """A write whose outcome does not matter."""
-    try:
-        server.write("CREATE (:attempt)")
-    except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError):
-        pass
-
-
 def written(server):
     return {row["id"] for row in server.query("MATCH (n:written) RETURN n.id AS id")}
 
@@ -115,15 +115,14 @@ def test_writes_go_on_while_the_leaders_disk_hangs(tmp_path, hanging_disk, monke
         gate = pathlib.Path(old.config["directory"]).parent / "hang"
         gate.touch()
         hung = time.monotonic()
-        # The write that meets the hanging disk may end with an unknown outcome; the next ones may not.
-        doubtful = threading.Thread(target=lambda: attempt(old))
-        doubtful.start()
+        # The write that meets the hanging disk gets its outcome from the next leader.
+        assert old.write("CREATE (:in_flight) RETURN 1 AS one") == [{"one": 1}]
         wait_for(lambda: cluster.leader() is not old, "another member leads")
+        assert cluster.leader().write("MATCH (n:in_flight) RETURN count(n) AS n") == [{"n": 1}]
         write(driver, 20)
         print(f"\nwritten again {time.monotonic() - hung:.1f} s after the disk began to hang")
         for number in range(21, 40):
             write(driver, number)
-        doubtful.join()
         gate.unlink()
         wait_for(
             lambda: all(written(server) == set(range(40)) for server in cluster.alive()),
@@ -149,6 +148,20 @@ def test_a_full_disk_refuses_writes_and_nothing_else(tmp_path, small_disk):
         assert wait_for(lambda: refused(server), "writes are refused after a restart too")
         filler.unlink()
         wait_for(lambda: server.write("CREATE (:person {id: 1001}) RETURN 1 AS one"), "writes go on")
+
+
+def test_a_write_that_meets_a_full_disk_is_told_so(tmp_path, hanging_disk, monkeypatch):
+    monkeypatch.setenv("LD_PRELOAD", str(hanging_disk))
+    with Server.standalone(tmp_path) as server:
+        server.wait_serving()
+        gate = server.directory / "full"
+        gate.touch()
+        with pytest.raises(neo4j.exceptions.DatabaseError, match="lack of disk space.*may still take effect"):
+            server.write("CREATE (:written {id: 1})")
+        assert refused(server)
+        gate.unlink()
+        wait_for(lambda: server.write("CREATE (:written {id: 2}) RETURN 1 AS one"), "writes go on")
+        assert written(server) == {1, 2}
 
 
 def test_a_filling_disk_is_reported_early(tmp_path, small_disk):

@@ -7,6 +7,8 @@
 namespace graft::replication {
 namespace {
 
+constexpr size_t kTermChangesKept = 16;  // more than there are elections in kWatchTime
+
 Error lost_leadership() {
   return Error{ErrorCode::kLeadershipLost,
                "leadership moved before the commit was replicated; it had no effect and may be tried again"};
@@ -166,6 +168,53 @@ void Chain::expire() {
   run(std::move(calls));
 }
 
+bool Chain::expire_in_flight(env::Duration age, const Error& error) {
+  Calls calls;
+  {
+    MutexLock lock(mutex_);
+    const env::Duration now = clock_.monotonic();
+    for (Item& item : items_) {
+      if (!item.waiters.empty() && now - item.since >= age) calls.emplace_back(std::exchange(item.waiters, {}), error);
+    }
+  }
+  const bool any = !calls.empty();
+  run(std::move(calls));
+  return any;
+}
+
+// Once an entry of a later term is committed, no further entry of `term` can be.
+std::optional<Chain::TermEnd> Chain::end_of(raft::Term term) const {
+  MutexLock lock(mutex_);
+  const auto ending_with = [term](const ChainMark& last, raft::LogIndex index) {
+    return TermEnd{last.term == term ? last.number : 0, index};
+  };
+  if (applied_.mark.term <= term && term < applied_.term) return ending_with(applied_.mark, applied_.index);
+  for (const TermChange& change : term_changes_) {
+    if (change.previous.term <= term && term < change.term) return ending_with(change.previous, change.index);
+  }
+  return std::nullopt;
+}
+
+std::optional<raft::Term> Chain::term_in_doubt() const {
+  MutexLock lock(mutex_);
+  const auto awaited = std::ranges::find_if(watched_, [](const Item& item) { return !item.waiters.empty(); });
+  return awaited == watched_.end() ? std::nullopt : std::optional(awaited->mark.term);
+}
+
+// The items stay watched until this member's own log decides them.
+void Chain::report_outcomes(raft::Term term, const TermEnd& end) {
+  Calls calls;
+  {
+    MutexLock lock(mutex_);
+    for (Item& item : watched_) {
+      if (item.mark.term != term) continue;
+      if (item.mark.number <= end.last_number) calls.emplace_back(std::exchange(item.waiters, {}), end.index);
+      else calls.emplace_back(std::exchange(item.waiters, {}), lost_leadership());
+    }
+  }
+  run(std::move(calls));
+}
+
 Chain::Gate Chain::begin_batch(Batch* batch) {
   MutexLock lock(mutex_);
   if (!leadership_) return leader_term_ == 0 ? Gate::kNotLeader : Gate::kStarting;
@@ -233,6 +282,10 @@ Chain::Verdict Chain::judge(raft::LogIndex index, raft::Term term, const Envelop
   if (!fits(replay_mark_, term, envelope)) {
     settle_locked(envelope.mark, lost_leadership(), &ready_calls_);
     return Verdict::kNoOp;
+  }
+  if (replay_mark_.term != term) {
+    term_changes_.push_back({replay_mark_, term, index});
+    if (term_changes_.size() > kTermChangesKept) term_changes_.pop_front();
   }
   replay_mark_ = envelope.mark;
   if (!items_.empty() && items_.front().mark == envelope.mark) {

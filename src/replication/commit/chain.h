@@ -14,6 +14,7 @@
 //  4. A watched item's fate is reported once certain: its entry took effect (success), was a no-op or was never
 //     appended, or an entry of a later term was applied (kLeadershipLost). After kWatchTime: kUnknownOutcome. The same
 //     is reported after kLongestFlight while this member leads: a majority of the logs cannot be written.
+//     Another member may tell the fate first (report_outcomes). Success is then reported before it is applied here.
 //
 // Thread-safe: one mutex around the chain and the store's head, held only briefly. Callbacks run outside it.
 
@@ -98,6 +99,16 @@ class Chain {
   // The item has certainly not been appended to the log. Closes the chain if the item is in it.
   void refused(const ChainMark& mark, const Error& error);
   void expire();  // fails waiters that have timed out
+  // Fails the waiters of items that have been in flight for `age`. The items stay. False: there were none.
+  bool expire_in_flight(env::Duration age, const Error& error);
+  // The final outcome of a term's items: those up to last_number took effect, at `index` or before, and no others.
+  struct TermEnd {
+    uint64_t last_number = 0;
+    raft::LogIndex index = 0;
+  };
+  std::optional<TermEnd> end_of(raft::Term term) const;  // nullopt: not known here
+  std::optional<raft::Term> term_in_doubt() const;       // of the oldest watched item that somebody waits for
+  void report_outcomes(raft::Term term, const TermEnd& end);
 
   // ---- lane role
   enum class Gate { kOpen, kNotLeader, kStarting, kFull };
@@ -153,6 +164,11 @@ class Chain {
     std::vector<FateCallback> waiters;
     env::Duration since{0};  // when it was proposed; later, when watching began
   };
+  struct TermChange {  // the first entry of a term that took effect
+    ChainMark previous;
+    raft::Term term = 0;
+    raft::LogIndex index = 0;
+  };
   using Calls = std::vector<std::pair<std::vector<FateCallback>, Result<raft::LogIndex>>>;
   static void run(Calls calls);
   void detach_locked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -177,8 +193,9 @@ class Chain {
   bool replaying_ ABSL_GUARDED_BY(mutex_) = false;
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<Item> items_ ABSL_GUARDED_BY(mutex_);
-  std::deque<Item> watched_ ABSL_GUARDED_BY(mutex_);  // in order of marks
-  Calls ready_calls_ ABSL_GUARDED_BY(mutex_);         // known outcomes, for advance_to to report
+  std::deque<Item> watched_ ABSL_GUARDED_BY(mutex_);             // in order of marks
+  std::deque<TermChange> term_changes_ ABSL_GUARDED_BY(mutex_);  // the newest few
+  Calls ready_calls_ ABSL_GUARDED_BY(mutex_);                    // known outcomes, for advance_to to report
 };
 
 }  // namespace graft::replication

@@ -97,6 +97,36 @@ TEST_F(ChainTest, OpensOnlyWhenAnEntryOfItsOwnTermIsApplied) {
   EXPECT_FALSE(chain.try_open());  // it is open
 }
 
+TEST_F(ChainTest, KnowsWhereATermEndedOnceALaterOneIsCommitted) {
+  ASSERT_EQ(chain.judge(2, 2, envelope(2, 1, 0)), Chain::Verdict::kReplay);
+  replay("a", 2, 2);
+  EXPECT_FALSE(chain.end_of(2).has_value());
+  chain.advance_to(3, 4);  // the empty entry of term 4
+  EXPECT_EQ(chain.end_of(2).value().last_number, 1u);
+  ASSERT_EQ(chain.judge(4, 4, envelope(4, 1, 0)), Chain::Verdict::kReplay);
+  replay("b", 4, 4);
+  EXPECT_EQ(chain.end_of(2).value().last_number, 1u);
+  EXPECT_GE(chain.end_of(2).value().index, 2u);
+  EXPECT_EQ(chain.end_of(3).value().last_number, 0u);
+  EXPECT_FALSE(chain.end_of(4).has_value());
+}
+
+TEST_F(ChainTest, AnotherMemberCanTellTheOutcomesFirst) {
+  open_in_term(2);
+  const Envelope a = append("a");
+  append("b");
+  EXPECT_FALSE(chain.term_in_doubt().has_value());
+  chain.close();
+  EXPECT_EQ(chain.term_in_doubt(), 2u);
+  chain.report_outcomes(2, {a.mark.number, 9});
+  EXPECT_EQ(fates["a"], "at 9");
+  EXPECT_EQ(fates["b"], "lost");
+  EXPECT_FALSE(chain.term_in_doubt().has_value());
+  ASSERT_EQ(chain.judge(3, 2, a), Chain::Verdict::kReplay);  // nobody is told twice
+  replay("a", 3, 2);
+  chain.advance_to(4, 3);
+}
+
 TEST_F(ChainTest, ItsFrontMovesAppliedAndTheWaiterIsToldAfterwards) {
   open_in_term(2);
   Envelope a = append("a"), b = append("b");

@@ -145,11 +145,17 @@ JobCallback ClientWork::deliver(std::shared_ptr<ClientWrite> write, CommitCallba
     if (counters.unfinished.empty()) return done(CommitOutcome{position_at(*index), counters});
     std::function<bool()> given_up;
     if (write) given_up = [write] { return write->cancelled(); };
-    schema_builder_.await(counters.unfinished, SchemaBuilder::kForever, std::move(given_up),
-                          [this, done, counters](Status status) {
-                            if (!status.ok()) return done(status.error());
-                            done(CommitOutcome{position_at(chain_.applied().index), counters});
-                          });
+    const auto finished = [this, done, counters](const Status& status) {
+      if (!status.ok()) return done(status.error());
+      done(CommitOutcome{position_at(chain_.applied().index), counters});
+    };
+    // A former leader may know of the commit before it has applied it, and would take the work for done.
+    if (*index > chain_.applied().index) {
+      return finished(
+          Error{ErrorCode::kUnknownOutcome,
+                "leadership moved while existing data was being checked; that goes on under the next leader"});
+    }
+    schema_builder_.await(counters.unfinished, SchemaBuilder::kForever, std::move(given_up), finished);
   };
 }
 

@@ -1,5 +1,6 @@
 #include "replication/consensus/room_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,8 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kShortBeforeHandover = std::chrono::seconds(2);  // time to learn who else is low on space
+// Time for the log to try again with the space of the reserve, and for commits that still fit.
+constexpr env::Duration kStuckAfter = 5 * LogWriter::kTryAgain;
 
 }  // namespace
 
@@ -29,6 +32,24 @@ void RoomWatch::on_tick(const raft::RaftStatus& status) {
   }
   hold_back(status, !refusal);
   board_.set_no_room(refusal.value_or(""));
+  answer_stuck_writes(refusal, now);
+}
+
+// Commits that were proposed before the disks filled stay in the log's queue. While a majority has space they go
+// through, under another leader if need be; otherwise their clients would wait for the operator.
+void RoomWatch::answer_stuck_writes(const std::optional<std::string>& refusal, env::Duration now) {
+  const std::vector<raft::MemberId> voters = refusal ? driver_.configuration().voters : std::vector<raft::MemberId>();
+  const auto has_room = [&](raft::MemberId id) {
+    return id == options_.self ? !short_since_ : transport_.connected(id) && !admission_.is_short(id, now);
+  };
+  if (!refusal || 2 * std::ranges::count_if(voters, has_room) > std::ssize(voters)) return stuck_since_.reset();
+  if (!stuck_since_) stuck_since_ = now;
+  if (now - *stuck_since_ < kStuckAfter) return;
+  const Error unknown{ErrorCode::kUnknownOutcome,
+                      fmt::format("the commit cannot be written for lack of disk space: {}. It may still take effect "
+                                  "when space is freed: read before trying again",
+                                  *refusal)};
+  if (chain_.expire_in_flight(kStuckAfter, unknown)) lane_.abandon(no_room_error(*refusal));
 }
 
 // Returns why clients' writes are refused.

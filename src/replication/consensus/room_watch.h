@@ -20,13 +20,15 @@ class RoomWatch {
     raft::MemberId self = 0;
     std::string directory;  // for messages
   };
-  RoomWatch(Options options, DiskRoom& room, WriteAdmission& admission, RaftDriver& driver, StatusBoard& board,
-            LeadershipTransfer& transfer, const PeerTransport& transport, const PeerDirectory& directory,
-            const env::Clock& clock, env::RoleHandle raft_role)
+  RoomWatch(Options options, DiskRoom& room, WriteAdmission& admission, RaftDriver& driver, Chain& chain, Lane& lane,
+            StatusBoard& board, LeadershipTransfer& transfer, const PeerTransport& transport,
+            const PeerDirectory& directory, const env::Clock& clock, env::RoleHandle raft_role)
       : options_(std::move(options)),
         room_(room),
         admission_(admission),
         driver_(driver),
+        chain_(chain),
+        lane_(lane),
         board_(board),
         transfer_(transfer),
         transport_(transport),
@@ -40,12 +42,15 @@ class RoomWatch {
 
  private:
   std::optional<std::string> lead(const std::optional<std::string>& shortage, env::Duration now);
+  void answer_stuck_writes(const std::optional<std::string>& refusal, env::Duration now);
   void hold_back(const raft::RaftStatus& status, bool possible);
 
   const Options options_;
   DiskRoom& room_;
   WriteAdmission& admission_;
   RaftDriver& driver_;
+  Chain& chain_;
+  Lane& lane_;
   StatusBoard& board_;
   LeadershipTransfer& transfer_;
   const PeerTransport& transport_;
@@ -54,6 +59,7 @@ class RoomWatch {
   env::RoleHandle role_;
   std::set<raft::MemberId> held_back_;  // no entries are sent to them
   std::optional<env::Duration> short_since_;
+  std::optional<env::Duration> stuck_since_;  // no majority has had space since then
   env::Duration told_at_{0};
 };
 

@@ -8,7 +8,6 @@
 #include "base/checksum.h"
 #include "base/version.h"
 #include "env/duration_text.h"
-#include "env/printable.h"
 #include "env/trace_limited.h"
 
 namespace graft::replication {
@@ -18,12 +17,10 @@ constexpr env::Duration kMonitorInterval = std::chrono::milliseconds(100);
 // Within this time every live member is heard, and its history is fetched.
 constexpr env::Duration kHearAllTime = std::chrono::seconds(1);
 
-bool has_vote(const Member& member) { return !member.learner && !member.promoting; }
-
 // Empty: no change worth reporting.
 std::string_view membership_change(const Member* before, const Member& now) {
   if (before == nullptr) return now.learner ? "was added as a learner" : "was added";
-  if (has_vote(*before) != has_vote(now)) return has_vote(now) ? "has a vote" : "gave up its vote";
+  if (before->has_vote() != now.has_vote()) return now.has_vote() ? "has a vote" : "gave up its vote";
   const bool moved =
       before->ip != now.ip || before->bolt_port != now.bolt_port || before->bolt_raft_port != now.bolt_raft_port;
   return moved ? "has a new address" : "";
@@ -122,7 +119,8 @@ void ClusterMonitor::report_self(const ReplicaStatus& status) {
   }
   if (health != self_report_.health && (status.state == ReplicaState::kFailed || health == Health::kHealing))
     record(event(event_kind::kFailed, options_.self, "stopped serving", reason));
-  self_report_ = {health, status.raft.term, self_report_.history_checksum, std::move(reason)};
+  self_report_ = {health,       status.raft.term,   self_report_.history_checksum, std::move(reason), status.leader,
+                  status.ready, status.is_cut_off()};
   HealthTracker& tracker = watched_[options_.self].tracker;
   tracker.on_report(self_report_);
   tracker.on_applied(status.raft.applied, commit_, clock_.monotonic());
@@ -134,7 +132,7 @@ void ClusterMonitor::judge_members(const ReplicaStatus& status) {
   std::vector<MemberHealth> all;
   for (const Member& member : status.members) {
     Watched& watched = watched_[member.id];
-    MemberHealth health = watched.tracker.judge(commit_, now, wall);
+    MemberHealth health = watched.tracker.judge(board_.presence(member.id), commit_, now, wall);
     health.member = member;
     health.leads = member.id == status.leader;
     if (!health.last_seen) health.since = history_.away_since(member.id).value_or(health.since);
@@ -175,11 +173,6 @@ void ClusterMonitor::on_peer_applied(raft::MemberId id, raft::LogIndex applied) 
   watched_[id].tracker.on_applied(applied, commit_, clock_.monotonic());
 }
 
-void ClusterMonitor::on_peer_unreachable(raft::MemberId id, const Error& reason) {
-  GRAFT_CHECK(role_.is_current());
-  watched_[id].tracker.on_unreachable(env::printable(reason.message));
-}
-
 // ---- leaders
 
 void ClusterMonitor::on_message(raft::MemberId from) {
@@ -190,9 +183,8 @@ void ClusterMonitor::on_message(raft::MemberId from) {
 void ClusterMonitor::note_majority() {
   std::vector<env::Duration> heard;
   for (const Member& member : members_) {
-    if (!has_vote(member)) continue;
-    heard.push_back(member.id == options_.self ? clock_.monotonic()
-                                               : watched_[member.id].tracker.heard().value_or(env::Duration::min()));
+    if (!member.has_vote()) continue;
+    heard.push_back(board_.presence(member.id).last_contact(clock_.monotonic()).value_or(env::Duration::min()));
   }
   std::ranges::sort(heard, std::greater());
   if (!heard.empty()) leaders_.on_contact(options_.self, heard[heard.size() / 2]);
@@ -230,7 +222,7 @@ void ClusterMonitor::check_outage() {
   std::vector<raft::MemberId> missing;
   for (const Member& member : members_) {
     const Health health = watched_[member.id].shown.health;
-    if (has_vote(member) && (health == Health::kAway || health == Health::kFailed)) missing.push_back(member.id);
+    if (member.has_vote() && (health == Health::kAway || health == Health::kFailed)) missing.push_back(member.id);
   }
   outage->time = clock_.wall() - leaders_.silence(now);
   outage->detail = missing.empty() ? "all voters answer, but none wins an election"
@@ -267,10 +259,9 @@ void ClusterMonitor::on_snapshot_installed(raft::MemberId from, raft::LogIndex i
   record(std::move(installed));
 }
 
-void ClusterMonitor::on_peer_report(raft::MemberId id, std::string_view bytes) {
+void ClusterMonitor::on_peer_report(raft::MemberId id, SelfReport report) {
   GRAFT_CHECK(role_.is_current());
   Watched& watched = watched_[id];
-  SelfReport report = decode_self_report(bytes);
   const uint64_t theirs = report.history_checksum;
   watched.tracker.on_report(std::move(report));
   const bool news = theirs != 0 && theirs != self_report_.history_checksum && theirs != watched.fetched;

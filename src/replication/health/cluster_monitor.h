@@ -40,8 +40,7 @@ class ClusterMonitor {
 
   // ---- from and for other members
   void on_peer_applied(raft::MemberId id, raft::LogIndex applied);
-  void on_peer_unreachable(raft::MemberId id, const Error& reason);
-  void on_peer_report(raft::MemberId id, std::string_view bytes);
+  void on_peer_report(raft::MemberId id, SelfReport report);
   void on_message(raft::MemberId from);
   std::string self_report() const { return encode_self_report(self_report_); }
   std::string encoded_history() const { return encode_history(history_, cluster_id_); }
@@ -82,7 +81,7 @@ class ClusterMonitor {
   std::string cluster_id_;
   History history_;
   bool history_changed_ = true;
-  SelfReport self_report_;
+  SelfReport self_report_{.ready = false};
   std::vector<Member> members_;
   std::map<raft::MemberId, Watched> watched_;  // including this member
   raft::LogIndex commit_ = 0;                  // highest known commit index

@@ -45,11 +45,28 @@ TEST(History, RefusesDamageAndOtherClusters) {
   for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(decode_history(bytes.substr(0, size), "c").ok());
 }
 
+Presence heard_at(env::Duration time) {
+  Presence presence;
+  presence.on_heard(Direction::kIncoming, time);
+  presence.on_heard(Direction::kOutgoing, time);
+  return presence;
+}
+
+TEST(SelfReport, WithoutTheNewestFieldsTheMemberCountsAsReady) {
+  const std::string bytes = encode_self_report({Health::kUp, 3, 9, "why", 2, false});
+  EXPECT_EQ(decode_self_report(bytes).leader, 2U);
+  EXPECT_FALSE(decode_self_report(bytes).ready);
+  const SelfReport older = decode_self_report(bytes.substr(0, bytes.size() - 10));
+  EXPECT_EQ(older.reason, "why");
+  EXPECT_EQ(older.leader, 0U);
+  EXPECT_TRUE(older.ready);
+}
+
 TEST(HealthTracker, ASilentMemberIsAwaySinceItWasLastHeard) {
   HealthTracker tracker;
   tracker.on_applied(10, 10, 1s);
-  EXPECT_EQ(tracker.judge(50, 2s, 102s).health, Health::kUp);
-  const MemberHealth health = tracker.judge(90, 4s, 104s);
+  EXPECT_EQ(tracker.judge(heard_at(1s), 50, 2s, 102s).health, Health::kUp);
+  const MemberHealth health = tracker.judge(heard_at(1s), 90, 4s, 104s);
   EXPECT_EQ(health.health, Health::kAway);
   EXPECT_EQ(health.since, 101s);
   EXPECT_EQ(health.lag, 80U);
@@ -62,20 +79,20 @@ TEST(HealthTracker, LagIsAMatterOfTimeAndDoesNotFlap) {
     const raft::LogIndex commit = 1000ULL * second;
     near.on_applied(commit - 1000, commit, now);
     far.on_applied(commit - 6000, commit, now);
-    EXPECT_EQ(near.judge(commit, now, now).health, Health::kUp);
-    EXPECT_EQ(far.judge(commit, now, now).health, second > 13 ? Health::kLagging : Health::kUp);
+    EXPECT_EQ(near.judge(heard_at(now), commit, now, now).health, Health::kUp);
+    EXPECT_EQ(far.judge(heard_at(now), commit, now, now).health, second > 13 ? Health::kLagging : Health::kUp);
   }
   far.on_applied(40'000, 40'000, 40s);
-  EXPECT_EQ(far.judge(40'000, 40s, 40s).health, Health::kUp);
+  EXPECT_EQ(far.judge(heard_at(40s), 40'000, 40s, 40s).health, Health::kUp);
 }
 
 TEST(HealthTracker, BelievesWhatAMemberSaysOfItself) {
   HealthTracker tracker;
   tracker.on_applied(1, 1, 1s);
   tracker.on_report(decode_self_report(encode_self_report({Health::kFailed, 3, 9, "disk"}) + "of a newer program"));
-  EXPECT_EQ(tracker.judge(1, 1s, 1s).health, Health::kFailed);
+  EXPECT_EQ(tracker.judge(heard_at(1s), 1, 1s, 1s).health, Health::kFailed);
   tracker.on_report(decode_self_report(""));  // an older program
-  EXPECT_EQ(tracker.judge(1, 1s, 1s).health, Health::kUp);
+  EXPECT_EQ(tracker.judge(heard_at(1s), 1, 1s, 1s).health, Health::kUp);
 }
 
 TEST(LeaderWatch, MeasuresFromTheLastSignOfOneLeaderToTheFirstEntryOfTheNext) {

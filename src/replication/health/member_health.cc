@@ -7,12 +7,6 @@
 #include "env/printable.h"
 
 namespace graft::replication {
-namespace {
-
-// More than the time between two pings: a member that is heard but cannot be reached does not flap.
-constexpr env::Duration kAwayAfterDisconnect = std::chrono::milliseconds(750);
-
-}  // namespace
 
 const char* health_name(Health health) {
   switch (health) {
@@ -33,20 +27,26 @@ std::string encode_self_report(const SelfReport& report) {
   out.u64(report.term);
   out.u64(report.history_checksum);
   out.bytes(env::printable(report.reason));
+  out.u64(report.leader);
+  out.u8(report.ready ? 1 : 0);
+  out.u8(report.cut_off ? 1 : 0);
   return bytes;
 }
 
 SelfReport decode_self_report(std::string_view bytes) {
   ByteReader in(bytes);
   SelfReport report{static_cast<Health>(in.u8()), in.u64(), in.u64(), env::printable(in.bytes())};
+  if (!in.done()) {
+    report.leader = in.u64();
+    report.ready = in.u8() != 0;
+    report.cut_off = in.u8() != 0;
+  }
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }
 
 void HealthTracker::on_applied(raft::LogIndex applied, raft::LogIndex commit, env::Duration now) {
-  const bool returns = is_away(now);
-  heard_ = now;
-  unreachable_.clear();
+  const bool returns = health_.value_or(Health::kAway) == Health::kAway;
   applied_ = applied;
   lag_ = commit - std::min(commit, applied);
   if (returns || lag_ == 0) {
@@ -60,22 +60,19 @@ void HealthTracker::on_applied(raft::LogIndex applied, raft::LogIndex commit, en
   target_set_ = now;
 }
 
-bool HealthTracker::is_away(env::Duration now) const {
-  return !heard_ || now - *heard_ > (unreachable_.empty() ? kAwayAfter : kAwayAfterDisconnect);
-}
-
-MemberHealth HealthTracker::judge(raft::LogIndex commit, env::Duration now, env::Duration wall) {
+MemberHealth HealthTracker::judge(const Presence& presence, raft::LogIndex commit, env::Duration now,
+                                  env::Duration wall) {
   MemberHealth out;
   out.health = report_.health;
   out.reason = report_.reason;
   out.term = report_.term;
   out.applied = applied_;
   out.lag = lag_;
-  if (heard_) out.last_seen = wall - (now - *heard_);
+  if (const std::optional<env::Duration> contact = presence.last_contact(now)) out.last_seen = wall - (now - *contact);
   env::Duration began = wall;
-  if (is_away(now)) {
+  if (presence.is_away(now)) {
     out.health = Health::kAway;
-    out.reason = unreachable_.empty() ? "it does not answer" : unreachable_;
+    out.reason = presence.reason(now);
     out.lag = commit - std::min(commit, applied_);
     began = out.last_seen.value_or(wall);
   } else if (out.health == Health::kUp && lagging_) {

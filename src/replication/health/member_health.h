@@ -9,6 +9,7 @@
 
 #include "env/clock.h"
 #include "replication/members/member.h"
+#include "replication/members/presence.h"
 
 namespace graft::replication {
 
@@ -34,31 +35,27 @@ struct SelfReport {
   raft::Term term = 0;
   uint64_t history_checksum = 0;  // 0: there is no history to fetch
   std::string reason;
+  raft::MemberId leader = 0;  // see MemberReport
+  bool ready = true;
+  bool cut_off = false;
 };
 std::string encode_self_report(const SelfReport& report);
-// The empty pong of an older program, or a malformed one, gives the defaults.
+// What an older program leaves out has its default, as has all of a malformed report.
 SelfReport decode_self_report(std::string_view bytes);
 
 // Derives one member's health from its messages. Times are monotonic.
 class HealthTracker {
  public:
-  static constexpr env::Duration kAwayAfter = std::chrono::seconds(2);
   static constexpr env::Duration kLaggingAfter = std::chrono::seconds(3);
 
   // commit: the highest index that is known to be committed now.
   void on_applied(raft::LogIndex applied, raft::LogIndex commit, env::Duration now);
   void on_report(SelfReport report) { report_ = std::move(report); }
-  void on_unreachable(std::string reason) { unreachable_ = std::move(reason); }
 
-  const std::optional<env::Duration>& heard() const { return heard_; }
   // Leaves `member` and `leads` empty. wall: the wall clock at `now`.
-  MemberHealth judge(raft::LogIndex commit, env::Duration now, env::Duration wall);
+  MemberHealth judge(const Presence& presence, raft::LogIndex commit, env::Duration now, env::Duration wall);
 
  private:
-  bool is_away(env::Duration now) const;
-
-  std::optional<env::Duration> heard_;
-  std::string unreachable_;  // why a connection has failed since it was last heard
   SelfReport report_;
   raft::LogIndex applied_ = 0;
   uint64_t lag_ = 0;  // when it was last heard: followers hear of each other only twice a second

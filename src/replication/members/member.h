@@ -16,6 +16,7 @@ struct Member {
   bool learner = false;     // as requested when it was added
   bool promoting = false;   // still a learner; becomes a voter when it has caught up
   std::string incarnation;  // 32 hex digits; empty until it has registered
+  bool has_vote() const { return !learner && !promoting; }
   bool operator==(const Member&) const = default;
 };
 

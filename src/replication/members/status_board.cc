@@ -11,11 +11,37 @@
 namespace graft::replication {
 namespace {
 
+// Clients of a member that needs longer to start are told so, or read what it has.
+constexpr env::Duration kLongestStart = std::chrono::seconds(10);
+
 Error stopped_serving(const std::string& reason) {
   return Error{ErrorCode::kUnavailable, "this member has stopped serving: " + reason};
 }
 
 }  // namespace
+
+const Absence* ReplicaStatus::absence(raft::MemberId id) const {
+  const auto found = std::ranges::find(away, id, &Absence::id);
+  return found == away.end() ? nullptr : &*found;
+}
+
+bool ReplicaStatus::hears_majority() const {
+  const auto votes = [this](const Member& member) {
+    return member.has_vote() && absence(member.id) == nullptr && (member.id != self || state == ReplicaState::kServing);
+  };
+  return 2 * std::ranges::count_if(members, votes) > std::ranges::count_if(members, &Member::has_vote);
+}
+
+bool ReplicaStatus::is_needed_for_majority() const {
+  const auto voters = std::ranges::count_if(members, &Member::has_vote);
+  const Member* own = find_member(members, self);
+  if (voters < 3 || state != ReplicaState::kServing || own == nullptr || !own->has_vote()) return false;
+  const auto stays_ready = [this](const Member& member) {
+    return member.has_vote() && member.id != self && absence(member.id) == nullptr &&
+           !std::ranges::binary_search(not_ready, member.id);
+  };
+  return hears_majority() && 2 * std::ranges::count_if(members, stays_ready) <= voters;
+}
 
 Error not_leader_error(const std::vector<Member>& members, raft::MemberId leader) {
   for (const Member& member : members) {
@@ -34,22 +60,76 @@ Error no_room_error(const std::string& why) {
 
 ReplicaStatus StatusBoard::status() const {
   MutexLock lock(mutex_);
+  const env::Duration now = clock_.monotonic();
   ReplicaStatus status;
+  status.self = self_;
   status.state = state_;
   status.reason = reason_;
   status.raft = raft_;
   status.members = cluster_.members;
-  status.leader = leader_unreachable_ ? 0 : leader_;
-  for (const Member& member : cluster_.members) {
-    const bool filled = !member.promoting && (!member.learner || filled_.contains(member.id));
-    if (!filled && member.id != self_) status.unfilled.push_back(member.id);
+  status.leader = present_leader(now);
+  if (status.leader == 0) {
+    status.reported_leader = reported_leader(now);
+    status.leaderless_for = now - had_leader_at_;
   }
-  status.unreachable.assign(unreachable_.begin(), unreachable_.end());
+  describe_others(now, &status);
+  status.ready = state_ == ReplicaState::kServing && caught_up_ && !differs_;
+  status.starting = is_starting(now);
   status.cluster_id = cluster_.record.id;
   status.epoch = cluster_.record.epoch;
   status.format = cluster_.format;
   status.format_held = cluster_.format_held;
   return status;
+}
+
+void StatusBoard::describe_others(env::Duration now, ReplicaStatus* status) const {
+  for (const Member& member : cluster_.members) {
+    if (member.id == self_) {
+      if (state_ != ReplicaState::kServing) status->not_serving.push_back(self_);
+      continue;
+    }
+    const Peer& other = peer(member.id);
+    const bool filled = !member.promoting && (!member.learner || other.filled);
+    const bool stopped = !other.report.serves && other.presence.is_heard(Direction::kOutgoing, now);
+    const bool left_behind = other.report.cut_off && status->leader != 0 && member.id != status->leader;
+    if (!filled || stopped || left_behind) status->not_serving.push_back(member.id);
+    if (other.presence.is_away(now)) {
+      status->away.push_back({member.id, other.presence.is_one_way(now), other.presence.reason(now)});
+    } else if (stopped || !other.report.ready) {
+      status->not_ready.push_back(member.id);
+    }
+  }
+}
+
+// A member of a larger cluster serves what it has as soon as it knows its users: a leader may never come.
+bool StatusBoard::is_starting(env::Duration now) const {
+  if (!opened_at_ || now - *opened_at_ > kLongestStart) return false;
+  const bool sole_voter = std::ranges::none_of(
+      cluster_.members, [this](const Member& member) { return member.id != self_ && member.has_vote(); });
+  return state_ == ReplicaState::kStarting || (state_ == ReplicaState::kServing && sole_voter && !caught_up_);
+}
+
+const StatusBoard::Peer& StatusBoard::peer(raft::MemberId id) const {
+  static const Peer kNeverHeard;
+  const auto found = peers_.find(id);
+  return found == peers_.end() ? kNeverHeard : found->second;
+}
+
+Presence StatusBoard::presence(raft::MemberId id) const {
+  MutexLock lock(mutex_);
+  if (id != self_) return peer(id).presence;
+  Presence own;
+  for (Direction direction : {Direction::kIncoming, Direction::kOutgoing}) own.on_heard(direction, clock_.monotonic());
+  return own;
+}
+
+bool StatusBoard::misses_member() const {
+  MutexLock lock(mutex_);
+  const env::Duration now = clock_.monotonic();
+  for (const Member& member : cluster_.members) {
+    if (member.id != self_ && peer(member.id).presence.is_away(now)) return true;
+  }
+  return false;
 }
 
 ClusterView StatusBoard::cluster() const {
@@ -107,11 +187,35 @@ raft::MemberId StatusBoard::leader() const {
   return leader_;
 }
 
-bool StatusBoard::leader_known() const { return leader_ != 0 && !leader_unreachable_ && !cluster_.record.id.empty(); }
+raft::MemberId StatusBoard::present_leader(env::Duration now) const {
+  return leader_ == self_ || !peer(leader_).presence.is_away(now) ? leader_ : 0;
+}
+
+// The leader of the newest term that any member has contact with, or one whose messages still arrive here.
+raft::MemberId StatusBoard::reported_leader(env::Duration now) const {
+  if (now - had_leader_at_ < kElectionTime) return 0;
+  MemberReport newest;
+  if (peer(leader_).presence.is_heard(Direction::kIncoming, now)) newest = {raft_.term, leader_};
+  for (const auto& [id, other] : peers_) {
+    const bool names_one = other.report.leader != 0 && other.report.leader != self_;
+    if (names_one && other.report.term > newest.term && other.presence.is_heard(Direction::kOutgoing, now))
+      newest = other.report;
+  }
+  return newest.leader;
+}
+
+raft::MemberId StatusBoard::reachable_leader() const {
+  if (cluster_.record.id.empty()) return 0;
+  if (leader_ == self_) return self_;
+  const env::Duration now = clock_.monotonic();
+  if (const raft::MemberId present = present_leader(now); present != 0 || halted_) return present;
+  const raft::MemberId reported = reported_leader(now);
+  return peer(reported).presence.is_heard(Direction::kOutgoing, now) ? reported : 0;
+}
 
 raft::MemberId StatusBoard::leader_hint() const {
   MutexLock lock(mutex_);
-  return leader_known() ? leader_ : 0;
+  return reachable_leader();
 }
 
 Error StatusBoard::not_leader_error() const {
@@ -123,7 +227,7 @@ void StatusBoard::wait_for_leader(env::Duration timeout, std::function<void(Stat
   Status outcome;
   {
     MutexLock lock(mutex_);
-    if (!leader_known() && !halted_) {
+    if (reachable_leader() == 0 && !halted_) {
       waiters_.push_back(Waiter{clock_.monotonic() + timeout, std::move(done)});
       return;
     }
@@ -136,12 +240,13 @@ void StatusBoard::settle_waiters() {
   std::vector<Waiter> waiters;
   {
     MutexLock lock(mutex_);
-    if (leader_known()) waiters.swap(waiters_);
+    if (!waiters_.empty() && reachable_leader() != 0) waiters.swap(waiters_);
   }
   for (const Waiter& waiter : waiters) waiter.done(Status());
 }
 
 void StatusBoard::expire_waiters() {
+  settle_waiters();  // a reported leader counts by the passing of time alone
   std::vector<Waiter> late;
   std::string reason;
   {
@@ -231,40 +336,53 @@ void StatusBoard::set_no_room(std::string why) {
 void StatusBoard::set_raft(const raft::RaftStatus& status) {
   MutexLock lock(mutex_);
   raft_ = status;
+  if (const env::Duration now = clock_.monotonic(); present_leader(now) != 0) had_leader_at_ = now;
 }
 
 void StatusBoard::set_leader(raft::MemberId leader) {
   {
     MutexLock lock(mutex_);
     leader_ = leader;
-    leader_unreachable_ = false;
   }
   settle_waiters();
 }
 
-void StatusBoard::heard_from(raft::MemberId id) {
+void StatusBoard::begin_catching_up() {
+  MutexLock lock(mutex_);
+  opened_at_ = clock_.monotonic();
+}
+
+void StatusBoard::set_caught_up() {
+  MutexLock lock(mutex_);
+  caught_up_ = true;
+}
+
+// ---- other members
+
+void StatusBoard::on_frame(raft::MemberId from, raft::LogIndex applied) {
   {
     MutexLock lock(mutex_);
-    if (!leader_unreachable_ || leader_ != id) return;
-    leader_unreachable_ = false;
+    Peer& sender = peers_[from];
+    sender.presence.on_heard(Direction::kIncoming, clock_.monotonic());
+    sender.filled = sender.filled || applied != 0;
+    if (waiters_.empty()) return;
   }
   settle_waiters();
 }
 
-void StatusBoard::set_reachable(raft::MemberId id) {
-  MutexLock lock(mutex_);
-  unreachable_.erase(id);
+void StatusBoard::on_pong(raft::MemberId from, const MemberReport& report) {
+  {
+    MutexLock lock(mutex_);
+    Peer& sender = peers_[from];
+    sender.presence.on_heard(Direction::kOutgoing, clock_.monotonic());
+    sender.report = report;
+  }
+  settle_waiters();
 }
 
-void StatusBoard::set_unreachable(raft::MemberId id) {
+void StatusBoard::on_connection_failed(raft::MemberId id, Direction direction, std::string reason) {
   MutexLock lock(mutex_);
-  if (leader_ == id) leader_unreachable_ = true;
-  unreachable_.insert(id);
-}
-
-void StatusBoard::set_filled(raft::MemberId id) {
-  MutexLock lock(mutex_);
-  filled_.insert(id);
+  peers_[id].presence.on_failure(direction, std::move(reason));
 }
 
 }  // namespace graft::replication

@@ -4,7 +4,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,24 +14,46 @@
 #include "env/clock.h"
 #include "raft/raft_node.h"
 #include "replication/members/member_records.h"
+#include "replication/members/presence.h"
 
 namespace graft::replication {
 
 enum class ReplicaState : uint8_t { kStarting, kWaitingForPeers, kJoining, kServing, kFailed, kRemoved, kHealing };
 
+// Another member that is away (presence.h).
+struct Absence {
+  raft::MemberId id = 0;
+  bool one_way = false;  // it runs, and is heard on one of the two connections
+  std::string reason;
+};
+
 struct ReplicaStatus {
+  raft::MemberId self = 0;
   ReplicaState state = ReplicaState::kStarting;
   std::string reason;  // human-readable: what it waits for, why it failed
   raft::RaftStatus raft;
   raft::LogIndex log_first = 0, log_last = 0;
   std::vector<Member> members;              // sorted by id
-  raft::MemberId leader = 0;                // 0: none known, or the connection to it is lost
-  std::vector<raft::MemberId> unfilled;     // others that have no graph to read yet; sorted
-  std::vector<raft::MemberId> unreachable;  // others that refuse, reset or ignore this node's connection; sorted
+  raft::MemberId leader = 0;                // 0: none known, or it is away
+  raft::MemberId reported_leader = 0;       // while `leader` is 0: one that this member only hears of
+  env::Duration leaderless_for{0};          // how long `leader` has been 0
+  std::vector<Absence> away;                // sorted by id
+  std::vector<raft::MemberId> not_serving;  // not filled yet, failed, healing, or cut off from `leader`; sorted
+  std::vector<raft::MemberId> not_ready;    // others that are present but not ready; sorted
+  bool ready = false;                       // it serves, and has caught up with a leader since its start
+  bool starting = false;                    // it is about to serve without anybody's help, so clients should wait
   std::string cluster_id;
   uint64_t epoch = 0;
   FormatVersion format = kOldestFormat;  // that the cluster writes
   bool format_held = false;
+
+  const Absence* absence(raft::MemberId id) const;  // null: it is present
+  // It has had no leader for longer than an election takes, so what it reads grows ever older.
+  bool is_cut_off() const { return state == ReplicaState::kServing && leaderless_for > Presence::kAwayAfter; }
+  bool hears_majority() const;  // of the voters, with this member
+  // The voters have a majority now, and too few would be ready without this member. False with fewer than three
+  // voters, where waiting cannot help.
+  bool is_needed_for_majority() const;
 };
 
 // kNotLeader, with the leader's Bolt address for the client. leader: 0 when none is known.
@@ -51,7 +74,11 @@ struct ClusterView {
 // Thread-safe; callbacks run outside the lock.
 class StatusBoard {
  public:
-  StatusBoard(raft::MemberId self, const env::Clock& clock) : self_(self), clock_(clock) {}
+  // Within this time a majority elects a leader, and the others' reports stop naming the last one.
+  static constexpr env::Duration kElectionTime = std::chrono::seconds(1);
+
+  StatusBoard(raft::MemberId self, const env::Clock& clock)
+      : self_(self), clock_(clock), had_leader_at_(clock.monotonic()) {}
 
   ReplicaStatus status() const;  // without the bounds of the log
   ClusterView cluster() const;
@@ -64,10 +91,13 @@ class StatusBoard {
   Status check_serving() const;
   Error starting_error() const;  // before anything runs
   Status check_room() const;
+  Presence presence(raft::MemberId id) const;
+  bool misses_member() const;  // some member is away
 
   raft::MemberId leader() const;  // as Raft knows it; 0: none
   bool leads() const { return leader() == self_; }
-  raft::MemberId leader_hint() const;  // 0 also while the leader cannot be reached, or before the cluster is founded
+  // A leader that this member can pass writes on to; 0: none, or the cluster is not founded yet.
+  raft::MemberId leader_hint() const;
   Error not_leader_error() const;
   // Calls back when a leader is known, or with kUnavailable at the timeout or when this member stops serving.
   void wait_for_leader(env::Duration timeout, std::function<void(Status)> done);
@@ -86,17 +116,30 @@ class StatusBoard {
   void set_no_room(std::string why);  // empty: client writes are accepted
   void set_raft(const raft::RaftStatus& status);
   void set_leader(raft::MemberId leader);
-  void set_reachable(raft::MemberId id);
-  void set_unreachable(raft::MemberId id);
-  void set_filled(raft::MemberId id);  // it has applied something
-  void heard_from(raft::MemberId id);  // a Raft message arrived
+  void begin_catching_up();  // the files are open
+  void set_caught_up();
+
+  // ---- from other members
+  void on_frame(raft::MemberId from, raft::LogIndex applied);
+  void on_pong(raft::MemberId from, const MemberReport& report);
+  void on_connection_failed(raft::MemberId id, Direction direction, std::string reason);
 
  private:
   struct Waiter {
     env::Duration deadline;
     std::function<void(Status)> done;
   };
-  bool leader_known() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  struct Peer {
+    Presence presence;
+    MemberReport report;  // holds while its pongs are heard
+    bool filled = false;  // it has applied something
+  };
+  const Peer& peer(raft::MemberId id) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void describe_others(env::Duration now, ReplicaStatus* status) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool is_starting(env::Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  raft::MemberId present_leader(env::Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  raft::MemberId reported_leader(env::Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  raft::MemberId reachable_leader() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void settle_waiters();
 
   const raft::MemberId self_;
@@ -112,9 +155,10 @@ class StatusBoard {
   ClusterView cluster_ ABSL_GUARDED_BY(mutex_);
   raft::RaftStatus raft_ ABSL_GUARDED_BY(mutex_);
   raft::MemberId leader_ ABSL_GUARDED_BY(mutex_) = 0;
-  bool leader_unreachable_ ABSL_GUARDED_BY(mutex_) = false;
-  std::set<raft::MemberId> unreachable_ ABSL_GUARDED_BY(mutex_);
-  std::set<raft::MemberId> filled_ ABSL_GUARDED_BY(mutex_);
+  env::Duration had_leader_at_ ABSL_GUARDED_BY(mutex_);
+  std::optional<env::Duration> opened_at_ ABSL_GUARDED_BY(mutex_);
+  bool caught_up_ ABSL_GUARDED_BY(mutex_) = false;
+  std::map<raft::MemberId, Peer> peers_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -220,7 +220,7 @@ void IncomingPeers::lost(const Key& key, FrameConnection* connection, const Erro
   current_.erase(current);
   if (key.second != Purpose::kRaft) return;
   env::trace(env::TraceLevel::kDebug, "peers", "connection from node {} ended: {}", key.first, reason.message);
-  if (shared_->handler != nullptr) shared_->handler->on_peer_unreachable(key.first, reason);
+  if (shared_->handler != nullptr) shared_->handler->on_peer_unreachable(key.first, Direction::kIncoming, reason);
 }
 
 void IncomingPeers::serve_client(const Hello& hello, const std::shared_ptr<FrameConnection>& connection) {

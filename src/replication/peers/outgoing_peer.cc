@@ -132,6 +132,7 @@ void OutgoingPeer::welcome(const Frame& frame) {
     if (was && peer->handler() != nullptr) peer->handler()->on_peer_congested(peer->member_.id, false);
   });
   env::trace(level(), "peers", "connected to {}", describe(member_));
+  if (purpose_ == Purpose::kRaft) ping();  // each side counts the other as away until it has heard it here
   if (handler() != nullptr) handler()->on_peer_connected(member_.id);
 }
 
@@ -161,7 +162,7 @@ void OutgoingPeer::lost(const Error& reason) {
   retry_after(retry_);
   retry_ = std::min(retry_ * 2, shared_->options.last_retry);
   if (congested && handler() != nullptr) handler()->on_peer_congested(member_.id, false);
-  if (handler() != nullptr) handler()->on_peer_unreachable(member_.id, reason);
+  if (handler() != nullptr) handler()->on_peer_unreachable(member_.id, Direction::kOutgoing, reason);
 }
 
 void OutgoingPeer::retry_after(env::Duration delay) {

@@ -17,6 +17,7 @@
 #include "env/task_runner.h"
 #include "raft/raft_node.h"
 #include "replication/members/member.h"
+#include "replication/members/presence.h"
 #include "replication/peers/wire.h"
 
 namespace graft::replication {
@@ -28,7 +29,8 @@ enum class CallKind : uint8_t {
   kHeal = 4,
   kRoom = 5,
   kReinstate = 6,
-  kHistory = 7
+  kHistory = 7,
+  kOutcome = 12
 };
 using Respond =
     std::function<void(std::string answer)>;  // any role, at most once; without an answer the connection closes
@@ -43,9 +45,8 @@ class PeerHandler {
   virtual void on_message(raft::MemberId from, std::string message) = 0;
   virtual void on_peer_applied(raft::MemberId from, raft::LogIndex index) = 0;
   virtual void on_peer_connected(raft::MemberId id) = 0;  // our connection to it is open
-  virtual void on_peer_unreachable(raft::MemberId id,
-                                   const Error& reason) = 0;  // refused, reset, silent, or the wrong member;
-                                                              // called immediately, and on each failed attempt
+  // Refused, reset, silent, or the wrong member. Called immediately, and on each failed attempt.
+  virtual void on_peer_unreachable(raft::MemberId id, Direction direction, const Error& reason) = 0;
   virtual void on_peer_refused(raft::MemberId id,
                                const Refusal& refusal) = 0;  // the peer rejected us; retried after 1 s or more
   // The member's send queue has become congested (see RaftNode::set_window), or has recovered.

@@ -86,7 +86,7 @@ class Peer final : public PeerHandler {
   void on_peer_connected(raft::MemberId id) override {
     note([&] { ++connects[id]; });
   }
-  void on_peer_unreachable(raft::MemberId id, const Error&) override {
+  void on_peer_unreachable(raft::MemberId id, Direction, const Error&) override {
     note([&] { ++losses[id]; });
   }
   void on_peer_refused(raft::MemberId id, const Refusal& r) override {

@@ -173,7 +173,8 @@ void add_routing_procedure(cypher::ProcedureRegistry& registry, const replicatio
     const replication::ReplicaStatus status = replica.status();
     const Value* address = call.arguments[0].find("address");
     const bool named = address != nullptr && address->type() == graph::ValueType::kString && status.members.size() == 1;
-    const Value table = routing_table(status, named ? std::string(address->as_string()) : std::string(), {}, 0);
+    const Value table = routing_table(status.members, replication::choose_routes(status),
+                                      named ? std::string(address->as_string()) : std::string(), {}, 0);
     return cypher::make_rows({{*table.find("ttl"), *table.find("servers")}});
   };
   registry.add(std::move(routing));

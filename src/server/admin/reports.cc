@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/version.h"
+#include "env/duration_text.h"
 #include "replication/members/identity.h"
 #include "replication/recovery/seed.h"
 #include "server/admin/procedures.h"
@@ -19,10 +20,20 @@ std::string cluster_lines(const replication::ReplicaStatus& status) {
   const replication::Member* leader = replication::find_member(status.members, status.leader);
   std::string leads = leader == nullptr ? "none, so writes wait" : replication::describe(*leader);
   if (leader != nullptr && leader->id == status.raft.id) leads = "this node";
-  const std::string answers = status.unreachable.empty()
-                                  ? "all reachable"
-                                  : fmt::format("cannot reach node {}", fmt::join(status.unreachable, ", "));
+  if (const replication::Member* reported = replication::find_member(status.members, status.reported_leader))
+    leads = fmt::format("none here; this node is cut off from node {}, which leads", reported->id);
+  std::vector<raft::MemberId> away;
+  std::string remarks;
+  for (const replication::Absence& absence : status.away) {
+    away.push_back(absence.id);
+    remarks += report_line("away", fmt::format("node {}: {}", absence.id, absence.reason));
+  }
+  // The Helm chart's member.sh looks for these words.
+  if (status.is_needed_for_majority()) remarks += report_line("warning", "stopping this node would cost the majority");
+  const std::string answers =
+      away.empty() ? "all reachable" : fmt::format("cannot reach node {}", fmt::join(away, ", "));
   return report_line("leader", leads) + report_line("members", fmt::format("{}, {}", status.members.size(), answers)) +
+         remarks +
          report_line("log", fmt::format("term {}, committed {}, applied {}", status.raft.term, status.raft.commit,
                                         status.raft.applied)) +
          report_line("format", fmt::format("{}{}", status.format, status.format_held ? ", held" : ""));
@@ -75,8 +86,22 @@ std::string warning_lines(const ParsedConfig& parsed) {
 Status check_ready(const replication::Replica& replica) {
   const replication::ReplicaStatus status = replica.status();
   const replication::ReadVersion applied = replica.applied();
-  if (status.state == replication::ReplicaState::kServing && applied.version && !applied.doubtful) return {};
-  return Error{ErrorCode::kUnavailable, status.reason.empty() ? "there is nothing to read yet" : status.reason};
+  if (status.state != replication::ReplicaState::kServing || !applied.version || applied.doubtful)
+    return Error{ErrorCode::kUnavailable, status.reason.empty() ? "there is nothing to read yet" : status.reason};
+  if (status.ready) return {};
+  return Error{ErrorCode::kUnavailable, "this node has not caught up with a leader since its start"};
+}
+
+Status check_current(const replication::Replica& replica) {
+  GRAFT_TRY(check_ready(replica));
+  if (const replication::ReplicaStatus status = replica.status(); status.is_cut_off())
+    return Error{ErrorCode::kUnavailable,
+                 "this node has had no leader for " + env::duration_text(status.leaderless_for)};
+  for (const replication::MemberHealth& own : replica.health()) {
+    if (own.member.id == replica.self() && own.health != replication::Health::kUp)
+      return Error{ErrorCode::kUnavailable, fmt::format("this node is {}: {}", health_name(own.health), own.reason)};
+  }
+  return {};
 }
 
 std::string status_report(const replication::Replica& replica) {
@@ -85,6 +110,8 @@ std::string status_report(const replication::Replica& replica) {
   const bool serving = status.state == replication::ReplicaState::kServing;
   const char* const otherwise = serving ? "not ready" : state_text(status.state);
   std::string report = report_line("state", ready.ok() ? "ready" : otherwise);
+  if (serving && !ready.ok() && ready.error().message != status.reason)
+    report += report_line("reason", ready.error().message);
   if (!status.reason.empty()) report += report_line("reason", status.reason);
   report += report_line("node", std::to_string(replica.self()));
   if (serving) report += cluster_lines(status);

@@ -11,8 +11,11 @@
 
 namespace graft::server {
 
-// Whether the member serves reads; kUnavailable says why not. Any thread.
+// Whether the member serves reads, and has caught up with a leader since its start; kUnavailable says why not. Any
+// thread.
 Status check_ready(const replication::Replica& replica);
+// Whether it is ready, has heard a leader lately and keeps up with it. Any thread.
+Status check_current(const replication::Replica& replica);
 
 // Lines "name: value", for people and scripts. Any thread.
 std::string status_report(const replication::Replica& replica);

@@ -52,11 +52,9 @@ void add_raft(const replication::ReplicaStatus& status, Families* out) {
   gauge(out, "graft_raft_commit_index", "The newest log entry that is known to be committed.", raft.commit);
   gauge(out, "graft_raft_applied_index", "The newest log entry that this member has applied.", raft.applied);
   gauge(out, "graft_members", "The members of the cluster, learners too.", status.members.size());
-  gauge(out, "graft_members_unreachable", "Other members that do not answer this one.", status.unreachable.size());
+  gauge(out, "graft_members_unreachable", "Other members that do not answer this one.", status.away.size());
   member_gauge(out, "graft_member_reachable", "1 for each member that answers this one.", status.members,
-               [&](const replication::Member& member) {
-                 return std::ranges::find(status.unreachable, member.id) == status.unreachable.end();
-               });
+               [&](const replication::Member& member) { return status.absence(member.id) == nullptr; });
   member_gauge(out, "graft_member_lag_entries",
                "On the leader: committed log entries that each member has yet to store.", raft.progress,
                [&](const raft::Progress& member) { return raft.commit - std::min(raft.commit, member.match); });

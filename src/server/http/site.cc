@@ -17,6 +17,11 @@ HttpAnswer json_answer(int status, const ordered_json& document) {
           "Cache-Control: no-store\r\n"};
 }
 
+HttpAnswer health_answer(const std::string& quality, const Status& check) {
+  if (check.ok()) return json_answer(200, {{"status", quality}});
+  return json_answer(503, {{"status", "not " + quality}, {"reason", check.error().message}});
+}
+
 bool wants_document(const env::HttpReader& request) {
   const std::string_view accept = request.header("Accept");
   return accept.find("application/json") != std::string_view::npos &&
@@ -36,7 +41,8 @@ HttpAnswer Site::answer(const env::HttpReader& request) const {
   const std::string bolt =
       host.empty() ? address_text(own_member(sources_.config)) : fmt::format("{}:{}", host, sources_.config.bolt_port);
   if (path == "/health/live") return json_answer(200, {{"status", "live"}});
-  if (path == "/health/ready") return ready();
+  if (path == "/health/ready") return health_answer("ready", check_ready(sources_.replica));
+  if (path == "/health/current") return health_answer("current", check_current(sources_.replica));
   if (path == "/health/leader") return leader();
   if (path == "/metrics") {
     return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(sources_.metrics),
@@ -85,12 +91,6 @@ std::string Site::policy(const std::string& bolt) const {
   for (const replication::Member& member : known) members += fmt::format(" ws://{0} wss://{0}", address_text(member));
   return "default-src 'self'; connect-src 'self' " + members +
          "; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-}
-
-HttpAnswer Site::ready() const {
-  const Status ready = check_ready(sources_.replica);
-  if (ready.ok()) return json_answer(200, {{"status", "ready"}});
-  return json_answer(503, {{"status", "not ready"}, {"reason", ready.error().message}});
 }
 
 HttpAnswer Site::leader() const {

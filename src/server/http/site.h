@@ -28,7 +28,6 @@ class Site {
   static HttpAnswer discovery(const std::string& bolt, const std::string& http);
   HttpAnswer page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const;
   std::string policy(const std::string& bolt) const;
-  HttpAnswer ready() const;
   HttpAnswer leader() const;
 
   const Sources sources_;

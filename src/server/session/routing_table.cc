@@ -1,7 +1,5 @@
 #include "server/session/routing_table.h"
 
-#include <algorithm>
-
 #include "env/transport.h"
 #include "graph/access/access_rights.h"
 
@@ -21,25 +19,23 @@ Value role(const char* name, List addresses) {
 
 }  // namespace
 
-Value routing_table(const replication::ReplicaStatus& status, const std::string& own_address,
-                    const std::string& database, int64_t seconds_to_live) {
-  List writers, readers, routers;
-  for (const replication::Member& member : status.members) {
-    const auto among = [&member](const std::vector<raft::MemberId>& ids) {
-      return std::binary_search(ids.begin(), ids.end(), member.id);
-    };
-    if (among(status.unreachable) || among(status.unfilled)) continue;
-    Value address =
-        Value::string(own_address.empty() ? env::Address{member.ip, member.bolt_port}.to_string() : own_address);
-    (member.id == status.leader ? writers : readers).push_back(address);
-    routers.push_back(std::move(address));
-  }
-  if (readers.empty()) readers = writers;
+Value routing_table(const std::vector<replication::Member>& members, const replication::Routes& routes,
+                    const std::string& own_address, const std::string& database, int64_t seconds_to_live) {
+  const auto addresses = [&](const std::vector<raft::MemberId>& ids) {
+    List list;
+    for (const raft::MemberId id : ids) {
+      const replication::Member& member = *replication::find_member(members, id);
+      list.push_back(
+          Value::string(own_address.empty() ? env::Address{member.ip, member.bolt_port}.to_string() : own_address));
+    }
+    return list;
+  };
   Map table;
   table.emplace_back("ttl", Value::integer(seconds_to_live));
   table.emplace_back("db", Value::string(database.empty() ? graph::kGraphName : database));
-  table.emplace_back("servers", Value::list({role("WRITE", std::move(writers)), role("READ", std::move(readers)),
-                                             role("ROUTE", std::move(routers))}));
+  table.emplace_back("servers",
+                     Value::list({role("WRITE", addresses(routes.writers)), role("READ", addresses(routes.readers)),
+                                  role("ROUTE", addresses(routes.routers))}));
   return Value::map(std::move(table));
 }
 

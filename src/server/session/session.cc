@@ -12,6 +12,7 @@ constexpr size_t kLongMessageBytes = size_t{256} << 10;
 constexpr size_t kUnchargedMessageBytes = size_t{4} << 10;
 constexpr env::Duration kLoginTime = std::chrono::seconds(30);
 constexpr env::Duration kInterruptGrace = std::chrono::milliseconds(50);
+constexpr env::Duration kStartPollInterval = std::chrono::milliseconds(10);
 
 Error cancelled() { return {ErrorCode::kCancelled, "The request was cancelled by RESET."}; }
 
@@ -72,7 +73,7 @@ Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env:
       number_(number),
       channel_(std::move(connection), services_.io, services_.clock, services_.limits.memory_pool),
       stranger_since_(services_.clock.monotonic()),
-      routes_itself_(forwarded || !services_.server_side_routing) {
+      may_forward_(!forwarded && services_.server_side_routing) {
   setting_.services = services_owner_;
 }
 
@@ -108,10 +109,20 @@ void Session::process() {
       begin_wait(Wait::kClient);
       break;
     }
+    if (state_ == State::kConnected && wait_for_start()) break;
     handle(channel_.next_message());
   }
   processing_ = false;
   if (state_ != State::kClosed) channel_.settle();
+}
+
+// The port opens before the member has replayed its log. A client that comes in between waits with its first message,
+// so that it is neither refused nor shown an older state. False: there is nothing to wait for.
+bool Session::wait_for_start() {
+  if (!services_.replica.status().starting) return false;
+  services_.io.post_after(kStartPollInterval,
+                          [resume = callback<void>(Wait::kLogin, [](const Status&) {})] { resume({}); });
+  return true;
 }
 
 void Session::out_of_memory() {
@@ -133,7 +144,7 @@ void Session::handle(std::string message) {
     }
     note_login(message);
   }
-  if (logged_in && !routes_itself_) keep_for_leader(message);
+  if (logged_in && may_forward_) keep_for_leader(message);
   if (!logged_in || message.size() <= kUnchargedMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
   auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.memory_pool);

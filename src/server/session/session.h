@@ -123,6 +123,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   bool is_idle(env::Duration now, env::Duration limit) const;
 
   // session_routing.cc: forwarding to the leader
+  bool wait_for_start();
   void note_login(std::string_view message);
   void keep_for_leader(std::string_view message);
   bool knows_leader_elsewhere() const;
@@ -151,7 +152,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   int64_t routing_seconds_ = 0;        // how long the client may keep a routing table
   uint64_t password_stamp_ = 0;        // 0: there was no login
   bool gave_leader_password_ = false;  // the stamp will change
-  bool routes_itself_;                 // nothing is forwarded to the leader
+  const bool may_forward_;             // writes, to the leader
+  bool routes_itself_ = false;         // the client asks for routing tables
   ClientLogin login_;
   std::shared_ptr<MemberClients> members_;
   NotificationFilter connection_notifications_;

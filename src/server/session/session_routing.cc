@@ -20,10 +20,12 @@ void Session::note_login(std::string_view message) {
   (is_hello(message) ? login_.hello : login_.logon) = env::KeptSecret(message);
 }
 
+// A client that routes is told to ask for a new table instead. But a member that is away may have sent it here, not
+// knowing who leads, and would do so again (replication/members/routes.h).
 void Session::keep_for_leader(std::string_view message) {
-  if (state_ == State::kReady && begins_something(message) &&
-      services_.replica.leader_hint() != services_.replica.self())
-    for_leader_ = message;
+  if (state_ != State::kReady || !begins_something(message)) return;
+  if (routes_itself_ && !services_.replica.misses_member()) return;
+  if (services_.replica.leader_hint() != services_.replica.self()) for_leader_ = message;
 }
 
 bool Session::knows_leader_elsewhere() const {

@@ -67,6 +67,19 @@ class RoutingTest : public SessionTest {
   std::shared_ptr<Session> far_session_;
 };
 
+TEST_F(RoutingTest, AClientWaitsWhileTheMemberStarts) {
+  replica_->starting = true;
+  session_->on_data(handshake());
+  say(hello(), logon());
+  io_.pass(std::chrono::milliseconds(500));
+  connection_->sent.erase(0, 4);
+  EXPECT_EQ(heard(), "");
+  replica_->starting = false;
+  io_.pass(std::chrono::milliseconds(100));
+  settle();
+  EXPECT_EQ(heard(), "SUCCESS*2");
+}
+
 TEST_F(RoutingTest, AWriteIsCarriedToTheLeaderAndTheConnectionIsKept) {
   log_in();
   for (int i = 0; i < 2; ++i) {

@@ -13,6 +13,19 @@ namespace {
 // Limit on statements queued for a worker; beyond it, clients are asked to retry later.
 constexpr size_t kMaxWaitingForWorkers = 4096;
 
+bool is_ahead(const std::vector<std::string>& bookmarks, const replication::Replica& replica) {
+  const replication::Position applied = replica.applied().position;
+  const Result<raft::LogIndex> newest = replication::newest_bookmark(bookmarks, applied);
+  return newest.ok() && *newest > applied.index;
+}
+
+// A table that names the winner of an election spares the driver the pause before its next try.
+bool expects_leader(const replication::ReplicaStatus& status) {
+  if (status.leader != 0) return status.state != replication::ReplicaState::kServing;
+  return status.reported_leader == 0 &&
+         (status.leaderless_for < replication::StatusBoard::kElectionTime || status.hears_majority());
+}
+
 }  // namespace
 
 Status Session::choose_database(const TransactionExtra& extra) {
@@ -138,16 +151,23 @@ void Session::handle_commit() {
 
 void Session::handle_route(RouteRequest& request) {
   if (Status status = check_database(request.database); !status.ok()) return fail(status.error());
-  auto answer = [this, request](const Status&) {
-    const replication::ReplicaStatus status = services_.replica.status();
-    if (status.state != replication::ReplicaState::kServing) return fail(unavailable_error(services_.replica));
+  auto answer = [this, request](const replication::ReplicaStatus& status) {
+    using replication::ReplicaState;
+    // A member that has stopped serving still leads its clients to the others.
+    const bool knows_cluster = status.state == ReplicaState::kServing || !status.cluster_id.empty();
+    const replication::Routes routes =
+        replication::choose_routes(status, status.leader == 0 && is_ahead(request.bookmarks, services_.replica));
+    if (!knows_cluster || routes.readers.empty()) return fail(unavailable_error(services_.replica));
     std::string own_address;
     if (services_.route_to_client_address && status.members.size() == 1)
       own_address = request.routing_address.empty() ? routing_address_ : request.routing_address;
-    channel_.succeed({{"rt", routing_table(status, own_address, request.database, routing_seconds_)}});
+    channel_.succeed({{"rt", routing_table(status.members, routes, own_address, request.database, routing_seconds_)}});
   };
-  if (services_.replica.leader_hint() != 0) return answer({});
-  services_.replica.wait_for_leader(kLeaderWait, callback<void>(Wait::kVersion, std::move(answer)));
+  const replication::ReplicaStatus status = services_.replica.status();
+  if (!expects_leader(status)) return answer(status);
+  services_.replica.wait_for_leader(kLeaderWait, callback<void>(Wait::kVersion, [this, answer](const Status&) {
+                                      answer(services_.replica.status());
+                                    }));
 }
 
 // ---- as seen from outside: SHOW and TERMINATE TRANSACTIONS, time limits ----

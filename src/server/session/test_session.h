@@ -105,12 +105,15 @@ class FakeReplica final : public replication::Replica {
     replication::ReplicaStatus s;
     s.state = replication::ReplicaState::kServing;
     s.members = {{1, "10.0.0.1", 7687, 9093}, {2, "10.0.0.2", 7687, 9093}, {3, "::1", 7687, 9093}};
+    s.self = self_id;
     s.leader = leader;
+    s.starting = starting;
     return s;
   }
   std::vector<replication::MemberHealth> health() const override { return {}; }
   std::vector<replication::ClusterEvent> events() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
+  bool misses_member() const override { return false; }
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {
     leader_waiters.push_back(std::move(done));
   }
@@ -158,6 +161,7 @@ class FakeReplica final : public replication::Replica {
   };
 
   raft::MemberId self_id = 1, leader = 1;
+  bool starting = false;
   std::vector<WayToLeader> ways_to_leader;
   std::vector<std::pair<std::vector<graph::SchemaTask>, std::function<void(Status)>>> schema_waits;
   std::vector<std::function<void(Status)>> leader_waiters;

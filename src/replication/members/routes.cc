@@ -1,0 +1,54 @@
+#include "replication/members/routes.h"
+
+#include <algorithm>
+
+namespace graft::replication {
+namespace {
+
+// The members that can serve reads, as far as this one knows, and for which `wanted` holds.
+template <class Wanted>
+std::vector<raft::MemberId> serving_members(const ReplicaStatus& status, Wanted wanted) {
+  std::vector<raft::MemberId> ids;
+  for (const Member& member : status.members) {
+    if (!std::ranges::binary_search(status.not_serving, member.id) && wanted(member)) ids.push_back(member.id);
+  }
+  return ids;
+}
+
+Routes routes_to_leader(raft::MemberId leader, std::vector<raft::MemberId> members) {
+  Routes routes{{leader}, members, std::move(members)};
+  std::erase(routes.readers, leader);
+  if (routes.readers.empty()) routes.readers = routes.routers = routes.writers;
+  return routes;
+}
+
+}  // namespace
+
+Routes choose_routes(const ReplicaStatus& status, bool client_is_ahead) {
+  const auto is_present = [&](const Member& member) { return status.absence(member.id) == nullptr; };
+  const auto runs_elsewhere = [&](const Member& member) {
+    const Absence* absence = status.absence(member.id);
+    return absence == nullptr ? member.id != status.self : absence->one_way;
+  };
+  if (find_member(status.members, status.leader) != nullptr)
+    return routes_to_leader(status.leader, serving_members(status, is_present));
+  if (find_member(status.members, status.reported_leader) != nullptr)
+    return routes_to_leader(status.reported_leader, serving_members(status, runs_elsewhere));
+
+  const std::vector<raft::MemberId> present = serving_members(status, is_present);
+  Routes routes{{}, present, present};
+  if (status.hears_majority()) return routes;
+  routes.writers =
+      serving_members(status, [&](const Member& member) { return member.has_vote() && !is_present(member); });
+  if (routes.writers.empty()) return routes;
+  if (client_is_ahead || present.empty()) {
+    routes.readers = routes.routers = routes.writers;
+  } else {
+    routes.routers =
+        serving_members(status, [&](const Member& member) { return runs_elsewhere(member) && !is_present(member); });
+  }
+  routes.routers.insert(routes.routers.end(), present.begin(), present.end());
+  return routes;
+}
+
+}  // namespace graft::replication
