@@ -52,7 +52,7 @@ fn run(options: Options) -> ExitCode {
     };
     let security = options.target.security;
     let login = Login { user: options.user, password, security, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
-    let mut client = Client::new(options.target, login, options.database, shell::session::tell_why_it_waits);
+    let mut client = Client::new(options.target, login, options.database, shell::session::remark);
     while let Err(failure) = client.start() {
         shell::session::report(&failure, "");
         tries -= 1;

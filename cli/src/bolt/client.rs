@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -14,6 +15,7 @@ const REPEAT_TIME: Duration = Duration::from_secs(30); // as in the official dri
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 const SILENT_TIME: Duration = Duration::from_secs(1); // after that the user is told the reason
+const SEARCH_TIME: Duration = Duration::from_secs(2); // for members that may be down
 static NEVER: AtomicBool = AtomicBool::new(false);
 const BATCH_ROWS: i64 = 1000;
 
@@ -37,8 +39,10 @@ pub struct Client {
     connection: Option<Connection>,
     bookmark: Option<String>,
     in_transaction: bool,
-    /// Called once when a retry takes long, with the reason.
-    on_wait: fn(&Failure),
+    /// The last search for the leader has found it.
+    found_leader: bool,
+    /// Tells the user why a statement takes long, or that its result may be old.
+    remark: fn(&str),
 }
 
 /// The transaction that a statement runs in.
@@ -48,14 +52,25 @@ enum Mode {
     Managed,
     /// Autocommit, for the few statements that cannot run in an explicit transaction, and after a conflict.
     Autocommit,
+    /// Its own read-only transaction, on any member: needs no leader, and may miss the newest writes.
+    Read,
     /// The transaction that the user has begun.
     Inside,
 }
 
 impl Client {
-    pub fn new(target: Target, login: Login, database: String, on_wait: fn(&Failure)) -> Client {
-        let in_transaction = false;
-        Client { target, login, database, members: vec![], connection: None, bookmark: None, in_transaction, on_wait }
+    pub fn new(target: Target, login: Login, database: String, remark: fn(&str)) -> Client {
+        Client {
+            target,
+            login,
+            database,
+            members: vec![],
+            connection: None,
+            bookmark: None,
+            in_transaction: false,
+            found_leader: false,
+            remark,
+        }
     }
 
     pub fn login(&self) -> &Login {
@@ -92,20 +107,20 @@ impl Client {
     /// Opens the first connection. Fails at once if no address answers, but waits for a member that is still starting.
     pub fn start(&mut self) -> Result<(), Failure> {
         self.repeat(|client| {
-            let result = client.connect();
+            let result = client.connect(Mode::Managed);
             let starting = matches!(result, Err(Failure::Server(_)));
             (result, starting)
         })
     }
 
     /// Connects to the leader or, while there is none, to any member, which can tell why.
-    fn connect(&mut self) -> Result<(), Failure> {
+    fn connect(&mut self, mode: Mode) -> Result<(), Failure> {
         if self.connection.is_some() {
             return Ok(());
         }
         let mut reason = None;
         for address in self.addresses() {
-            match self.connect_by(&address) {
+            match self.connect_by(&address, mode) {
                 Ok(connection) => {
                     self.connection = Some(connection);
                     return Ok(());
@@ -117,42 +132,68 @@ impl Client {
         Err(reason.unwrap_or_else(|| Failure::Connection("no address to connect to".to_owned())))
     }
 
-    fn connect_by(&mut self, address: &Address) -> Result<Connection, Failure> {
+    fn connect_by(&mut self, address: &Address, mode: Mode) -> Result<Connection, Failure> {
+        self.found_leader = false;
         let mut router = Connection::open(address, &self.login, self.target.routing)?;
-        if !self.target.routing {
+        if !self.target.routing || mode == Mode::Read {
             return Ok(router);
         }
+        let mut writers = self.ask_for_writers(&mut router)?;
+        // A member that is cut off names writers that it has no contact with, and that may be down. Any that runs
+        // knows better.
+        if writers.iter().any(|writer| !self.members.contains(writer)) {
+            let Some(other) = first_to_answer(writers, &self.login) else { return Ok(router) };
+            router = other;
+            writers = self.ask_for_writers(&mut router)?;
+        }
+        let Some(leader) = writers.iter().find(|writer| self.members.contains(writer)) else { return Ok(router) };
+        self.found_leader = true;
+        if *leader == router.address {
+            return Ok(router);
+        }
+        Connection::open(leader, &self.login, true)
+    }
+
+    fn ask_for_writers(&mut self, router: &mut Connection) -> Result<Vec<Address>, Failure> {
         let table = router.route(&self.database, &self.bookmarks())?;
         let of_role = |role| table.iter().filter(move |(r, _)| r == role).map(|(_, address)| address.clone());
         self.members = of_role("ROUTE").collect();
-        let leader = of_role("WRITE").next();
-        match leader {
-            Some(leader) if leader != *address => Connection::open(&leader, &self.login, true),
-            _ => Ok(router),
-        }
+        Ok(of_role("WRITE").collect())
     }
 
     fn bookmarks(&self) -> Value {
         Value::List(self.bookmark.iter().map(|bookmark| Value::text(bookmark)).collect())
     }
 
-    fn extra(&self) -> Value {
-        Value::map([("db", Value::text(&self.database)), ("bookmarks", self.bookmarks())])
+    fn extra(&self, mode: Mode) -> Value {
+        let access = Value::text(if mode == Mode::Read { "r" } else { "w" });
+        Value::map([("db", Value::text(&self.database)), ("bookmarks", self.bookmarks()), ("mode", access)])
     }
 
     /// Runs one statement and returns its summary. Outside the user's transactions it is retried while the cluster
-    /// has no leader, unless rows have already been passed on or the outcome is unknown.
+    /// has no leader, unless rows have already been passed on or the outcome is unknown. One that only reads is
+    /// answered without a leader.
     pub fn run(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
         if self.in_transaction {
             return self.attempt(Mode::Inside, text, parameters, rows, &mut false);
         }
-        let mut mode = Mode::Managed;
+        let (mut mode, mut may_only_read) = (Mode::Managed, true);
         self.repeat(|client| {
             let mut handed_out = false;
             let mut result = client.attempt(mode, text, parameters, rows, &mut handed_out);
             if mode == Mode::Managed && result.as_ref().is_err_and(refuses_transaction) {
                 mode = Mode::Autocommit;
                 result = client.attempt(mode, text, parameters, rows, &mut handed_out);
+            }
+            let leaderless = !client.found_leader && result.as_ref().is_err_and(Failure::is_unavailable);
+            if leaderless && may_only_read && mode == Mode::Managed && !handed_out {
+                match client.attempt(Mode::Read, text, parameters, rows, &mut handed_out) {
+                    Err(failure) if needs_write_access(&failure) => may_only_read = false,
+                    read => result = read,
+                }
+                if result.is_ok() {
+                    (client.remark)("no leader: this was read from a member that may lack the newest writes");
+                }
             }
             // The server can complete an autocommit update for the nodes that others create meanwhile.
             if matches!(&result, Err(Failure::Server(f)) if f.code.ends_with(".DeadlockDetected")) {
@@ -175,7 +216,7 @@ impl Client {
                 return Err(failure); // the same member would refuse again
             }
             if begun.elapsed() > SILENT_TIME && !told {
-                (self.on_wait)(&failure);
+                (self.remark)(&format!("waiting: {failure}"));
                 told = true;
             }
             thread::sleep(pause);
@@ -194,8 +235,8 @@ impl Client {
         rows: &mut dyn Rows,
         handed_out: &mut bool,
     ) -> Result<Value, Failure> {
-        self.connect()?;
-        let extra = self.extra();
+        self.connect(mode)?;
+        let extra = self.extra(mode);
         let Some(mut connection) = self.connection.take() else { unreachable!("connect() has made one") };
         let result = exchange(&mut connection, mode, extra, text, parameters, rows, handed_out);
         let keep = match &result {
@@ -248,8 +289,8 @@ impl Client {
     }
 
     fn ask(&mut self, tag: u8, with_extra: bool) -> Result<(), Failure> {
-        self.connect()?;
-        let fields = if with_extra { vec![self.extra()] } else { vec![] };
+        self.connect(Mode::Inside)?;
+        let fields = if with_extra { vec![self.extra(Mode::Inside)] } else { vec![] };
         let Some(mut connection) = self.connection.take() else { unreachable!("connect() has made one") };
         connection.send(tag, fields);
         let result = connection.flush().and_then(|_| connection.success());
@@ -266,6 +307,21 @@ impl Client {
         }
         result.map(drop)
     }
+}
+
+/// Logs in at all addresses at once, and keeps the first connection.
+fn first_to_answer(addresses: Vec<Address>, login: &Login) -> Option<Connection> {
+    let (sender, opened) = mpsc::channel();
+    for address in addresses {
+        let (sender, login) = (sender.clone(), Login { interrupted: &NEVER, ..login.clone() });
+        thread::spawn(move || Connection::open(&address, &login, true).map(|connection| sender.send(connection).is_ok()));
+    }
+    drop(sender);
+    opened.recv_timeout(SEARCH_TIME).ok()
+}
+
+fn needs_write_access(failure: &Failure) -> bool {
+    refuses_transaction(failure) || matches!(failure, Failure::Server(f) if f.code.ends_with(".AccessMode"))
 }
 
 /// True for "CALL { } IN TRANSACTIONS" and some procedures, which only run in autocommit mode.
@@ -286,7 +342,8 @@ fn exchange(
 ) -> Result<Value, Failure> {
     let batch = || vec![Value::map([("n", Value::Integer(BATCH_ROWS))])];
     let run_extra = if mode == Mode::Autocommit { extra.clone() } else { Value::Map(vec![]) };
-    if mode == Mode::Managed {
+    let own_transaction = matches!(mode, Mode::Managed | Mode::Read);
+    if own_transaction {
         connection.send(BEGIN, vec![extra]);
     }
     connection.send(RUN, vec![Value::text(text), parameters.clone(), run_extra]);
@@ -297,7 +354,7 @@ fn exchange(
         other => other,
     };
     connection.flush().map_err(fate)?;
-    if mode == Mode::Managed {
+    if own_transaction {
         connection.success()?;
     }
     let header = connection.success().map_err(fate)?;
@@ -316,7 +373,7 @@ fn exchange(
             Reply::Ignored => return Err(Failure::Connection("the server ignored the statement".to_owned())),
         }
     };
-    if mode == Mode::Managed {
+    if own_transaction {
         connection.send(COMMIT, vec![]);
         let writes = summary.get("type").and_then(Value::as_text) != Some("r");
         let committed = connection.flush().and_then(|_| connection.success()).map_err(|failure| match failure {

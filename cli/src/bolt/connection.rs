@@ -3,8 +3,10 @@
 
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use super::failure::{Failure, ServerFailure};
@@ -65,10 +67,17 @@ pub struct Connection {
     within_message: bool,
 }
 
+/// A look-up cannot be cancelled, and a silent name server must not keep the shell from trying the next member.
+fn resolve(address: &Address, time: Duration) -> Result<Vec<SocketAddr>, String> {
+    let (sender, found) = mpsc::channel();
+    let name = (address.host.clone(), address.port);
+    thread::spawn(move || sender.send(name.to_socket_addrs().map(Vec::from_iter).map_err(|e| e.to_string())).is_ok());
+    found.recv_timeout(time).map_err(|_| "the host name was not resolved in time".to_owned())?
+}
+
 fn connect(address: &Address, time: Duration) -> Result<TcpStream, String> {
     let mut reason = "the host name has no address".to_owned();
-    let found = (address.host.as_str(), address.port).to_socket_addrs().map_err(|e| e.to_string())?;
-    for candidate in found {
+    for candidate in resolve(address, time)? {
         match TcpStream::connect_timeout(&candidate, time) {
             Ok(socket) => return Ok(socket),
             Err(error) if error.kind() == ErrorKind::ConnectionRefused => reason = "connection refused".to_owned(),

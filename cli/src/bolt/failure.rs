@@ -80,6 +80,11 @@ impl Failure {
         matches!(self, Failure::Server(failure) if failure.is_for_leader())
     }
 
+    /// The member cannot serve the statement at the moment, as when it has no leader.
+    pub fn is_unavailable(&self) -> bool {
+        matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseUnavailable"))
+    }
+
     /// The user or password is wrong, or there were too many attempts.
     pub fn is_login(&self) -> bool {
         let is_login = |code: &str| code.starts_with("Neo.ClientError.Security.") && !code.ends_with(".Forbidden");

@@ -24,8 +24,8 @@ pub struct Session {
     pub over: bool,
 }
 
-pub fn tell_why_it_waits(failure: &Failure) {
-    say(&Look::of(&io::stderr()).paint(DIM, &format!("waiting: {failure}")));
+pub fn remark(text: &str) {
+    say(&Look::of(&io::stderr()).paint(DIM, text));
 }
 
 pub fn report(failure: &Failure, statement: &str) {

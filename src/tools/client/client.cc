@@ -46,11 +46,18 @@ Status Client::log_in(const env::Address& address) {
 Status Client::learn_members() {
   GRAFT_TRY_ASSIGN(const auto members, rows("CALL db.bolt.listRaftNodes() YIELD ip, bolt_port, is_leader"));
   if (members.size() == 1) return {};  // its recorded address may mean another server here
+  // A member that is cut off knows no leader. Any other that runs may, and then forwards writes to it.
+  bool searching = std::ranges::none_of(members, [](const graph::List& member) { return member[2].as_boolean(); });
   for (const graph::List& member : members) {
     const env::Address address{std::string(member[0].as_string()), static_cast<uint16_t>(member[1].as_integer())};
     if (std::ranges::count(uri_.addresses, address) == 0) uri_.addresses.push_back(address);
     // If the leader cannot be reached, the current member forwards writes to it.
     if (mode_ == Mode::kWrite && member[2].as_boolean()) (void)log_in(address);
+    if (mode_ == Mode::kWrite && searching && log_in(address).ok()) {
+      GRAFT_TRY_ASSIGN(const auto leaders,
+                       rows("CALL db.bolt.listRaftNodes() YIELD is_leader WHERE is_leader RETURN 1"));
+      searching = leaders.empty();
+    }
   }
   return {};
 }

@@ -118,6 +118,17 @@ run() {
   done
 }
 
+# Kubernetes may stop a pod while another is down or still catching up. The wait ends in time for a clean stop within
+# the grace period, and when all pods are to go.
+keep_majority() {
+  local told=""
+  while ((SECONDS < 90)) && [[ $(server status) == *"would cost the majority"* ]] && replicas >/dev/null; do
+    [ -n "$told" ] || say "waiting for other members to be ready: stopping now would cost the majority"
+    told=yes
+    sleep 1
+  done
+}
+
 # Before every stop. A pod that is scaled away stays until its member is removed, as that may need its vote.
 leave() {
   local count list
@@ -126,6 +137,7 @@ leave() {
     remove "$(own_id)" "there are $count replicas" && break
     sleep 1
   done
+  keep_majority
   return 0
 }
 
