@@ -20,7 +20,7 @@ graft_layer(graph DEPS storage env base
   LIBS argon2 stemmer icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree)
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core)
-graft_layer(backup DEPS replication graph raft storage env base LIBS zstd absl::strings absl::time)
+graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml absl::strings absl::time)
 graft_layer(cypher DEPS graph storage env base
   LIBS re2 icuuc icui18n date-tz absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)

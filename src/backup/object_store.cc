@@ -65,8 +65,8 @@ class DirectoryStore final : public ObjectStore {
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& location, env::FileSystem& fs,
-                                                       env::Random& random, const std::atomic<bool>* cancelled) {
-  if (location.starts_with(kS3Scheme)) return open_s3_store(location, cancelled);
+                                                       env::Random& random, RetryHooks hooks) {
+  if (location.starts_with(kS3Scheme)) return open_s3_store(location, fs, random, std::move(hooks));
   if (location.empty() || location == "-" || location.find("://") != std::string::npos) {
     return Error{ErrorCode::kInvalidArgument,
                  fmt::format("'{}' is not a repository location: give a directory or s3://BUCKET/PREFIX", location)};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,14 +20,20 @@ class ObjectStore {
   // Atomic, and durable when it returns. Replaces a file of that name.
   virtual Status put(const std::string& name, std::string_view bytes) = 0;
   virtual Result<std::string> get(const std::string& name) = 0;
-  virtual Result<std::vector<std::string>> list(const std::string& folder) = 0;  // without the folder; sorted
-  virtual Status remove(const std::string& name) = 0;                            // succeeds if there is no such file
+  // The names without the folder, sorted. All of them or an error: restores and retention rely on that.
+  virtual Result<std::vector<std::string>> list(const std::string& folder) = 0;
+  virtual Status remove(const std::string& name) = 0;  // succeeds if there is no such file
 };
 
-// location: a directory, or s3://BUCKET/PREFIX. Reads and writes nothing yet. cancelled: ends a wait for the network;
-// may be null. kInvalidArgument names the remedy.
+// How the caller follows, and ends, a store's wait for the network. Both are optional.
+struct RetryHooks {
+  const std::atomic<bool>* cancelled = nullptr;
+  // A request has been failing for some seconds, and is still being retried. Called once for the request.
+  std::function<void(const std::string& reason)> on_delay;
+};
+
+// location: a directory, or s3://BUCKET/PREFIX. Does not touch the repository yet. kInvalidArgument names the remedy.
 Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& location, env::FileSystem& fs,
-                                                       env::Random& random,
-                                                       const std::atomic<bool>* cancelled = nullptr);
+                                                       env::Random& random, RetryHooks hooks = {});
 
 }  // namespace graft::backup

@@ -19,16 +19,15 @@ void write_key(const PageKey& key, ByteWriter* out) {
 
 PageKey read_key(ByteReader* in) { return {static_cast<storage::TableId>(in->varint()), in->varint()}; }
 
-std::string sha256(std::string_view bytes) {
+std::string content_hash(std::string_view bytes) {
   // Looking the algorithm up takes longer than hashing a small page.
   static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   std::string hash(32, '\0');
   auto* out = reinterpret_cast<unsigned char*>(hash.data());
   GRAFT_CHECK(EVP_Digest(bytes.data(), bytes.size(), out, nullptr, algorithm, nullptr) == 1);
+  hash.resize(kContentHashBytes);
   return hash;
 }
-
-std::string content_hash(std::string_view bytes) { return sha256(bytes).substr(0, kContentHashBytes); }
 
 std::string blob_name(std::string_view content) { return absl::BytesToHexString(content_hash(content)); }
 

@@ -23,7 +23,6 @@ inline constexpr PageKey kEndKey{~storage::TableId{0}, ~storage::PageNo{0}};  //
 void write_key(const PageKey& key, ByteWriter* out);
 PageKey read_key(ByteReader* in);
 
-std::string sha256(std::string_view bytes);
 // The first 16 bytes of SHA-256. Clients choose the content of pages, so a mere checksum could be made to collide.
 std::string content_hash(std::string_view bytes);
 std::string blob_name(std::string_view content);  // its content hash, in hexadecimal

@@ -4,141 +4,196 @@
 #include <cstdlib>
 #include <utility>
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 #include <fmt/format.h>
+#include <pugixml.hpp>
 
-#include "backup/pages.h"
-#include "env/posix/aws_client.h"
+#include "backup/lease.h"
+#include "backup/s3_listing.h"
+#include "env/checked_text.h"
+#include "env/duration_text.h"
+#include "env/posix/clock.h"
 #include "env/printable.h"
 
 namespace graft::backup {
 namespace {
 
-std::string variable_or(const char* name, const std::string& fallback = {}) {
+struct Patience {
+  env::Duration retry_for;
+  std::chrono::seconds stall_timeout;  // of a retry
+};
+// Short, so that a silent endpoint is reported soon. Retries give a slow one more time.
+constexpr std::chrono::seconds kFirstStallTimeout{15};
+// Throttling and outages last minutes, and giving up costs a whole backup or restore.
+constexpr Patience kAfterAnAnswer{std::chrono::minutes(3), std::chrono::seconds(60)};
+// An endpoint that has not answered yet is more likely a wrong address.
+constexpr Patience kBeforeAnAnswer{std::chrono::seconds(20), kFirstStallTimeout};
+// Pauses are random up to a limit that doubles ("full jitter"), so that throttled clients do not return together.
+constexpr env::Duration kFirstBackoff = std::chrono::milliseconds(200), kMaxBackoff = std::chrono::seconds(20);
+constexpr env::Duration kDelayWorthReporting = std::chrono::seconds(5);
+static_assert(kAfterAnAnswer.retry_for < Lease::kLifetime / 2 - Lease::kLifetime / 10, "the lease must outlast it");
+
+std::string process_variable(const char* name) {
   const char* value = std::getenv(name);
-  return value != nullptr && *value != '\0' ? value : fallback;
+  return value == nullptr ? "" : value;
 }
 
-bool is_unreserved(char c) { return absl::ascii_isalnum(c) || c == '-' || c == '.' || c == '_' || c == '~'; }
+struct S3Failure {
+  Error error;
+  bool is_transient = false;
+  env::Duration retry_after{0};
+};
 
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char c : text)
-    out += is_unreserved(c) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
-  return out;
+// The codes that Amazon's clients retry whatever the status, and those of an upload that was damaged on its way.
+bool is_transient_refusal(long status, std::string_view code) {
+  constexpr std::string_view kCodes[] = {
+      "RequestTimeout",   "RequestTimeoutException", "PriorRequestNotComplete", "SlowDown",
+      "Throttling",       "ThrottlingException",     "RequestThrottled",        "RequestLimitExceeded",
+      "OperationAborted", "BandwidthLimitExceeded",  "IncompleteBody",          "BadDigest"};
+  return (status >= 500 && status != 501) || status == 408 || status == 429 || std::ranges::count(kCodes, code) != 0;
 }
 
-// The texts of all elements of this name. Our keys have no characters that XML escapes.
-std::vector<std::string> xml_texts(std::string_view xml, std::string_view element) {
-  const std::string tag = fmt::format("<{}>", element);
-  std::vector<std::string> texts;
-  for (size_t at = xml.find(tag); at != std::string_view::npos; at = xml.find(tag, at)) {
-    at += tag.size();
-    texts.emplace_back(xml.substr(at, xml.find('<', at) - at));
-  }
-  return texts;
+std::string_view remedy_for(long status, std::string_view code) {
+  if (code == "ExpiredToken" || code == "TokenRefreshRequired")
+    return "renew the credentials: those in the shared credentials file are read anew for each request";
+  if (code == "RequestTimeTooSkewed") return "set this machine's clock";
+  if (code == "SecondLevelDomainForbidden" || code == "PathStyleDomainForbidden")
+    return "set AWS_S3_ADDRESSING_STYLE=virtual";
+  if (status == 301 || status == 307 || code == "AuthorizationHeaderMalformed")
+    return "set AWS_REGION to the bucket's region";
+  if (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch" || code == "InvalidToken")
+    return "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile";
+  if (status == 403)
+    return "check the credentials and the bucket's policy; some providers need AWS_S3_ADDRESSING_STYLE=virtual";
+  return {};
 }
 
-std::string s3_refusal(const env::AwsClient::Response& response) {
-  std::string text = fmt::format("HTTP {}", response.status);
+S3Failure s3_failure(const Result<env::AwsClient::Response>& response) {
+  if (!response.ok())
+    return {{ErrorCode::kIo, response.error().message}, response.error().code == ErrorCode::kUnavailable};
+  pugi::xml_document document;
+  document.load_buffer(response->body.data(), response->body.size());  // a proxy's answer may be anything
+  const pugi::xml_node refusal = document.child("Error");
+  const std::string_view code = refusal.child_value("Code");
+  std::string text = fmt::format("HTTP {}", response->status);
   for (const char* element : {"Code", "Message"}) {
-    for (const std::string& part : xml_texts(response.body, element)) text += ", " + env::printable(part);
+    if (const std::string_view part = refusal.child_value(element); !part.empty()) text += ", " + env::printable(part);
   }
-  if (response.status == 403) text += " (check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the bucket's policy)";
-  if (response.status == 301) text += " (set AWS_REGION to the bucket's region)";
-  return text;
+  if (const std::string_view remedy = remedy_for(response->status, code); !remedy.empty())
+    text += fmt::format(" ({})", remedy);
+  return {{response->status == 404 ? ErrorCode::kNotFound : ErrorCode::kIo, text},
+          is_transient_refusal(response->status, code),
+          response->retry_after};
 }
 
 class S3Store final : public ObjectStore {
  public:
-  S3Store(std::string location, std::string bucket_url, std::string prefix, env::AwsClient::Options options)
-      : location_(std::move(location)),
-        bucket_url_(std::move(bucket_url)),
-        prefix_(std::move(prefix)),
-        client_(std::move(options)) {}
+  struct Options {
+    S3Location location;
+    std::string bucket_url;
+    env::AwsClient::Options client;
+    env::AwsCredentials credentials;
+    uint64_t max_attempts = 0;  // of a request; 0: only time limits them
+    RetryHooks hooks;
+  };
 
-  std::string location() const override { return location_; }
+  S3Store(Options options, env::FileSystem& fs, env::Random& random)
+      : options_(std::move(options)), fs_(fs), random_(random), client_(options_.client) {}
+
+  std::string location() const override { return options_.location.text(); }
 
   Status put(const std::string& name, std::string_view bytes) override {
-    GRAFT_TRY(request("PUT", name, prefix_ + name, bytes));
+    GRAFT_TRY(request(name, {"PUT", url_of(name), bytes}));
     return {};
   }
 
-  Result<std::string> get(const std::string& name) override { return request("GET", name, prefix_ + name); }
+  Result<std::string> get(const std::string& name) override { return request(name, {"GET", url_of(name)}); }
 
   Result<std::vector<std::string>> list(const std::string& folder) override {
-    const std::string start = prefix_ + folder + "/";
-    std::vector<std::string> names;
-    // libcurl 7 signs the query as it is written, so it has to be sorted and encoded here.
-    for (std::string continuation;;) {
-      const std::string query = fmt::format("?{}list-type=2&prefix={}", continuation, percent_encoded(start));
-      GRAFT_TRY_ASSIGN(const std::string xml, request("GET", folder, query));
-      if (xml.find("</ListBucketResult>") == std::string::npos)
-        return Error{ErrorCode::kIo, bucket_url_ + " does not answer like S3: check AWS_ENDPOINT_URL"};
-      for (const std::string& key : xml_texts(xml, "Key")) {
-        if (key.starts_with(start)) names.push_back(key.substr(start.size()));
-      }
-      const std::vector<std::string> next = xml_texts(xml, "NextContinuationToken");
-      if (next.empty() || next[0].empty()) break;
-      continuation = "continuation-token=" + percent_encoded(next[0]) + "&";
-    }
-    std::ranges::sort(names);
-    return names;
+    bool fetched = false;
+    auto names = list_s3_keys(options_.location.prefix + folder + "/", [&](const std::string& query) {
+      Result<std::string> page = request(folder, {"GET", options_.bucket_url + "/?" + query});
+      fetched = page.ok();
+      return page;
+    });
+    if (names.ok() || !fetched) return names;
+    return Error{names.error().code, fmt::format("{}/{}: {}", location(), folder, names.error().message)};
   }
 
   Status remove(const std::string& name) override {
-    const Result<std::string> removed = request("DELETE", name, prefix_ + name);
+    const Result<std::string> removed = request(name, {"DELETE", url_of(name)});
     return removed.ok() || removed.error().code == ErrorCode::kNotFound ? Status() : removed.error();
   }
 
  private:
-  Result<std::string> request(const char* method, const std::string& name, const std::string& target,
-                              std::string_view body = {}) {
-    auto response = client_.send(method, bucket_url_ + "/" + target, body, absl::BytesToHexString(sha256(body)));
-    if (response.ok() && response->status / 100 == 2) return std::move(response->body);
-    return Error{response.ok() && response->status == 404 ? ErrorCode::kNotFound : ErrorCode::kIo,
-                 fmt::format("{}/{}: {}: {}", location_, name, method,
-                             response.ok() ? s3_refusal(*response) : response.error().message)};
+  std::string url_of(const std::string& name) const {
+    return options_.bucket_url + "/" + options_.location.prefix + name;
   }
 
-  const std::string location_, bucket_url_;
-  const std::string prefix_;  // empty, or with a slash at its end
-  env::AwsClient client_;
-};
+  // Returns whether they have changed. The last ones stay in use while the file is being rewritten.
+  bool reload_credentials() {
+    const Result<AwsConfig> config = AwsConfig::load(process_variable, fs_);
+    if (!config.ok()) return false;
+    const Result<env::AwsCredentials> found = config->credentials();
+    return found.ok() && std::exchange(options_.credentials, *found) != *found;
+  }
 
-std::string bucket_url(const std::string& bucket, const std::string& region) {
-  std::string endpoint = variable_or("AWS_ENDPOINT_URL");
-  if (endpoint.ends_with('/')) endpoint.pop_back();
-  if (!endpoint.empty()) return endpoint + "/" + bucket;
-  // Amazon's certificates do not cover host names with further dots.
-  if (bucket.find('.') != std::string::npos) return fmt::format("https://s3.{}.amazonaws.com/{}", region, bucket);
-  return fmt::format("https://{}.s3.{}.amazonaws.com", bucket, region);
-}
+  // All our requests are idempotent.
+  Result<std::string> request(const std::string& name, env::AwsClient::Request request) {
+    const env::Duration begun = clock_.monotonic();
+    request.stall_timeout = kFirstStallTimeout;
+    env::Duration backoff = kFirstBackoff;
+    bool reported = false;
+    for (uint64_t attempts = 1;; ++attempts, backoff = std::min(2 * backoff, kMaxBackoff)) {
+      reload_credentials();
+      Result<env::AwsClient::Response> response = client_.send(request, options_.credentials);
+      if (response.ok()) patience_ = kAfterAnAnswer;
+      if (response.ok() && response->status / 100 == 2) {
+        has_given_up_ = false;
+        return std::move(response->body);
+      }
+      S3Failure failure = s3_failure(response);
+      std::string& reason = failure.error.message;
+      reason = fmt::format("{}/{}: {}: {}", location(), name, request.method, reason);
+      if (!failure.is_transient && !reload_credentials()) return failure.error;
+      const env::Duration spent = clock_.monotonic() - begun, left = patience_.retry_for - spent;
+      if (has_given_up_ || left <= env::Duration(0) || attempts == options_.max_attempts || client_.is_cancelled()) {
+        has_given_up_ = true;
+        if (attempts > 1) reason += fmt::format(" ({} attempts in {})", attempts, env::duration_text(spent));
+        return failure.error;
+      }
+      if (spent >= kDelayWorthReporting && options_.hooks.on_delay && !std::exchange(reported, true))
+        options_.hooks.on_delay(fmt::format("{}; retrying for up to {}", reason, env::duration_text(left)));
+      const env::Duration jitter(random_.next() % static_cast<uint64_t>(backoff.count()));
+      client_.pause(std::min(left, failure.retry_after + jitter));
+      request.stall_timeout = patience_.stall_timeout;
+    }
+  }
+
+  Options options_;
+  env::FileSystem& fs_;
+  env::Random& random_;
+  const env::PosixClock clock_{};
+  env::AwsClient client_;
+  Patience patience_ = kBeforeAnAnswer;
+  bool has_given_up_ =
+      false;  // then nothing is retried until a request succeeds: cleaning up must not take minutes too
+};
 
 }  // namespace
 
-Result<std::unique_ptr<ObjectStore>> open_s3_store(const std::string& location, const std::atomic<bool>* cancelled) {
-  std::string path = location.substr(kS3Scheme.size());
-  while (path.ends_with('/')) path.pop_back();
-  const std::string bucket = path.substr(0, path.find('/'));
-  if (bucket.empty() || !std::ranges::all_of(path, [](char c) { return is_unreserved(c) || c == '/'; })) {
-    return Error{ErrorCode::kInvalidArgument,
-                 "an S3 location has the form s3://BUCKET/PREFIX, with letters, digits and - . _ / only"};
-  }
-  env::AwsClient::Options options{.region = variable_or("AWS_REGION", variable_or("AWS_DEFAULT_REGION", "us-east-1")),
-                                  .access_key = variable_or("AWS_ACCESS_KEY_ID"),
-                                  .secret_key = variable_or("AWS_SECRET_ACCESS_KEY"),
-                                  .session_token = variable_or("AWS_SESSION_TOKEN"),
-                                  .ca_bundle = variable_or("AWS_CA_BUNDLE"),
-                                  .cancelled = cancelled};
-  if (options.access_key.empty() || options.secret_key.empty()) {
-    return Error{ErrorCode::kInvalidArgument,
-                 location + " needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment"};
-  }
-  std::string url = bucket_url(bucket, options.region);
-  return std::unique_ptr<ObjectStore>(std::make_unique<S3Store>(
-      std::string(kS3Scheme) + path, std::move(url), (path + "/").substr(bucket.size() + 1), std::move(options)));
+Result<std::unique_ptr<ObjectStore>> open_s3_store(const std::string& location, env::FileSystem& fs,
+                                                   env::Random& random, RetryHooks hooks) {
+  S3Store::Options options;
+  GRAFT_TRY_ASSIGN(options.location, parse_s3_location(location));
+  GRAFT_TRY_ASSIGN(const AwsConfig config, AwsConfig::load(process_variable, fs));
+  GRAFT_TRY_ASSIGN(options.credentials, config.credentials());
+  GRAFT_TRY_ASSIGN(options.bucket_url, s3_bucket_url(options.location.bucket, config));
+  const std::string attempts = config.setting("AWS_MAX_ATTEMPTS", "max_attempts");
+  if (!attempts.empty() && (!env::parse_text_number(attempts, &options.max_attempts) || options.max_attempts == 0))
+    return Error{ErrorCode::kInvalidArgument, fmt::format("AWS_MAX_ATTEMPTS is '{}': give 1 or more", attempts)};
+  options.client = {config.region(), config.setting("AWS_CA_BUNDLE", "ca_bundle"), hooks.cancelled};
+  options.hooks = std::move(hooks);
+  return std::unique_ptr<ObjectStore>(std::make_unique<S3Store>(std::move(options), fs, random));
 }
 
 }  // namespace graft::backup

@@ -41,7 +41,7 @@ Schedule::Schedule(Options options, const replication::Replica& replica, env::Ta
 
 Status Schedule::start(env::FileSystem& fs) {
   if (options_.location.empty()) return {};
-  GRAFT_TRY_ASSIGN(store_, open_object_store(options_.location, fs, random_, &cancelled_));
+  GRAFT_TRY_ASSIGN(store_, open_object_store(options_.location, fs, random_, {&cancelled_}));
   repository_ = std::make_unique<Repository>(*store_);
   role_.post([this] { tick(); });
   return {};

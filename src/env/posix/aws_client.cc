@@ -1,13 +1,44 @@
 #include "env/posix/aws_client.h"
 
 #include <curl/curl.h>
+#include <openssl/evp.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <thread>
 #include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace graft::env {
+namespace {
+
+// Empty if OpenSSL does not offer the algorithm: MD5 in FIPS mode.
+std::vector<unsigned char> digest(const EVP_MD* algorithm, std::string_view bytes) {
+  std::vector<unsigned char> out(EVP_MAX_MD_SIZE);
+  unsigned size = 0;
+  const bool done = EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, algorithm, nullptr) == 1;
+  out.resize(done ? size : 0);
+  return out;
+}
+
+std::string base64(const std::vector<unsigned char>& bytes) {
+  std::vector<unsigned char> text(2 * bytes.size() + 4);
+  const int size = EVP_EncodeBlock(text.data(), bytes.data(), static_cast<int>(bytes.size()));
+  return {text.begin(), text.begin() + size};
+}
+
+// Failures that come from the configuration, and so would recur.
+bool is_permanent(CURLcode code) {
+  return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT || code == CURLE_WRITE_ERROR ||
+         code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
+         code == CURLE_BAD_FUNCTION_ARGUMENT;
+}
+
+}  // namespace
 
 AwsClient::AwsClient(Options options) : options_(std::move(options)), curl_(curl_easy_init()) {
   GRAFT_CHECK(curl_ != nullptr);
@@ -15,17 +46,16 @@ AwsClient::AwsClient(Options options) : options_(std::move(options)), curl_(curl
 
 AwsClient::~AwsClient() { curl_easy_cleanup(curl_); }
 
-void AwsClient::reset() {
+void AwsClient::reset(const AwsCredentials& credentials) {
   curl_easy_reset(curl_);
   curl_easy_setopt(curl_, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(curl_, CURLOPT_DEFAULT_PROTOCOL, "https");
   curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl_, CURLOPT_CONNECTTIMEOUT, 10L);
   curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_LIMIT, 1024L);  // bytes per second
-  curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, 30L);
   curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, ("aws:amz:" + options_.region + ":s3").c_str());
-  curl_easy_setopt(curl_, CURLOPT_USERNAME, options_.access_key.c_str());
-  curl_easy_setopt(curl_, CURLOPT_PASSWORD, options_.secret_key.c_str());
+  curl_easy_setopt(curl_, CURLOPT_USERNAME, credentials.access_key.c_str());
+  curl_easy_setopt(curl_, CURLOPT_PASSWORD, credentials.secret_key.c_str());
   if (!options_.ca_bundle.empty()) curl_easy_setopt(curl_, CURLOPT_CAINFO, options_.ca_bundle.c_str());
 }
 
@@ -56,32 +86,44 @@ Result<AwsClient::Response> AwsClient::perform() {
   const CURLcode code = curl_easy_perform(curl_);
   curl_easy_setopt(curl_, CURLOPT_NOPROGRESS, 1L);
   curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, nullptr);
-  if (code != CURLE_OK) return Error{ErrorCode::kIo, reason[0] != '\0' ? reason : curl_easy_strerror(code)};
+  if (code != CURLE_OK) {
+    return Error{is_permanent(code) ? ErrorCode::kIo : ErrorCode::kUnavailable,
+                 reason[0] != '\0' ? reason : curl_easy_strerror(code)};
+  }
   curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &response.status);
+  curl_off_t retry_after_s = 0;
+  curl_easy_getinfo(curl_, CURLINFO_RETRY_AFTER, &retry_after_s);
+  response.retry_after = std::chrono::seconds(std::clamp<curl_off_t>(retry_after_s, 0, 3600));
   return response;
 }
 
-Result<AwsClient::Response> AwsClient::send(const char* method, const std::string& url, std::string_view body,
-                                            const std::string& body_sha256) {
-  reset();
-  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(
-      curl_slist_append(nullptr, ("x-amz-content-sha256: " + body_sha256).c_str()), curl_slist_free_all);
-  if (!options_.session_token.empty())
-    curl_slist_append(headers.get(), ("x-amz-security-token: " + options_.session_token).c_str());
-  if (!body.empty()) {
+Result<AwsClient::Response> AwsClient::send(const Request& request, const AwsCredentials& credentials) {
+  reset(credentials);
+  const std::string sha256 =
+      fmt::format("x-amz-content-sha256: {:02x}", fmt::join(digest(EVP_sha256(), request.body), ""));
+  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(curl_slist_append(nullptr, sha256.c_str()),
+                                                                   curl_slist_free_all);
+  if (!credentials.session_token.empty())
+    curl_slist_append(headers.get(), ("x-amz-security-token: " + credentials.session_token).c_str());
+  if (!request.body.empty()) {
+    // Buckets with Object Lock refuse uploads without it.
+    if (const std::vector<unsigned char> md5 = digest(EVP_md5(), request.body); !md5.empty())
+      curl_slist_append(headers.get(), ("content-md5: " + base64(md5)).c_str());
     curl_slist_append(headers.get(), "content-type: application/octet-stream");
-    curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-    curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, body.data());
+    curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, request.body.data());
   }
+  curl_easy_setopt(curl_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(request.stall_timeout.count()));
   curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, method);
-  curl_easy_setopt(curl_, CURLOPT_URL, url.c_str());
-  for (auto pause = std::chrono::milliseconds(200);; pause *= 2) {
-    Result<Response> response = perform();
-    const bool answered = response.ok() && response->status < 500 && response->status != 429;
-    if (answered || is_cancelled() || pause > std::chrono::seconds(2)) return response;
-    std::this_thread::sleep_for(pause);
-  }
+  curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, request.method);
+  curl_easy_setopt(curl_, CURLOPT_URL, request.url.c_str());
+  return perform();
+}
+
+void AwsClient::pause(Duration duration) const {
+  constexpr Duration kStep = std::chrono::milliseconds(100);
+  for (; duration > Duration(0) && !is_cancelled(); duration -= kStep)
+    std::this_thread::sleep_for(std::min(duration, kStep));
 }
 
 }  // namespace graft::env

@@ -3,24 +3,38 @@
 // Blocking HTTP(S) requests to S3, signed with AWS Signature Version 4 by libcurl. One thread at a time.
 
 #include <atomic>
+#include <chrono>
 #include <string>
 #include <string_view>
 
 #include "base/result.h"
+#include "env/clock.h"
 
 namespace graft::env {
+
+struct AwsCredentials {
+  std::string access_key, secret_key;
+  std::string session_token;  // empty: none
+  bool operator==(const AwsCredentials&) const = default;
+};
 
 class AwsClient {
  public:
   struct Options {
-    std::string region, access_key, secret_key;
-    std::string session_token;                     // empty: none
+    std::string region;
     std::string ca_bundle;                         // a PEM file; empty: the system's
-    const std::atomic<bool>* cancelled = nullptr;  // ends a request within about two seconds
+    const std::atomic<bool>* cancelled = nullptr;  // ends a request within about two seconds, and a pause at once
+  };
+  struct Request {
+    const char* method = "GET";
+    std::string url;
+    std::string_view body;
+    std::chrono::seconds stall_timeout{60};  // how long the transfer may stand still
   };
   struct Response {
     long status = 0;
     std::string body;
+    Duration retry_after{0};  // the pause that the server asks for
   };
 
   explicit AwsClient(Options options);
@@ -28,14 +42,14 @@ class AwsClient {
   AwsClient(const AwsClient&) = delete;
   AwsClient& operator=(const AwsClient&) = delete;
 
-  // The request must be idempotent: it is retried a few times after failures of the network or the server. body_sha256:
-  // in hexadecimal. kIo: there was no response.
-  Result<Response> send(const char* method, const std::string& url, std::string_view body,
-                        const std::string& body_sha256);
+  // Makes one attempt. Without a response: kUnavailable if another attempt may get one, otherwise kIo.
+  Result<Response> send(const Request& request, const AwsCredentials& credentials);
+  // Sleeps between two attempts.
+  void pause(Duration duration) const;
+  bool is_cancelled() const { return options_.cancelled != nullptr && *options_.cancelled; }
 
  private:
-  bool is_cancelled() const { return options_.cancelled != nullptr && *options_.cancelled; }
-  void reset();
+  void reset(const AwsCredentials& credentials);
   Result<Response> perform();
 
   const Options options_;

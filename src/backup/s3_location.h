@@ -1,0 +1,29 @@
+#pragma once
+
+// From s3://BUCKET/PREFIX to the URL that requests go to. Pure functions.
+
+#include <string>
+#include <string_view>
+
+#include "backup/aws_config.h"
+
+namespace graft::backup {
+
+inline constexpr std::string_view kS3Scheme = "s3://";
+
+struct S3Location {
+  std::string bucket;
+  std::string prefix;  // empty, or with a slash at its end
+  std::string text() const;
+};
+Result<S3Location> parse_s3_location(const std::string& text);  // kInvalidArgument
+
+// Without a slash at its end. kInvalidArgument: the region or the addressing style cannot be used.
+Result<std::string> s3_bucket_url(const std::string& bucket, const AwsConfig& config);
+
+// Whether it has only letters, digits and - . _ ~ /, like the keys of all our files. Every version of libcurl signs
+// these correctly.
+bool is_plain_key(std::string_view key);
+std::string percent_encoded(std::string_view text);
+
+}  // namespace graft::backup
