@@ -40,14 +40,28 @@ class BackupWriter {
 
  private:
   Status find_earlier() {
+    GRAFT_TRY_ASSIGN(present_, repository_.blobs());
     GRAFT_TRY_ASSIGN(const std::vector<Moment> backups, repository_.backups());
     if (backups.empty()) return {};
-    Result<Manifest> newest = repository_.manifest(backups.back());
-    if (!newest.ok() || newest->slices.empty()) return {};  // a damaged backup must not prevent the next one
-    earlier_ = std::move(newest->slices);
-    earlier_.front().first = {};
-    GRAFT_TRY_ASSIGN(present_, repository_.blobs());
+    const auto own = std::find_if(backups.rbegin(), backups.rend(), [this](const Moment& backup) {
+      return backup.position.cluster == manifest_.moment.position.cluster;
+    });
+    Result<Manifest> newest = repository_.manifest(own == backups.rend() ? backups.back() : *own);
+    if (!newest.ok()) {  // a damaged backup must not prevent the next one
+      present_.clear();
+    } else if (!newest->slices.empty()) {
+      earlier_ = std::move(newest->slices);
+      earlier_.front().first = {};
+    }
     return {};
+  }
+
+  bool is_present(const std::string& blob) const { return std::ranges::binary_search(present_, blob); }
+
+  // An interrupted backup leaves its blobs, and the next one need not send them again.
+  Result<std::string> add_blob(std::string_view content) {
+    if (std::string name = present_.empty() ? "" : blob_name(content); is_present(name)) return name;
+    return repository_.add_blob(content);
   }
 
   // Makes new slices of the range.
@@ -61,13 +75,18 @@ class BackupWriter {
   }
 
   Status update(const Slice& slice, const PageKey& until) {
-    const auto is_present = [this](const std::string& blob) { return std::ranges::binary_search(present_, blob); };
-    if (!is_present(slice.list) || !std::ranges::all_of(slice.packs, is_present)) return copy(slice.first, until);
+    const auto is_missing = [this](const std::string& blob) { return !is_present(blob); };
+    if (is_missing(slice.list) || std::ranges::any_of(slice.packs, is_missing)) return copy(slice.first, until);
     GRAFT_TRY_ASSIGN(const Source::Listing listing, source_.list(slice.first, until, slice.list));
     if (listing.end != until) return copy(slice.first, until);
     if (listing.unchanged) return add(slice);
     const Result<std::string> old_list = repository_.blob(slice.list);
-    return old_list.ok() ? store(slice, *old_list, listing.list) : copy(slice.first, until);
+    if (old_list.ok()) return store(slice, *old_list, listing.list);
+    // Damage seldom keeps to one file.
+    std::erase_if(present_, [&](const std::string& blob) {
+      return blob == slice.list || std::ranges::count(slice.packs, blob) != 0;
+    });
+    return copy(slice.first, until);
   }
 
   // The slice's packs hold the pages of old_list.
@@ -87,9 +106,9 @@ class BackupWriter {
       return store({.first = slice.first}, "", list);
     if (!missing.empty()) {
       GRAFT_TRY_ASSIGN(const std::string pack, source_.pack(missing));
-      GRAFT_TRY_ASSIGN(slice.packs.emplace_back(), repository_.add_blob(pack));
+      GRAFT_TRY_ASSIGN(slice.packs.emplace_back(), add_blob(pack));
     }
-    GRAFT_TRY_ASSIGN(slice.list, repository_.add_blob(list));
+    GRAFT_TRY_ASSIGN(slice.list, add_blob(list));
     return add(slice);
   }
 
@@ -105,7 +124,7 @@ class BackupWriter {
   Manifest manifest_;
   const uint64_t total_;
   std::vector<Slice> earlier_;        // of the newest backup
-  std::vector<std::string> present_;  // the repository's blobs, sorted
+  std::vector<std::string> present_;  // the repository's blobs that are taken to be whole, sorted
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "backup/archive.h"
+#include "backup/history_check.h"
 #include "backup/lease.h"
 
 namespace graft::backup {
@@ -37,7 +37,7 @@ Result<std::vector<LogRange>> unused_segments(Repository& repository, const std:
 }
 
 Status verify_pages(Repository& repository, const std::vector<Moment>& backups, const OnProgress& progress,
-                    std::vector<std::string>* problems) {
+                    HistoryCheck* history, std::vector<std::string>* problems) {
   struct Shared {
     Slice slice;
     std::vector<std::string> backups;  // their times
@@ -50,6 +50,7 @@ Status verify_pages(Repository& repository, const std::vector<Moment>& backups, 
       problems->push_back(manifest.error().message);
       continue;
     }
+    history->add_backup(*manifest);
     for (const Slice& slice : manifest->slices) {
       const auto [at, is_new] =
           slices.try_emplace(fmt::format("{}{}", slice.list, fmt::join(slice.packs, "")), Shared{slice});
@@ -98,15 +99,23 @@ Result<size_t> prune(Repository& repository, const std::string& cluster, size_t 
   return expired.size();
 }
 
-Result<std::vector<std::string>> verify(Repository& repository, const std::vector<Moment>& backups,
-                                        const OnProgress& progress) {
+Result<std::vector<std::string>> verify(Repository& repository, const ClusterFiles& files, const OnProgress& progress) {
   std::vector<std::string> problems;
-  GRAFT_TRY(verify_pages(repository, backups, progress, &problems));
-  GRAFT_TRY_ASSIGN(const std::vector<LogRange> segments, repository.segments());
-  for (const LogRange& segment : segments) {
-    if (const auto entries = repository.entries(segment); !entries.ok()) problems.push_back(entries.error().message);
+  HistoryCheck history(files.cluster);
+  GRAFT_TRY(verify_pages(repository, files.backups, progress, &history, &problems));
+  Status one_history;
+  for (const LogRange& segment : files.segments) {
+    const Result<std::vector<raft::LogEntry>> entries = repository.entries(segment);
+    if (!entries.ok()) {
+      problems.push_back(entries.error().message);
+      continue;
+    }
+    for (const raft::LogEntry& entry : *entries) {
+      if (one_history.ok()) one_history = history.add_entry(entry, segment);
+    }
   }
-  for (const LogRange& gap : find_gaps(backups, segments)) problems.push_back(describe_gap(gap));
+  if (!one_history.ok()) problems.push_back(one_history.error().message);
+  for (const LogRange& gap : files.gaps()) problems.push_back(describe_gap(gap));
   return problems;
 }
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/repository.h"
+#include "backup/archive.h"
 
 namespace graft::backup {
 
@@ -14,8 +14,7 @@ namespace graft::backup {
 Result<size_t> prune(Repository& repository, const std::string& cluster, size_t keep, const env::Clock& clock,
                      env::Random& random, const OnProgress& progress);
 
-// Reads every page of these backups and the whole archived log. Returns a line for each problem.
-Result<std::vector<std::string>> verify(Repository& repository, const std::vector<Moment>& backups,
-                                        const OnProgress& progress);
+// Reads every page of the cluster's backups and its whole archived log. Returns a line for each problem.
+Result<std::vector<std::string>> verify(Repository& repository, const ClusterFiles& files, const OnProgress& progress);
 
 }  // namespace graft::backup

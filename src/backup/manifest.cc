@@ -26,7 +26,10 @@ auto numbers_of(auto& manifest) {
                     std::pair("nodes", &manifest.nodes),
                     std::pair("relationships", &manifest.relationships),
                     std::pair("bytes", &manifest.bytes),
-                    std::pair("added-bytes", &manifest.added_bytes)};
+                    std::pair("added-bytes", &manifest.added_bytes),
+                    std::pair("unconfirmed", &manifest.unconfirmed),
+                    std::pair("last-entry", &manifest.last_entry),
+                    std::pair("last-entry-time", &manifest.last_entry_time_us)};
 }
 
 bool parse_slice(const std::string& text, Slice* slice) {

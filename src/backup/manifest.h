@@ -42,6 +42,10 @@ struct Manifest {
   uint64_t nodes = 0, relationships = 0;
   uint64_t bytes = 0;        // of all pages; an estimate until they have been listed
   uint64_t added_bytes = 0;  // what this backup wrote to the repository, compressed
+  // Older programs leave these three 0.
+  uint64_t unconfirmed = 0;         // 1: no leader confirmed that the member was up to date, so the state may be older
+  uint64_t last_entry = 0;          // entry_checksum of the log entry at `moment`; 0: unknown
+  uint64_t last_entry_time_us = 0;  // of that entry, by the leader's clock; 0: unknown
   std::vector<Slice> slices;
 };
 

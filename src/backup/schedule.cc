@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
-#include "backup/archive.h"
+#include <fmt/format.h>
+
 #include "backup/create.h"
+#include "backup/history_check.h"
 #include "backup/lease.h"
 #include "backup/maintenance.h"
 #include "env/trace.h"
@@ -14,6 +16,11 @@ namespace {
 constexpr env::Duration kScheduleTick = std::chrono::seconds(1);
 constexpr env::Duration kArchiveInterval = std::chrono::seconds(5);
 constexpr env::Duration kRetryInterval = std::chrono::seconds(30);
+constexpr env::Duration kConfirmTime = std::chrono::seconds(5);
+
+bool is_serving_leader(const replication::ReplicaStatus& status) {
+  return status.state == replication::ReplicaState::kServing && status.raft.role == raft::Role::kLeader;
+}
 
 double in_seconds(env::Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -23,7 +30,7 @@ auto& add_metric(auto builder, prometheus::Registry& metrics, const char* name, 
 
 }  // namespace
 
-Schedule::Schedule(Options options, const replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
+Schedule::Schedule(Options options, replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
                    env::Random& random, prometheus::Registry& metrics)
     : options_(std::move(options)),
       replica_(replica),
@@ -41,63 +48,118 @@ Schedule::Schedule(Options options, const replication::Replica& replica, env::Ta
 
 Status Schedule::start(env::FileSystem& fs) {
   if (options_.location.empty()) return {};
-  GRAFT_TRY_ASSIGN(store_, open_object_store(options_.location, fs, random_, {&cancelled_}));
+  const auto on_delay = [this](const std::string& reason) {
+    note_failure(reason);
+    env::trace(env::TraceLevel::kWarning, "backup", "{}", reason);
+  };
+  GRAFT_TRY_ASSIGN(store_, open_object_store(options_.location, fs, random_, {&cancelled_, on_delay}));
   repository_ = std::make_unique<Repository>(*store_);
   role_.post([this] { tick(); });
   return {};
 }
 
+std::string Schedule::report() const {
+  if (options_.location.empty()) return {};
+  MutexLock lock(mutex_);
+  if (!health_.leads) return fmt::format("to {}, taken by the leader", options_.location);
+  const std::string last =
+      health_.last_backup == env::Duration(0) ? "none known" : "the last at " + time_text(health_.last_backup);
+  if (!health_.failure.empty())
+    return fmt::format("failing since {}, {}: {}", time_text(health_.failing_since), last, health_.failure);
+  if (health_.retention_failure.empty()) return fmt::format("to {}, {}", options_.location, last);
+  return fmt::format("to {}, {}; removing old ones is failing: {}", options_.location, last, health_.retention_failure);
+}
+
+void Schedule::note_backup(env::Duration time) {
+  last_success_.Set(in_seconds(time));
+  MutexLock lock(mutex_);
+  health_.last_backup = time;
+}
+
+void Schedule::note_failure(const std::string& reason) {
+  {
+    MutexLock lock(mutex_);
+    if (std::exchange(health_.failure, reason).empty()) health_.failing_since = clock_.wall();
+  }
+  failures_.Increment();
+}
+
 void Schedule::tick() {
   GRAFT_CHECK(role_.is_current());
   const replication::ReplicaStatus status = replica_.status();
-  Status done;
-  if (status.state == replication::ReplicaState::kServing && status.raft.role == raft::Role::kLeader) {
-    if (std::exchange(known_in_, status.raft.term) != status.raft.term) done = read_repository(status.cluster_id);
-    if (done.ok()) done = lead(status.cluster_id);
+  const raft::Term term = status.raft.term;
+  {
+    MutexLock lock(mutex_);
+    health_.leads = is_serving_leader(status);
   }
+  if (!is_serving_leader(status)) return end_tick({});
+  if (known_in_ == term && clock_.wall() < known_.due) return end_tick(keep_up());
+  const Result<std::vector<ClusterFiles>> clusters = list_clusters(*repository_);
+  if (!clusters.ok()) return end_tick(clusters.error());
+  // A leader may be behind: it is new, or has been replaced without knowing. Its backup would be older than its name.
+  auto then = [this, term,
+               files = files_of(*clusters, status.cluster_id)](const Result<replication::ReadVersion>& read) {
+    role_.post([this, term, files, confirmed = read.ok()] { end_tick(lead(term, files, confirmed)); });
+  };
+  replica_.read({.linearizable = true, .timeout = kConfirmTime}, std::move(then));
+}
+
+void Schedule::end_tick(const Status& done) {
   if (cancelled_) return;
   const env::Duration pause = done.ok() ? kScheduleTick : std::min(kRetryInterval, options_.interval);
-  if (!done.ok()) {
+  if (done.ok()) {
+    MutexLock lock(mutex_);
+    health_.failure.clear();
+  } else {
     known_in_ = 0;
-    failures_.Increment();
+    note_failure(done.error().message);
     env::trace(env::TraceLevel::kError, "backup", "backing up to {} failed, and resumes in {} s: {}", options_.location,
                in_seconds(pause), done.error().message);
   }
   role_.post_after(pause, [this] { tick(); });
 }
 
-Status Schedule::read_repository(const std::string& cluster) {
-  known_ = {};
-  GRAFT_TRY_ASSIGN(const std::vector<Moment> backups, repository_->backups());
-  for (const Moment& backup : backups) {
-    // A backup dated in the future was taken with a wrong clock.
-    if (backup.position.cluster != cluster || backup.time > clock_.wall()) continue;
+void Schedule::read_files(const ClusterFiles& files) {
+  known_ = {.archived = files.end()};
+  for (const Moment& backup : files.backups) {
+    if (backup.time > clock_.wall()) continue;  // it was taken with a wrong clock
     known_.due = backup.time + options_.interval;
-    last_success_.Set(in_seconds(backup.time));
+    note_backup(backup.time);
   }
-  GRAFT_TRY_ASSIGN(known_.archived, archive_end(*repository_, cluster));
+}
+
+Status Schedule::lead(raft::Term term, const ClusterFiles& files, bool confirmed) {
+  if (const auto status = replica_.status(); !is_serving_leader(status) || status.raft.term != term) return {};
+  {
+    GRAFT_TRY_ASSIGN(const Source source, pin(confirmed));  // not held during the retention
+    GRAFT_TRY(check_same_history(source, *repository_, files));
+    if (std::exchange(known_in_, term) != term) read_files(files);
+    GRAFT_TRY(archive(source));
+    if (clock_.wall() < known_.due) return {};
+    GRAFT_TRY(take_backup(source));
+  }
+  if (options_.keep != 0) remove_old_backups(files.cluster);
   return {};
 }
 
-Status Schedule::lead(const std::string& cluster) {
-  GRAFT_TRY(keep_up());
-  if (clock_.wall() < known_.due) return {};
-  GRAFT_TRY(take_backup());
-  if (options_.keep == 0) return {};
+void Schedule::remove_old_backups(const std::string& cluster) {
   const Result<size_t> removed =
       prune(*repository_, cluster, options_.keep, clock_, random_, [this](uint64_t, uint64_t) { return keep_up(); });
-  if (removed.ok()) return {};
-  if (removed.error().code != ErrorCode::kConflict) failures_.Increment();
-  env::trace(env::TraceLevel::kWarning, "backup", "old backups were not removed: {}", removed.error().message);
-  return {};
+  if (!removed.ok())
+    env::trace(env::TraceLevel::kWarning, "backup", "old backups were not removed: {}", removed.error().message);
+  const bool failed = !removed.ok() && removed.error().code != ErrorCode::kConflict;
+  if (failed) failures_.Increment();
+  MutexLock lock(mutex_);
+  health_.retention_failure = failed ? removed.error().message : "";
 }
 
-Result<Source> Schedule::pin() const {
+Result<Source> Schedule::pin(bool confirmed) const {
   GRAFT_TRY_ASSIGN(PinnedVersion version, PinnedVersion::pin(replica_, clock_));
-  return Source::open([this, version = std::move(version)](std::string_view request) -> Result<std::string> {
+  auto answer = [this, version = std::move(version)](std::string_view request) -> Result<std::string> {
     GRAFT_TRY(check_running());
     return version.answer(request);
-  });
+  };
+  return Source::open(std::move(answer), confirmed);
 }
 
 Status Schedule::check_running() const {
@@ -122,15 +184,13 @@ Status Schedule::keep_up() {
   GRAFT_TRY(check_running());
   if (!options_.archive || clock_.monotonic() < next_archive_) return {};
   next_archive_ = clock_.monotonic() + kArchiveInterval;
-  GRAFT_TRY_ASSIGN(const Source source, pin());
+  GRAFT_TRY_ASSIGN(const Source source, pin(false));
   return archive(source);
 }
 
-Status Schedule::take_backup() {
+Status Schedule::take_backup(const Source& source) {
   Lease lease(*store_, Lease::Kind::kBackup, clock_, random_);
   GRAFT_TRY(lease.acquire());
-  GRAFT_TRY_ASSIGN(const Source source, pin());
-  GRAFT_TRY(archive(source));
   const Moment& moment = source.header().moment;
   known_ = {moment.time + options_.interval, std::max(known_.archived, moment.position.index)};
   const auto between_steps = [&](uint64_t, uint64_t) -> Status {
@@ -138,7 +198,7 @@ Status Schedule::take_backup() {
     return lease.renew();
   };
   GRAFT_TRY_ASSIGN(const Manifest manifest, create_backup(source, *repository_, false, between_steps));
-  last_success_.Set(in_seconds(moment.time));
+  note_backup(moment.time);
   env::trace(env::TraceLevel::kInfo, "backup", "backed up {} to {} in {:.1f} s: {} bytes added", describe(moment),
              options_.location, in_seconds(clock_.wall() - moment.time), manifest.added_bytes);
   return {};

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "backup/repository.h"
-#include "backup/source.h"
+#include "backup/archive.h"
+#include "base/mutex.h"
 
 namespace graft::backup {
 
@@ -22,11 +22,12 @@ class Schedule {
   };
 
   // role: a dedicated runner, since it blocks on I/O. Stop it before this object is destroyed.
-  Schedule(Options options, const replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
+  Schedule(Options options, replication::Replica& replica, env::TaskRunner& role, const env::Clock& clock,
            env::Random& random, prometheus::Registry& metrics);
 
   Status start(env::FileSystem& fs);    // kInvalidArgument: the location is malformed, or lacks credentials
   void cancel() { cancelled_ = true; }  // any thread: the work in progress ends soon
+  std::string report() const;           // any thread: one line on how the backups are going; empty without a schedule
 
  private:
   // The leader's cached view of the repository.
@@ -35,17 +36,29 @@ class Schedule {
     raft::LogIndex archived = 0;  // 0: the archive can only begin with a backup
   };
 
+  // What report() says. Only the leader knows it.
+  struct Health {
+    bool leads = false;
+    env::Duration last_backup{0};  // 0: none is known
+    env::Duration failing_since{0};
+    std::string failure, retention_failure;  // empty: none
+  };
+
   void tick();
-  Status lead(const std::string& cluster);
-  Status read_repository(const std::string& cluster);
-  Result<Source> pin() const;
+  void end_tick(const Status& done);
+  void read_files(const ClusterFiles& files);
+  Status lead(raft::Term term, const ClusterFiles& files, bool confirmed);
+  Result<Source> pin(bool confirmed) const;
   Status archive(const Source& source);
   Status check_running() const;
   Status keep_up();
-  Status take_backup();
+  Status take_backup(const Source& source);
+  void remove_old_backups(const std::string& cluster);
+  void note_backup(env::Duration time);
+  void note_failure(const std::string& reason);
 
   const Options options_;
-  const replication::Replica& replica_;
+  replication::Replica& replica_;
   env::TaskRunner& role_;
   const env::Clock& clock_;
   env::Random& random_;
@@ -57,6 +70,8 @@ class Schedule {
   raft::Term known_in_ = 0;  // the term in which known_ was read; 0: read it again
   Known known_;
   env::Duration next_archive_{0};  // monotonic
+  mutable Mutex mutex_;
+  Health health_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::backup

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "replication/members/member_records.h"
 
@@ -114,7 +115,7 @@ Result<std::string> PinnedVersion::log(ByteReader* in) const {
 
 // ---- the backup's end
 
-Result<Source> Source::open(Ask carry) {
+Result<Source> Source::open(Ask carry, bool confirmed) {
   // TCP's checksum is too weak for this much data.
   Ask ask = [carry = std::move(carry)](std::string_view request) -> Result<std::string> {
     GRAFT_TRY_ASSIGN(std::string answer, carry(request));
@@ -127,7 +128,15 @@ Result<Source> Source::open(Ask carry) {
   };
   GRAFT_TRY_ASSIGN(const std::string text, ask(begin_request(RequestKind::kHeader)));
   GRAFT_TRY_ASSIGN(Manifest header, decode_manifest(text));
-  return Source(std::move(ask), std::move(header));
+  header.unconfirmed = confirmed ? 0 : 1;
+  Source source(std::move(ask), std::move(header));
+  // The pages are worth a backup even if the member cannot read its log.
+  if (const auto last = source.log(source.header_.moment.position.index); last.ok() && !last->empty()) {
+    source.header_.last_entry = entry_checksum(last->front());
+    source.header_.last_entry_time_us =
+        time_of(last->front()).value_or(env::Duration(0)) / std::chrono::microseconds(1);
+  }
+  return source;
 }
 
 Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, const std::string& known) const {

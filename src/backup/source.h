@@ -41,7 +41,8 @@ class PinnedVersion {
 class Source {
  public:
   using Ask = std::function<Result<std::string>(std::string_view request)>;  // carries it to PinnedVersion::answer
-  static Result<Source> open(Ask carry);
+  // confirmed: just before the version was pinned, a leader confirmed that the member was up to date.
+  static Result<Source> open(Ask carry, bool confirmed);
 
   const Manifest& header() const { return header_; }  // has no slices
 

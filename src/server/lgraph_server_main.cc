@@ -205,7 +205,8 @@ class Server {
     return {};
   }
 
-  std::string status() const { return status_report(*replica_); }  // any thread, after start
+  // Any thread, after start.
+  std::string status() const { return status_report(*replica_) + backup_report(backup_schedule_->report()); }
 
   // Leadership is handed over while clients are still served; then their connections end.
   void stop() {

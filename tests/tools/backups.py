@@ -3,8 +3,10 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
+import urllib.request
 
 import pytest
 
@@ -30,6 +32,11 @@ def create(server, repository, *options, **keys):
 
 def listed(repository):
     return [json.loads(line) for line in tool("list", repository, "--json", fails=None).stdout.splitlines()]
+
+
+def metric(server, name):
+    with urllib.request.urlopen(f"http://{server.host}:{server.config['port']}/metrics") as answer:
+        return float(re.search(rf"^{name} (\S+)", answer.read().decode(), re.M)[1])
 
 
 def killed_at(call, number):

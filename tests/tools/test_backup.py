@@ -185,7 +185,7 @@ def test_a_pipe(source, tmp_path):
         assert restored("-", stdin=stream) == content(source)
     good = file.read_bytes()
     without_a_slice = b"GRAFTBP1" + good.split(b"GRAFTBP1", 3)[3]
-    for data in good, good[:-1], flipped(good), without_a_slice, b"":
+    for data in good, good[:-1], flipped(good), without_a_slice, good + good, b"":
         file.write_bytes(data)
         with file.open("rb") as stream:
             tool("verify", "-", stdin=stream, fails=data != good)

@@ -4,16 +4,14 @@ import concurrent.futures
 import itertools
 import json
 import os
-import re
 import shutil
 import threading
 import time
-import urllib.request
 
 import neo4j
 import pytest
 
-from backups import commit, content, create, fill, graph_sums, index_of, killed_at, listed, restored, sums, tool
+from backups import commit, content, create, fill, graph_sums, index_of, killed_at, listed, metric, restored, sums, tool
 from harness import Cluster, Server, wait_for
 
 INTERVAL = float(os.environ.get("GRAFT_BACKUP_INTERVAL", 0.2))  # seconds between the ten backups
@@ -89,11 +87,6 @@ def test_restored_founders_are_a_new_cluster(three, tmp_path):
         three.leader().query("RETURN 1", bookmarks=neo4j.Bookmarks.from_raw_values([bookmark]))
 
 
-def metric(server, name):
-    with urllib.request.urlopen(f"http://{server.host}:{server.config['port']}/metrics") as answer:
-        return float(re.search(rf"^{name} (\S+)", answer.read().decode(), re.M)[1])
-
-
 def test_the_archive_continues_under_the_next_leader(tmp_path):
     repository = tmp_path / "repository"
     with Cluster(tmp_path, backup_to=str(repository), backup_archive=True) as cluster:
@@ -112,6 +105,7 @@ def test_the_schedule_reports_failures_resumes_and_prunes(tmp_path):
         fill(server.wait_serving())
         wait_for(lambda: metric(server, "graft_backup_failures_total") > 0, "a failure")
         assert metric(server, "graft_backup_last_success_timestamp_seconds") == 0
+        assert "backups:   failing since" in server.command("-d", "status").stdout
         repaired = time.time()
         repository.unlink()
         wait_for(lambda: server.console().count("backed up") >= 3 and len(listed(repository)) == 2, "pruning")
@@ -129,6 +123,7 @@ def test_the_survivor_of_three_is_recovered(three, tmp_path):
     for server in lost:
         server.kill()
     assert "may lack the latest writes" in create(survivor, tmp_path / "repository").stderr
+    assert [backup["confirmed"] for backup in listed(tmp_path / "repository")] == [False]
     assert "Stop the server" in tool("recover", survivor.config["directory"], fails=True).stderr
     survivor.kill()
     assert "May be missing" in tool("recover", survivor.config["directory"]).stdout

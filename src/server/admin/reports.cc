@@ -119,6 +119,8 @@ std::string status_report(const replication::Replica& replica) {
          report_line("version", fmt::format("{}, reads formats up to {}", kVersion, replication::kNewestFormat));
 }
 
+std::string backup_report(std::string_view health) { return health.empty() ? "" : report_line("backups", health); }
+
 bool reports_ready(std::string_view report) { return report.starts_with(report_line("state", "ready")); }
 
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs) {

@@ -5,14 +5,15 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include "backup/archive.h"
 #include "backup/create.h"
+#include "backup/history_check.h"
 #include "backup/lease.h"
 #include "backup/maintenance.h"
 #include "env/duration_text.h"
+#include "tools/backup/listing.h"
 #include "tools/backup/pipe_store.h"
-#include "tools/backup/restore.h"
 #include "tools/client/client.h"
 #include "tools/client/progress.h"
 
@@ -29,60 +30,88 @@ Result<graph::Value> call_backup(Client& client, std::string_view statement, gra
   return Error{ErrorCode::kUnsupported, "unexpected answer: use the lgraph_backup of the server's version"};
 }
 
+struct BackupSession {
+  graph::Value id;
+  bool confirmed = false;  // see Source::open
+};
+
 // A member without a quorum is still worth backing up.
-Result<graph::Value> begin_backup_session(Client& client) {
-  Result<graph::Value> session = call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString);
-  if (session.ok() || !is_retryable(session.error().code)) return session;
-  session = call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString);
-  if (session.ok())
-    backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
-  return session;
+Result<BackupSession> begin_backup_session(Client& client) {
+  const Result<graph::Value> confirmed = call_backup(client, "CALL dbms.backup.begin()", {}, graph::ValueType::kString);
+  if (confirmed.ok()) return BackupSession{*confirmed, true};
+  if (!is_retryable(confirmed.error().code)) return confirmed.error();
+  GRAFT_TRY_ASSIGN(const graph::Value id,
+                   call_backup(client, "CALL dbms.backup.begin(false)", {}, graph::ValueType::kString));
+  backup_warning("no leader confirms that this member is up to date: the backup may lack the latest writes");
+  return BackupSession{id, false};
 }
 
-std::string backup_json(const backup::Manifest& manifest, const replication::Position& reach) {
-  return fmt::format(R"({{"time":"{}","bookmark":"{}","nodes":{},"relationships":{},"bytes":{},"addedBytes":{},)"
-                     R"("logUntil":"{}","stateSums":{:?}}})",
-                     backup::time_text(manifest.moment.time), manifest.moment.position.bookmark(), manifest.nodes,
-                     manifest.relationships, manifest.bytes, manifest.added_bytes, reach.bookmark(), manifest.sums);
-}
+bool has_no_backup(const backup::ClusterFiles& files) { return files.backups.empty(); }
 
-// A line for each span of moments that the archived log covers.
-Status print_log_spans(backup::Repository& repository, const std::vector<backup::Moment>& backups,
-                       const std::vector<backup::LogRange>& segments) {
-  std::string printed;
-  for (const backup::Moment& start : backups) {
-    backup::Moment end = start;
-    end.position.index = reach_of(segments, start.position);
-    if (end.position.index == start.position.index || printed == end.position.bookmark()) continue;
-    printed = end.position.bookmark();
-    for (auto segment = segments.rbegin(); segment != segments.rend() && end.time == start.time; ++segment) {
-      if (segment->cluster != end.position.cluster || segment->last > end.position.index ||
-          segment->last <= start.position.index)
-        continue;
-      GRAFT_TRY_ASSIGN(const std::vector<raft::LogEntry> entries, repository.entries(*segment));
-      for (const raft::LogEntry& entry : entries) end.time = std::max(end.time, time_of(entry).value_or(end.time));
-    }
-    fmt::print("Any moment from {} to {}\n", backup::time_text(start.time), describe(end));
+// A line for each, with what tells production from a drill.
+std::string cluster_choices(backup::Repository& repository, const std::vector<backup::ClusterFiles>& clusters) {
+  std::string lines;
+  for (const backup::ClusterFiles& files : clusters) {
+    if (has_no_backup(files)) continue;
+    lines += fmt::format("\n  --cluster {}  {} from {} to {}", files.cluster, counted(files.backups.size(), "backup"),
+                         backup::time_text(files.backups.front().time), backup::time_text(files.backups.back().time));
+    if (const Result<backup::Manifest> newest = repository.manifest(files.backups.back()); newest.ok())
+      lines += ", the last with " + counted(newest->nodes, "node");
   }
-  return {};
+  return lines;
 }
 
 }  // namespace
 
 Status BackupCommands::open() {
-  GRAFT_TRY_ASSIGN(store_, backup::open_object_store(location_, fs_, random_));
+  GRAFT_TRY_ASSIGN(store_, backup::open_object_store(location_, fs_, random_, {.on_delay = backup_warning}));
   repository_ = std::make_unique<backup::Repository>(*store_);
   return {};
 }
 
-Result<std::vector<backup::Moment>> BackupCommands::open_backups() {
+Result<std::vector<backup::ClusterFiles>> BackupCommands::open_clusters() {
   GRAFT_TRY(open());
-  GRAFT_TRY_ASSIGN(std::vector<backup::Moment> backups, repository_->backups());
-  if (!backups.empty()) return backups;
+  GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
+  if (std::ranges::all_of(clusters, has_no_backup)) {
+    return Error{ErrorCode::kNotFound,
+                 fmt::format("there are no backups in {}: give what `create --to` was given. To read the output of "
+                             "`create --to -`, give - and redirect standard input",
+                             location_)};
+  }
+  if (cluster_.empty()) return clusters;
+  std::vector<backup::ClusterFiles> named;
+  for (const backup::ClusterFiles& files : clusters) {
+    if (!has_no_backup(files) && files.cluster.starts_with(cluster_)) named.push_back(files);
+  }
+  if (named.size() == 1) return named;
   return Error{ErrorCode::kNotFound,
-               fmt::format("there are no backups in {}: give what `create --to` was given. To read the output of "
-                           "`create --to -`, give - and redirect standard input",
-                           location_)};
+               fmt::format("--cluster {} names {} of the clusters in {}. Give one of these:{}", cluster_,
+                           named.empty() ? "none" : "several", location_, cluster_choices(*repository_, clusters))};
+}
+
+Result<backup::ClusterFiles> BackupCommands::open_cluster(const std::optional<replication::Position>& bookmark) {
+  GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, open_clusters());
+  std::erase_if(clusters, has_no_backup);
+  if (bookmark) {
+    if (backup::ClusterFiles files = files_of(clusters, bookmark->cluster); !has_no_backup(files)) return files;
+    if (!bookmark->cluster.starts_with(cluster_))
+      return Error{ErrorCode::kInvalidArgument, "the bookmark is of another cluster than --cluster: leave out one"};
+    return Error{ErrorCode::kNotFound,
+                 fmt::format("the bookmark is of cluster {}, and {} has no backup of that "
+                             "cluster. It has these:{}",
+                             bookmark->cluster, location_, cluster_choices(*repository_, clusters))};
+  }
+  if (clusters.size() == 1) return std::move(clusters.front());
+  return Error{ErrorCode::kInvalidArgument,
+               fmt::format("{} has backups of several clusters (each restore founds a new one). Name one:{}", location_,
+                           cluster_choices(*repository_, clusters))};
+}
+
+Result<backup::Manifest> BackupCommands::read_pipe(const backup::PageVisitor& visit) const {
+  GRAFT_TRY_ASSIGN(backup::Manifest manifest, PipeStore(stdin).read_backup(visit));
+  if (manifest.moment.position.cluster.starts_with(cluster_)) return manifest;
+  return Error{ErrorCode::kNotFound, fmt::format("the input is a backup of cluster {}, not of {}",
+                                                 manifest.moment.position.cluster, cluster_)};
 }
 
 // ---- create
@@ -101,16 +130,19 @@ Status BackupCommands::create(const CreateOptions& options) {
   }
   GRAFT_TRY_ASSIGN(Client client, Client::connect(options.target, Client::Mode::kRead));
   const env::Duration begun = clock_.monotonic();
-  GRAFT_TRY_ASSIGN(const graph::Value session, begin_backup_session(client));
+  // Before the session, so that an up-to-date member has everything that is listed.
+  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, list_clusters(*repository_));
+  GRAFT_TRY_ASSIGN(const BackupSession session, begin_backup_session(client));
   const auto ask = [&](std::string_view request) -> Result<std::string> {
-    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session}};
+    graph::Map parameters{{"request", graph::Value::bytes(request)}, {"session", session.id}};
     const auto answer = call_backup(client, "CALL dbms.backup.read($session, $request)", std::move(parameters),
                                     graph::ValueType::kBytes);
     if (!answer.ok()) return answer.error();
     return std::string(answer->as_bytes());
   };
-  const Result<backup::Manifest> made = copy_from(ask, options);
-  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session}}));  // otherwise it expires
+  const Result<backup::Source> source = backup::Source::open(ask, session.confirmed);
+  const Result<backup::Manifest> made = source.ok() ? copy_from(*source, clusters, options) : source.error();
+  static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session.id}}));  // otherwise it expires
   if (!made.ok()) return made.error();
   fmt::print(is_pipe() ? stderr : stdout, "Backed up {}\n{}, {}, {}; wrote {} in {}\n", describe(made->moment),
              counted(made->nodes, "node"), counted(made->relationships, "relationship"), bytes_text(made->bytes),
@@ -118,9 +150,12 @@ Status BackupCommands::create(const CreateOptions& options) {
   return options.keep == 0 ? Status() : prune(made->moment.position.cluster, options.keep);
 }
 
-Result<backup::Manifest> BackupCommands::copy_from(const backup::Source::Ask& ask, const CreateOptions& options) {
-  GRAFT_TRY_ASSIGN(const backup::Source source, backup::Source::open(ask));
-  if (options.archive) GRAFT_TRY(archive(source));
+Result<backup::Manifest> BackupCommands::copy_from(const backup::Source& source,
+                                                   const std::vector<backup::ClusterFiles>& clusters,
+                                                   const CreateOptions& options) {
+  const backup::ClusterFiles files = files_of(clusters, source.header().moment.position.cluster);
+  GRAFT_TRY(check_same_history(source, *repository_, files));
+  if (options.archive) GRAFT_TRY(archive(source, files.end()));
   backup::Lease lease(*store_, backup::Lease::Kind::kBackup, clock_, random_);
   if (!is_pipe()) GRAFT_TRY(lease.acquire());
   Progress progress("backup", Progress::Unit::kBytes, source.header().bytes);
@@ -130,8 +165,7 @@ Result<backup::Manifest> BackupCommands::copy_from(const backup::Source::Ask& as
   });
 }
 
-Status BackupCommands::archive(const backup::Source& source) {
-  GRAFT_TRY_ASSIGN(const raft::LogIndex end, archive_end(*repository_, source.header().moment.position.cluster));
+Status BackupCommands::archive(const backup::Source& source, raft::LogIndex end) {
   if (end == 0) return {};  // the archive begins with this backup
   GRAFT_TRY_ASSIGN(const std::optional<backup::LogRange> gap, archive_log(source, *repository_, end));
   if (gap) {
@@ -155,54 +189,69 @@ Status BackupCommands::prune(const std::string& cluster, size_t keep) {
   return {};
 }
 
-// ---- list, verify, restore
+// ---- list, commits, verify, restore
 
 Status BackupCommands::list(bool as_json) {
-  GRAFT_TRY_ASSIGN(const std::vector<backup::Moment> backups, open_backups());
-  GRAFT_TRY_ASSIGN(const std::vector<backup::LogRange> segments, repository_->segments());
-  constexpr std::string_view kRow = "{:<24} {:>11} {:>14} {:>9} {:>9}  {}\n";
-  if (!as_json) fmt::print(kRow, "TIME", "NODES", "RELATIONSHIPS", "SIZE", "WRITTEN", "BOOKMARK");
-  for (const backup::Moment& moment : backups) {
-    const Result<backup::Manifest> manifest = repository_->manifest(moment);
-    const replication::Position& at = moment.position;
-    if (!manifest.ok()) {
-      backup_warning(manifest.error().message);
-    } else if (as_json) {
-      fmt::print("{}\n", backup_json(*manifest, {at.cluster, at.epoch, reach_of(segments, at)}));
-    } else {
-      fmt::print(kRow, backup::time_text(moment.time), count_text(manifest->nodes), count_text(manifest->relationships),
-                 bytes_text(manifest->bytes), bytes_text(manifest->added_bytes), at.bookmark());
-    }
+  GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, open_clusters());
+  std::erase_if(clusters, has_no_backup);
+  const bool several = clusters.size() > 1;
+  for (const backup::ClusterFiles& files : clusters) {
+    if (several && !as_json) fmt::print("{}Cluster {}\n", &files == &clusters.front() ? "" : "\n", files.cluster);
+    for (const std::string& warning : print_backups(*repository_, files, as_json)) backup_warning(warning);
   }
-  for (const backup::LogRange& gap : find_gaps(backups, segments)) backup_warning(describe_gap(gap));
-  return as_json ? Status() : print_log_spans(*repository_, backups, segments);
+  if (several) backup_warning("the repository has backups of several clusters: name one with --cluster to restore it");
+  return {};
+}
+
+Status BackupCommands::commits(const CommitQuery& query) {
+  GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(std::nullopt));
+  for (const backup::LogRange& gap : files.gaps()) backup_warning(describe_gap(gap));
+  if (const raft::LogIndex furthest = files.furthest_backup()->position.index; std::ranges::any_of(
+          files.backups, [&](const auto& backup) { return files.reach(backup.position.index) < furthest; }))
+    backup_warning("not all commits between the backups are archived: `list` shows the spans that are");
+  return print_commits(*repository_, files, query);
 }
 
 Status BackupCommands::verify() {
   if (is_pipe()) {
     const auto ignore = [](const backup::PageKey&, storage::PageView) { return Status(); };
-    GRAFT_TRY_ASSIGN(const backup::Manifest manifest, PipeStore(stdin).read_backup(ignore));
+    GRAFT_TRY_ASSIGN(const backup::Manifest manifest, read_pipe(ignore));
     fmt::print("No problems in the backup of {}\n", describe(manifest.moment));
     return {};
   }
-  GRAFT_TRY_ASSIGN(const std::vector<backup::Moment> backups, open_backups());
-  auto progress = std::make_unique<Progress>("verify", Progress::Unit::kBytes, 0);
-  const auto advance = [&](uint64_t bytes, uint64_t total) {
-    progress->set_total(total);
-    progress->advance(bytes);
-    return Status();
-  };
-  GRAFT_TRY_ASSIGN(const std::vector<std::string> problems, backup::verify(*repository_, backups, advance));
-  progress = nullptr;
-  if (!problems.empty()) {
-    return Error{
-        ErrorCode::kCorruption,
-        fmt::format(
-            "the repository has problems:\n  {}\n`create --full` takes a backup that depends on none of these files.",
-            fmt::join(problems, "\n  "))};
+  GRAFT_TRY_ASSIGN(const std::vector<backup::ClusterFiles> clusters, open_clusters());
+  std::string report;
+  for (const backup::ClusterFiles& files : clusters) {
+    Progress progress("verify", Progress::Unit::kBytes, 0);
+    const auto advance = [&](uint64_t bytes, uint64_t total) {
+      progress.set_total(total);
+      progress.advance(bytes);
+      return Status();
+    };
+    GRAFT_TRY_ASSIGN(const std::vector<std::string> problems, backup::verify(*repository_, files, advance));
+    for (const std::string& problem : problems)
+      report += fmt::format("  {}{}\n", clusters.size() == 1 ? "" : "cluster " + files.cluster + ": ", problem);
   }
-  fmt::print("No problems in {} backup{}\n", backups.size(), backups.size() == 1 ? "" : "s");
+  if (!report.empty()) {
+    return Error{ErrorCode::kCorruption, "the repository has problems:\n" + report +
+                                             "`create --full` takes a backup that depends on none of these files."};
+  }
+  for (const backup::ClusterFiles& files : clusters) {
+    fmt::print("No problems in {}{}\n", counted(files.backups.size(), "backup"),
+               clusters.size() == 1 ? "" : " of cluster " + files.cluster);
+  }
   return {};
+}
+
+// Returns the backup that it began with.
+Result<backup::Manifest> BackupCommands::restore_into(SeedBuilder& builder, const RestoreTarget& target) {
+  if (!is_pipe()) {
+    GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(target.position));
+    return restore_moment(*repository_, files, target, builder);
+  }
+  GRAFT_TRY_ASSIGN(backup::Manifest manifest, read_pipe(std::bind_front(&SeedBuilder::add_page, &builder)));
+  GRAFT_TRY(builder.end_pages(manifest));
+  return manifest;
 }
 
 Status BackupCommands::restore(const std::string& directory, const std::string& at) {
@@ -210,27 +259,15 @@ Status BackupCommands::restore(const std::string& directory, const std::string& 
   if (is_pipe() && !at.empty()) return Error{ErrorCode::kInvalidArgument, "a pipe holds one moment: leave out --at"};
   GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(fs_, directory));
   SeedBuilder builder(std::move(seed));
-  if (is_pipe()) {
-    GRAFT_TRY_ASSIGN(const auto manifest,
-                     PipeStore(stdin).read_backup(std::bind_front(&SeedBuilder::add_page, &builder)));
-    GRAFT_TRY(builder.end_pages(manifest));
-  } else {
-    GRAFT_TRY_ASSIGN(const std::vector<backup::Moment> backups, open_backups());
-    const auto is_foreign = [&](const backup::Moment& other) {
-      return other.position.cluster != backups.back().position.cluster;
-    };
-    if (!target.position && std::ranges::any_of(backups, is_foreign))
-      backup_warning(
-          "the repository has backups of several clusters, and the latest backup decides; --at BOOKMARK chooses "
-          "another");
-    GRAFT_TRY(restore_moment(*repository_, backups, target, builder));
-  }
+  GRAFT_TRY_ASSIGN(const backup::Manifest base, restore_into(builder, target));
   GRAFT_TRY_ASSIGN(const SeedContent content, builder.finish(false));
+  if (base.unconfirmed != 0 && base.moment.position.index == content.moment.position.index)
+    backup_warning("this backup is of a member that had no leader: its state may be older than its time");
   fmt::print(
-      "Restored {}\n{}, {} in {}\n"
+      "Restored {}{}\n{}, {} in {}\n"
       "Start a server on this directory. For a cluster, first give each founder a copy of it.\n",
-      describe(content.moment), counted(content.nodes, "node"), counted(content.relationships, "relationship"),
-      directory);
+      content.has_time ? "" : "an unknown time after ", describe(content.moment), counted(content.nodes, "node"),
+      counted(content.relationships, "relationship"), directory);
   return {};
 }
 

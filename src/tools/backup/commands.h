@@ -7,11 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "backup/repository.h"
-#include "backup/source.h"
+#include "backup/archive.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "env/posix/random.h"
+#include "tools/backup/commits.h"
+#include "tools/backup/restore.h"
 #include "tools/client/target.h"
 
 namespace graft::tools {
@@ -24,22 +25,31 @@ class BackupCommands {
     size_t keep = 0;  // 0: all
   };
 
-  explicit BackupCommands(std::string location) : location_(std::move(location)) {}
+  // cluster: the id of the only cluster to read, or its beginning; empty: none is named.
+  BackupCommands(std::string location, std::string cluster)
+      : location_(std::move(location)), cluster_(std::move(cluster)) {}
 
   Status create(const CreateOptions& options);
   Status list(bool as_json);
+  Status commits(const CommitQuery& query);
   Status verify();
   Status restore(const std::string& directory, const std::string& at);
 
  private:
   bool is_pipe() const { return location_ == "-"; }
   Status open();
-  Result<std::vector<backup::Moment>> open_backups();  // at least one
-  Result<backup::Manifest> copy_from(const backup::Source::Ask& ask, const CreateOptions& options);
-  Status archive(const backup::Source& source);
+  // The named cluster, or all. The last one has a backup.
+  Result<std::vector<backup::ClusterFiles>> open_clusters();
+  // Refuses to choose among several. bookmark: names the cluster too.
+  Result<backup::ClusterFiles> open_cluster(const std::optional<replication::Position>& bookmark);
+  Result<backup::Manifest> read_pipe(const backup::PageVisitor& visit) const;
+  Result<backup::Manifest> restore_into(SeedBuilder& builder, const RestoreTarget& target);
+  Result<backup::Manifest> copy_from(const backup::Source& source, const std::vector<backup::ClusterFiles>& clusters,
+                                     const CreateOptions& options);
+  Status archive(const backup::Source& source, raft::LogIndex end);
   Status prune(const std::string& cluster, size_t keep);
 
-  const std::string location_;
+  const std::string location_, cluster_;
   env::PosixFileSystem fs_;
   env::PosixClock clock_;
   env::KernelRandom random_;

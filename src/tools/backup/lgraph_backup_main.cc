@@ -16,19 +16,37 @@ constexpr const char* kExamples = R"(Examples:
   lgraph_backup create --to s3://bucket/graft
   lgraph_backup create --to - | ssh vault 'cat > graft.backup'
   lgraph_backup list /backups/graft
+  lgraph_backup commits /backups/graft --largest 10
   lgraph_backup verify /backups/graft
   lgraph_backup restore /backups/graft --to /var/lib/lgraph/data --at 2026-01-31T12:00:00Z
   lgraph_backup restore - --to /var/lib/lgraph/data < graft.backup
   lgraph_backup recover /var/lib/lgraph/data
 
-S3 takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL from the environment.
+S3 takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL from the environment,
+or a profile (AWS_PROFILE) from ~/.aws/credentials and ~/.aws/config.
 Servers take backups on a schedule if lgraph.json has backup_to.)";
 
 struct Arguments {
-  std::string location, directory, at;
+  std::string location, directory, at, cluster;
   BackupCommands::CreateOptions create;
+  CommitQuery commits;
   bool json = false;
 };
+
+// An unset shell variable must not turn into "any".
+std::string refuse_empty(const std::string& value) { return value.empty() ? "it is empty" : ""; }
+
+CLI::App* add_commits(CLI::App& app, Arguments& given) {
+  CLI::App* commits = app.add_subcommand("commits", "Show the archived commits, to find the moment before an accident");
+  commits->add_option("repository", given.location, "A directory or s3://BUCKET/PREFIX")->required();
+  commits->add_option("--largest", given.commits.largest, "Only this many, those with the most changes")
+      ->check(CLI::Range(1, 1'000'000));
+  commits->add_option("--since", given.commits.since, "Only from this time on")->type_name("TIME");
+  commits->add_option("--until", given.commits.until, "Only up to this time")->type_name("TIME");
+  commits->add_option("--user", given.commits.user, "Only those of this user")->check(refuse_empty);
+  commits->add_flag("--json", given.commits.json, "One JSON object per commit and line");
+  return commits;
+}
 
 void add_subcommands(CLI::App& app, Arguments& given) {
   constexpr const char* kSource = "A directory, s3://BUCKET/PREFIX, or - for standard input";
@@ -44,6 +62,8 @@ void add_subcommands(CLI::App& app, Arguments& given) {
   list->add_option("repository", given.location, "A directory or s3://BUCKET/PREFIX")->required();
   list->add_flag("--json", given.json, "One JSON object per backup and line");
 
+  CLI::App* commits = add_commits(app, given);
+
   CLI::App* verify = app.add_subcommand("verify", "Read and check all backups and the archived log");
   verify->add_option("repository", given.location, kSource)->required();
 
@@ -52,16 +72,23 @@ void add_subcommands(CLI::App& app, Arguments& given) {
   restore->add_option("--to", given.directory, "A new or empty data directory")->required();
   restore->add_option("--at", given.at, "The moment to restore; by default the latest")
       ->type_name("TIME|BOOKMARK")
-      ->check([](const std::string& at) { return at.empty() ? "it is empty" : ""; });
+      ->check(refuse_empty);
+
+  for (CLI::App* reader : {list, commits, verify, restore}) {
+    reader->add_option("--cluster", given.cluster, "Which of the repository's clusters: its id, or the first digits")
+        ->type_name("ID")
+        ->check(refuse_empty);
+  }
 
   CLI::App* recover = app.add_subcommand("recover", "Make the last survivor of a cluster a new cluster of one");
   recover->add_option("directory", given.directory, "The data directory of the stopped survivor")->required();
 }
 
 Status run(const CLI::App& app, const Arguments& given) {
-  BackupCommands commands(given.location);
+  BackupCommands commands(given.location, given.cluster);
   if (app.got_subcommand("create")) return commands.create(given.create);
   if (app.got_subcommand("list")) return commands.list(given.json);
+  if (app.got_subcommand("commits")) return commands.commits(given.commits);
   if (app.got_subcommand("verify")) return commands.verify();
   if (app.got_subcommand("restore")) return commands.restore(given.directory, given.at);
   env::PosixFileSystem fs;

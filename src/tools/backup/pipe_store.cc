@@ -67,7 +67,9 @@ Result<backup::Manifest> PipeStore::read_backup(const backup::PageVisitor& visit
     if (const std::optional<backup::Moment> moment = backup::parse_backup_name(name)) {
       GRAFT_TRY_ASSIGN(backup::Manifest manifest, repository.manifest(*moment));
       if (!std::ranges::equal(manifest.slices, lists, {}, &backup::Slice::list)) return damaged_pipe();
-      return manifest;
+      if (const auto more = read_bytes(kPipeMagic.size()); !more.ok() || *more != kPipeMagic) return manifest;
+      return Error{ErrorCode::kInvalidArgument,
+                   "the input holds several backups, one after the other: write each to a file of its own"};
     }
     GRAFT_TRY_ASSIGN(lists.emplace_back(), read_file());
     GRAFT_TRY(repository.read_pages({.list = lists.back(), .packs = {name}}, visit));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "backup/log_entry.h"
 #include "base/newer_format.h"
 #include "raft/log_file.h"
 #include "replication/members/member_records.h"
@@ -129,7 +130,7 @@ class Recovery {
     for (raft::LogIndex index = log.last_index(); index >= log.first_index(); --index) {
       const auto entries = log.entries(index, index + 1, 1);
       if (!entries.ok()) break;
-      if (const auto time = time_of(entries->front())) return time;
+      if (const auto time = backup::time_of(entries->front())) return time;
     }
     return std::nullopt;
   }

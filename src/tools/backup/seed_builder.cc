@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "backup/log_entry.h"
 #include "base/newer_format.h"
 
 namespace graft::tools {
@@ -12,18 +13,7 @@ namespace {
 constexpr uint64_t kSeedPageBatchBytes = 64 << 20;
 constexpr uint64_t kSeedChangeBatchBytes = 1 << 20;
 
-std::string_view envelope_bytes(const raft::LogEntry& entry) {
-  return entry.kind == raft::EntryKind::kConfigurationChange ? entry.context : entry.data;
-}
-
 }  // namespace
-
-std::optional<env::Duration> time_of(const raft::LogEntry& entry) {
-  if (envelope_bytes(entry).empty()) return std::nullopt;
-  const Result<replication::Envelope> envelope = replication::decode_envelope(envelope_bytes(entry));
-  if (!envelope.ok() || envelope->time_us == 0) return std::nullopt;
-  return std::chrono::microseconds(envelope->time_us);
-}
 
 Status SeedBuilder::add_page(const backup::PageKey& key, storage::PageView page) {
   if (!pages_) pages_ = seed_->fork();
@@ -42,8 +32,8 @@ Status SeedBuilder::end_pages(const backup::Manifest& manifest) {
 Status SeedBuilder::apply(const raft::LogEntry& entry) {
   GRAFT_CHECK(entry.index == moment_.position.index + 1);
   moment_.position.index = entry.index;
-  if (envelope_bytes(entry).empty()) return {};
-  const Status applied = apply_envelope(entry.term, envelope_bytes(entry));
+  if (backup::envelope_bytes(entry).empty()) return {};
+  const Status applied = apply_envelope(entry.term, backup::envelope_bytes(entry));
   if (applied.ok()) return {};
   return Error{applied.error().code,
                fmt::format("log entry {} cannot be applied: {}", entry.index, applied.error().message)};
@@ -55,6 +45,7 @@ Status SeedBuilder::apply_envelope(raft::Term term, std::string_view bytes) {
   if (!replication::fits(mark_, term, envelope)) return {};
   if (envelope.kind == replication::PayloadKind::kSums) return compare_sums(envelope.sums);
   mark_ = envelope.mark;
+  has_time_ = envelope.time_us != 0;
   if (!changes_) {
     ids_ = std::make_unique<graph::IdAllocator>(graph::GraphView(seed_->store().applied()));
     changes_ = std::make_unique<graph::GraphTransaction>(seed_->fork(), *ids_, nullptr);
@@ -81,7 +72,7 @@ Status SeedBuilder::compare_sums(const std::string& expected) {
 Result<SeedContent> SeedBuilder::finish(bool alone) {
   GRAFT_TRY(commit());
   const graph::GraphView view(seed_->store().applied());
-  SeedContent content{moment_, view.node_count(), view.relationship_count()};
+  SeedContent content{moment_, view.node_count(), view.relationship_count(), has_time_};
   GRAFT_TRY(seed_->finish(alone));
   return content;
 }

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "backup/manifest.h"
@@ -10,13 +9,11 @@
 
 namespace graft::tools {
 
-// When the leader created the entry. Returns nullopt for Raft's own entries and those of format 1.
-std::optional<env::Duration> time_of(const raft::LogEntry& entry);
-
 // Describes the source of a seed.
 struct SeedContent {
   backup::Moment moment;
   uint64_t nodes = 0, relationships = 0;
+  bool has_time = true;  // false: the last commit has no time, and moment.time is an earlier one
 };
 
 // Rebuilds a state in a seed: add_page for all pages of a version, end_pages, apply for the log after it, finish.
@@ -44,6 +41,7 @@ class SeedBuilder {
   uint64_t change_bytes_ = 0;
   backup::Moment moment_;
   replication::ChainMark mark_;
+  bool has_time_ = true;
 };
 
 }  // namespace graft::tools

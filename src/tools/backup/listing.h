@@ -1,0 +1,15 @@
+#pragma once
+
+// `lgraph_backup list`.
+
+#include <string>
+#include <vector>
+
+#include "backup/archive.h"
+
+namespace graft::tools {
+
+// Prints the cluster's backups and the moments that can be restored. Returns warnings: damaged files and gaps.
+std::vector<std::string> print_backups(backup::Repository& repository, const backup::ClusterFiles& files, bool as_json);
+
+}  // namespace graft::tools
