@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/mutex.h"
+#include "env/posix/crash_report.h"
 
 namespace graft::env {
 
@@ -77,6 +78,7 @@ HostAddresses NameResolver::resolve(const std::string& host, Done done) {
   }
   try {
     std::thread([state = state_, host, number] {
+      use_signal_stack();
       ::pthread_setname_np(::pthread_self(), "resolver");
       state->finish(host, number, state->lookup(host));
     }).detach();

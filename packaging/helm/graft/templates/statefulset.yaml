@@ -22,7 +22,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
@@ -61,6 +61,8 @@ spec:
               value: {{ $name }}-members.{{ include "graft.domain" . }}
             - name: CLIENTS_HOST
               value: {{ $name }}.{{ include "graft.domain" . }}
+            - name: GRACE_PERIOD_SECONDS
+              value: "{{ int .Values.terminationGracePeriodSeconds }}"
             - name: SCHEME
               value: {{ if .Values.tls.secretName }}neo4j+ssc{{ else }}neo4j{{ end }}
           ports:
