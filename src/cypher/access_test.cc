@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/work_meter.h"
 #include "cypher/test_database.h"
+#include "graph/read/restricted_reads.h"
 
 namespace graft::cypher {
 namespace {
@@ -87,6 +89,37 @@ TEST_F(AccessTest, PlansAndNotificationsTellNothingOfWhatIsHidden) {
     EXPECT_EQ(n.description.find("Did you mean"), std::string::npos) << n.description;
   EXPECT_EQ(run("CALL db.labels()"), "'A' 'B'");
   EXPECT_EQ(run("CALL db.propertyKeys()"), "'id' 'x'");
+}
+
+TEST_F(AccessTest, CountingADegreeStopsWhenItIsHighEnough) {
+  run_as_admin("CREATE (h:Hub) WITH h UNWIND range(1, 20000) AS i CREATE (h)-[:R]->(:Leaf)");
+  const graph::NodeId hub = database_.run("MATCH (h:Hub) RETURN h")->rows.at(0).at(0).as_node();
+  const graph::GraphView view = database_.view().restricted(access_);
+  int checks = 0;  // one for every few thousand relationships that are looked at
+  const WorkMeter::Scope meter([](void* count) { ++*static_cast<int*>(count); }, &checks);
+  EXPECT_EQ(view.restriction()->degree(hub, graph::Direction::kOutgoing, {}, 3), 3u);
+  EXPECT_EQ(checks, 0);
+  EXPECT_EQ(view.restriction()->degree(hub, graph::Direction::kOutgoing, {}), 20000u);
+  EXPECT_GT(checks, 0);
+}
+
+// Looking at all relationships for each row would be 400 million steps for each of these.
+TEST_F(AccessTest, ManyRowsAskForTheDegreeOfOneHub) {
+  run_as_admin("CREATE (h:Hub)-[:R]->(h) WITH h UNWIND range(1, 20000) AS i CREATE (h)-[:R]->(:Leaf)");
+  run_as_admin("MATCH (h:Hub) UNWIND range(1, 20000) AS i CREATE (h)-[:S]->(:Secret)");
+  const std::string rows = "MATCH (h:Hub) UNWIND range(1, 20000) AS i WITH h WHERE ";
+  for (const char* holds : {"EXISTS { (h)-->() }", "NOT (h)-[:S]->()", "COUNT { (h)-->() } > 5",
+                            "5 <> COUNT { (h)--() }", "COUNT { (h)<--() } = 1", "COUNT { (h)--() } = 20001",
+                            "COUNT { (h)--() } >= 20001", "COUNT { (h)-->() } + 1 = 20002"})
+    EXPECT_EQ(run(rows + holds + " RETURN count(*)"), "20000") << holds;
+  for (const char* fails : {"COUNT { (h)-->() } = 5", "COUNT { (h)--() } > 20001", "COUNT { (h)-->() } < -1"})
+    EXPECT_EQ(run(rows + fails + " RETURN count(*)"), "0") << fails;
+}
+
+TEST_F(AccessTest, ADegreeFollowsTheStatementsOwnWrites) {
+  EXPECT_EQ(
+      run("MATCH (a:A) UNWIND [1, 2] AS i CALL (a) { CREATE (a)-[:R]->() RETURN COUNT { (a)-->() } AS n } RETURN n"),
+      "2 3");
 }
 
 TEST_F(AccessTest, BatchesInTransactionsAreRestrictedToo) {

@@ -14,6 +14,9 @@ using graph::Value;
 
 namespace {
 
+// The least count that is greater than n.
+uint64_t count_above(int64_t n) { return n < 0 ? 0 : static_cast<uint64_t>(n) + 1; }
+
 class Subquery final : public Evaluator {
  public:
   Subquery(Executor& executor, Compiler& compiler, const Expr& e) : executor_(executor), expression_(e), argument_(0) {
@@ -34,6 +37,7 @@ class Subquery final : public Evaluator {
     }
     return answer_;
   }
+  void only_compared_with(int64_t n) override { enough_ = count_above(n); }
 
  private:
   Value run(const Frame& frame) {
@@ -62,7 +66,9 @@ class Subquery final : public Evaluator {
 
   Value count() {
     int64_t n = 0;
-    while (Batch* batch = plan_->pull()) {
+    while (static_cast<uint64_t>(n) < enough_) {
+      Batch* batch = plan_->pull();
+      if (batch == nullptr) break;
       if (expression_.slot == kNoSlot) {
         n += batch->count();
         continue;
@@ -96,6 +102,7 @@ class Subquery final : public Evaluator {
   bool has_locals_ = false, once_ = false;
   const graph::GraphView* answered_for_ = nullptr;
   Value answer_;
+  uint64_t enough_ = UINT64_MAX;
   std::vector<bool> locals_;
   Batch argument_;
   std::unique_ptr<Operator> plan_;
@@ -116,9 +123,10 @@ class Degree final : public Evaluator {
     ids_.clear();
     for (uint32_t row : rows) ids_.push_back(node_of(frame, row));
     counts_.resize(rows.size());
-    reader_.degrees(ids_, counts_);
+    reader_.degrees(ids_, counts_, enough_);
     for (size_t i = 0; i < rows.size(); ++i) out[i] = Value::integer(static_cast<int64_t>(counts_[i]));
   }
+  void only_compared_with(int64_t n) override { enough_ = count_above(n); }
 
  private:
   graph::NodeId node_of(const Frame& frame, uint32_t row) const {
@@ -127,11 +135,12 @@ class Degree final : public Evaluator {
     return frame.locals[slot].type() == graph::ValueType::kNode ? frame.locals[slot].as_node() : graph::kNoId;
   }
   Value count(const Frame& frame, uint32_t row) const {
-    return Value::integer(static_cast<int64_t>(reader_.degree(node_of(frame, row))));
+    return Value::integer(static_cast<int64_t>(reader_.degree(node_of(frame, row), enough_)));
   }
 
   ListReader reader_;
   bool local_;
+  uint64_t enough_ = UINT64_MAX;
   std::vector<graph::NodeId> ids_;
   std::vector<uint64_t> counts_;
 };

@@ -1,6 +1,9 @@
 #include "cypher/executor/neighbour_lists.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "graph/read/restricted_reads.h"
 
 namespace graft::cypher {
 
@@ -90,25 +93,46 @@ void ListReader::mark_reversed(NodeMarks* marks, NodeId to) const {
   marks->fill(view(), known ? to : graph::kNoId, graph::reversed(edge.direction), ids());
 }
 
-uint64_t ListReader::degree(NodeId from) const {
-  if (!known || from == graph::kNoId) return 0;
-  const uint64_t degree = view().degree(from, edge.direction, ids());
-  if (edge.direction != Direction::kBoth || degree < 2) return degree;
-  std::vector<graph::RelationshipId> loops;
-  view().relationships_between(from, from, Direction::kOutgoing, ids(), &loops);
-  return degree - loops.size();
+// The self-loops that the view's degree counts twice.
+uint64_t ListReader::loops(NodeId node) const {
+  if (edge.direction != Direction::kBoth) return 0;
+  std::vector<graph::RelationshipId> found;
+  view().relationships_between(node, node, Direction::kOutgoing, ids(), &found);
+  return found.size();
 }
 
-void ListReader::degrees(std::span<const NodeId> from, std::span<uint64_t> out) const {
+uint64_t ListReader::visible_degree(NodeId from, uint64_t enough) const {
+  if (std::exchange(counted_in_, context.state_read()) != context.state_read()) counted_.clear();
+  const uint64_t earlier = counted_.find(from);
+  if (earlier != NodeCounts::kUnknown && (earlier % 2 == 1 || earlier / 2 >= enough)) return earlier / 2;
+  const uint64_t twice = loops(from);
+  const uint64_t wanted = enough + std::min(twice, UINT64_MAX - enough);
+  const uint64_t degree = view().restriction()->degree(from, edge.direction, ids(), wanted) - twice;
+  counted_.put(from, 2 * degree + (degree < enough ? 1 : 0));
+  return degree;
+}
+
+uint64_t ListReader::degree(NodeId from, uint64_t enough) const {
+  if (!known || from == graph::kNoId) return 0;
+  if (view().restriction() != nullptr) return visible_degree(from, enough);
+  const uint64_t degree = view().degree(from, edge.direction, ids());
+  return degree < 2 || degree / 2 >= enough ? degree : degree - loops(from);
+}
+
+void ListReader::degrees(std::span<const NodeId> from, std::span<uint64_t> out, uint64_t enough) const {
   if (!known) return std::fill(out.begin(), out.end(), 0);
+  if (view().restriction() != nullptr) {
+    for (size_t i = 0; i < from.size(); ++i) {
+      context.tick();
+      out[i] = degree(from[i], enough);
+    }
+    return;
+  }
   view().degrees(from, edge.direction, ids(), out);
   if (edge.direction != Direction::kBoth) return;
-  std::vector<graph::RelationshipId> loops;
   for (size_t i = 0; i < from.size(); ++i) {
     context.tick();
-    if (out[i] < 2) continue;  // a loop counts twice
-    view().relationships_between(from[i], from[i], Direction::kOutgoing, ids(), &loops);
-    out[i] -= loops.size();
+    if (out[i] >= 2 && out[i] / 2 < enough) out[i] -= loops(from[i]);
   }
 }
 

@@ -150,8 +150,9 @@ struct ListReader {
   void each(graph::NodeId from, Visit&& visit) const {
     if (known && from != graph::kNoId) visit_neighbours(view(), from, edge.direction, ids(), visit);
   }
-  uint64_t degree(graph::NodeId from) const;  // a self-loop counts once
-  void degrees(std::span<const graph::NodeId> from, std::span<uint64_t> out) const;
+  // A self-loop counts once. enough: a degree of at least this many may be reported as any such number.
+  uint64_t degree(graph::NodeId from, uint64_t enough = UINT64_MAX) const;
+  void degrees(std::span<const graph::NodeId> from, std::span<uint64_t> out, uint64_t enough = UINT64_MAX) const;
   // An upper bound of degree(), found quickly.
   uint64_t most(graph::NodeId from) const { return view().everything().degree(from, edge.direction, {}); }
   // Whether the list of `from` has this relationship.
@@ -168,6 +169,15 @@ struct ListReader {
   const MultiwayEdge& edge;
   TypeList types;
   bool known = false;
+
+ private:
+  uint64_t loops(graph::NodeId node) const;
+  uint64_t visible_degree(graph::NodeId from, uint64_t enough) const;
+
+  // Degrees in a restricted view are counted, and many rows may ask for that of one hub. Twice the count, plus 1 if it
+  // is complete.
+  mutable NodeCounts counted_;
+  mutable std::pair<const graph::GraphView*, size_t> counted_in_;
 };
 
 // The labels that a step requires, without those that all neighbours by its edges have anyway.

@@ -69,7 +69,7 @@ class PlainTest {
     from_.clear();
     for (uint32_t row : batch.rows()) from_.push_back(batch.column(edge_.from).node(row));
     degrees_.resize(from_.size());
-    reader_.view().degrees(from_, edge_.direction, reader_.ids(), degrees_);
+    reader_.degrees(from_, degrees_, 1);
   }
   bool holds(const Batch& batch, uint32_t row) {
     if (!reader_.known) return false;

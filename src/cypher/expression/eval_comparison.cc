@@ -136,6 +136,12 @@ class InAccumulator final : public Evaluator {
   ItemSet items_;
 };
 
+void limit_count(Evaluator& count, const Evaluator& other) {
+  const Value* constant = other.constant();
+  if (constant != nullptr && constant->type() == graph::ValueType::kInteger)
+    count.only_compared_with(constant->as_integer());
+}
+
 }  // namespace
 
 EvaluatorPtr make_comparison(Compiler& compiler, const Expr& e) {
@@ -147,6 +153,8 @@ EvaluatorPtr make_comparison(Compiler& compiler, const Expr& e) {
   }
   EvaluatorPtr right = compiler.compile(list);
   if (e.kind == ExprKind::kIn) return std::make_unique<In>(compiler.context(), std::move(left), std::move(right));
+  limit_count(*left, *right);
+  limit_count(*right, *left);
   return std::make_unique<ComparisonOf>(std::move(left), std::move(right), comparison_of(e.kind));
 }
 

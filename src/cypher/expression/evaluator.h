@@ -42,6 +42,8 @@ class Evaluator {
   virtual Slot plain_slot() const { return kNoSlot; }
   // The value, if it is the same for every row and already known; else null.
   virtual const graph::Value* constant() const { return nullptr; }
+  // The value is only compared with this integer, so a count may stop as soon as it is greater.
+  virtual void only_compared_with(int64_t) {}
 };
 
 using EvaluatorPtr = std::unique_ptr<Evaluator>;

@@ -72,11 +72,22 @@ void RestrictedReads::property_batch(EntityKind kind, std::span<const uint64_t> 
     if (!out[i].is_null() && !sees_property(kind, ids[i], key)) out[i] = Value();
 }
 
-uint64_t RestrictedReads::degree(NodeId id, Direction direction, std::span<const TypeId> types) const {
+uint64_t RestrictedReads::degree(NodeId id, Direction direction, std::span<const TypeId> types, uint64_t enough) const {
+  if (!sees_node(id)) return 0;
+  const bool sees_all_nodes = filter().traverse(EntityKind::kNode).covers_all();
   uint64_t total = 0;
-  VisibleNeighbours neighbours;
-  neighbours.open(*this, id, direction, types);
-  for (NeighbourRun run; neighbours.next(&run);) total += run.count;
+  NeighbourCursor cursor;
+  all_.expand(id, direction, types, &cursor);
+  for (NeighbourRun run; total < enough && cursor.next(&run);) {
+    if (!filter().traverse(EntityKind::kRelationship).covers(run.type)) continue;
+    if (sees_all_nodes) {
+      total += run.count;
+      continue;
+    }
+    uint32_t i = 0;
+    for (; i < run.count && total < enough; ++i) total += sees_node(run.neighbour(i)) ? 1 : 0;
+    WorkMeter::steps(i);
+  }
   return total;
 }
 

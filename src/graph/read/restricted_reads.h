@@ -41,7 +41,8 @@ class RestrictedReads {
   std::unique_ptr<RelationshipCursor> visible_relationships(std::unique_ptr<RelationshipCursor> all) const;
   std::unique_ptr<NodeCursor> visible_entries(IndexId index, std::unique_ptr<NodeCursor> all) const;
 
-  uint64_t degree(NodeId id, Direction direction, std::span<const TypeId> types) const;
+  // Every relationship has to be looked at, so counting stops once the result is at least `enough`.
+  uint64_t degree(NodeId id, Direction direction, std::span<const TypeId> types, uint64_t enough = UINT64_MAX) const;
   void relationships_between(NodeId from, NodeId to, Direction direction, std::span<const TypeId> types,
                              std::vector<RelationshipId>* out) const;
 

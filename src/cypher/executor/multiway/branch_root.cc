@@ -162,7 +162,8 @@ uint64_t BranchRoot::intersection(const MultiwayBindings& bindings) {
   if (from == graph::kNoId || !edges[walked].known) return 0;
   // A hub's long list is searched for the few marked nodes instead
   const uint64_t few = kListSearchCost * marks_[0].nodes().size();
-  if (edges[walked].most(from) <= few || edges[walked].degree(from) <= few) return probe_each(walked, bindings);
+  if (edges[walked].most(from) <= few || edges[walked].degree(from, few + 1) <= few)
+    return probe_each(walked, bindings);
   uint64_t out = 0;
   for (NodeId node : marks_[0].nodes()) {
     context_.tick();
@@ -319,7 +320,7 @@ uint64_t BranchRoot::sum_shared(const MultiwayLevel& level, MultiwayBindings* bi
   const ListReader& walked = node_.edges().back();
   find_last_nodes(level);
   degrees_.resize(last_nodes_.size());
-  walked.view().degrees(last_nodes_, walked.edge.direction, {}, degrees_);
+  walked.view().everything().degrees(last_nodes_, walked.edge.direction, {}, degrees_);
   const uint64_t few = kListSearchCost * marks_[0].nodes().size();
   const bool simple = branch_.step.differs.empty() && node_.plain();
   const NodeMarks::Reader first = marks_[0].reader();

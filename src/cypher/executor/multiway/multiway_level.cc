@@ -56,7 +56,7 @@ void MultiwayLevel::open(const MultiwayBindings& bindings) {
   }
   const NodeId from = bindings.node(edges_[last].edge.from);
   const uint64_t few = last > 0 ? kListSearchCost * marks_[0].nodes().size() : 0;
-  if (last > 0 && from != graph::kNoId && edges_[last].most(from) > few && edges_[last].degree(from) > few) {
+  if (last > 0 && from != graph::kNoId && edges_[last].most(from) > few && edges_[last].degree(from, few + 1) > few) {
     search(from, bindings);
   } else {
     walk(from, bindings);
