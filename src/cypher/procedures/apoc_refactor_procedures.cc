@@ -131,12 +131,14 @@ class NodeMerger {
     if (!config_.keeps_loops) delete_loops();
     std::vector<graph::LabelId> labels;
     for (NodeId other : others) {
+      require_wholly_visible(view(), graph::EntityKind::kNode, other);
       merge_into(config_, true, node_properties(call_.query, other), &properties);
       for (graph::LabelId label : view().labels(other)) labels.push_back(label);
       for (RelationshipId id : relationships_of(other)) move(id, other);
       unwrap(transaction_.delete_node(other));
       call_.query.mark_deleted_node(other);
     }
+    require_replaceable(graph::EntityKind::kNode, target_, properties);
     // Only now: the others may have held the only allowed occurrence of a value.
     set_labels(call_, target_, labels);
     set_properties(call_, Value::node(target_), to_value_map(config_, properties));
@@ -145,6 +147,15 @@ class NodeMerger {
 
  private:
   const graph::GraphView& view() const { return transaction_.view(); }
+
+  // A hidden value takes no part in the merge, so it would be overwritten whatever the configuration says.
+  void require_replaceable(graph::EntityKind kind, uint64_t id, const Properties& properties) const {
+    for (const auto& property : properties) {
+      call_.query.tick();
+      if (const auto key = view().catalog().property_key(property.first))
+        require_visible_property(view(), kind, id, *key);
+    }
+  }
 
   std::vector<RelationshipId> relationships_of(NodeId node) const {
     std::vector<RelationshipId> ids;
@@ -195,6 +206,7 @@ class NodeMerger {
         merge_into(config_, false, relationship_properties(call_.query, id), &properties);
         if (id != ids[0]) delete_relationship(call_, id);
       }
+      require_replaceable(graph::EntityKind::kRelationship, ids[0], properties);
       set_properties(call_, Value::relationship(ids[0]), to_value_map(config_, properties));
     }
   }

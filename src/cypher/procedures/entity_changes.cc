@@ -5,12 +5,55 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/stored_values.h"
 #include "cypher/procedures/builtin.h"
+#include "graph/read/restricted_reads.h"
 #include "graph/value/element_id.h"
 
 namespace graft::cypher {
 
 using graph::Value;
 using graph::ValueType;
+
+namespace {
+
+[[noreturn]] void refuse_hidden(const std::string& what) {
+  throw_error(ErrorCode::kForbidden, "The procedure would delete or change " + what +
+                                         " that are hidden from its user; run it as a user who may read them.");
+}
+
+}  // namespace
+
+void require_wholly_visible(const graph::GraphView& view, graph::EntityKind kind, uint64_t id) {
+  const graph::RestrictedReads* reads = view.restriction();
+  if (reads == nullptr) return;
+  const graph::GraphView& all = view.everything();
+  const bool node = kind == graph::EntityKind::kNode;
+  if (!(node ? reads->sees_node(id) : reads->sees_relationship(id))) refuse_hidden(node ? "nodes" : "relationships");
+  for (const auto& property : node ? all.node_properties(id) : all.relationship_properties(id)) {
+    if (!reads->sees_property(kind, id, property.first)) refuse_hidden("properties");
+  }
+  if (!node) return;
+  graph::NeighbourCursor cursor;
+  all.expand(id, graph::Direction::kBoth, {}, &cursor);
+  for (graph::NeighbourRun run; cursor.next(&run);) {
+    WorkMeter::steps(run.count);
+    for (uint32_t i = 0; i < run.count; ++i)
+      require_wholly_visible(view, graph::EntityKind::kRelationship, run.relationship(i));
+  }
+}
+
+void require_visible_property(const graph::GraphView& view, graph::EntityKind kind, uint64_t id,
+                              graph::PropertyKeyId key) {
+  const graph::RestrictedReads* reads = view.restriction();
+  if (reads == nullptr || reads->sees_property(kind, id, key)) return;
+  const graph::GraphView& all = view.everything();
+  const Value value =
+      kind == graph::EntityKind::kNode ? all.node_property(id, key) : all.relationship_property(id, key);
+  if (!value.is_null()) refuse_hidden("properties");
+}
+
+void require_unrestricted(const graph::GraphView& view) {
+  if (view.restriction() != nullptr) refuse_hidden("parts of the graph");
+}
 
 std::vector<graph::LabelId> make_labels(const ProcedureCall& call, const Value& names) {
   std::vector<graph::LabelId> labels;
@@ -72,6 +115,7 @@ void set_properties(const ProcedureCall& call, const Value& entity, const graph:
 }
 
 void delete_relationship(const ProcedureCall& call, graph::RelationshipId id) {
+  require_wholly_visible(*call.caller.view, graph::EntityKind::kRelationship, id);
   const graph::TypeId type = call.caller.view->relationship(id).type;
   unwrap(writer_of(call).delete_relationship(id));
   call.query.tick();

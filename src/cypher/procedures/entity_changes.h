@@ -15,6 +15,16 @@ std::vector<graph::NodeId> nodes_in(const ProcedureCall& call, const graph::Valu
 // As SET entity += map: null removes a property. entity: a node or relationship.
 void set_properties(const ProcedureCall& call, const graph::Value& entity, const graph::Map& map);
 void delete_relationship(const ProcedureCall& call, graph::RelationshipId id);
+
+// A procedure must not lose what its user cannot see. These throw kForbidden, without naming what is hidden.
+// Before an entity is deleted or copied: it is visible with all its properties, and so are a node's relationships.
+void require_wholly_visible(const graph::GraphView& view, graph::EntityKind kind, uint64_t id);
+// Before a property is read, replaced or removed: the entity has no hidden value under this key.
+void require_visible_property(const graph::GraphView& view, graph::EntityKind kind, uint64_t id,
+                              graph::PropertyKeyId key);
+// Before everything is deleted: no rule hides anything.
+void require_unrestricted(const graph::GraphView& view);
+
 // Like SET n:A:B.
 void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector<graph::LabelId>& labels);
 

@@ -6,6 +6,7 @@
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/entity_changes.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/catalog/schema_check.h"
 
@@ -80,7 +81,8 @@ bool converted(const SchemaField& field, Value* value) {
   return true;
 }
 
-// A change of the schema applies to all entities, also to those that the user may not see.
+// A change of the schema applies to all entities, also to those that the user may not see. One that would delete or
+// convert hidden data is refused: a first phase looks for such data, before anything changes.
 const graph::GraphView& everything(const GraphTransaction& t) { return t.view().everything(); }
 
 class Alteration : public BulkChange {
@@ -187,19 +189,21 @@ class DelFields final : public Alteration {
     }
   }
 
-  size_t phases() const override { return 1; }
-  bool begin(size_t, GraphTransaction& t) const override {
+  size_t phases() const override { return 2; }
+  bool begin(size_t phase, GraphTransaction& t) const override {
+    if (phase == 0) return t.view().restriction() != nullptr;
     LabelSchema schema = current(t);
     std::erase_if(schema.fields, [&](const SchemaField& f) { return deleted(f.name); });
     unwrap(t.alter_label_schema(std::move(schema)));
     drop_indexes(t);
     return true;
   }
-  bool visit(size_t, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
     bool changed = false;
     for (const std::string& field : fields_) {
       graph::PropertyKeyId key = t.property_key(field);
-      if (get(t, id, key).is_null()) continue;
+      require_visible_property(t.view(), entity, id, key);
+      if (phase == 0 || get(t, id, key).is_null()) continue;
       set(t, id, key, Value());
       changed = true;
     }
@@ -262,6 +266,7 @@ class ModFields final : public Alteration {
     bool changed = false;
     for (const SchemaField& field : modified_) {
       graph::PropertyKeyId key = t.property_key(field.name);
+      require_visible_property(t.view(), entity, id, key);
       Value old = get(t, id, key), value = old;
       if (value.is_null() && !field.optional)
         refuse("'" + field.name + "' cannot become required: an entity of '" + name_ + "' has no value for it");
@@ -287,14 +292,17 @@ class DeleteLabel final : public BulkChange {
     entity = kind_in(arguments[0]);
     label_or_type = known_token(catalog, entity, name_in(arguments[1], "The label"));
   }
-  size_t phases() const override { return 2; }
+  size_t phases() const override { return 3; }
   bool begin(size_t phase, GraphTransaction& t) const override {
-    if (phase == 0) return true;
+    if (phase == 0) return t.view().restriction() != nullptr;
+    if (phase == 1) return true;
     if (everything(t).catalog().schema(entity, label_or_type) != nullptr)
       unwrap(t.drop_label_schema(entity, label_or_type));
     return false;
   }
-  bool visit(size_t, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+    require_wholly_visible(t.view(), entity, id);
+    if (phase == 0) return false;
     unwrap(entity == EntityKind::kNode ? t.detach_delete_node(id) : t.delete_relationship(id));
     return true;
   }

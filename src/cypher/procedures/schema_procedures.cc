@@ -3,6 +3,7 @@
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
 
@@ -175,11 +176,13 @@ std::unique_ptr<ProcedureRows> delete_index(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> drop_db(const ProcedureCall& call) {
+  require_unrestricted(writer_of(call).view());
   unwrap(writer_of(call).drop_all());
   return nothing();
 }
 
 std::unique_ptr<ProcedureRows> drop_all_vertex(const ProcedureCall& call) {
+  require_unrestricted(writer_of(call).view());
   unwrap(writer_of(call).drop_entities());
   return nothing();
 }
