@@ -37,8 +37,10 @@ void flatten_into(QueryContext& context, const List& list, uint32_t levels, List
 }
 
 Value apoc_flatten(QueryContext& context, Arguments args) {
+  if (args.size() > 1 && args[1].is_null()) return Value();
   List out;
-  flatten_into(context, list_argument(args[0]), args.size() > 1 && args[1].as_boolean() ? UINT32_MAX : 1, &out);
+  if (!args[0].is_null())
+    flatten_into(context, list_argument(args[0]), args.size() > 1 && args[1].as_boolean() ? UINT32_MAX : 1, &out);
   return Value::list(std::move(out));
 }
 
@@ -75,6 +77,7 @@ Value apoc_is_type(QueryContext&, Arguments args) {
 }
 
 Value apoc_types(QueryContext& context, Arguments args) {
+  if (args[0].is_null()) return Value::map({});
   const Value properties = properties_of(context, args[0]);
   Map out;
   for (const auto& [key, value] : properties.as_map()) out.emplace_back(key, Value::string(apoc_type_text(value)));
@@ -115,6 +118,7 @@ Value apoc_validate(QueryContext&, Arguments args) {
 }
 
 Value apoc_convert_format(QueryContext&, Arguments args) {
+  if (string_argument(args[0]).empty()) return Value();
   const DateFields fields = DatePattern(string_argument(args[1])).parse(string_argument(args[0]));
   return Value::string(DatePattern(args.size() > 2 ? string_argument(args[2]) : "yyyy-MM-dd").format(fields));
 }
@@ -126,7 +130,8 @@ Value apoc_version(QueryContext&, Arguments) { return Value::string(kNeo4jVersio
 void add_apoc_functions(FunctionTable& t) {
   t.scalar("apoc.coll.toSet(coll :: LIST<ANY>) :: LIST<ANY>", "List", apoc_to_set, "A list without its duplicates.");
   t.scalar("apoc.coll.flatten(coll :: LIST<ANY>, recursive = false :: BOOLEAN) :: LIST<ANY>", "List", apoc_flatten,
-           "A list with the elements of the lists in it, and of those in them if recursive.");
+           "A list with the elements of the lists in it, and of those in them if recursive.", Stability::kForever,
+           true);
   t.scalar("apoc.map.clean(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP", "Map", apoc_clean,
            "A map without these keys, without these values and without nulls.");
   t.scalar("apoc.any.property(thing :: ANY, key :: STRING) :: ANY", "Scalar", apoc_any_property,
@@ -134,7 +139,7 @@ void add_apoc_functions(FunctionTable& t) {
   t.scalar("apoc.meta.cypher.type(value :: ANY) :: STRING", "Scalar", apoc_type,
            "The type of a value as APOC names it: INTEGER, DATE_TIME, LIST OF STRING.", Stability::kForever, true);
   t.scalar("apoc.meta.cypher.types(properties :: NODE | RELATIONSHIP | MAP) :: MAP", "Scalar", apoc_types,
-           "The types of all properties, by name.", Stability::kStatement);
+           "The types of all properties, by name.", Stability::kStatement, true);
   t.scalar("apoc.meta.cypher.isType(value :: ANY, type :: STRING) :: BOOLEAN", "Scalar", apoc_is_type,
            "Whether apoc.meta.cypher.type gives this type.", Stability::kForever, true);
   t.scalar("apoc.util.validatePredicate(predicate :: BOOLEAN, message :: STRING, params :: LIST<ANY>) :: BOOLEAN",

@@ -56,6 +56,10 @@ TypeMask mask_of(std::string_view type) {
 Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value v) {
   bool nullable = input.type.ends_with("?") || mask_of(input.type) == kAnyMask;
   if (v.is_null() && nullable) return v;
+  if (v.is_null() && p.name.starts_with("apoc.")) {  // APOC takes null for an empty map or list
+    if (input.type == "MAP") return Value::map({});
+    if (input.type.starts_with("LIST")) return Value::list({});
+  }
   if (v.is_null() || (type_mask(v.type()) & mask_of(input.type)) == 0) {
     throw_error(ErrorCode::kType, "The argument '" + input.name + "' of " + p.name + " must be " + input.type +
                                       ", but was " + graph::to_text(v) + ". Signature: " + p.signature);
