@@ -83,12 +83,13 @@ bool has_transaction_apply(const PlanNode* node) {
 
 class Prepared final : public PreparedQuery {
  public:
-  Prepared(std::string_view text, PlannedStatement planned, std::vector<Notification> notifications, QueryMode mode,
-           const PlanProcedureCall* server_side, bool restricted, uint64_t bytes)
+  Prepared(std::string_view text, PlannedStatement planned, std::vector<Notification> notifications,
+           const Statement& statement, const PlanProcedureCall* server_side, bool restricted, uint64_t bytes)
       : text_(text.substr(0, kMaxTextBytes)),
         planned_(std::move(planned)),
         notifications_(std::move(notifications)),
-        mode_(mode),
+        mode_(statement.mode),
+        language_(statement.language),
         server_side_(server_side),
         bytes_(bytes),
         restricted_(restricted),
@@ -115,6 +116,7 @@ class Prepared final : public PreparedQuery {
 
   std::string_view text() const { return text_; }
   const std::shared_ptr<const Plan>& plan_tree() const { return planned_.plan; }
+  LanguageVersion language() const { return language_; }
   const PlanProcedureCall* server_side() const { return server_side_; }
   const std::vector<CountUsed>& counts_used() const { return planned_.counts_used; }
 
@@ -125,6 +127,7 @@ class Prepared final : public PreparedQuery {
   PlannedStatement planned_;
   std::vector<Notification> notifications_;
   QueryMode mode_;
+  LanguageVersion language_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
   uint64_t bytes_;
   bool restricted_, in_batches_, asks_server_;
@@ -187,6 +190,7 @@ class Engine final : public QueryEngine {
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     options.procedures = procedures_.get();
+    options.language = prepared.language();
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_tree().get());  // keeps the text alive too
     return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }
@@ -233,7 +237,7 @@ class Engine final : public QueryEngine {
                        {}};
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
-    return std::make_shared<Prepared>(text, std::move(planned), std::move(notifications), statement.mode, server_side,
+    return std::make_shared<Prepared>(text, std::move(planned), std::move(notifications), statement, server_side,
                                       view.access() != nullptr, bytes);
   }
 

@@ -7,6 +7,7 @@
 
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/functions/value_string.h"
 
 namespace graft::cypher {
 namespace {
@@ -142,6 +143,15 @@ Value each(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
+Value any_to_string(QueryContext& context, Arguments args) { return Value::string(value_string(context, args[0])); }
+
+Value each_to_string(QueryContext& context, Arguments args) {
+  List out;
+  for (const Value& v : list_argument(args[0]))
+    out.push_back(v.is_null() ? v : Value::string(value_string(context, v)));
+  return Value::list(std::move(out));
+}
+
 }  // namespace
 
 void add_conversion_functions(FunctionTable& t) {
@@ -170,6 +180,9 @@ void add_conversion_functions(FunctionTable& t) {
            "toBooleanOrNull() of each element.");
   t.scalar("toStringList(input :: LIST<ANY>) :: LIST<STRING>", "List", each<convert_string>,
            "toStringOrNull() of each element.");
+  t.in_cypher25("toString(input :: ANY) :: STRING", any_to_string, Stability::kStatement);
+  t.in_cypher25("toStringOrNull(input :: ANY) :: STRING", any_to_string, Stability::kStatement);
+  t.in_cypher25("toStringList(input :: LIST<ANY>) :: LIST<STRING>", each_to_string, Stability::kStatement);
 }
 
 }  // namespace graft::cypher

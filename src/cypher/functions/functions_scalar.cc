@@ -9,6 +9,7 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/value_string.h"
 #include "graph/value/element_id.h"
 
 namespace graft::cypher {
@@ -169,11 +170,13 @@ std::string type_text(const Value& v) {
   return text + " NOT NULL";
 }
 
-Value value_type(QueryContext& context, Arguments args) {
-  return Value::string(type_text(bytes_as_list(context, args[0])));
-}
+Value value_type(QueryContext& context, Arguments args) { return Value::string(value_type_text(context, args[0])); }
 
 }  // namespace
+
+std::string value_type_text(QueryContext& context, const Value& value) {
+  return type_text(bytes_as_list(context, value));
+}
 
 void add_scalar_functions(FunctionTable& t) {
   t.scalar("coalesce(input :: ANY...) :: ANY", "Scalar", coalesce, "The first of its arguments that is not null.",

@@ -148,6 +148,16 @@ void FunctionTable::scalar(std::string_view signature, std::string_view category
   function.call = call;
 }
 
+void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call, Stability stability) {
+  scalar(signature, "", call, "", stability);
+  std::unique_ptr<FunctionInfo> variant = std::move(functions_.back());
+  functions_.pop_back();
+  const auto earlier =
+      std::find_if(functions_.begin(), functions_.end(), [&](const auto& f) { return f->name == variant->name; });
+  GRAFT_CHECK(earlier != functions_.end());
+  (*earlier)->cypher25 = std::move(variant);
+}
+
 void FunctionTable::aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(),
                                 std::string_view description) {
   FunctionInfo& function = add(signature);

@@ -74,6 +74,7 @@ struct FunctionInfo {
   bool sees_null = false;                           // false: the result for a null argument is null, without a call
   ScalarFunction call = nullptr;                    // not aggregating
   std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating
+  std::unique_ptr<FunctionInfo> cypher25;           // takes its place in Cypher 25; null: the same in both
 };
 
 // Case-insensitive, with namespace; null: no such function.
@@ -86,6 +87,8 @@ class FunctionTable {
   // signature: "name(a :: TYPE, b = default :: TYPE) :: TYPE"; "..." behind the last type: any number of them.
   void scalar(std::string_view signature, std::string_view category, ScalarFunction call, std::string_view description,
               Stability stability = Stability::kForever, bool sees_null = false);
+  // What the scalar function of this name, added before, takes and does in Cypher 25.
+  void in_cypher25(std::string_view signature, ScalarFunction call, Stability stability);
   void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description);
 
   const std::vector<std::unique_ptr<FunctionInfo>>& all() const { return functions_; }

@@ -549,6 +549,7 @@ struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]] [RE
 
 struct Statement {
   QueryMode mode = QueryMode::kNormal;
+  LanguageVersion language = LanguageVersion::kCypher5;
   Query* query = nullptr;  // exactly one of query and command
   Command* command = nullptr;
 };

@@ -98,7 +98,7 @@ Expr* Parser::parenthesised() {
 
 Expr* Parser::list_or_comprehension() {
   const Position position = here();
-  if (is_name(1) && is_word("IN", 2)) {
+  if (is_name(1) && is_keyword("IN", 2)) {
     const size_t start = next_;
     if (!no_comprehension_.contains(start)) {
       if (Expr* e = list_comprehension()) return e;
@@ -225,6 +225,9 @@ Expr* Parser::map_projection(Expr* subject) {
 
 Expr* Parser::case_condition(Expr* subject, bool* extended) {
   ExprKind kind;
+  for (const char* name : {"IS", "IN", "CONTAINS"}) {
+    if (is_word(name) && !is_keyword(name)) return expression();
+  }
   if (is_word("IS") || is_symbol("::")) {
     *extended = true;
     bool matched;
@@ -244,7 +247,7 @@ Expr* Parser::case_expression() {
   Expr* e = make(ExprKind::kCase, here());
   expect_word("CASE");
   const size_t before_subject = work_done();
-  Expr* subject = is_word("WHEN") ? nullptr : expression();
+  Expr* subject = is_keyword("WHEN") ? nullptr : expression();
   const size_t subject_size = work_done() - before_subject;
   std::vector<std::vector<Expr*>> conditions;
   std::vector<std::vector<bool>> tests;  // the condition compares with the subject itself
@@ -296,14 +299,11 @@ Expr* Parser::named() {
     if (is_word("NULL")) return literal(graph::Value());
     if (is_word("TRUE") && !call) return literal(graph::Value::boolean(true));
     if (is_word("FALSE") && !call) return literal(graph::Value::boolean(false));
-    if (is_word("CASE") && !is_symbol("]", 1) && word_before_expression("CASE")) {
-      --next_;
-      return case_expression();
-    }
+    if (is_keyword("CASE")) return case_expression();
     if (is_symbol("{", 1)) {
-      if (is_word("EXISTS")) return subquery(ExprKind::kExists);
-      if (is_word("COUNT")) return subquery(ExprKind::kCountSubquery);
-      if (is_word("COLLECT")) return subquery(ExprKind::kCollectSubquery);
+      if (is_keyword("EXISTS")) return subquery(ExprKind::kExists);
+      if (is_keyword("COUNT")) return subquery(ExprKind::kCountSubquery);
+      if (is_keyword("COLLECT")) return subquery(ExprKind::kCollectSubquery);
     }
   }
   size_t ahead = 1;
@@ -329,8 +329,8 @@ Expr* Parser::function_call() {
     next_ += 2;
     e->kind = ExprKind::kCountStar;
   } else {
-    e->distinct = word("DISTINCT");
-    if (!e->distinct && !is_symbol("(", 1) && !is_symbol(",", 1) && !is_symbol(")", 1)) word("ALL");
+    e->distinct = keyword("DISTINCT");
+    if (!e->distinct && !is_symbol("(", 1)) keyword("ALL");
     if (!symbol(")")) {
       do {
         e->children.push_back(expression());
@@ -407,15 +407,13 @@ Expr* Parser::trim_function() {
   e->name = "trim";
   next_ += 2;
   bool specified = false;
-  if ((is_word("LEADING") || is_word("TRAILING") || is_word("BOTH")) && !is_symbol(")", 1) && !is_symbol(".", 1)) {
+  if (is_keyword("LEADING") || is_keyword("TRAILING") || is_keyword("BOTH")) {
     e->name = is_word("LEADING") ? "ltrim" : is_word("TRAILING") ? "rtrim" : "btrim";
     specified = true;
     ++next_;
   }
   Expr* characters = nullptr;
-  bool bare =
-      is_word("FROM") && !is_symbol(")", 1) && !is_symbol(",", 1) && !is_symbol(".", 1);  // not a variable of that name
-  if (!(specified && is_word("FROM")) && !bare) characters = expression();
+  if (!is_keyword("FROM")) characters = expression();
   if (word("FROM")) {
     if (!specified) e->name = "btrim";
     Expr* text = expression();

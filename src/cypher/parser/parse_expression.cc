@@ -44,7 +44,6 @@ Expr* Parser::finish(Expr* e) {
 }
 
 void Parser::repeat(size_t tokens) {
-  constexpr size_t kMaxRepeated = 200'000;
   if ((repeated_ += tokens) > kMaxRepeated)
     fail("The expression is too complex: name some of its parts in a WITH clause", here());
 }
@@ -96,10 +95,10 @@ void Parser::take_operator(ExprKind kind) {
 }
 
 Expr* Parser::not_or_operand(int min_precedence) {
-  if (min_precedence <= kNotLevel && is_word("NOT")) {
+  if (min_precedence <= kNotLevel && is_keyword("NOT")) {
     const Position position = here();
     size_t count = 0;
-    while (word("NOT")) ++count;  // a long row of NOTs needs no depth
+    while (keyword("NOT")) ++count;  // a long row of NOTs needs no depth
     Expr* operand = binary(kNotLevel + 1);
     if (count > 2) count = 2 + count % 2;
     for (; count > 0; --count) operand = make(ExprKind::kNot, position, {operand});

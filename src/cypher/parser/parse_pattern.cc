@@ -248,9 +248,7 @@ NodePattern* Parser::node_pattern() {
   node->position = here();
   expect_symbol("(");
   const bool bar = std::exchange(no_bar_, false);
-  const bool keyword = (is_word("WHERE") && !is_symbol(")", 1) && !is_symbol(":", 1) && !is_symbol("{", 1)) ||
-                       (is_word("IS") && is_name(1));
-  if (is_name() && !keyword) {
+  if (element_variable_follows()) {
     node->position = here();
     node->variable = expect_name("a variable");
   }
@@ -287,8 +285,7 @@ RelationshipPattern* Parser::relationship_pattern() {
 }
 
 void Parser::relationship_body(RelationshipPattern* r) {
-  const bool keyword = (is_word("WHERE") && !is_symbol("]", 1) && !is_symbol(":", 1)) || (is_word("IS") && is_name(1));
-  if (is_name() && !keyword) {
+  if (element_variable_follows()) {
     r->position = here();
     r->variable = expect_name("a variable");
   }

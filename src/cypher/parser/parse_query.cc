@@ -6,16 +6,14 @@ namespace graft::cypher {
 
 Statement Parser::statement() {
   Statement out;
-  if (is_word("CYPHER") && !is_symbol("(", 1)) {  // CYPHER 5 planner=cost: options without a meaning here
-    ++next_;
-    if (token().kind == TokenKind::kInteger || token().kind == TokenKind::kFloat) ++next_;
-    while (is_name() && is_symbol("=", 1)) query_option();
-  }
+  query_options();
   if (word("EXPLAIN")) {
     out.mode = QueryMode::kExplain;
   } else if (word("PROFILE")) {
     out.mode = QueryMode::kProfile;
   }
+  query_options();
+  out.language = language_;
   out.command = command();
   if (!out.command) out.query = query();
   symbol(";");
@@ -25,6 +23,15 @@ Statement Parser::statement() {
     unexpected();
   }
   return out;
+}
+
+// CYPHER 25 planner=cost
+void Parser::query_options() {
+  if (!is_word("CYPHER") || is_symbol("(", 1)) return;
+  ++next_;
+  if (token().kind == TokenKind::kInteger || token().kind == TokenKind::kFloat)
+    language_ = tokens_[next_++].raw == "25" ? LanguageVersion::kCypher25 : LanguageVersion::kCypher5;
+  while (is_name() && is_symbol("=", 1)) query_option();
 }
 
 // planner=cost and the like: the name is checked; the option has no effect.
@@ -166,7 +173,7 @@ Hint Parser::hint() {
       if (is_word(kind) && is_word("INDEX", 1)) ++next_;
     }
     expect_word("INDEX");
-    word("SEEK");
+    if (!is_symbol(":", 1)) word("SEEK");
   }
   const Position position = here();
   h.variables.push_back(variable(expect_name("a variable"), position));
@@ -193,8 +200,11 @@ UnwindClause* Parser::unwind_clause() {
 
 ProjectionClause* Parser::projection_clause(ClauseKind kind) {
   ProjectionClause* out = arena_->make<ProjectionClause>(kind);
-  out->distinct = word_before_expression("DISTINCT");
-  if (!out->distinct && !is_symbol("(", 1)) word_before_expression("ALL");
+  out->distinct = keyword("DISTINCT");
+  const bool cypher25 = language_ == LanguageVersion::kCypher25;
+  const bool call = is_symbol("(", 1) && (!cypher25 || (is_name(2) && is_word("IN", 3)));  // all(x IN ...)
+  // RETURN ALL is Cypher 25's. Cypher 5 accepts it where `all` cannot be a variable.
+  if (!out->distinct && !call) keyword("ALL", cypher25 ? Reading::kKeyword : Reading::kName);
   projection_body(out);
   if (kind == ClauseKind::kWith && word("WHERE")) out->where = expression();
   return out;
@@ -216,9 +226,8 @@ ProjectionItem Parser::projection_item() {
   item.alias_position = here();
   item.expression = expression();
   item.name = text_since(first);
-  if (item.expression->kind == ExprKind::kVariable && !item.expression->parenthesised)
-    item.name = item.expression->name;
-  if (item.expression->kind == ExprKind::kMapProjection && !item.expression->parenthesised) {  // n {.a} is called n
+  if (item.expression->kind == ExprKind::kVariable) item.name = item.expression->name;  // also (n) and `n`
+  if (item.expression->kind == ExprKind::kMapProjection) {                              // n {.a} is called n
     item.name = item.expression->children[0]->name;
     item.has_alias = true;
   }

@@ -50,13 +50,6 @@ bool Parser::word(std::string_view word) {
   return true;
 }
 
-bool Parser::word_before_expression(std::string_view w) {
-  const bool ends = token(1).kind == TokenKind::kEnd || is_word("AS", 1);
-  const bool name = ends || is_symbol(",", 1) || is_symbol(";", 1) || is_symbol(".", 1) || is_symbol(")", 1) ||
-                    is_symbol("}", 1) || is_symbol("=", 1);
-  return name ? expected(w) : word(w);
-}
-
 bool Parser::words(std::string_view first, std::string_view second) {
   if (!is_word(first) || !is_word(second, 1)) return expected(first);
   next_ += 2;
@@ -77,7 +70,9 @@ std::string Parser::expect_name(const char* what) {
     unexpected();
   }
   const LexToken& t = tokens_[next_++];
-  return t.kind == TokenKind::kEscaped ? t.value : std::string(t.raw);
+  const std::string_view name = t.kind == TokenKind::kEscaped ? std::string_view(t.value) : t.raw;
+  names_.insert(name);
+  return std::string(name);
 }
 
 uint64_t Parser::expect_unsigned(const char* what) {
@@ -156,7 +151,7 @@ Statement parse(std::string_view text, Arena* arena) {
   constexpr size_t kMaxBytes = size_t{64} << 20;
   if (text.size() > kMaxBytes)
     throw QueryError{ErrorCode::kSyntax, "The query text is too long: more than 64 MiB", std::nullopt};
-  return Parser(text, arena).statement();
+  return Parser(text, arena).run();
 }
 
 namespace {

@@ -3,8 +3,11 @@
 // The recursive-descent parser: one class with a method per rule of the grammar, spread over parse_*.cc by part of the
 // language.
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,7 +23,7 @@ namespace graft::cypher {
 class Parser {
  public:
   Parser(std::string_view text, Arena* arena) : text_(text), arena_(arena), tokens_(tokenize(text)) {}
-  Statement statement();
+  Statement run();
 
  private:
   // ---- Tokens (parser.cc)
@@ -30,7 +33,6 @@ class Parser {
   bool is_name(size_t ahead = 0) const;                         // identifier or escaped
   bool symbol(std::string_view symbol);                         // the same, and takes it
   bool word(std::string_view word);
-  bool word_before_expression(std::string_view word);           // false where it must be the name of a variable
   bool words(std::string_view first, std::string_view second);  // both or none
   void expect_symbol(std::string_view symbol);
   void expect_word(std::string_view word);
@@ -43,6 +45,17 @@ class Parser {
   bool expected(std::string_view what) const;  // remembers it for unexpected(); returns false
   std::string text_since(size_t first_token) const;
 
+  // ---- Keywords that are also names (parse_keyword.cc)
+  // No word is reserved, so a text may have several readings. At each such word the parser takes the preferred reading,
+  // and if the statement then has a syntax error, it begins again with the other one.
+  enum class Reading : uint8_t { kKeyword, kName };
+  Reading choose_reading(Reading preferred, size_t ahead = 0);
+  bool next_reading();  // false: all have been tried
+  // Where an expression may begin: whether the token is this word, and not a variable of that name.
+  bool is_keyword(std::string_view word, size_t ahead = 0, Reading preferred = Reading::kKeyword);
+  bool keyword(std::string_view word, Reading preferred = Reading::kKeyword);  // the same, and takes it
+  bool element_variable_follows();  // in a node or relationship pattern, rather than WHERE or IS
+
   // An operand that stands in the tree twice doubles the work of later passes at each level of nesting.
   size_t work_done() const { return next_ + repeated_; }  // in tokens
   void repeat(size_t tokens);                             // throws above a limit
@@ -54,6 +67,8 @@ class Parser {
   };
 
   // ---- Statements (parse_query.cc)
+  Statement statement();
+  void query_options();
   void query_option();
   Query* query();
   SingleQuery* single_query();
@@ -193,6 +208,8 @@ class Parser {
   Expr* name_expression(const char* what);
   std::vector<Expr*> name_expressions(const char* what);
 
+  static constexpr size_t kMaxRepeated = 200'000;  // tokens
+
   std::string_view text_;
   Arena* arena_;
   std::vector<LexToken> tokens_;
@@ -203,6 +220,9 @@ class Parser {
   uint32_t tallest_ = 0;   // the greatest height of an expression within the operand that is being parsed
   bool no_bar_ = false;    // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
+  LanguageVersion language_ = LanguageVersion::kCypher5;
+  absl::flat_hash_set<std::string_view> names_;  // read so far: only these can be variables
+  std::map<size_t, bool> readings_;              // by token; true: the preferred reading has failed
   mutable std::vector<std::string_view> expected_;
   mutable size_t expected_at_ = 0;
 };

@@ -22,4 +22,7 @@ struct QueryError {
 
 enum class QueryMode : uint8_t { kNormal, kExplain, kProfile };
 
+// Chosen by the prefix CYPHER 5 or CYPHER 25, where the two give one statement different meanings.
+enum class LanguageVersion : uint8_t { kCypher5, kCypher25 };
+
 }  // namespace graft::cypher

@@ -9,6 +9,31 @@
 
 namespace graft::cypher {
 
+namespace {
+
+// A subquery beside an aggregation runs after it, as in RETURN n AS m, count(*) + COUNT { (n)--() }. The variables that
+// it reads must be grouping keys, and must keep their slots: otherwise its patterns would bind them anew.
+void keep_grouped_variables(const Expr* e, const SlotSet& bound, const SlotSet& fixed, std::vector<SlotExpr>* keys) {
+  for (Slot slot : slots_of(e, bound)) {
+    if (fixed.contains(slot) ||
+        std::any_of(keys->begin(), keys->end(), [&](const SlotExpr& k) { return k.slot == slot; }))
+      continue;
+    const auto key = std::find_if(keys->begin(), keys->end(), [&](const SlotExpr& k) {
+      return k.expression->kind == ExprKind::kVariable && k.expression->slot == slot;
+    });
+    if (key == keys->end()) {
+      throw QueryError{ErrorCode::kSyntax,
+                       "Aggregation column contains implicit grouping expressions: a pattern or subquery in it uses a "
+                       "variable that is not a grouping key. Compute it in a preceding WITH clause.",
+                       e->position};
+    }
+    Expr* variable = key->expression;
+    keys->push_back({slot, variable});
+  }
+}
+
+}  // namespace
+
 // Replaces aggregations by slots, and expressions that equal a grouping key by the key's slot.
 Expr* PlanBuilder::replace_aggregations(Expr* e, const std::vector<SlotExpr>& keys,
                                         std::vector<SlotExpr>* aggregations) {
@@ -54,6 +79,8 @@ void PlanBuilder::aggregate(const ProjectionClause& c, std::vector<Expr*>* order
   for (SlotExpr& item : after->items)
     item.expression = replace_aggregations(item.expression, aggregation->grouping, &aggregation->aggregations);
   for (Expr*& e : *order) e = replace_aggregations(e, aggregation->grouping, &aggregation->aggregations);
+  for (const SlotExpr& item : after->items)
+    keep_grouped_variables(item.expression, s->bound, fixed, &aggregation->grouping);
   for (SlotExpr& item : aggregation->grouping) item.expression = lower(item.expression, *s);
   for (SlotExpr& item : aggregation->aggregations) item.expression = lower(item.expression, *s);
   draft_.leaf_or_top(s);

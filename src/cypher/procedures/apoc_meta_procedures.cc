@@ -199,7 +199,8 @@ std::unique_ptr<ProcedureRows> meta_stats(const ProcedureCall& call) {
   view.record_label_read(graph::kNoToken);
   view.record_type_read(graph::kNoToken);
   Map labels, patterns, types;
-  for (const std::string& name : catalog.labels())
+  const std::vector<std::string> label_names = catalog.labels();
+  for (const std::string& name : label_names)
     if (const uint64_t n = view.node_count(*catalog.label(name)); n > 0) labels.emplace_back(name, apoc_count(n));
   for (const std::string& name : catalog.types()) {
     const graph::TypeId type = *catalog.type(name);
@@ -207,14 +208,11 @@ std::unique_ptr<ProcedureRows> meta_stats(const ProcedureCall& call) {
     if (all == 0) continue;
     types.emplace_back(name, apoc_count(all));
     patterns.emplace_back("()-[:" + name + "]->()", apoc_count(all));
-    for (const std::string& label : catalog.labels()) {
-      call.query.tick();
-      const graph::LabelId id = *catalog.label(label);
-      const uint64_t out = view.relationship_count(id, type, graph::Direction::kOutgoing);
-      const uint64_t in = view.relationship_count(id, type, graph::Direction::kIncoming);
-      if (out > 0) patterns.emplace_back("(:" + label + ")-[:" + name + "]->()", apoc_count(out));
-      if (in > 0) patterns.emplace_back("()-[:" + name + "]->(:" + label + ")", apoc_count(in));
-    }
+    const EndCounts counts = count_ends(call, type, label_names);
+    for (const auto& [label, n] : counts.starts)
+      patterns.emplace_back("(:" + catalog.label_name(label) + ")-[:" + name + "]->()", apoc_count(n));
+    for (const auto& [label, n] : counts.ends)
+      patterns.emplace_back("()-[:" + name + "]->(:" + catalog.label_name(label) + ")", apoc_count(n));
   }
   Map stats{{"labelCount", apoc_count(labels.size())},
             {"relTypeCount", apoc_count(types.size())},

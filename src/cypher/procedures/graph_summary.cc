@@ -152,6 +152,30 @@ SummaryConfig::SummaryConfig(const Value& config) {
   sample = size->as_integer() < 1 ? kEverything : std::min(kEverything, static_cast<uint64_t>(size->as_integer()));
 }
 
+EndCounts count_ends(const ProcedureCall& call, graph::TypeId type, const std::vector<std::string>& labels) {
+  const GraphView& view = *call.caller.view;
+  EndCounts out;
+  if (view.everything().relationship_count(type) >= labels.size()) {
+    for (const std::string& name : labels) {
+      call.query.tick();
+      const graph::LabelId label = *view.catalog().label(name);
+      if (const uint64_t n = view.relationship_count(label, type, graph::Direction::kOutgoing)) out.starts[label] = n;
+      if (const uint64_t n = view.relationship_count(label, type, graph::Direction::kIncoming)) out.ends[label] = n;
+    }
+    return out;
+  }
+  const auto cursor = view.scan_relationships(type);
+  graph::RelationshipCursor::Item some[256];
+  while (const size_t n = cursor->next(some)) {
+    for (size_t i = 0; i < n; ++i) {
+      call.query.tick();
+      for (graph::LabelId label : view.labels(some[i].start)) ++out.starts[label];
+      for (graph::LabelId label : view.labels(some[i].end)) ++out.ends[label];
+    }
+  }
+  return out;
+}
+
 GraphSummary summarize_graph(const ProcedureCall& call, const SummaryConfig& config) {
   call.query.refuse_briefly();
   return Summarizer(call, config).run();

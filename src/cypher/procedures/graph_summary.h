@@ -49,6 +49,13 @@ struct GraphSummary {
   std::map<std::string, Type> types;
 };
 
+// How many relationships of one type start and end at nodes with each label. Exact; labels without any are left out.
+struct EndCounts {
+  std::map<graph::LabelId, uint64_t> starts, ends;
+};
+// labels: all of the view's catalog. Takes time for each relationship or for each label, whichever are fewer.
+EndCounts count_ends(const ProcedureCall& call, graph::TypeId type, const std::vector<std::string>& labels);
+
 GraphSummary summarize_graph(const ProcedureCall& call, const SummaryConfig& config);
 
 }  // namespace graft::cypher

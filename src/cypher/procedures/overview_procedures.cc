@@ -5,7 +5,9 @@
 #include <map>
 #include <set>
 
+#include "cypher/functions/value_string.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/value/virtual_entity.h"
 
@@ -24,7 +26,8 @@ std::string_view scalar_type(ValueType type) {
 }
 
 // As Neo4j names the types of stored values.
-std::string stored_type(const Value& v) {
+std::string stored_type(QueryContext& context, const Value& v) {
+  if (context.options().language == LanguageVersion::kCypher25) return value_type_text(context, v);
   if (v.type() != ValueType::kList) return std::string(scalar_type(v.type()));
   const graph::List& list = v.as_list();
   if (list.empty()) return "StringArray";
@@ -40,12 +43,12 @@ struct Seen {
   };
   std::map<std::string, Property> properties;
 
-  void add(const graph::Catalog& catalog, const graph::PropertyList& list) {
+  void add(QueryContext& context, const graph::Catalog& catalog, const graph::PropertyList& list) {
     ++entities;
     for (const auto& [key, value] : list) {
       Property& p = properties[catalog.property_key_name(key)];
       ++p.count;
-      p.types.insert(stored_type(value));
+      p.types.insert(stored_type(context, value));
     }
   }
   // Adds a row (head, propertyName, propertyTypes, mandatory) for each property, or one with nulls if there are none.
@@ -77,7 +80,7 @@ std::unique_ptr<ProcedureRows> node_type_properties(const ProcedureCall& call) {
       std::vector<std::string> names;
       for (graph::LabelId label : view.labels(some[i])) names.push_back(catalog.label_name(label));
       std::sort(names.begin(), names.end());
-      sets[std::move(names)].add(catalog, view.node_properties(some[i]));
+      sets[std::move(names)].add(call.query, catalog, view.node_properties(some[i]));
       call.query.tick();
     }
   }
@@ -104,7 +107,7 @@ std::unique_ptr<ProcedureRows> relationship_type_properties(const ProcedureCall&
     graph::RelationshipCursor::Item some[256];
     while (size_t n = cursor->next(some)) {
       for (size_t i = 0; i < n; ++i) {
-        seen.add(catalog, view.relationship_properties(some[i].id));
+        seen.add(call.query, catalog, view.relationship_properties(some[i].id));
         call.query.tick();
       }
     }
@@ -113,28 +116,25 @@ std::unique_ptr<ProcedureRows> relationship_type_properties(const ProcedureCall&
   return make_rows(std::move(rows));
 }
 
-// Virtual nodes and relationships, as in Neo4j. Made from counts, without a scan.
+// Virtual nodes and relationships, as in Neo4j.
 std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
   const graph::Catalog& catalog = view.catalog();
   view.record_label_read(graph::kNoToken);
   view.record_type_read(graph::kNoToken);
   graph::List nodes, relationships;
-  for (const std::string& name : catalog.labels()) {
+  const std::vector<std::string> labels = catalog.labels();
+  for (const std::string& name : labels) {
     graph::LabelId label = *catalog.label(name);
     if (view.node_count(label) > 0)
       nodes.push_back(Value::node(graph::virtual_node(label, graph::VirtualKind::kSchema)));
   }
   for (const std::string& type_name : catalog.types()) {
     graph::TypeId type = *catalog.type(type_name);
-    for (const std::string& start_name : catalog.labels()) {
-      call.query.tick();
-      const graph::LabelId start = *catalog.label(start_name);
-      if (view.relationship_count(start, type, graph::Direction::kOutgoing) == 0) continue;
-      for (const std::string& end_name : catalog.labels()) {
+    const EndCounts counts = count_ends(call, type, labels);
+    for (const auto& [start, leaving] : counts.starts) {
+      for (const auto& [end, arriving] : counts.ends) {
         call.query.tick();
-        const graph::LabelId end = *catalog.label(end_name);
-        if (view.relationship_count(end, type, graph::Direction::kIncoming) == 0) continue;
         relationships.push_back(
             Value::relationship(graph::virtual_relationship({type, start, end}, graph::VirtualKind::kSchema)));
       }

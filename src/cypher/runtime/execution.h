@@ -53,12 +53,13 @@ struct ProcedureContext {
 // CALL { } IN TRANSACTIONS. The statement itself reads a pinned version; each batch runs in a transaction of its own,
 // begun here on the newest version. Execution::next() returns early when a batch is to be committed. The caller then
 // takes the batch (batch_to_commit), commits it without holding a thread, reports the outcome (batch_committed) and
-// calls next() again.
+// calls next() again. If the commit conflicts, the caller first runs the batch again (repeat_batch).
 class BatchTransaction {
  public:
   virtual ~BatchTransaction() = default;  // rolls back
   virtual graph::GraphTransaction& graph() = 0;
   virtual std::string name() const = 0;  // "neo4j-transaction-12", for REPORT STATUS
+  bool repeatable = false;               // false: the writes of clauses outside the subquery
   size_t heap_before = 0;                // the statement's memory when the batch began; for BatchRunner
   env::Duration processor_time{0};       // that the batch took; set before its commit
 };
@@ -109,6 +110,7 @@ struct ExecutionOptions {
   const env::Clock* clock = nullptr;  // required
   env::Random* random = nullptr;      // required: rand(), randomUUID()
   std::string database = "neo4j";
+  LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   ProcedureContext procedure_context;
   const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start, for SHOW PROCEDURES
   ServerInformation* server = nullptr;            // null: there is no server to ask
@@ -147,6 +149,9 @@ class Execution : public Cancellable {
   virtual const graph::GraphView* view() const { return nullptr; }  // null: the one it was started with
   // The batch for which next() returned early, or null. Requires batch_committed() before the next call.
   virtual std::unique_ptr<BatchTransaction> batch_to_commit() { return nullptr; }
+  // Runs a repeatable batch again in another transaction, on any thread, before batch_committed(). The rows of the last
+  // run are the batch's. time_limit: 0, or kTimeout beyond it. After an error the caller undoes the run.
+  virtual Status repeat_batch(graph::GraphTransaction&, env::Duration /*time_limit*/) { return {}; }
   virtual void batch_committed(BatchOutcome) {}
   virtual PlanDescription profile() const = 0;  // with real rows, after done
 };

@@ -95,34 +95,22 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
 }
 
 // CALL { WITH a, b ... }: the variables that the first WITH imports unchanged.
-Scope Analyzer::importing_with(CallSubqueryClause* c, const Scope& scope) {
-  Scope imported;
-  for (SingleQuery* part : c->query->parts) {
-    size_t first = !part->clauses.empty() && part->clauses[0]->kind == ClauseKind::kUse ? 1 : 0;
-    if (part->clauses.size() <= first || part->clauses[first]->kind != ClauseKind::kWith) continue;
-    auto* with = static_cast<ProjectionClause*>(part->clauses[first]);
-    const bool simple =
-        !with->distinct && with->order.empty() && !with->skip && !with->limit && !with->where &&
-        std::all_of(with->items.begin(), with->items.end(), [](const ProjectionItem& i) {
-          return i.expression->kind == ExprKind::kVariable && (!i.has_alias || i.name == i.expression->name);
-        });
-    bool refers = with->star;
-    for (const ProjectionItem& item : with->items)
-      refers |= item.expression->kind == ExprKind::kVariable && scope.contains(item.expression->name);
-    if (!simple) {
-      if (refers)
-        fail(
-            "Importing WITH should consist only of simple references to outside variables. WHERE, ORDER BY, SKIP, "
-            "LIMIT, DISTINCT and aliasing are not allowed",
-            with->position);
-      continue;
-    }
-    if (with->star) imported = scope;
-    for (const ProjectionItem& item : with->items) {
-      auto it = scope.find(item.expression->name);
-      if (it != scope.end()) imported.insert(*it);
-    }
+Scope Analyzer::importing_with(const SingleQuery& part, const Scope& outer) {
+  const size_t first = !part.clauses.empty() && part.clauses[0]->kind == ClauseKind::kUse ? 1 : 0;
+  if (part.clauses.size() <= first || part.clauses[first]->kind != ClauseKind::kWith) return {};
+  const auto* with = static_cast<const ProjectionClause*>(part.clauses[first]);
+  Scope imported = with->star ? outer : Scope{};
+  bool simple = !with->distinct && with->order.empty() && !with->skip && !with->limit && !with->where;
+  for (const ProjectionItem& item : with->items) {
+    const bool variable = item.expression->kind == ExprKind::kVariable;
+    simple &= variable && item.name == item.expression->name;
+    if (const auto found = outer.find(item.expression->name); variable && found != outer.end()) imported.insert(*found);
   }
+  if (!simple && (with->star || !imported.empty()))
+    fail(
+        "Importing WITH should consist only of simple references to outside variables. WHERE, ORDER BY, SKIP, "
+        "LIMIT, DISTINCT and aliasing are not allowed",
+        with->position);
   return imported;
 }
 
@@ -139,26 +127,19 @@ void Analyzer::check_subquery_result(const SingleQuery& part, const Scope& outer
   }
 }
 
-void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope, const Scope& fixed) {
-  Scope inner;
-  Scope stay;
-  if (c->has_scope) {
-    if (c->scope_star) inner = *scope;
-    for (Expr* import : c->imports) {
-      variable(import, *scope);
-      inner.insert(*scope->find(import->name));
-    }
-    stay = inner;
-  } else {
-    inner = importing_with(c, *scope);
+// A CALL sees only what it imports, even if the query around it is a subquery that sees more.
+void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope) {
+  Scope imported = c->scope_star ? *scope : Scope{};
+  for (Expr* import : c->imports) {
+    variable(import, *scope);
+    if (import->kind != ExprKind::kVariable) fail("Variable `" + import->name + "` not defined", import->position);
+    imported.insert(*scope->find(import->name));
   }
-  inner.insert(fixed.begin(), fixed.end());
   for (const char* hidden : {kLineVariable, kFileVariable}) {
-    if (const auto found = scope->find(hidden); found != scope->end()) stay.insert(*found), inner.insert(*found);
+    if (const auto found = scope->find(hidden); found != scope->end()) imported.insert(*found);
   }
-  stay.insert(fixed.begin(), fixed.end());
   inside_transactions_ |= c->in_transactions != nullptr;
-  query(c->query, inner, stay, QueryRole::kCall);
+  query(c->query, imported, QueryRole::kCall, c->has_scope ? nullptr : scope);
   if (c->in_transactions) inside_transactions_ = false;
   check_subquery_result(*c->query->parts[0], *scope);
   for (size_t i = 0; i < c->query->columns.size(); ++i) {

@@ -431,6 +431,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     const std::string near = nearest_name(e->name, known);
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
   }
+  if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
   const FunctionInfo& f = *e->function;
   const int count = static_cast<int>(e->children.size());
   if (count < f.min_args || (f.max_args >= 0 && count > f.max_args)) {
@@ -515,7 +516,7 @@ Type Analyzer::pattern_comprehension(Expr* e, const Scope& scope, const Context&
 }
 
 Type Analyzer::subquery(Expr* e, const Scope& scope) {
-  query(e->query, scope, scope, e->kind == ExprKind::kCollectSubquery ? QueryRole::kCollect : QueryRole::kExists);
+  query(e->query, scope, e->kind == ExprKind::kCollectSubquery ? QueryRole::kCollect : QueryRole::kExists);
   if (e->kind == ExprKind::kCollectSubquery && e->query->columns.size() != 1)
     fail("A Collect subquery must end with a RETURN of exactly one column", e->position);
   if (e->kind == ExprKind::kExists) return type_of(kBooleanMask);

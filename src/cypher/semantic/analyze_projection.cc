@@ -16,7 +16,7 @@ void Analyzer::expand_star(ProjectionClause* c, const Scope& scope, const Scope&
   };
   for (const auto& [name, info] : scope) {
     WorkMeter::steps(c->items.size());
-    if (name.starts_with(' ')) continue;                                        // internal: linenumber(), file()
+    if (name == kLineVariable || name == kFileVariable) continue;
     if (c->kind == ClauseKind::kReturn && is_outer(name, info.slot)) continue;  // a subquery returns its own
     const bool replaced =
         std::any_of(c->items.begin(), c->items.end(), [&](const ProjectionItem& item) { return item.name == name; });
@@ -40,14 +40,10 @@ void Analyzer::projection_item(ProjectionClause* c, ProjectionItem* item, const 
   }
 }
 
-namespace {
-
 bool is_simple_key(const Expr* e) {
   while (e->kind == ExprKind::kProperty) e = e->children[0];
   return e->kind == ExprKind::kVariable;
 }
-
-}  // namespace
 
 // An item with an aggregation may otherwise use only constants and grouping keys that are variables or properties of
 // variables.
@@ -102,27 +98,6 @@ void Analyzer::check_grouping(const ProjectionClause& c) {
   }
 }
 
-// In ORDER BY (and WITH's WHERE), an expression that equals a projected one refers to its column.
-Expr* Analyzer::refer_to_items(Expr* e, const ProjectionClause& c, bool simple_keys_only) {
-  if (!e) return nullptr;
-  WorkMeter::steps(c.items.size());
-  for (const ProjectionItem& item : c.items) {
-    const bool plain_variable = item.expression->kind == ExprKind::kVariable && !item.has_alias;
-    if (plain_variable || item.expression->kind == ExprKind::kLiteral || item.expression->kind == ExprKind::kParameter)
-      continue;
-    if (simple_keys_only && !is_simple_key(item.expression) && !contains_aggregation(item.expression)) continue;
-    if (!same_expression(e, item.expression)) continue;
-    Expr* reference = arena_->make<Expr>();
-    reference->kind = ExprKind::kVariable;
-    reference->position = e->position;
-    reference->name = item.name;
-    reference->slot = item.slot;
-    return reference;
-  }
-  for (Expr*& child : e->children) child = refer_to_items(child, c, simple_keys_only);
-  return e;
-}
-
 namespace {
 
 // Works before functions are resolved.
@@ -164,11 +139,11 @@ void Analyzer::order_by(ProjectionClause* c, const Scope& before, const Scope& p
   Scope visible = projected;
   if (!c->distinct && !aggregating) visible.insert(before.begin(), before.end());
   for (SortItem& item : c->order) {
-    item.expression = refer_to_items(item.expression, *c, calls_aggregation(item.expression));
+    item.expression = refer_to_columns(item.expression, *c, calls_aggregation(item.expression), arena_);
     order_item(item.expression, visible, aggregating);
   }
   if (c->where) {
-    c->where = refer_to_items(c->where, *c, false);
+    c->where = refer_to_columns(c->where, *c, false, arena_);
     Context where;
     where.place = "WHERE";
     where.wants_boolean = true;

@@ -11,13 +11,14 @@ Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& pr
 }
 
 Analysis Analyzer::run(Statement* statement) {
+  language_ = statement->language;
   if (statement->command) {
     command(statement->command);
   } else {
     const auto& parts = statement->query->parts;
     out_.standalone_call =
         parts.size() == 1 && parts[0]->clauses.size() == 1 && parts[0]->clauses[0]->kind == ClauseKind::kCallProcedure;
-    query(statement->query, Scope{}, Scope{}, QueryRole::kStatement);
+    query(statement->query, Scope{}, QueryRole::kStatement);
   }
   return std::move(out_);
 }
@@ -39,11 +40,15 @@ void Analyzer::declare(Scope* scope, const std::string& name, Slot slot, Type ty
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-void Analyzer::query(Query* q, const Scope& initial, const Scope& fixed, QueryRole role) {
+void Analyzer::query(Query* q, const Scope& fixed, QueryRole role, const Scope* outer) {
   for (size_t i = 1; i < q->union_all.size(); ++i) {
     if (q->union_all[i] != q->union_all[0]) fail("Invalid combination of UNION and UNION ALL", q->union_positions[i]);
   }
-  for (SingleQuery* part : q->parts) single_query(part, initial, fixed, role, q);
+  for (SingleQuery* part : q->parts) {
+    Scope initial = outer == nullptr ? Scope{} : importing_with(*part, *outer);
+    initial.insert(fixed.begin(), fixed.end());
+    single_query(part, std::move(initial), fixed, role, q);
+  }
   union_columns(q);
 }
 
@@ -232,7 +237,7 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
     case ClauseKind::kDelete: return delete_clause(static_cast<DeleteClause*>(c), *scope);
     case ClauseKind::kForeach: return foreach_clause(static_cast<ForeachClause*>(c), *scope, fixed);
     case ClauseKind::kCallProcedure: return call_procedure(static_cast<CallProcedureClause*>(c), scope, standalone);
-    case ClauseKind::kCallSubquery: return call_subquery(static_cast<CallSubqueryClause*>(c), scope, fixed);
+    case ClauseKind::kCallSubquery: return call_subquery(static_cast<CallSubqueryClause*>(c), scope);
     case ClauseKind::kLoadCsv: return load_csv(static_cast<LoadCsvClause*>(c), scope);
     case ClauseKind::kFinish: return;
   }

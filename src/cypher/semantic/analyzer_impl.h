@@ -45,7 +45,8 @@ class Analyzer {
 
   // ---- Queries and clauses (analyze_query.cc, analyze_call.cc)
   // fixed: variables of the outer query that stay visible whatever WITH drops
-  void query(Query* q, const Scope& initial, const Scope& fixed, QueryRole role);
+  // outer: for CALL { } without a scope clause, the variables that the first WITH of each part may import
+  void query(Query* q, const Scope& fixed, QueryRole role, const Scope* outer = nullptr);
   void union_columns(Query* q);
   void single_query(SingleQuery* part, Scope scope, const Scope& fixed, QueryRole role, Query* whole);
   void check_order(const SingleQuery& part, QueryRole role);
@@ -64,8 +65,8 @@ class Analyzer {
   void call_procedure(CallProcedureClause* c, Scope* scope, bool standalone);
   void call_arguments(CallProcedureClause* c, const ProcedureInfo& info, const Scope& scope, bool standalone);
   void check_subquery_result(const SingleQuery& part, const Scope& outer);
-  void call_subquery(CallSubqueryClause* c, Scope* scope, const Scope& fixed);
-  Scope importing_with(CallSubqueryClause* c, const Scope& scope);
+  void call_subquery(CallSubqueryClause* c, Scope* scope);
+  Scope importing_with(const SingleQuery& part, const Scope& outer);
   void in_transactions(InTransactions* options, Scope* scope);
   void load_csv(LoadCsvClause* c, Scope* scope);
   void command(Command* c);
@@ -79,7 +80,6 @@ class Analyzer {
   void check_grouped(const Expr* e, const std::vector<const Expr*>& keys, std::set<Slot>* locals);
   void order_by(ProjectionClause* c, const Scope& before, const Scope& projected, bool aggregating);
   Type order_item(Expr* e, const Scope& visible, bool aggregating);
-  Expr* refer_to_items(Expr* e, const ProjectionClause& c, bool simple_keys_only);
   void page_count(Expr* e, const char* clause, int64_t least = 0);
 
   // ---- Patterns (analyze_pattern.cc)
@@ -149,8 +149,14 @@ class Analyzer {
   Arena* arena_;
   const ProcedureRegistry& procedures_;
   Analysis out_;
+  LanguageVersion language_ = LanguageVersion::kCypher5;
   bool inside_transactions_ = false;  // in the query of a CALL { } IN TRANSACTIONS
 };
+
+// In the ORDER BY or WHERE of a projection, replaces what equals a projected expression by its column.
+// simple_keys_only: of the grouping keys, only variables and their properties. (column_references.cc)
+Expr* refer_to_columns(Expr* e, const ProjectionClause& c, bool simple_keys_only, Arena* arena);
+bool is_simple_key(const Expr* e);
 
 std::string describe(TypeMask mask);
 

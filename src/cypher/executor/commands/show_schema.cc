@@ -116,6 +116,11 @@ Value shown_options(const IndexDefinition& index) {
                                                     {"indexProvider", row_text(index_provider_name(index.kind))}});
 }
 
+std::string_view shown_type(const ConstraintDefinition& c, LanguageVersion language) {
+  if (c.kind != ConstraintKind::kUnique || language == LanguageVersion::kCypher5) return constraint_type_name(c);
+  return c.entity == EntityKind::kNode ? "NODE_PROPERTY_UNIQUENESS" : "RELATIONSHIP_PROPERTY_UNIQUENESS";
+}
+
 void sort_by_name(std::vector<Map>* rows) {
   auto name = [](const Map& row) { return row[1].second.as_string(); };
   std::sort(rows->begin(), rows->end(), [&](const Map& a, const Map& b) { return name(a) < name(b); });
@@ -163,7 +168,7 @@ std::vector<Map> show_constraints(QueryContext& context) {
     rows.push_back({
         {"id", Value::integer(constraint_number(catalog, c))},
         {"name", row_text(c.name)},
-        {"type", row_text(constraint_type_name(c))},
+        {"type", row_text(shown_type(c, context.options().language))},
         {"entityType", row_text(entity_name(c.entity))},
         {"labelsOrTypes", Value::list({row_text(label)})},
         {"properties", Value::list(key_names(catalog, c.keys))},
