@@ -58,13 +58,23 @@ std::unique_ptr<BatchTransaction> BatchRunner::begin() {
   return batch;
 }
 
-Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch) {
+void BatchRunner::repeat(graph::GraphTransaction& transaction) {
+  GRAFT_CHECK(again_ != nullptr);
+  transaction.restrict(pinned_.view->access());
+  check_catalog(transaction.view());
+  again_(transaction);
+}
+
+Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch, Work again) {
   // The transaction takes its memory with it.
   const size_t held = context_.heap_held();
   if (held > batch->heap_before) context_.hand_over(held - batch->heap_before);
   GRAFT_CHECK(pending_ == nullptr && !outcome_.has_value());
+  batch->repeatable = again != nullptr;
+  again_ = std::move(again);
   pending_ = std::move(batch);
   stop_();
+  again_ = nullptr;
   GRAFT_CHECK(outcome_.has_value());  // the taker of a batch must report its outcome
   BatchOutcome outcome = std::move(*outcome_);
   outcome_.reset();

@@ -22,8 +22,9 @@ class BatchRunner {
   // For operators. Throws QueryError.
   bool available() const { return context_.options().batches != nullptr; }
   std::unique_ptr<BatchTransaction> begin();
-  // Error: the batch was rolled back.
-  Status commit(std::unique_ptr<BatchTransaction> batch);
+  using Work = std::function<void(graph::GraphTransaction&)>;
+  // again: does the batch's work in another transaction, or null. Error: the batch was rolled back.
+  Status commit(std::unique_ptr<BatchTransaction> batch, Work again = nullptr);
   // Commits the writes of the clauses outside the batches.
   void settle();
   // Lets the clauses behind the batches read and write the newest version.
@@ -35,6 +36,7 @@ class BatchRunner {
   void on_commit(std::function<void()> stop) { stop_ = std::move(stop); }
   bool wants_commit() const { return pending_ != nullptr; }
   std::unique_ptr<BatchTransaction> take() { return std::move(pending_); }
+  void repeat(graph::GraphTransaction& transaction);  // throws QueryError
   void committed(BatchOutcome outcome) { outcome_ = std::move(outcome); }
 
  private:
@@ -45,6 +47,7 @@ class BatchRunner {
   const bool writes_outside_;
   std::function<void()> stop_;
   std::unique_ptr<BatchTransaction> pending_;
+  Work again_;  // of the batch that is being committed
   std::optional<BatchOutcome> outcome_;
   std::shared_ptr<const graph::GraphView> newest_;  // null: nothing committed yet
   std::unique_ptr<BatchTransaction> outside_;

@@ -10,6 +10,19 @@ namespace graft::cypher {
 using graph::Value;
 using graph::ValueType;
 
+namespace {
+
+// The rows of CALL { } IN TRANSACTIONS come from the version at the start of the statement. An earlier batch, or
+// another client, may since have deleted their entities; there is nothing left to change then.
+bool is_deleted_between_batches(const QueryContext& context, const Value& entity) {
+  if (context.options().batches == nullptr) return false;
+  const graph::GraphView& all = context.view().everything();
+  return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
+                                           : all.relationship(entity.as_relationship()).type == graph::kNoToken;
+}
+
+}  // namespace
+
 LabelNames::LabelNames(Executor& executor, QueryContext& context, const std::vector<std::string>& names,
                        const std::vector<Expr*>& dynamic) {
   for (const std::string& name : names) names_.emplace_back(LateToken::kLabel, name);
@@ -131,6 +144,7 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
       throw_type("Node or Relationship", entity);
     entity.type() == ValueType::kNode ? require_node(context_, entity.as_node())
                                       : require_relationship(context_, entity.as_relationship());
+    if (is_deleted_between_batches(context_, entity)) continue;
     switch (item.item->kind) {
       case SetItemKind::kProperty:
       case SetItemKind::kDynamicProperty: i = set_together(frame, entity, i); break;

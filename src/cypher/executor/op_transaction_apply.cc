@@ -1,6 +1,8 @@
 // CALL { } IN TRANSACTIONS OF n ROWS ON ERROR ... REPORT STATUS AS s. The left side reads the statement's own version.
 // The right side runs in one transaction per batch of left rows. Clauses behind it read the newest version. A batch
-// whose commit conflicts with another transaction is run again.
+// whose commit conflicts with another transaction is run again by the server, like any other write.
+
+#include <absl/cleanup/cleanup.h>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -12,8 +14,6 @@ namespace graft::cypher {
 using graph::Value;
 
 namespace {
-
-constexpr int kAttempts = 5;
 
 class TransactionApply final : public Operator {
  public:
@@ -68,11 +68,12 @@ class TransactionApply final : public Operator {
   }
 
   void run_in_transaction() {
-    std::optional<QueryError> error;
-    for (int attempt = 1; attempt <= kAttempts; ++attempt) {
-      error = run_once();
-      if (!error) return set_status(true, true, "");
-      if (error->code != ErrorCode::kConflict) break;
+    std::optional<QueryError> error = run_and_commit();
+    if (!error) return set_status(true, true, "");
+    if (error->code == ErrorCode::kConflict) {
+      error->message =
+          "A batch ran several times, and each time others changed data that it had read. It is too large to run while "
+          "other writes wait: put fewer rows into each batch, with IN TRANSACTIONS OF n ROWS";
     }
     if (apply_.options->on_error == InTransactions::kFail || ends_statement(error->code)) {
       error->message += " (Transactions committed: " + std::to_string(executor_.batches().commits()) + ")";
@@ -84,37 +85,40 @@ class TransactionApply final : public Operator {
   }
 
   // Nothing: the batch was committed.
-  std::optional<QueryError> run_once() {
+  std::optional<QueryError> run_and_commit() {
     BatchRunner& batches = executor_.batches();
     std::unique_ptr<BatchTransaction> batch;
-    output_.clear();
     try {
       if (batches.available()) {
         batch = batches.begin();
-        context().set_ground({&batch->graph().view(), &batch->graph()});
         transaction_name_ = batch->name();
       } else if (may_write(*plan_node_.right)) {
         throw_error(ErrorCode::kTransactionStartFailed,
                     "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but "
                     "tried to execute in an explicit transaction.");
       }
-      for (uint32_t row = 0; row < input_.size(); ++row) run_row(row);
-      if (batch != nullptr) unwrap(batch->graph().check_constraints());
+      run_rows(batch == nullptr ? nullptr : &batch->graph());
     } catch (const QueryError& error) {
-      leave_transaction();
       return error;
     }
-    leave_transaction();
     if (batch == nullptr) return std::nullopt;
-    Status committed = batches.commit(std::move(batch));
+    Status committed = batches.commit(std::move(batch), [this](graph::GraphTransaction& other) { run_rows(&other); });
     if (committed.ok()) return std::nullopt;
     return QueryError{committed.error().code, committed.error().message, std::nullopt};
   }
 
-  // Operators look up tokens when they are made, and may hold on to pages.
-  void leave_transaction() {
-    drop_right();
-    context().set_ground(executor_.batches().pinned());
+  // transaction: null if the right side only reads.
+  void run_rows(graph::GraphTransaction* transaction) {
+    // Operators look up tokens when they are made, and may hold on to pages.
+    const absl::Cleanup leave = [&] {
+      drop_right();
+      context().set_ground(executor_.batches().pinned());
+      if (transaction != nullptr) context().forget_deleted();
+    };
+    output_.clear();
+    if (transaction != nullptr) context().set_ground({&transaction->view(), transaction});
+    for (uint32_t row = 0; row < input_.size(); ++row) run_row(row);
+    if (transaction != nullptr) unwrap(transaction->check_constraints());
   }
 
   // Errors that end the statement regardless of ON ERROR: later batches would fail too, or the fate of this one is

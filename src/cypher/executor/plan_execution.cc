@@ -48,6 +48,13 @@ class PlanExecution final : public Execution {
 
   const graph::GraphView* view() const override { return const_cast<Executor&>(executor_).context().ground().view; }
   std::unique_ptr<BatchTransaction> batch_to_commit() override { return executor_.batches().take(); }
+  Status repeat_batch(graph::GraphTransaction& transaction, env::Duration time_limit) override {
+    const auto repeat = [&] { executor_.batches().repeat(transaction); };
+    return run_within([&] {
+      time_limit == env::Duration{0} ? repeat() : executor_.context().run_limited(time_limit, repeat);
+      return Status();
+    });
+  }
   void batch_committed(BatchOutcome outcome) override { executor_.batches().committed(std::move(outcome)); }
 
   PlanDescription profile() const override {

@@ -149,6 +149,18 @@ void QueryContext::read_long(size_t bytes) {
   WorkMeter::steps(bytes / kBytesPerStep);
 }
 
+void QueryContext::run_limited(env::Duration limit, const std::function<void()>& work) {
+  const absl::Cleanup restore = [this, deadline = deadline_, code = options_.timeout_code] {
+    deadline_ = deadline;
+    options_.timeout_code = code;
+  };
+  if (const env::Duration end = monotonic() + limit; deadline_ == env::Duration{0} || end < deadline_) {
+    deadline_ = end;
+    options_.timeout_code = ErrorCode::kTimeout;
+  }
+  work();
+}
+
 void QueryContext::run_stoppable(const std::function<void()>& call, std::function<void()> stop) {
   stoppable_->begin(std::move(stop));
   const absl::Cleanup over = [this] {

@@ -74,6 +74,8 @@ class QueryContext {
   void refuse_briefly() const {
     if (options_.brief) throw_timeout();
   }
+  // Runs work that others wait for: it fails with kTimeout after `limit`, unless the statement has to end sooner.
+  void run_limited(env::Duration limit, const std::function<void()>& work);
   // Runs a library call that cannot check limits. `stop` must make it return soon; another thread calls it at the time
   // limit or in request_cancel(). Throws like check() if the call was stopped.
   void run_stoppable(const std::function<void()>& call, std::function<void()> stop);
@@ -127,7 +129,7 @@ class QueryContext {
   // Entities that this statement has deleted. They are still values, but have no properties or labels.
   void mark_deleted_node(graph::NodeId id);
   void mark_deleted_relationship(graph::RelationshipId id, graph::TypeId type);
-  void forget_deleted();  // their deletion is committed
+  void forget_deleted();  // their transaction has ended
   bool has_deleted() const { return deleted_ != nullptr; }
   bool is_deleted_node(graph::NodeId id) const;
   bool is_deleted_relationship(graph::RelationshipId id) const;

@@ -2,6 +2,7 @@
 // then the statement resumes.
 
 #include "server/session/autocommit_statement.h"
+#include "server/session/lane_statement.h"
 
 namespace graft::server {
 namespace {
@@ -35,6 +36,28 @@ class ReplicaBatches final : public cypher::BatchTransactions {
 
  private:
   const StatementSetting setting_;
+};
+
+// A batch whose commit has conflicted. The replica runs it again like a long write of one statement: beside the lane,
+// and in the end on it, where it cannot conflict.
+class RepeatedBatch final : public replication::ClientWrite {
+ public:
+  RepeatedBatch(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<cypher::Execution> execution)
+      : setting_(std::move(setting)), execution_(std::move(execution)) {}
+
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+    if (budget == Budget::kShort) return Outcome::kOverBudget;
+    const graph::ActingFor acting(transaction, setting_->limits());
+    const env::Duration limit = budget == Budget::kLong ? kLongLaneTime : env::Duration(0);
+    Status status = execution_->repeat_batch(transaction, limit);
+    if (status.ok()) return Outcome::kDone;
+    return over_budget_or(std::move(status).error(), limit);
+  }
+  std::string user() const override { return setting_->user; }
+
+ private:
+  const std::shared_ptr<const StatementSetting> setting_;
+  const std::shared_ptr<cypher::Execution> execution_;
 };
 
 }  // namespace
@@ -71,6 +94,11 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
   std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
   transaction->user = setting_.user;
   transaction->processor_time = batch->processor_time;
+  std::shared_ptr<RepeatedBatch> again;
+  if (batch->repeatable && !result_->done()) {
+    again = std::make_shared<RepeatedBatch>(std::shared_ptr<const StatementSetting>(shared_from_this(), &setting_),
+                                            StatementResult::share_execution(result_));
+  }
   auto committed = [self = shared_from_this(),
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
     if (outcome.ok()) {
@@ -82,7 +110,7 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
     }
     then();
   };
-  services_.replica.commit(std::move(transaction), nullptr,
+  services_.replica.commit(std::move(transaction), std::move(again),
                            flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(committed),
                                                                       statement_.canceller));
 }

@@ -8,21 +8,18 @@ namespace {
 // How long a statement may run on the lane before it is moved off it.
 constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
 constexpr size_t kLaneRows = 10000;
-// When it has come back to the lane, after less than a second beside it.
-constexpr env::Duration kLongLaneTime = std::chrono::milliseconds(1500);
 // A repair holds up other writes once, and saves a run of seconds.
 constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
 constexpr size_t kRepairBytes = 2 << 20;
 constexpr size_t kRowsPerStep = 1024;
 
-// budget: the time limit on the lane; 0: none.
+}  // namespace
+
 Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget) {
   if (budget != env::Duration(0) && error.code == ErrorCode::kTimeout)
     return replication::ClientWrite::Outcome::kOverBudget;
   return error;
 }
-
-}  // namespace
 
 LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
                              std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version)

@@ -9,6 +9,12 @@
 
 namespace graft::server {
 
+// How long a write may run when it has come back to the lane, after less than a second beside it.
+inline constexpr env::Duration kLongLaneTime = std::chrono::milliseconds(1500);
+
+// The outcome of a run that has failed. budget: its time limit on the lane; 0: none.
+Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget);
+
 // An autocommit write, to be run on the lane. run() never overlaps with reading the rows afterwards.
 class LaneStatement final : public replication::ClientWrite {
  public:

@@ -103,6 +103,17 @@ void StatementResult::start_batches(const Statement& statement, std::shared_ptr<
   execute(std::move(view), nullptr, std::move(options));
 }
 
+std::shared_ptr<cypher::Execution> StatementResult::share_execution(
+    const std::shared_ptr<const StatementResult>& result) {
+  struct Owner {
+    std::shared_ptr<const StatementResult> result;
+    std::shared_ptr<const graph::GraphView> view;
+    std::shared_ptr<cypher::Execution> execution;  // last: it points into the others
+  };
+  const auto owner = std::make_shared<Owner>(Owner{result, result->view_, result->execution_});
+  return {owner, owner->execution.get()};
+}
+
 void StatementResult::batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
                                       const replication::Position& position) {
   if (outcome.ok()) {

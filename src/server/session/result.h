@@ -56,6 +56,8 @@ class StatementResult {
   Status produce_all(Canceller* also = nullptr);
   // After produce(): null, or the batch whose commit it waits for. Then batch_committed(), then produce() again.
   std::unique_ptr<cypher::BatchTransaction> take_batch() { return std::move(batch_); }
+  // Shares the suspended execution with whoever runs that batch again: it stays usable even if the result is abandoned.
+  static std::shared_ptr<cypher::Execution> share_execution(const std::shared_ptr<const StatementResult>& result);
   void batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
                        const replication::Position& position);
   // The position of the last batch; nullopt if nothing was committed.
