@@ -64,6 +64,7 @@ test-full: test
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
+	GRAFT_RESPELLINGS=8 build/bin/cypher_test --gtest_brief=1 --gtest_filter='Respelling.*'
 	@for w in bank append unique schema; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-upgrade

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <sstream>
 
 #include <gtest/gtest.h>
 
 #include "base/error.h"
 #include "cypher/test_database.h"
+#include "cypher/test_scripts.h"
 #include "env/posix/file_system.h"
 #include "graph/value/value.h"
 
@@ -79,50 +79,6 @@ std::string show(const Value& v, const graph::GraphView& view) {
   }
 }
 
-struct Statement {
-  int line = 0;
-  std::string text;
-  std::vector<std::string> expected;  // behind "> "
-  bool ordered = false;
-};
-
-struct Case {
-  std::string name;
-  std::vector<Statement> statements;
-};
-
-std::string stripped(const std::string& text) {
-  size_t begin = text.find_first_not_of(" \t"), end = text.find_last_not_of(" \t\r");
-  return begin == std::string::npos ? "" : text.substr(begin, end - begin + 1);
-}
-
-std::vector<Case> read_script(const std::string& text) {
-  std::vector<Case> cases;
-  std::istringstream in(text);
-  std::string line;
-  bool in_text = false;
-  for (int number = 1; std::getline(in, line); ++number) {
-    if (line.starts_with("### ")) {
-      cases.push_back({line.substr(4), {}});
-      in_text = false;
-    } else if (line.starts_with("#") || cases.empty()) {
-      continue;
-    } else if (line.starts_with("> ") || line == ">" || line.starts_with(">= ")) {
-      Statement& s = cases.back().statements.at(cases.back().statements.size() - 1);
-      s.ordered |= line.starts_with(">=");
-      s.expected.push_back(stripped(line.substr(std::min(line.size(), size_t{line.starts_with(">=") ? 3u : 2u}))));
-      in_text = false;
-    } else if (stripped(line).empty()) {
-      in_text = false;
-    } else {
-      if (!in_text) cases.back().statements.push_back({number, "", {}, false});
-      cases.back().statements.back().text += line + "\n";
-      in_text = true;
-    }
-  }
-  return cases;
-}
-
 std::string row_text(const std::vector<Value>& row, const graph::GraphView& view) {
   std::string text;
   for (size_t i = 0; i < row.size(); ++i) text += (i == 0 ? "" : " | ") + show(row[i], view);
@@ -132,7 +88,7 @@ std::string row_text(const std::vector<Value>& row, const graph::GraphView& view
 class Runner {
  public:
   Runner() { database_.options().imports = &imports_; }
-  void run(const Statement& s) {
+  void run(const ScriptStatement& s) {
     std::string text = stripped(s.text.substr(0, s.text.find('\n')));
     if (text.starts_with(":param ")) {
       size_t equals = text.find('=');
@@ -156,7 +112,7 @@ class Runner {
   }
 
  private:
-  void run_query(Statement s) {
+  void run_query(ScriptStatement s) {
     check_plan(&s);
     const std::optional<int64_t> most_hits = take_hit_limit(&s);
     Result<QueryAnswer> answer = session_->run((most_hits ? "PROFILE " : "") + s.text, parameters_);
@@ -178,7 +134,7 @@ class Runner {
     EXPECT_EQ(rows, expected) << s.text;
   }
 
-  static std::optional<int64_t> take_hit_limit(Statement* s) {
+  static std::optional<int64_t> take_hit_limit(ScriptStatement* s) {
     constexpr std::string_view kHead = "hits at most ";
     if (s->expected.empty() || !s->expected[0].starts_with(kHead)) return std::nullopt;
     const int64_t most = std::stoll(s->expected[0].substr(kHead.size()));
@@ -194,7 +150,7 @@ class Runner {
   }
 
   // Removes and returns the lines about the plan and the notifications of the statement.
-  void check_plan(Statement* s) {
+  void check_plan(ScriptStatement* s) {
     std::vector<std::string> about, notified;
     std::erase_if(s->expected, [&](const std::string& line) {
       if (line.starts_with("plan ")) about.push_back(line.substr(5));
@@ -244,7 +200,7 @@ class Runner {
     return out;
   }
 
-  static void check_error(const Statement& s, const Error* error) {
+  static void check_error(const ScriptStatement& s, const Error* error) {
     bool wanted = !s.expected.empty() && s.expected[0].starts_with("error ");
     if (!wanted) {
       EXPECT_EQ(error, nullptr) << s.text << (error != nullptr ? error->message : "");
@@ -270,28 +226,23 @@ class Runner {
 
 class ScriptTest : public testing::Test {
  public:
-  explicit ScriptTest(Case c) : case_(std::move(c)) {}
+  explicit ScriptTest(ScriptCase c) : case_(std::move(c)) {}
   void TestBody() override {
     Runner runner;
-    for (const Statement& s : case_.statements) {
+    for (const ScriptStatement& s : case_.statements) {
       SCOPED_TRACE("line " + std::to_string(s.line));
       runner.run(s);
     }
   }
 
  private:
-  Case case_;
+  ScriptCase case_;
 };
 
 bool register_scripts() {
-  env::PosixFileSystem files;
-  std::string directory = std::string(GRAFT_SOURCE_DIR) + "/tests/cypher";
-  auto names = files.list(directory);
-  if (!names.ok()) return false;
-  for (const std::string& name : *names) {
-    if (!name.ends_with(".test")) continue;
-    std::string suite = "Script_" + name.substr(0, name.size() - 5);
-    for (Case& c : read_script(files.read_file(directory + "/" + name).value())) {
+  for (auto& [name, cases] : read_scripts()) {
+    std::string suite = "Script_" + name;
+    for (ScriptCase& c : cases) {
       std::string title = c.name;
       std::replace_if(title.begin(), title.end(), [](unsigned char x) { return !isalnum(x); }, '_');
       testing::RegisterTest(suite.c_str(), title.c_str(), nullptr, nullptr, __FILE__, __LINE__,

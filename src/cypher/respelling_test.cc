@@ -1,0 +1,143 @@
+// A statement and another spelling of it have the same columns and rows, and leave the same graph.
+//
+// GRAFT_RESPELLINGS=20 cypher_test --gtest_filter='Respelling.*' tries 20 times as many.
+
+#include <gtest/gtest.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <functional>
+
+#include "cypher/test_database.h"
+#include "cypher/test_random_queries.h"
+#include "cypher/test_random_statements.h"
+#include "cypher/test_respeller.h"
+#include "cypher/test_scripts.h"
+
+namespace graft::cypher {
+namespace {
+
+uint32_t respelling_rounds() {
+  const char* text = std::getenv("GRAFT_RESPELLINGS");
+  return text == nullptr ? 1 : static_cast<uint32_t>(std::strtoul(text, nullptr, 10));
+}
+
+// Two databases that get the same statements, one of them in other spellings.
+class RespelledTwins {
+ public:
+  void set_parameter(const std::string& name, const std::string& literal) {
+    parameters_.emplace_back(name, plain_.value(literal));
+  }
+  void on_both(const std::function<void(InProcessDatabase&)>& action) {
+    action(plain_);
+    action(respelled_);
+  }
+
+  // False: the statement has failed, or is not a query, and so nothing was compared.
+  bool run(const std::string& text, uint32_t seed) {
+    const Result<QueryAnswer> wanted = plain_.run(text, parameters_);
+    if (!wanted.ok() || !QueryOutline(text).is_query) {
+      EXPECT_EQ(respelled_.run(text, parameters_).ok(), wanted.ok()) << text;
+      return false;
+    }
+    const QueryOutline outline(text);
+    Respeller respeller(outline, seed);
+    const std::string other = respeller.text();
+    SCOPED_TRACE(text + "\n  as\n" + other);
+    const Result<QueryAnswer> given = respelled_.run(other, parameters_);
+    if (!given.ok()) {
+      ADD_FAILURE() << given.error().message;
+      return false;
+    }
+    std::vector<std::string> columns = wanted->columns;
+    for (std::string& column : columns) column = respeller.renamed(column);
+    EXPECT_EQ(given->columns, columns);
+    EXPECT_EQ(rows_of(*given, false), rows_of(*wanted, false));
+    if (writes(text)) {
+      EXPECT_EQ(graph_of(respelled_), graph_of(plain_));
+    }
+    return true;
+  }
+
+ private:
+  bool writes(const std::string& text) {
+    const auto prepared = plain_.engine().prepare(text, plain_.view());
+    return prepared.index() != 0 || std::get<0>(prepared)->type() != QueryType::kRead;
+  }
+
+  // Without ids, which depend on the order in which entities were created.
+  static std::vector<std::string> graph_of(InProcessDatabase& database) {
+    return rows_of(*database.run("MATCH (a) OPTIONAL MATCH (a)-[r]->(b) "
+                                 "RETURN labels(a), properties(a), type(r), properties(r), labels(b), properties(b)"),
+                   false);
+  }
+
+  InProcessDatabase plain_, respelled_;
+  Parameters parameters_;
+};
+
+TEST(Respelling, OfRandomReads) {
+  uint32_t compared = 0;
+  for (uint32_t seed = 1; seed <= 4 * respelling_rounds() && !HasFailure(); ++seed) {
+    RandomQueries random(seed);
+    RespelledTwins twins;
+    for (const std::string& text : random.graph()) twins.run(text, seed);
+    for (uint32_t i = 0; i < 50; ++i) compared += twins.run(random.query(), seed * 50 + i) ? 1 : 0;
+  }
+  EXPECT_GT(compared, 120 * respelling_rounds());
+}
+
+TEST(Respelling, OfRandomWrites) {
+  uint32_t compared = 0;
+  for (uint32_t seed = 1; seed <= 3 * respelling_rounds() && !HasFailure(); ++seed) {
+    RandomStatements random(seed);
+    RespelledTwins twins;
+    for (const std::string& text : RandomStatements::graph()) twins.run(text, seed);
+    for (uint32_t i = 0; i < 50; ++i) {
+      twins.on_both([](InProcessDatabase& database) { database.begin(); });
+      compared += twins.run(random.next().plain, seed * 50 + i) ? 1 : 0;
+      twins.on_both([](InProcessDatabase& database) { database.rollback(); });
+    }
+  }
+  EXPECT_GT(compared, 75 * respelling_rounds());
+}
+
+// Not those with several clients, with much data, or whose answers depend on the clock or on chance.
+bool can_be_respelled(const ScriptCase& c) {
+  static const re2::RE2 kUnfit(R"(^:[^p]|(?i:rand|uuid|timestamp|timezone|(date|time)(\.\w+)?\(\)|\.realtime|)"
+                               R"(\.statement|\.transaction|password|db\.info)|range\([^)]*\d{4})");
+  return std::none_of(c.statements.begin(), c.statements.end(),
+                      [](const ScriptStatement& s) { return re2::RE2::PartialMatch(s.text, kUnfit); });
+}
+
+// A statement's seed depends on its text alone, so that new cases do not change what is tried with the others.
+uint32_t compare_script_case(const ScriptCase& c, uint32_t round) {
+  static const re2::RE2 kParameter(R"(:param (\S+) = (.*)\n)");
+  RespelledTwins twins;
+  uint32_t compared = 0;
+  for (const ScriptStatement& s : c.statements) {
+    std::string name, literal;
+    if (re2::RE2::PartialMatch(s.text, kParameter, &name, &literal)) twins.set_parameter(name, literal);
+    else compared += twins.run(s.text, static_cast<uint32_t>(std::hash<std::string>()(s.text)) + round) ? 1 : 0;
+  }
+  return compared;
+}
+
+TEST(Respelling, OfTheScripts) {
+  constexpr uint32_t kRoundsForAll = 4;  // each round takes a share of the cases
+  uint32_t compared = 0;
+  for (const auto& [file, cases] : read_scripts()) {
+    for (const ScriptCase& c : cases) {
+      if (!can_be_respelled(c)) continue;
+      SCOPED_TRACE(file + ": " + c.name);
+      for (uint32_t round = 0; round < respelling_rounds(); ++round) {
+        if ((std::hash<std::string>()(c.name) + round) % kRoundsForAll == 0) compared += compare_script_case(c, round);
+      }
+    }
+  }
+  EXPECT_GT(compared, 200 * respelling_rounds());
+}
+
+}  // namespace
+}  // namespace graft::cypher
