@@ -11,7 +11,6 @@ import neo4j
 import pyarrow
 import pytest
 import xxhash
-
 from backups import commit, content, create, fill, index_of, listed, restored, tool
 from harness import Server
 
