@@ -274,8 +274,11 @@ def test_an_answer_that_has_no_end_is_counted_while_it_is_encoded(server):
     assert failure.value.metadata["neo4j_code"] == "Neo.ClientError.General.TransactionOutOfMemoryError"
 
 
-def test_hard_regular_expressions_keep_the_time_limit(server):
-    statement = "WITH reduce(s = 'a', x IN range(1, 19) | s + s) AS t RETURN t =~ '(.*a){1000}b' AS x"
+@pytest.mark.parametrize(
+    ("doublings", "pattern"), [(19, "(.*a){1000}b"), (6, "(?=a)(a*)*b"), (20, "(?:(?=.*+$).)*b"), (20, r"(a*)\\1*\\1b")]
+)
+def test_hard_regular_expressions_keep_the_time_limit(server, doublings, pattern):
+    statement = f"WITH reduce(s = 'a', x IN range(1, {doublings}) | s + s) AS t RETURN t =~ '{pattern}' AS x"
     with others_are_answered(server), contextlib.ExitStack() as stack:
         bolts = [stack.enter_context(Bolt(server.address, (5, 8), AUTH)) for _ in range(16)]
         for bolt in bolts:

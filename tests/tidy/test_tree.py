@@ -32,6 +32,7 @@ ROOMS = {
         "runtime",
         "access",
         "functions",
+        "regex",
         "expression",
         "search",
         "paths",

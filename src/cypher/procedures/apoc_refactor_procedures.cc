@@ -3,10 +3,10 @@
 #include <map>
 #include <tuple>
 
-#include "cypher/expression/regex.h"
 #include "cypher/functions/entities.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
+#include "cypher/regex/regex.h"
 #include "cypher/runtime/distinct_values.h"
 
 namespace graft::cypher {
@@ -58,19 +58,19 @@ struct MergeConfig {
     for (const Rule& rule : rules)
       if (rule.pattern->pattern() == key) return rule.keep;
     for (const Rule& rule : rules)
-      if (matches_regex(context, *rule.pattern, key)) return rule.keep;
+      if (rule.pattern->matches(context, key)) return rule.keep;
     return node ? otherwise : relationships_otherwise;
   }
 
   void add_rule(const std::string& key, Keep keep) {
-    rules.push_back({compile_regex(context, key), keep});
-    const re2::RE2& pattern = *rules.back().pattern;
+    Result<std::unique_ptr<Regex>> pattern = Regex::compile(context, key);
     if (!pattern.ok())
-      throw_error(ErrorCode::kArgument, "'" + key + "' in 'properties' is not a valid pattern: " + pattern.error());
+      throw_error(ErrorCode::kArgument, "A key in 'properties' is not a valid pattern: " + pattern.error().message);
+    rules.push_back({std::move(pattern).value(), keep});
   }
 
   struct Rule {
-    std::unique_ptr<re2::RE2> pattern;
+    std::unique_ptr<Regex> pattern;
     Keep keep;
   };
   QueryContext& context;

@@ -5,8 +5,8 @@
 #include <cmath>
 #include <optional>
 
-#include "cypher/expression/regex.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/regex/regex.h"
 #include "cypher/search/phrase_frequency.h"
 #include "cypher/search/text_distance.h"
 #include "cypher/search/text_query.h"
@@ -251,12 +251,11 @@ class TextSearch {
   }
 
   void regex(const TextQuery& query, uint8_t field, Scores* scores) {
-    const auto expression = compile_regex(context_, query.text);
-    if (!expression->ok())
-      throw_error(ErrorCode::kProcedureCallFailed, "Cannot parse the regular expression /" + query.text +
-                                                       "/ in the full text query: " + expression->error());
+    const auto expression = Regex::compile(context_, query.text);
+    if (!expression.ok())
+      throw_error(ErrorCode::kProcedureCallFailed, "Cannot parse the full text query: " + expression.error().message);
     constant(field, "", scores, [&](std::string_view term, bool* matches) {
-      *matches = matches_regex(context_, *expression, term);
+      *matches = (*expression)->matches(context_, term);
       return true;
     });
   }
