@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "replication/commit/client_work.h"
+#include "replication/consensus/analysis_watch.h"
 #include "replication/consensus/cluster_watch.h"
 #include "replication/consensus/format_upgrade.h"
 #include "replication/consensus/membership_changes.h"
@@ -135,6 +136,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   LeadershipTransfer transfer_;
   MembershipChanges membership_;
   FormatUpgrade format_upgrade_;
+  AnalysisWatch analysis_watch_;
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
   OutcomeInquiry outcomes_;

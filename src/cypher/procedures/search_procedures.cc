@@ -21,7 +21,7 @@ Value entity_value(EntityKind entity, uint64_t id) {
   return entity == EntityKind::kNode ? Value::node(id) : Value::relationship(id);
 }
 
-// The index of that name. Throws unless it is online.
+// The index of that name. Throws if it has failed.
 const IndexDefinition& index_named(const ProcedureCall& call, std::string_view name, IndexKind kind,
                                    EntityKind entity) {
   std::string_view what = kind == IndexKind::kFulltext ? "fulltext" : "vector";
@@ -36,11 +36,6 @@ const IndexDefinition& index_named(const ProcedureCall& call, std::string_view n
     }
     if (index.state == graph::IndexState::kFailed)
       throw_error(ErrorCode::kProcedureCallFailed, "Index '" + index.name + "' has failed: " + index.failure);
-    if (index.state != graph::IndexState::kOnline) {
-      throw_error(ErrorCode::kProcedureCallFailed,
-                  "Index '" + index.name +
-                      "' is still being built: wait with CALL db.awaitIndexes() until SHOW INDEXES says ONLINE");
-    }
     return index;
   }
   throw_error(ErrorCode::kProcedureCallFailed,

@@ -9,6 +9,7 @@
 #include "base/checksum.h"
 #include "cypher/functions/vector_score.h"
 #include "cypher/search/hnsw.h"
+#include "cypher/search/unindexed.h"
 #include "env/trace.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/search/vector_pages.h"
@@ -34,6 +35,17 @@ uint64_t hash_of(const std::vector<float>& vector) {
   return checksum64({reinterpret_cast<const char*>(vector.data()), vector.size() * sizeof(float)});
 }
 
+std::vector<VectorHit> nearest_unindexed(QueryContext& context, const graph::IndexDefinition& index,
+                                         std::span<const float> query, size_t k) {
+  const graph::VectorOptions options = graph::vector_options_of(index);
+  NearestVectors nearest(k);
+  scan_indexed_properties(context, index, [&](uint64_t id, size_t, const graph::Value& value) {
+    const std::optional<std::vector<float>> vector = graph::vector_of(value, options);
+    if (vector && vector->size() == query.size()) nearest.add({id, vector_score(options.similarity, query, *vector)});
+  });
+  return nearest.take();
+}
+
 }  // namespace
 
 // One derived index. Searches hold the lock shared. A change holds it exclusively, for one vector at a time.
@@ -56,15 +68,15 @@ class VectorIndex {
     for (const auto& [block, content] : blocks) usable[block] = true;
     for (uint64_t block : *rest) usable[block] = false;
     size_t wanted = std::min<uint64_t>(k, shared);
-    for (size_t effort = std::max(kMinEffort, k + k / 2);; effort *= 4) {
-      if (effort > kMaxEffort && effort < graph_.live()) break;
-      ids->clear();
-      for (uint64_t id : graph_.nearest(query, std::min(effort, graph_.live()))) {
-        auto at = usable.find(graph::vector_block_of(id));
-        if (at != usable.end() && at->second && visible(id)) ids->push_back(id);
-      }
+    const auto accept = [&](uint64_t id) {
+      auto at = usable.find(graph::vector_block_of(id));
+      return at != usable.end() && at->second && visible(id);
+    };
+    for (size_t effort = std::max(kMinEffort, wanted + wanted / 2);; effort *= 4) {
+      if (effort > kMaxEffort && effort < graph_.live_points()) break;
+      *ids = graph_.nearest(query, effort, accept);
       if (ids->size() >= wanted) return true;
-      if (effort >= graph_.live()) break;  // the library misses some hits: they are counted here
+      if (effort >= graph_.live_points()) break;  // the library misses some hits: they are counted here
     }
     ids->clear();
     rest->clear();
@@ -117,7 +129,7 @@ class VectorIndex {
       entries.push_back(entry);
     });
     std::unique_lock lock(mutex_);
-    for (const Entry& e : left) graph_.erase(e.key);
+    for (const Entry& e : left) graph_.erase(e.id, e.key);
     if (entries.empty() && content.count == 0) {
       blocks_.erase(block);
     } else {
@@ -128,11 +140,11 @@ class VectorIndex {
 
   bool worn_out() const {
     std::shared_lock lock(mutex_);
-    return graph_.erased() > graph_.live() + 1000;
+    return graph_.broken() || graph_.erased_points() > graph_.live_points() + 1000;
   }
   size_t live() const {
     std::shared_lock lock(mutex_);
-    return graph_.live();
+    return graph_.vectors();
   }
   uint64_t bytes() const {
     std::shared_lock lock(mutex_);
@@ -265,6 +277,7 @@ bool VectorIndexes::sync_some(graph::IndexId id) {
 
 std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
                                        const graph::IndexDefinition& index, std::span<const float> query, size_t k) {
+  if (index.state != graph::IndexState::kOnline) return nearest_unindexed(context, index, query, k);
   if (indexes != nullptr) return indexes->nearest(context, index, query, k);
   std::vector<uint64_t> blocks;
   for (const auto& [block, content] : blocks_of_version(context.view(), index)) blocks.push_back(block);

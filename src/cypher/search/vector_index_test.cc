@@ -192,6 +192,45 @@ TEST_F(Vectors, SearchesGoOnBesideTheSync) {
   EXPECT_GE(recall(8, 10, 5), 0.9);
 }
 
+TEST_F(Vectors, TheExtremesOfEveryOptionWork) {
+  create(1400, 2);
+  for (const char* options : {"`vector.hnsw.m`: 1, `vector.hnsw.ef_construction`: 1",
+                              "`vector.hnsw.m`: 512, `vector.hnsw.ef_construction`: 3200"}) {
+    SCOPED_TRACE(options);
+    run(std::string("CREATE VECTOR INDEX v FOR (n:A) ON (n.v) OPTIONS {indexConfig: {`vector.dimensions`: 2, ") +
+        options + "}}");
+    search(random_vector(2), 1);
+    runner_.run();
+    EXPECT_EQ(indexes_->indexed(db_.view().catalog().indexes().back().id), 1400u);
+    EXPECT_EQ(search(random_vector(2), 5).size(), 5u);
+    EXPECT_EQ(search(random_vector(2), INT32_MAX).size(), 1400u);
+    run("DROP INDEX v");
+  }
+}
+
+TEST_F(Vectors, EqualVectorsDoNotHideTheOthers) {
+  create_index(16, "cosine");
+  const std::vector<float> common(16, 0.25f);
+  for (int round = 0; round < 200; ++round) {
+    run("UNWIND range($i, $i + 8) AS i CREATE (:A {i: i, v: $v})",
+        {{"i", Value::integer(next_)}, {"v", value_of(common)}});
+    for (int copy = 0; copy < 9; ++copy) model_[next_++] = common;
+    create(1, 16);
+  }
+  search(common, 1);
+  runner_.run();
+  ASSERT_EQ(indexes_->indexed(index_), 2000u);
+  for (int64_t i = 9; i < next_; i += 10) EXPECT_EQ(search(model_[i], 1), std::vector<int64_t>{i});
+  EXPECT_EQ(search(common, 500), exact(common, 500));
+
+  // Twice as long, they are still the same point.
+  run("MATCH (n:A) WHERE n.i % 10 < 9 SET n.v = [x IN n.v | 2 * x]");
+  search(common, 1);
+  runner_.run();
+  EXPECT_EQ(indexes_->indexed(index_), 2000u);
+  EXPECT_EQ(search(common, 500), exact(common, 500));
+}
+
 TEST_F(Vectors, ADroppedIndexIsForgotten) {
   create_index(4, "cosine");
   create(3000, 4);

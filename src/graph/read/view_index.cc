@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <functional>
 #include <limits>
 
+#include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/btree.h"
 #include "graph/read/read_set.h"
@@ -69,6 +71,51 @@ class IndexScan final : public NodeCursor {
   bool done_ = false;
 };
 
+// A text index keeps this much of a longer key.
+constexpr size_t kMaxIndexedBytes = kMaxTreeKeyBytes - sizeof(uint64_t);
+
+// The entries of a text index for a string that is longer than its keys: the rest is compared with the property.
+class LongTextScan final : public NodeCursor {
+ public:
+  LongTextScan(const GraphView& view, const IndexDefinition& index, const std::string& cut_key,
+               std::function<bool(std::string_view)> wanted)
+      : view_(view),
+        entity_(index.entity),
+        key_(index.keys[0]),
+        entries_(view, index.id, cut_key, after_prefix(cut_key), false),
+        wanted_(std::move(wanted)) {}
+
+  size_t next(std::span<NodeId> out) override {
+    while (const size_t n = entries_.next(out)) {
+      const auto end = std::remove_if(out.data(), out.data() + n, [&](uint64_t id) { return !matches(id); });
+      if (end != out.data()) return static_cast<size_t>(end - out.data());
+    }
+    return 0;
+  }
+
+ private:
+  bool matches(uint64_t id) const {
+    WorkMeter::steps(kMaxIndexedBytes / 64);
+    const Value value =
+        entity_ == EntityKind::kNode ? view_.node_property(id, key_) : view_.relationship_property(id, key_);
+    return value.type() == ValueType::kString && wanted_(value.as_string());
+  }
+
+  const GraphView& view_;
+  EntityKind entity_;
+  PropertyKeyId key_;
+  IndexScan entries_;
+  std::function<bool(std::string_view)> wanted_;
+};
+
+// Cuts a key as a text index does, and returns that index. Null: the key stays whole.
+const IndexDefinition* cut_text_key(const GraphView& view, IndexId id, std::string* key) {
+  const IndexDefinition* index = key->size() > kMaxIndexedBytes ? view.catalog_data().index(id) : nullptr;
+  if (index == nullptr || index->kind != IndexKind::kText) return nullptr;
+  key->resize(kMaxIndexedBytes);
+  return index;
+}
+
 std::string encode_values(std::span<const Value> values) {
   std::string key;
   for (const Value& v : values) encode_index_key(v, &key);
@@ -108,7 +155,13 @@ std::unique_ptr<NodeCursor> GraphView::index_seek(IndexId index, std::span<const
   for (const Value& v : values)
     if (!is_storable(v)) return std::make_unique<NoEntries>();
   std::string key = encode_values(values);
+  const IndexDefinition* cut = cut_text_key(*this, index, &key);
   if (read_set_ != nullptr) read_set_->read_index_value(index, key);
+  if (cut != nullptr) {
+    return std::make_unique<LongTextScan>(*this, *cut, key, [whole = values[0]](std::string_view text) {
+      return whole.type() == ValueType::kString && text == whole.as_string();
+    });
+  }
   std::string high = after_prefix(key);
   return std::make_unique<IndexScan>(*this, index, std::move(key), std::move(high), false);
 }
@@ -141,8 +194,13 @@ std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_v
   if (restriction_ != nullptr) return restriction_->visible_entries(index, everything().index_prefix(index, prefix));
   std::string low;
   encode_index_string_prefix(prefix, &low);
+  const IndexDefinition* cut = cut_text_key(*this, index, &low);
   std::string high = after_prefix(low);
   if (read_set_ != nullptr) read_set_->read_index_range(index, low, high);
+  if (cut != nullptr) {
+    return std::make_unique<LongTextScan>(
+        *this, *cut, low, [whole = std::string(prefix)](std::string_view text) { return text.starts_with(whole); });
+  }
   return std::make_unique<IndexScan>(*this, index, std::move(low), std::move(high), false);
 }
 

@@ -2,18 +2,23 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 
 #include "base/codec.h"
 #include "base/work_meter.h"
 #include "graph/pages/layout.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/search/analysis_version.h"
+#include "graph/search/dictionary_words.h"
 #include "graph/search/search_options.h"
 
 namespace graft::graph {
 
 namespace {
 
-constexpr char kDocumentTag = 1, kPostingTag = 2;
+constexpr char kDocumentTag = 1, kPostingTag = 2, kTermListTag = 3;
+constexpr size_t kDocumentKeyBytes = 10;  // tag, field, id
+constexpr size_t kTermListBytes = 1024;   // a longer list continues in another key
 
 void put_id(uint64_t id, std::string* key) {
   uint64_t big_endian = __builtin_bswap64(id);
@@ -64,18 +69,30 @@ void put_positions(const std::vector<TextToken>& tokens, size_t from, size_t to,
   }
 }
 
-std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& value) {
-  std::vector<TextToken> tokens;
-  if (value.type() == ValueType::kString) {
-    analyzer.analyze(value.as_string(), 0, &tokens);
-    return tokens;
-  }
-  uint32_t position = 0;
-  for (const Value& item : value.as_list()) position = analyzer.analyze(item.as_string(), position, &tokens);
-  return tokens;
+std::string key_of_document(char tag, uint8_t field, uint64_t id) {
+  std::string key{tag, static_cast<char>(field)};
+  put_id(id, &key);
+  return key;
+}
+
+void list_term(uint8_t field, uint64_t id, std::string_view term, std::vector<std::string>* lists) {
+  if (lists->empty() || lists->back().size() + term.size() > kTermListBytes)
+    lists->push_back(key_of_document(kTermListTag, field, id));
+  ByteWriter(&lists->back()).bytes(term);
 }
 
 }  // namespace
+
+std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& text) {
+  std::vector<TextToken> tokens;
+  if (text.type() == ValueType::kString) {
+    analyzer.analyze(text.as_string(), 0, &tokens);
+    return tokens;
+  }
+  uint32_t position = 0;
+  for (const Value& item : text.as_list()) position = analyzer.analyze(item.as_string(), position, &tokens);
+  return tokens;
+}
 
 bool is_text(const Value& value) {
   if (value.type() == ValueType::kString) return true;
@@ -93,14 +110,14 @@ std::string posting_key_prefix(uint8_t field, std::string_view term) {
 
 std::vector<std::string> fulltext_keys(uint8_t field, uint64_t id, const IndexDefinition& index, const Value& value,
                                        uint32_t* length) {
-  std::vector<TextToken> tokens = tokens_of(analyzer_of(index), value);
-  *length = static_cast<uint32_t>(tokens.size());
+  const TextAnalyzer& analyzer = analyzer_of(index);
+  std::vector<TextToken> tokens = tokens_of(analyzer, value);
+  *length = word_count(analyzer, value, tokens);
   std::stable_sort(tokens.begin(), tokens.end(),
                    [](const TextToken& a, const TextToken& b) { return a.term < b.term; });
-  std::vector<std::string> keys;
-  keys.push_back(document_key_prefix(field));
-  put_id(id, &keys.back());
-  ByteWriter(&keys.back()).varint(tokens.size());
+  const bool listed = lists_terms(index);
+  std::vector<std::string> keys{key_of_document(kDocumentTag, field, id)}, lists;
+  ByteWriter(&keys.back()).varint(*length);
   for (size_t from = 0; from < tokens.size();) {
     size_t to = from;
     while (to < tokens.size() && tokens[to].term == tokens[from].term) ++to;
@@ -108,18 +125,50 @@ std::vector<std::string> fulltext_keys(uint8_t field, uint64_t id, const IndexDe
     put_id(id, &key);
     ByteWriter w(&key);
     w.varint(to - from);
-    w.varint(tokens.size());
+    w.varint(*length);
     put_positions(tokens, from, to, &key);
-    if (key.size() <= kMaxTreeKeyBytes) keys.push_back(std::move(key));
+    if (key.size() <= kMaxTreeKeyBytes) {
+      keys.push_back(std::move(key));
+      if (listed) list_term(field, id, tokens[from].term, &lists);
+    }
     from = to;
   }
+  std::ranges::move(lists, std::back_inserter(keys));
   return keys;
+}
+
+std::vector<std::string> stored_fulltext_keys(const storage::PageReader& reader, storage::TableId table, uint8_t field,
+                                              uint64_t id, uint32_t* length) {
+  std::vector<std::string> keys;
+  TreeCursor lists(reader, table), other(reader, table);
+  const auto add_key_with = [&](const std::string& prefix) {
+    if (other.seek(prefix) && other.key().starts_with(prefix)) keys.emplace_back(other.key());
+  };
+  add_key_with(key_of_document(kDocumentTag, field, id));
+  *length = 0;
+  if (keys.empty()) return keys;
+  *length = static_cast<uint32_t>(ByteReader(std::string_view(keys[0]).substr(kDocumentKeyBytes)).varint());
+  const std::string prefix = key_of_document(kTermListTag, field, id);
+  for (bool more = lists.seek(prefix); more && lists.key().starts_with(prefix); more = lists.next()) {
+    keys.emplace_back(lists.key());
+    for (ByteReader in(lists.key().substr(prefix.size())); in.ok() && !in.done();) {
+      std::string posting = posting_key_prefix(field, in.bytes());
+      put_id(id, &posting);
+      add_key_with(posting);
+    }
+  }
+  return keys;
+}
+
+bool lists_terms(const IndexDefinition& index) { return analysis_of(index).revision != kFirstAnalyzerRevision; }
+
+std::string_view summed_part(std::string_view key) {
+  return key.starts_with(kDocumentTag) ? key.substr(0, kDocumentKeyBytes) : std::string_view();
 }
 
 FulltextReader::FulltextReader(const GraphView& view, const IndexDefinition& index)
     : view_(view),
       table_(index_table(view.meta().generation, index.id)),
-      fields_(index.keys.size()),
       restriction_(view.restriction()),
       entity_(index.entity),
       keys_(index.keys) {

@@ -4,11 +4,16 @@
 //
 //   01 field id                      -> a document has this field    (then its length in words)
 //   02 field term 00 01 id           -> a posting                    (then frequency, length of the field, positions)
+//   03 field id terms                -> some of the document's terms (each with its length before it)
 //
 // field: one byte, the property's position in the definition; id: 8 bytes, big-endian; the rest are varints at the end
 // of the key, positions as differences. A zero byte in a term is 00 FF. Positions beyond kMaxPositionBytes are omitted,
 // so a phrase is found only among the first ones. Page kStatisticsPage of the index's table has one FulltextStatistics
 // per field.
+//
+// Members may have different libraries, and so derive different terms from a text. Therefore the keys 03 say what has
+// to be erased with a document, and the state sums only cover which documents there are. An index of the first revision
+// (analysis_version.h) has no keys 03, and all its keys are summed.
 
 #include <cstdint>
 #include <functional>
@@ -19,6 +24,7 @@
 #include "graph/catalog/catalog.h"
 #include "graph/pages/btree.h"
 #include "graph/read/view.h"
+#include "graph/search/text_analyzer.h"
 
 namespace graft::graph {
 
@@ -43,23 +49,44 @@ std::string posting_key_prefix(uint8_t field, std::string_view term);
 // All keys of one document's field.
 std::vector<std::string> fulltext_keys(uint8_t field, uint64_t id, const IndexDefinition& index, const Value& value,
                                        uint32_t* length);
+// The same, as they are stored in the index's table. Only where lists_terms().
+std::vector<std::string> stored_fulltext_keys(const storage::PageReader& reader, storage::TableId table, uint8_t field,
+                                              uint64_t id, uint32_t* length);
+bool lists_terms(const IndexDefinition& index);
+// What the state sums cover of a key where lists_terms(); empty: nothing.
+std::string_view summed_part(std::string_view key);
+
+std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& text);
 bool is_text(const Value& value);  // a string, or a list of strings
+
+// What a search reads.
+class PostingSource {
+ public:
+  virtual ~PostingSource() = default;
+  virtual FulltextStatistics statistics(uint8_t field) const = 0;
+  // Until visit returns false.
+  virtual void postings(uint8_t field, std::string_view term, bool positions,
+                        const std::function<bool(const FulltextPosting&)>& visit) const = 0;
+  virtual void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const = 0;
+  // Distinct terms >= from, ascending, until visit returns false.
+  virtual void terms(uint8_t field, std::string_view from,
+                     const std::function<bool(std::string_view term)>& visit) const = 0;
+};
 
 // The postings of a version, or of a transaction's fork, as far as the view shows the text behind them; statistics
 // likewise. Valid as long as the view; in a transaction until its next write.
-class FulltextReader {
+class FulltextReader final : public PostingSource {
  public:
   // Records in the view's read set that the whole index was read.
   FulltextReader(const GraphView& view, const IndexDefinition& index);
 
-  size_t fields() const { return fields_; }
-  FulltextStatistics statistics(uint8_t field) const;
-  // In order of ids, until visit returns false.
+  FulltextStatistics statistics(uint8_t field) const override;
+  // In order of ids.
   void postings(uint8_t field, std::string_view term, bool positions,
-                const std::function<bool(const FulltextPosting&)>& visit) const;
-  void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const;
-  // Distinct terms >= from, ascending, until visit returns false.
-  void terms(uint8_t field, std::string_view from, const std::function<bool(std::string_view term)>& visit) const;
+                const std::function<bool(const FulltextPosting&)>& visit) const override;
+  void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const override;
+  void terms(uint8_t field, std::string_view from,
+             const std::function<bool(std::string_view term)>& visit) const override;
 
  private:
   TreeCursor cursor() const { return TreeCursor(view_.reader(), table_); }
@@ -69,7 +96,6 @@ class FulltextReader {
 
   const GraphView& view_;
   storage::TableId table_;
-  size_t fields_;
   const RestrictedReads* restriction_;  // null: nothing in the index is hidden
   EntityKind entity_;
   std::vector<PropertyKeyId> keys_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "graph/search/analysis_version.h"
+
 namespace graft::graph {
 
 namespace {
@@ -141,8 +143,10 @@ Value options_of(const IndexDefinition& definition) {
 
 const TextAnalyzer& analyzer_of(const IndexDefinition& definition) {
   Value name = setting(definition, kAnalyzerKey);
-  const TextAnalyzer* found = name.type() == ValueType::kString ? TextAnalyzer::find(name.as_string()) : nullptr;
-  return found != nullptr ? *found : *TextAnalyzer::find(kDefaultAnalyzer);
+  const uint8_t revision = analysis_of(definition).revision;
+  const TextAnalyzer* found =
+      name.type() == ValueType::kString ? TextAnalyzer::find(name.as_string(), revision) : nullptr;
+  return found != nullptr ? *found : *TextAnalyzer::find(kDefaultAnalyzer, revision);
 }
 
 VectorOptions vector_options_of(const IndexDefinition& definition) {

@@ -8,13 +8,19 @@
 #include <unicode/uchar.h>
 #include <unicode/unistr.h>
 #include <unicode/uscript.h>
+#include <unicode/uversion.h>
 
 #include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
+#include <span>
+
+#include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/checksum.h"
+#include "graph/search/language_filters.h"
 
 namespace graft::graph {
 
@@ -166,7 +172,38 @@ void split_runs(const UnicodeString& text, Belongs&& belongs, F&& word) {
   if (at > begin) word(begin, at);
 }
 
-bool is_cjk(UChar32 c) {
+constexpr UChar32 kFirstCjkCharacter = 0x2E80;
+
+bool is_katakana(UChar32 c) {
+  return c >= kFirstCjkCharacter && u_getIntPropertyValue(c, UCHAR_WORD_BREAK) == U_WB_KATAKANA;
+}
+
+bool is_word_by_itself(UChar32 c) {
+  if (c < kFirstCjkCharacter) return false;
+  UErrorCode status = U_ZERO_ERROR;
+  const UScriptCode script = uscript_getScript(c, &status);
+  return script == USCRIPT_HAN || script == USCRIPT_HIRAGANA;
+}
+
+// Word boundaries without ICU's dictionary of Chinese and Japanese, which would hide a word inside a longer one.
+template <class F>
+void split_ideographs(const UnicodeString& text, F&& word) {
+  int32_t rest = 0;
+  for (int32_t at = 0; at < text.length();) {
+    const UChar32 c = text.char32At(at);
+    int32_t end = at + U16_LENGTH(c);
+    if (const bool katakana = is_katakana(c); katakana || is_word_by_itself(c)) {
+      while (katakana && end < text.length() && is_katakana(text.char32At(end))) end = text.moveIndex32(end, 1);
+      if (rest < at) split_at_boundaries(text, rest, at, word);
+      word(at, end);
+      rest = end;
+    }
+    at = end;
+  }
+  if (rest < text.length()) split_at_boundaries(text, rest, text.length(), word);
+}
+
+bool has_cjk_script(UChar32 c) {
   UErrorCode status = U_ZERO_ERROR;
   switch (uscript_getScript(c, &status)) {
     case USCRIPT_HAN:
@@ -179,7 +216,9 @@ bool is_cjk(UChar32 c) {
 
 // Overlapping pairs for runs of Chinese, Japanese and Korean characters; words for everything else.
 template <class F>
-void split_bigrams(const UnicodeString& text, F&& word) {
+void split_bigrams(const UnicodeString& text, bool first_revision, F&& word) {
+  // The sign for a long vowel belongs to no script.
+  const auto is_cjk = [&](UChar32 c) { return has_cjk_script(c) || (!first_revision && is_katakana(c)); };
   for (int32_t begin = 0; begin < text.length();) {
     bool cjk = is_cjk(text.char32At(begin));
     int32_t end = begin;
@@ -197,12 +236,15 @@ void split_bigrams(const UnicodeString& text, F&& word) {
 }
 
 template <class F>
-void split(Words words, const UnicodeString& text, F&& word) {
+void split(Words words, bool first_revision, const UnicodeString& text, F&& word) {
   switch (words) {
-    case Words::kBoundaries: split_at_boundaries(text, 0, text.length(), word); break;
+    case Words::kBoundaries:
+      if (first_revision) split_at_boundaries(text, 0, text.length(), word);
+      else split_ideographs(text, word);
+      break;
     case Words::kLetters: split_runs(text, [](UChar32 c) { return u_isalpha(c) != 0; }, word); break;
     case Words::kSpaces: split_runs(text, [](UChar32 c) { return u_isUWhiteSpace(c) == 0; }, word); break;
-    case Words::kBigrams: split_bigrams(text, word); break;
+    case Words::kBigrams: split_bigrams(text, first_revision, word); break;
     case Words::kWhole: word(0, text.length()); break;
   }
 }
@@ -213,18 +255,50 @@ void drop_possessive(std::string* word) {
     if (word->ends_with(ending)) return word->resize(word->size() - ending.size());
 }
 
+// The letters as the stemmer leaves them inside a word. The digits keep it from finding an affix.
+std::string letters_as_stemmed(const char* algorithm, const std::string& part) {
+  const std::string pad = "00";
+  const std::string stemmed = stem(algorithm, pad + part + pad);
+  if (stemmed.size() <= 2 * pad.size() || !stemmed.starts_with(pad) || !stemmed.ends_with(pad)) return part;
+  return stemmed.substr(pad.size(), stemmed.size() - 2 * pad.size());
+}
+
+// Snowball does not tell its version. Its releases differ in their languages, or in the stems of words like these.
+uint32_t snowball_fingerprint() {
+  std::string seen;
+  for (const char** algorithm = sb_stemmer_list(); *algorithm != nullptr; ++algorithm) {
+    seen += *algorithm;
+    for (const char* word :
+         {"universities", "schülerinnen", "l'aiguës", "ёлками", "divano", "ştiinţele", "lichamelijk"})
+      seen += stem(*algorithm, word);
+  }
+  return static_cast<uint32_t>(checksum64(seen));
+}
+
 }  // namespace
 
+const std::string& text_libraries() {
+  static const std::string libraries = [] {
+    UVersionInfo icu;
+    u_getVersion(icu);
+    return fmt::format("ICU {}.{}, Snowball {:08x}", icu[0], icu[1], snowball_fingerprint());
+  }();
+  return libraries;
+}
+
 uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, std::vector<TextToken>* out) const {
-  UnicodeString folded = fold(rules_, unicode_of(text));
+  const bool filtered = rules_.stemmer != nullptr && !is_first_revision();
+  UnicodeString folded = fold(rules_, filtered ? unicode_of(split_mutations(rules_.name, text)) : unicode_of(text));
   auto add = [&](int32_t begin, int32_t end) {
     std::string term = utf8_of(folded.tempSubStringBetween(begin, end));
     uint32_t at = position++;
     if (rules_.stemmer != nullptr && rules_.name == "english") drop_possessive(&term);
+    if (filtered && is_mutation_mark(rules_.name, term)) return;
+    if (filtered) normalize_word(rules_.name, &term);
     if (term.empty() || (rules_.english_stop_words && is_stop_word(term))) return;
     out->push_back({rules_.stemmer == nullptr ? std::move(term) : stem(rules_.stemmer, term), at});
   };
-  split(rules_.words, folded, [&](int32_t begin, int32_t end) {
+  split(rules_.words, is_first_revision(), folded, [&](int32_t begin, int32_t end) {
     for (; end - begin > kMaxWordUnits && rules_.words != Words::kWhole;
          begin = folded.getChar32Start(begin + kMaxWordUnits))
       add(begin, folded.getChar32Start(begin + kMaxWordUnits));
@@ -233,16 +307,35 @@ uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, std::ve
   return position;
 }
 
-std::string TextAnalyzer::normalize(std::string_view part) const { return utf8_of(fold(rules_, unicode_of(part))); }
+std::string TextAnalyzer::normalize(std::string_view part, Spelling spelling) const {
+  std::string folded = utf8_of(fold(rules_, unicode_of(part)));
+  if (spelling == Spelling::kFolded || rules_.stemmer == nullptr) return folded;
+  if (!is_first_revision()) normalize_word(rules_.name, &folded);
+  return letters_as_stemmed(rules_.stemmer, folded);
+}
+
+bool TextAnalyzer::splits_every_character(std::string_view text) const {
+  if (rules_.words != Words::kBoundaries || is_first_revision()) return false;
+  const UnicodeString characters = unicode_of(text);
+  for (int32_t at = 0; at < characters.length(); at = characters.moveIndex32(at, 1))
+    if (!is_word_by_itself(characters.char32At(at))) return false;
+  return true;
+}
 
 std::vector<std::string_view> TextAnalyzer::stop_words() const {
   if (!rules_.english_stop_words) return {};
   return {kEnglishStopWords.begin(), kEnglishStopWords.end()};
 }
 
-const TextAnalyzer* TextAnalyzer::find(std::string_view name) {
-  for (const TextAnalyzer& a : kAnalyzers)
-    if (a.name() == name) return &a;
+const TextAnalyzer* TextAnalyzer::find(std::string_view name, uint8_t revision) {
+  static const std::vector<TextAnalyzer> older = [] {
+    std::vector<TextAnalyzer> made;
+    for (uint8_t r = kFirstAnalyzerRevision; r < kNewestAnalyzerRevision; ++r)
+      for (const TextAnalyzer& a : kAnalyzers) made.emplace_back(a.rules_, r);
+    return made;
+  }();
+  for (const TextAnalyzer& a : revision == kNewestAnalyzerRevision ? std::span<const TextAnalyzer>(kAnalyzers) : older)
+    if (a.name() == name && a.revision_ == revision) return &a;
   return nullptr;
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
 // Turns text into the terms of a full text index. Words are split at ICU's word boundaries (Unicode TR 29, with
-// dictionaries for Chinese, Japanese and Thai), compared in the form NFKC_Casefold (ignoring case and composition), and
-// stemmed by Snowball. All members of a cluster must be built with the same library versions: each derives the postings
-// by itself.
+// dictionaries for Thai and its neighbours), compared in the form NFKC_Casefold (ignoring case and composition), and
+// stemmed by Snowball. Stored terms depend on every detail of that, so a change needs a new revision, and the older
+// ones stay for the indexes that were built with them (analysis_version.h).
+//
+//   1  Chinese and Japanese are split into dictionary words
+//   2  each ideograph and each hiragana is a word, as in Lucene; the filters of language_filters.h
 
 #include <cstdint>
 #include <string>
@@ -18,6 +21,10 @@ struct TextToken {
 };
 
 inline constexpr std::string_view kDefaultAnalyzer = "standard-no-stop-words";
+inline constexpr uint8_t kFirstAnalyzerRevision = 1, kNewestAnalyzerRevision = 2;
+
+// Names the versions of ICU and Snowball in this process.
+const std::string& text_libraries();
 
 // Immutable, any thread.
 class TextAnalyzer {
@@ -31,22 +38,32 @@ class TextAnalyzer {
     std::string_view description;
   };
 
-  explicit TextAnalyzer(const Rules& rules) : rules_(rules) {}
+  explicit TextAnalyzer(const Rules& rules, uint8_t revision = kNewestAnalyzerRevision)
+      : rules_(rules), revision_(revision) {}
   std::string_view name() const { return rules_.name; }
   std::string_view description() const { return rules_.description; }
   std::vector<std::string_view> stop_words() const;
+  bool stems() const { return rules_.stemmer != nullptr; }
   bool takes_whole_texts() const { return rules_.words == Words::kWhole; }
 
   // Appends the terms of `text`; positions begin at `position`. Returns the position after the last word.
   uint32_t analyze(std::string_view text, uint32_t position, std::vector<TextToken>* out) const;
-  // Normalises part of a word like the terms, without stemming: for prefixes, wildcards and ranges.
-  std::string normalize(std::string_view part) const;
+  // How part of a word may be spelled in the terms, without stemming: for prefixes, wildcards, fuzzy words and ranges.
+  // Stemmers change letters too, some only near the end of a word, so a term may have either spelling.
+  enum class Spelling : uint8_t { kFolded, kAsStemmer };
+  std::string normalize(std::string_view part, Spelling spelling) const;
+  // Whether the text has only characters that are each a word by themselves.
+  bool splits_every_character(std::string_view text) const;
 
-  static const TextAnalyzer* find(std::string_view name);  // null: no such analyzer
-  static std::vector<const TextAnalyzer*> all();           // sorted by name
+  // Null: no such analyzer.
+  static const TextAnalyzer* find(std::string_view name, uint8_t revision = kNewestAnalyzerRevision);
+  static std::vector<const TextAnalyzer*> all();  // sorted by name
 
  private:
+  bool is_first_revision() const { return revision_ == kFirstAnalyzerRevision; }
+
   Rules rules_;
+  uint8_t revision_;
 };
 
 }  // namespace graft::graph

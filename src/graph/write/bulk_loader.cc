@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "graph/pages/column.h"
+#include "graph/search/analysis_version.h"
 #include "graph/write/transaction.h"
 #include "storage/store_flush.h"
 
@@ -47,6 +48,7 @@ BulkLoader::BulkLoader(storage::Store& store, const CatalogData& catalog, env::T
   auto own = std::make_shared<CatalogData>(catalog);
   for (IndexDefinition& index : own->edit_indexes()) {
     if (has_pages(index)) index.state = IndexState::kPopulating;
+    if (successor_of(index)) set_analysis(analysis_of(index), &index);  // a rebuild starts over
     meta.next_index = std::max(meta.next_index, index.id + 1);
   }
   own->index_changed();

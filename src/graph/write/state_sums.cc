@@ -6,6 +6,8 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/adjacency.h"
 #include "graph/pages/column.h"
+#include "graph/search/analysis_version.h"
+#include "graph/search/fulltext.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/recount.h"
 #include "graph/write/writer.h"
@@ -77,11 +79,12 @@ Part adjacency_part(const GraphView& view, Direction direction, Sum128* sum) {
 
 Part tree_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
   auto cursor = std::make_shared<TreeCursor>(view.reader(), index_table(view.meta().generation, index.id));
-  return [id = index.id, sum, cursor, begun = false](size_t most) mutable {
+  return [id = index.id, listed = lists_terms(index), sum, cursor, begun = false](size_t most) mutable {
     for (; most > 0; --most) {
       if (!(begun ? cursor->next() : cursor->seek_first())) return true;
       begun = true;
-      *sum += index_item(id, cursor->key());
+      const std::string_view summed = listed ? summed_part(cursor->key()) : cursor->key();
+      if (!summed.empty()) *sum += index_item(id, summed);
     }
     return false;
   };
@@ -144,6 +147,10 @@ StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
       parts_.push_back(tree_part(view_, index, &sums_.indexes));
     }
     sums_.indexes += index_progress_item(index.id, view_.index_progress(index.id));
+    if (const std::optional<IndexDefinition> successor = successor_of(index)) {
+      parts_.push_back(tree_part(view_, *successor, &sums_.indexes));
+      sums_.indexes += index_progress_item(successor->id, view_.index_progress(successor->id));
+    }
   }
   std::string catalog = view_.catalog_data().empty() ? std::string() : view_.catalog_data().encode();
   if (!catalog.empty()) sums_.catalog = hash128(catalog);

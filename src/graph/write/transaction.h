@@ -100,7 +100,7 @@ class GraphTransaction {  // many methods: one for each kind of change
   Result<IndexId> create_index(IndexDefinition definition);
   // Processes the next max_entities entities; the last slice makes the index kOnline. If the index cannot be built it
   // becomes kFailed, or is removed with its constraint: *failure says why. The same on every replica. Returns false
-  // when nothing is left to do.
+  // when nothing is left to do. An outdated full-text index is rebuilt (search/analysis_version.h).
   Result<bool> index_build_slice(IndexId index, uint64_t max_entities, std::string* failure = nullptr);
   // Lowers max_entities for the next slice if they hold more than kBriefTextBytes / 16. At least 1.
   uint64_t brief_slice(IndexId index, uint64_t max_entities) const;

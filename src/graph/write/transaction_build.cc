@@ -146,13 +146,13 @@ void GraphTransaction::State::fail_index(const IndexDefinition& index, const std
 Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entities, std::string* failure) {
   const IndexDefinition* found = writer.catalog().index(id);
   if (found == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
-  if (found->state != IndexState::kPopulating || !has_pages(*found)) return false;
-  IndexDefinition index = *found;
+  IndexDefinition index = successor_of(*found).value_or(*found);
+  if (index.state != IndexState::kPopulating || !has_pages(index)) return false;
   record(ChangeKind::kBuildIndexSlice, [&](ByteWriter& w) {
     w.varint(id);
     w.varint(max_entities);
   });
-  uint64_t next = writer.index_progress(id);
+  uint64_t next = writer.index_progress(index.id);
   Status status = build_range(index, max_entities, &next);
   if (!status.ok()) {
     std::string why = status.error().message;
@@ -162,10 +162,11 @@ Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entit
     fail_index(index, why);
     return false;
   }
-  change_progress(id, next == kNoId ? 0 : next);
+  change_progress(index.id, next == kNoId ? 0 : next);
   if (next != kNoId) return true;
   index.state = IndexState::kOnline;
-  change_index(index);
+  if (index.id == id) change_index(index);
+  else finish_rebuild(id, index);
   return false;
 }
 
@@ -269,13 +270,15 @@ Status GraphTransaction::State::finish_check(const SchemaTask& task) {
 }
 
 Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_entities, std::string* failure) {
+  GRAFT_TRY(state_->rebuild_if_outdated(index));
   return state_->build_slice(index, max_entities, failure);
 }
 
 uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) const {
   const IndexDefinition* found = state_->writer.catalog().index(index);
   if (found == nullptr) return max_entities;
-  return state_->entities_indexed_briefly(*found, state_->writer.index_progress(index), max_entities, kSliceTextBytes);
+  const uint64_t from = state_->writer.index_progress(successor_of(*found).value_or(*found).id);
+  return state_->entities_indexed_briefly(*found, from, max_entities, kSliceTextBytes);
 }
 
 uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }

@@ -157,6 +157,13 @@ Status GraphTransaction::State::replay_schema(ChangeKind kind, ByteReader* in) {
       auto more = build_slice(id, max_entities, nullptr);
       return more.ok() ? Status() : Status(more.error());
     }
+    case ChangeKind::kRebuildIndex: {
+      const IndexId id = read_token(in);
+      const IndexId successor = read_token(in);
+      const AnalysisVersion version = decode_analysis(in);
+      if (!in->ok()) return malformed("index rebuild");
+      return begin_rebuild(id, successor, version);
+    }
     case ChangeKind::kCreateConstraint: {
       ConstraintDefinition constraint = decode_constraint(in);
       if (!in->ok()) return malformed("constraint");

@@ -16,8 +16,10 @@ namespace {
 Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
   constexpr size_t kMost = kMaxTreeKeyBytes - sizeof(uint64_t);  // the entity's id follows
   if (key.bytes.size() <= kMost) return {};
+  const char* remedy =
+      index.kind == IndexKind::kText ? " until all members are upgraded and the format is released" : "";
   return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
-                                                    "`: a key may have " + std::to_string(kMost) + " bytes"};
+                                                    "`: a key may have " + std::to_string(kMost) + " bytes" + remedy};
 }
 
 }  // namespace

@@ -96,6 +96,7 @@ Status GraphTransaction::State::apply_drop_index(IndexId id) {
   remember_catalog();
   if (recording) terms.write_dropped_index(id);
   change_progress(id, 0);
+  drop_successor(*writer.catalog().index(id));
   if (has_pages(*writer.catalog().index(id))) {
     remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = id});
     writer.forget_index(id);
@@ -267,6 +268,8 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
   definition.id = state_->ids.index();
+  if (definition.kind == IndexKind::kFulltext)
+    set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);
   if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
                                 state_->entities_indexed_briefly(definition, 0, kNoId, kBriefTextBytes) != kNoId))
     definition.state = IndexState::kPopulating;

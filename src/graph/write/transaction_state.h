@@ -15,6 +15,7 @@
 #include "graph/catalog/catalog_codec.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/read/read_set.h"
+#include "graph/search/analysis_version.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/transaction.h"
 #include "graph/write/writer.h"
@@ -46,6 +47,7 @@ enum class ChangeKind : uint8_t {
   kRuleChecked,
   kAlterSchema,
   kDropEntities,
+  kRebuildIndex,  // from format 3 on
   kStagePart = 32,
   kApplyStaged,
   kDropStaged,  // see staged_changes.h
@@ -205,6 +207,13 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Result<uint64_t> check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities);
   Status finish_check(const SchemaTask& task);
   Error creation_failed(const ConstraintDefinition& constraint, const std::string& why) const;
+
+  // Replacing a full-text index by its successor (transaction_rebuild.cc).
+  Status rebuild_if_outdated(IndexId index);
+  Status begin_rebuild(IndexId index, IndexId successor, const AnalysisVersion& version);
+  void finish_rebuild(IndexId index, const IndexDefinition& successor);
+  void drop_successor(const IndexDefinition& index);
+  std::optional<IndexDefinition> maintained_index(IndexId id) const;  // one in the catalog, or the successor of one
 
   void drop_all();
   void drop_entities();

@@ -59,6 +59,8 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
       IndexKey key;
       const IndexDefinition* index = writer.catalog().index(static_cast<IndexId>(r.token));
       if (r.start != kNoToken) {
+        const std::optional<IndexDefinition> successor = index == nullptr ? maintained_index(r.token) : std::nullopt;
+        if (successor) index = &*successor;
         auto property = static_cast<PropertyKeyId>(r.start);
         writer.change_search_entry(*index, r.id, property, writer.property(index->entity, r.id, property), false);
         break;

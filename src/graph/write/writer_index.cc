@@ -5,6 +5,7 @@
 
 #include "graph/pages/btree.h"
 #include "graph/pages/column.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -57,7 +58,13 @@ bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, Prop
     encode_index_key(v, &out->bytes);
     out->lengths.push_back(out->bytes.size());
   }
-  return out->bytes.size() + 8 <= kMaxTreeKeyBytes;
+  if (out->bytes.size() + 8 <= kMaxTreeKeyBytes) return true;
+  if (index.kind != IndexKind::kText || !may_write_format(GraphView(graph_, nullptr), kFormatWithLongTextKeys))
+    return false;
+  // Readers compare the rest with the property (view_index.cc).
+  out->bytes.resize(kMaxTreeKeyBytes - 8);
+  out->lengths = {out->bytes.size()};
+  return true;
 }
 
 bool GraphWriter::index_key(const IndexDefinition& index, uint64_t id, IndexKey* key) const {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "graph/pages/btree.h"
+#include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/writer.h"
@@ -21,6 +22,14 @@ bool any_common(const std::vector<LabelId>& sorted, const std::vector<uint32_t>&
 // yet.
 bool is_kept(const GraphWriter& writer, const IndexDefinition& index, uint64_t id) {
   return index.state == IndexState::kOnline || id < writer.index_progress(index.id);
+}
+
+// Calls update for the index, and for its successor, if the write to the entity concerns them.
+template <class F>
+void with_successor(const GraphWriter& writer, const IndexDefinition& index, uint64_t id, F&& update) {
+  if (is_kept(writer, index, id)) update(index);
+  const std::optional<IndexDefinition> successor = successor_of(index);
+  if (successor && is_kept(writer, *successor, id)) update(*successor);
 }
 
 }  // namespace
@@ -44,9 +53,12 @@ bool GraphWriter::change_text(const IndexDefinition& index, uint8_t field, uint6
   TreeWriter tree(*graph_.fork, table, false);
   uint32_t length;
   Sum128 sum;
-  for (const std::string& key : fulltext_keys(field, id, index, value, &length)) {
-    bool done = add ? tree.insert(key) : tree.erase(key);
-    if (done) sum += index_item(index.id, key);
+  const bool listed = lists_terms(index);
+  for (const std::string& key : listed && !add ? stored_fulltext_keys(reader(), table, field, id, &length)
+                                               : fulltext_keys(field, id, index, value, &length)) {
+    const bool done = add ? tree.insert(key) : tree.erase(key);
+    const std::string_view summed = listed ? summed_part(key) : key;
+    if (done && !summed.empty()) sum += index_item(index.id, summed);
   }
   if (add) tree.add_to_sum(sum);
   else tree.subtract_from_sum(sum);
@@ -90,18 +102,22 @@ bool GraphWriter::change_vector(const IndexDefinition& index, uint64_t id, const
 void GraphWriter::update_search_labels(NodeId id, const std::vector<LabelId>& before,
                                        const std::vector<LabelId>& after) {
   for (const IndexDefinition& index : graph_.catalog->indexes()) {
-    if (!has_search_pages(index) || index.entity != EntityKind::kNode || !is_kept(*this, index, id)) continue;
+    if (!has_search_pages(index) || index.entity != EntityKind::kNode) continue;
     bool was = any_common(before, index.labels_or_types), is = any_common(after, index.labels_or_types);
     if (was == is) continue;
-    for (PropertyKeyId key : index.keys) change_search_entry(index, id, key, property(EntityKind::kNode, id, key), is);
+    with_successor(*this, index, id, [&](const IndexDefinition& kept) {
+      for (PropertyKeyId key : kept.keys) change_search_entry(kept, id, key, property(EntityKind::kNode, id, key), is);
+    });
   }
 }
 
 void GraphWriter::update_search_property(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& old,
                                          const Value& value) {
-  if (!is_kept(*this, index, id) || !covers(index, id)) return;
-  change_search_entry(index, id, key, old, false);
-  change_search_entry(index, id, key, value, true);
+  if (!covers(index, id)) return;
+  with_successor(*this, index, id, [&](const IndexDefinition& kept) {
+    change_search_entry(kept, id, key, old, false);
+    change_search_entry(kept, id, key, value, true);
+  });
 }
 
 }  // namespace graft::graph

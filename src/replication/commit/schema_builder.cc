@@ -3,7 +3,11 @@
 #include <algorithm>
 
 #include "env/trace.h"
+#include "graph/catalog/catalog_data.h"
+#include "graph/read/stored_format.h"
+#include "graph/search/analysis_version.h"
 #include "replication/commit/lane_jobs.h"
+#include "replication/members/member_records.h"
 
 namespace graft::replication {
 namespace {
@@ -20,6 +24,16 @@ std::string failure_key(const SchemaTask& task) {
   return (task.entity == graph::EntityKind::kNode ? "label " : "type ") + std::to_string(task.label_or_type);
 }
 
+// Rebuilds come last: nobody waits for them.
+std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
+  std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
+  if (cluster_format(view) < graph::kFormatWithAnalysisVersions) return tasks;
+  const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
+  for (const graph::IndexDefinition& index : view.catalog().indexes())
+    if (graph::successor_of(index) || graph::needs_successor(index, wanted)) tasks.push_back({.index = index.id});
+  return tasks;
+}
+
 }  // namespace
 
 class SchemaBuilder::SliceJob final : public LaneJob {
@@ -30,7 +44,11 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
     env::Duration begun = builder_.clock_.monotonic();
     failure_.clear();
+    const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
+    const std::string name = index != nullptr ? index->name : std::string();
+    const bool online = index != nullptr && index->state == graph::IndexState::kOnline;
     GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.brief_slice(task_.index, entities_), &failure_));
+    rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
     took_ = builder_.clock_.monotonic() - begun;
     return Next::kFinish;
   }
@@ -38,6 +56,10 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   void finish(const Result<raft::LogIndex>& result) override {
     // Before the version is announced: the index's waiters will ask why it is gone.
     if (result.ok() && !failure_.empty()) builder_.remember_failure(task_, failure_);
+    if (result.ok() && !rebuilt_.empty())
+      env::trace(env::TraceLevel::kInfo, "search",
+                 "full-text index '{}' was rebuilt with revision {} of the analyzers, {}", rebuilt_,
+                 graph::kNewestAnalyzerRevision, graph::text_libraries());
     life_.post([&builder = builder_, entities = entities_, took = took_, ok = result.ok()] {
       builder.sliced(entities, took, ok);
     });
@@ -50,6 +72,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   uint64_t entities_;
   env::Duration took_{0};
   std::string failure_;
+  std::string rebuilt_;  // the name of the index, if this slice has replaced it by its successor
 };
 
 SchemaBuilder::SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle background, const env::Clock& clock,
@@ -66,10 +89,12 @@ SchemaBuilder::~SchemaBuilder() = default;
 void SchemaBuilder::on_applied(const AppliedPoint& point) {
   graph::GraphView view(point.version);
   uint64_t version = view.catalog().version();
-  if (!seen_catalog_ || version != catalog_version_) {
+  const Sum128 system_sum = graph::state_sums(view).system;
+  if (!seen_catalog_ || version != catalog_version_ || system_sum != system_sum_) {
     seen_catalog_ = true;
     catalog_version_ = version;
-    work_left_ = !graph::schema_tasks(view.catalog()).empty();
+    system_sum_ = system_sum;
+    work_left_ = !tasks_left(view).empty();
     settle(view.catalog());
   }
   if (work_left_ && chain_.leadership() != nullptr) background_.post([this] { drive(); });
@@ -80,7 +105,7 @@ void SchemaBuilder::drive() {
   std::shared_ptr<Leadership> leadership = chain_.leadership();
   if (leadership == nullptr) check_.reset();
   if (busy_ || leadership == nullptr) return;
-  std::vector<SchemaTask> tasks = graph::schema_tasks(graph::GraphView(chain_.applied().version).catalog());
+  std::vector<SchemaTask> tasks = tasks_left(graph::GraphView(chain_.applied().version));
   if (tasks.empty()) {
     check_.reset();
     return;

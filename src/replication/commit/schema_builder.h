@@ -6,6 +6,7 @@
 //
 //   index:  built in slices on the lane, each a change set "the next n entities". Every replica builds the same part at
 //           the same log position, with the same outcome: online or failed. n adapts to the lane time per slice.
+//           An outdated full-text index is rebuilt in the same way (graph/search/analysis_version.h).
 //   rule:   enforced for writes from its own log position on. So a scan of any version from then on, beside the lane,
 //           shows whether the existing data satisfies it. The verdict is a change set.
 
@@ -83,6 +84,7 @@ class SchemaBuilder {
   // apply role
   bool seen_catalog_ = false;
   uint64_t catalog_version_ = 0;
+  Sum128 system_sum_;  // of the system records
   bool work_left_ = false;
 
   mutable Mutex mutex_;

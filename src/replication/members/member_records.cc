@@ -8,12 +8,13 @@
 #include "base/codec.h"
 #include "graph/pages/btree.h"
 #include "graph/pages/layout.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::replication {
 namespace {
 
-constexpr std::string_view kClusterKey = "cluster/identity";
-constexpr std::string_view kFormatKey = "cluster/format";
+constexpr std::string_view kClusterKey = graph::kClusterIdentityKey;
+constexpr std::string_view kFormatKey = graph::kClusterFormatKey;
 constexpr std::string_view kFormatHoldKey = "cluster/format-hold";
 constexpr std::string_view kMemberPrefix = "cluster/member/";
 constexpr std::string_view kTombstonePrefix = "cluster/removed/";

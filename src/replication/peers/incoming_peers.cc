@@ -91,6 +91,12 @@ std::optional<FormatVersion> IncomingPeers::format_of(raft::MemberId id) const {
   return current == current_.end() ? std::nullopt : std::optional(current->second.newest_format);
 }
 
+std::string IncomingPeers::text_libraries_of(raft::MemberId id) const {
+  GRAFT_CHECK(shared_->raft_role.is_current());
+  const auto current = current_.find({id, Purpose::kRaft});
+  return current == current_.end() ? std::string() : current->second.text_libraries;
+}
+
 void IncomingPeers::stop() {
   GRAFT_CHECK(shared_->raft_role.is_current());
   for (Stranger& s : strangers_) s.connection->abort();
@@ -178,7 +184,7 @@ void IncomingPeers::serve_raft(const Hello& hello, const std::shared_ptr<FrameCo
   Key key{hello.from.id, hello.purpose};
   auto& current = current_[key];
   if (current.connection) current.connection->abort();  // its remaining messages are dropped
-  current = {connection, hello.from, hello.start, hello.serial, hello.newest_format};
+  current = {connection, hello.from, hello.start, hello.serial, hello.newest_format, hello.text_libraries};
   const Key other{hello.from.id, hello.purpose == Purpose::kRaft ? Purpose::kUrgent : Purpose::kRaft};
   if (const auto old = current_.find(other); old != current_.end() && old->second.start != hello.start)
     disconnect(other);  // ignore the earlier process from now on

@@ -22,6 +22,7 @@ class IncomingPeers : public std::enable_shared_from_this<IncomingPeers> {
   void disconnect(raft::MemberId id);
   std::optional<std::string> other_process(raft::MemberId id, uint64_t start) const;  // see PeerTransport
   std::optional<FormatVersion> format_of(raft::MemberId id) const;                    // see PeerTransport
+  std::string text_libraries_of(raft::MemberId id) const;                             // see PeerTransport
   void drop_silent_strangers();
   void stop();
 
@@ -40,6 +41,7 @@ class IncomingPeers : public std::enable_shared_from_this<IncomingPeers> {
     uint64_t start = 0;
     uint64_t serial = 0;
     FormatVersion newest_format = kOldestFormat;
+    std::string text_libraries;
   };
 
   void make_room();

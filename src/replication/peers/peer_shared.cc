@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "graph/search/text_analyzer.h"
+
 namespace graft::replication {
 
 void PeerShared::connect(const env::Address& to, const std::shared_ptr<FrameConnection>& connection,
@@ -46,7 +48,8 @@ Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Mem
                     .newest_format = options.newest_format,
                     .history = history,
                     .proof = prove_secret(options.cluster_secret, options.self.incarnation, key),
-                    .client = client};
+                    .client = client,
+                    .text_libraries = graph::text_libraries()};
   connection.send(FrameType::kHello, encode_hello(hello));
   return {};
 }

@@ -39,6 +39,7 @@ class PeerTransportImpl final : public PeerTransport {
     return shared_->open.count({id, Purpose::kRaft}) != 0;
   }
   std::optional<FormatVersion> format_of(raft::MemberId id) const override { return incoming_->format_of(id); }
+  std::string text_libraries_of(raft::MemberId id) const override { return incoming_->text_libraries_of(id); }
   void call(const Member& to, CallKind kind, std::string request,
             std::function<void(Result<std::string>)> done) override {
     if (!stopped()) start_call(shared_, to, kind, std::move(request), std::move(done));

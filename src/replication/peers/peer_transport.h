@@ -121,6 +121,8 @@ class PeerTransport {
   // The newest format that a member's program reads. Nothing while it has no connection to us: it may come back with
   // another program. Raft role.
   virtual std::optional<FormatVersion> format_of(raft::MemberId id) const = 0;
+  // Likewise the libraries with which it analyses text. Empty: unknown.
+  virtual std::string text_libraries_of(raft::MemberId) const { return {}; }
 
   // Sends one request to a node. Without an incarnation, any node that answers at the address under that id is trusted.
   // done: once, on the raft role. kUnavailable: no connection, or no answer in time; kInvalidArgument: refused, with

@@ -94,6 +94,7 @@ std::string encode_hello(const Hello& hello) {
   }
   writer.bytes(hello.proof);
   if (hello.purpose == Purpose::kClient) writer.bytes(hello.client);
+  if (!hello.text_libraries.empty()) writer.bytes(hello.text_libraries);
   return out;
 }
 
@@ -112,6 +113,7 @@ Result<Hello> decode_hello(std::string_view body) {
   if (!reader.ok() || purpose < 1 || purpose > 5) return malformed_frame("hello");
   hello.purpose = static_cast<Purpose>(purpose);
   if (hello.purpose == Purpose::kClient) hello.client = env::printable(reader.bytes());
+  if (reader.ok() && !reader.done()) hello.text_libraries = env::printable(reader.bytes());
   if (!reader.ok()) return malformed_frame("hello");
   GRAFT_TRY_ASSIGN(hello.from, decode_member(member));
   if (hello.from.id == 0 || !env::is_host(hello.from.ip)) return malformed_frame("hello");

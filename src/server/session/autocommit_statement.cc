@@ -1,6 +1,7 @@
 #include "server/session/autocommit_statement.h"
 
 #include "server/session/cluster_transactions.h"
+#include "server/session/index_wait.h"
 #include "server/session/lane_statement.h"
 #include "server/session/refusals.h"
 
@@ -24,6 +25,7 @@ void AutocommitStatement::run(Done done) {
 // Runs on the io role if possible: handing a short statement to a worker and back costs more than running it.
 void AutocommitStatement::start(replication::ReadVersion version) {
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // the client's callback may release it
+  if (hold_for_indexes(version)) return;
   const Result<bool> here = plan_and_try_read(version, RunOn::kIo);
   if (!here.ok()) return finish(here.error());
   if (*here) return dispatch();
@@ -33,6 +35,16 @@ void AutocommitStatement::start(replication::ReadVersion version) {
       runner, statement_.canceller,
       [self, version = std::move(version)] { return self->plan_and_try_read(version, RunOn::kWorker); },
       [self](const Result<bool>& result) { result.ok() ? self->dispatch() : self->finish(result.error()); });
+}
+
+// True: the statement starts again later.
+bool AutocommitStatement::hold_for_indexes(const replication::ReadVersion& version) {
+  if (held_ || !may_search_text(statement_)) return false;
+  auto then = [self = shared_from_this()](const Status& status) {
+    status.ok() ? self->start(self->services_.replica.applied()) : self->finish(status);
+  };
+  held_ = await_searched_indexes(flow_, services_, version.version, &statement_, std::move(then));
+  return held_;
 }
 
 // Plans the statement, and begins to read if `version` has all that the client must see. False: it needs a worker.

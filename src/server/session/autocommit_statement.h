@@ -50,6 +50,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
 
  private:
   void start(replication::ReadVersion version);
+  bool hold_for_indexes(const replication::ReadVersion& version);
   Result<bool> plan_and_try_read(const replication::ReadVersion& version, RunOn role);
   void dispatch();
   void finish(Status status);
@@ -87,6 +88,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Done done_;
 
   bool awaited_ = false;  // has already waited for its version
+  bool held_ = false;     // has already waited for indexes
   Prepared prepared_;
   uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
   std::optional<cypher::ServerCall> call_;

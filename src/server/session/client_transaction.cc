@@ -137,6 +137,7 @@ void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<
     statement->timeout_code = limit_.code;
   }
   const std::shared_ptr<ClientTransaction> self = shared_from_this();  // the client's callback may release it
+  if (hold_for_indexes(statement, done)) return;
   auto step = std::make_shared<Step>();
   step->statement = std::move(statement);
   step->done = std::move(done);
@@ -147,6 +148,29 @@ void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<
   flow_.on_worker(
       step->statement->canceller, [self, step] { return self->run_step(*step, RunOn::kWorker); },
       [self, step](const Result<bool>& result) { self->ran(step, result.ok() ? Status() : result.error()); });
+}
+
+// Until it has read something, a transaction can begin again on a version in which the indexes are online. True: the
+// statement runs later.
+bool ClientTransaction::hold_for_indexes(const std::shared_ptr<Statement>& statement,
+                                         const std::function<void(Result<int64_t>)>& done) {
+  if (held_ || next_result_ != 0 || leaderless_ || !may_search_text(*statement)) return false;
+  auto begun_again = [statement, done, deadline = deadline_](const Result<std::shared_ptr<ClientTransaction>>& begun) {
+    if (!begun.ok()) return done(begun.error());
+    ClientTransaction& transaction = **begun;
+    if (auto why = transaction.over()) return done(*why);
+    transaction.deadline_ = deadline;
+    transaction.run(statement, done);
+  };
+  auto then = [self = shared_from_this(), done, begun_again = std::move(begun_again)](const Status& status) {
+    if (auto why = self->over()) return done(*why);
+    if (!status.ok()) return done(status.error());
+    self->history_ = nullptr;
+    self->begin(begun_again);
+  };
+  held_ =
+      await_searched_indexes(flow_, services_, services_.replica.applied().version, statement.get(), std::move(then));
+  return held_;
 }
 
 // False: it needs a worker.

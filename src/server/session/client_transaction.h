@@ -82,6 +82,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void begin_without_leader(const Error& reason);
   void begun(std::shared_ptr<Graph> graph, replication::Position position);
 
+  bool hold_for_indexes(const std::shared_ptr<Statement>& statement, const std::function<void(Result<int64_t>)>& done);
   Result<bool> run_step(Step& step, RunOn role);
   Status run_call(Step& step, const Prepared& prepared);
   Status run_write(Step& step);
@@ -106,6 +107,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
+  bool held_ = false;                            // its first statement has already waited for indexes
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<Error> over_;

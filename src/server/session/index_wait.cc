@@ -10,6 +10,15 @@ namespace {
 
 // Longer than anybody waits, and far below where adding it to the clock's time would overflow.
 constexpr int64_t kMaxSeconds = 100LL * 365 * 24 * 3600;
+// A member that is cut off from the leader would wait for ever.
+constexpr env::Duration kMaxSearchWait = std::chrono::seconds(30);
+
+bool mentions(const Statement& statement, const std::string& name) {
+  return statement.text.find(name) != std::string::npos ||
+         std::ranges::any_of(statement.parameters, [&](const auto& parameter) {
+           return parameter.second.type() == graph::ValueType::kString && parameter.second.as_string() == name;
+         });
+}
 
 }  // namespace
 
@@ -20,6 +29,35 @@ Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::Catalo
   } catch (const cypher::QueryError& error) {
     return to_error(error);
   }
+}
+
+bool may_search_text(const Statement& statement) { return statement.text.find("fulltext.query") != std::string::npos; }
+
+bool await_searched_indexes(RequestFlow& flow, const StatementServices& services, const storage::VersionRef& version,
+                            Statement* statement, std::function<void(Status)> done) {
+  if (!version) return false;
+  const graph::GraphView view(version);
+  std::vector<graph::SchemaTask> tasks;
+  for (const graph::IndexDefinition& index : view.catalog().indexes()) {
+    if (index.kind == graph::IndexKind::kFulltext && index.state == graph::IndexState::kPopulating &&
+        mentions(*statement, index.name))
+      tasks.push_back({.index = index.id, .may_be_dropped = true});
+  }
+  if (tasks.empty()) return false;
+  const bool limited = statement->timeout > env::Duration(0);
+  // Whatever has become of the index, the statement finds out by itself.
+  auto waited = [statement, limited, &clock = services.clock, begun = services.clock.monotonic(),
+                 done = std::move(done)](const Status&) {
+    if (!limited) return done({});
+    statement->timeout -= clock.monotonic() - begun;
+    if (statement->timeout > env::Duration(0)) return done({});
+    done(Error{statement->timeout_code,
+               "The query has reached its time limit while its full-text index was being built"});
+  };
+  services.replica.await_schema(std::move(tasks),
+                                limited ? std::min(statement->timeout, kMaxSearchWait) : kMaxSearchWait,
+                                flow.callback<void>(RequestFlow::Wait::kVersion, std::move(waited)));
+  return true;
 }
 
 }  // namespace graft::server

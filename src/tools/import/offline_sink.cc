@@ -1,7 +1,11 @@
+#include <algorithm>
+
 #include "cypher/query.h"
 #include "env/posix/machine.h"
 #include "env/posix/random.h"
+#include "graph/search/analysis_version.h"
 #include "graph/write/bulk_loader.h"
+#include "replication/members/member_records.h"
 #include "replication/recovery/seed.h"
 #include "tools/client/progress.h"
 #include "tools/formats/bad_input.h"
@@ -62,11 +66,20 @@ class OfflineSink final : public ImportSink {
     GRAFT_TRY(with_progress("linking", &BulkLoader::link));
     GRAFT_TRY(with_progress("indexing", &BulkLoader::build_indexes));
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
+    GRAFT_TRY(record_format());
     return seed_->finish();
   }
 
  private:
   graph::GraphView view() const { return graph::GraphView(seed_->store().applied()); }
+
+  // The indexes were built in this program's format, which an older program must not take for its own.
+  Status record_format() {
+    graph::IdAllocator ids(view());
+    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    replication::set_cluster_format(transaction, replication::kNewestFormat);
+    return seed_->commit(transaction.release_fork());
+  }
 
   BulkLoader& loader() {
     if (!loader_)
@@ -97,7 +110,9 @@ class OfflineSink final : public ImportSink {
 
   // System records are the users and the members, which are not exported. An index that was being built is whole now.
   Status compare_sums() const {
-    const bool settled = graph::schema_tasks(*exported_catalog_).empty();
+    const bool settled = graph::schema_tasks(*exported_catalog_).empty() &&
+                         std::ranges::none_of(exported_catalog_->indexes(),
+                                              [](const auto& index) { return graph::successor_of(index).has_value(); });
     const std::string sums = graph::state_sums(view()).to_string();
     if (!exported_sums_.starts_with(sums.substr(0, sums.find(settled ? " system=" : " indexes="))))
       return bad_input(

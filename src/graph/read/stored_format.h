@@ -1,0 +1,27 @@
+#pragma once
+
+// Which of the cluster's formats (replication/members/format.h) a graph may be written in. Every member derives index
+// entries by itself, so a new way to derive them has to wait until the programs of all members know it.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+inline constexpr std::string_view kClusterIdentityKey = "cluster/identity";
+inline constexpr std::string_view kClusterFormatKey = "cluster/format";
+
+inline constexpr uint8_t kFormatWithAnalysisVersions = 3;
+inline constexpr uint8_t kFormatWithLongTextKeys = 3;
+
+// A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
+inline bool may_write_format(const GraphView& view, uint8_t format) {
+  const std::string record = view.system_record(kClusterFormatKey);
+  if (record.empty()) return view.system_record(kClusterIdentityKey).empty();
+  return static_cast<uint8_t>(record[0]) >= format;
+}
+
+}  // namespace graft::graph

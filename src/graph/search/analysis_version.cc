@@ -1,0 +1,92 @@
+// The versions follow the encoded map in IndexDefinition::options: that of the index, then the id and the version of a
+// successor. An index of the first revision without a successor has nothing there.
+
+#include "graph/search/analysis_version.h"
+
+#include "graph/pages/layout.h"
+#include "graph/read/stored_format.h"
+
+namespace graft::graph {
+
+namespace {
+
+std::string_view behind_options(const IndexDefinition& index) {
+  std::string_view rest = index.options;
+  Value map;
+  return index.kind == IndexKind::kFulltext && !rest.empty() && decode_value(&rest, &map) ? rest : std::string_view();
+}
+
+void clear_behind_options(IndexDefinition* index) {
+  index->options.resize(index->options.size() - behind_options(*index).size());
+}
+
+void append_analysis(const AnalysisVersion& version, IndexDefinition* index) {
+  if (index->options.empty()) encode_value(Value(), &index->options);
+  ByteWriter out(&index->options);
+  encode_analysis(version, &out);
+}
+
+}  // namespace
+
+void encode_analysis(const AnalysisVersion& version, ByteWriter* out) {
+  out->u8(version.revision);
+  out->bytes(version.libraries);
+  out->varint(version.epoch);
+}
+
+AnalysisVersion decode_analysis(ByteReader* in) {
+  AnalysisVersion version;
+  version.revision = in->u8();
+  version.libraries = in->bytes();
+  version.epoch = in->varint();
+  if (version.revision < kFirstAnalyzerRevision || version.revision > kNewestAnalyzerRevision) in->fail();
+  return in->ok() ? version : AnalysisVersion();
+}
+
+AnalysisVersion cluster_analysis(const GraphView& view) {
+  if (!may_write_format(view, kFormatWithAnalysisVersions)) return {};
+  const std::string record = view.system_record(kClusterAnalysisKey);
+  if (record.empty()) return {kNewestAnalyzerRevision, text_libraries()};
+  ByteReader in(record);
+  return decode_analysis(&in);
+}
+
+AnalysisVersion analysis_of(const IndexDefinition& index) {
+  ByteReader in(behind_options(index));
+  return decode_analysis(&in);
+}
+
+void set_analysis(const AnalysisVersion& version, IndexDefinition* index) {
+  clear_behind_options(index);
+  if (version.revision != kFirstAnalyzerRevision) append_analysis(version, index);
+}
+
+std::optional<IndexDefinition> successor_of(const IndexDefinition& index) {
+  ByteReader in(behind_options(index));
+  decode_analysis(&in);
+  const uint64_t id = in.varint();
+  const AnalysisVersion version = decode_analysis(&in);
+  if (!in.ok() || id >= kMaxIndexes) return std::nullopt;
+  IndexDefinition successor = index;
+  successor.id = static_cast<IndexId>(id);
+  successor.state = IndexState::kPopulating;
+  set_analysis(version, &successor);
+  return successor;
+}
+
+void set_successor(IndexId id, const AnalysisVersion& version, IndexDefinition* index) {
+  const AnalysisVersion own = analysis_of(*index);
+  clear_behind_options(index);
+  append_analysis(own, index);
+  ByteWriter(&index->options).varint(id);
+  append_analysis(version, index);
+}
+
+bool needs_successor(const IndexDefinition& index, const AnalysisVersion& wanted) {
+  if (index.kind != IndexKind::kFulltext || index.state != IndexState::kOnline) return false;
+  const AnalysisVersion newest = analysis_of(successor_of(index).value_or(index));
+  // While the members' libraries differ, building again would not make their terms equal.
+  return newest.revision < wanted.revision || (!wanted.libraries.empty() && newest != wanted);
+}
+
+}  // namespace graft::graph
