@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "cypher/functions/temporal_text.h"
-#include "cypher/functions/temporal_zone.h"
+#include "cypher/functions/zone_ids.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
 #include "cypher/procedures/registry.h"

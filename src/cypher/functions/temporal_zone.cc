@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cctype>
 
+#include <absl/time/civil_time.h>
 #include <absl/time/time.h>
-#define USE_OS_TZDB 1  // must match Debian's build of the library: the layout of its classes depends on it
-#include <date/tz.h>
 
+#include "cypher/functions/zone_ids.h"
 #include "cypher/parser/position.h"
 
 namespace graft::cypher {
@@ -21,40 +21,62 @@ constexpr int32_t kMaxOffset = 18 * 3600;
       {}};
 }
 
-bool same_letters(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](unsigned char x, unsigned char y) {
-           return std::tolower(x) == std::tolower(y);
-         });
-}
-
-// The name in the database's spelling; unchanged if the database does not have it.
-std::string spelled(std::string name) {
-  for (const date::time_zone& zone : date::get_tzdb().zones) {
-    if (same_letters(zone.name(), name)) return zone.name();
+// The rules of a named zone.
+class ZoneRules {
+ public:
+  // Nothing if the system's database lacks the zone. A stored name that is no id is looked up as it is.
+  static std::optional<ZoneRules> of(const std::string& name) {
+    const ZoneSource source = zone_source(name).value_or(ZoneSource{name});
+    ZoneRules rules;
+    rules.fixed_offset_ = source.offset_seconds;
+    rules.system_v_summer_ = source.system_v_summer;
+    if (source.file.empty()) return rules;
+    const bool found =
+        absl::LoadTimeZone(name, &rules.zone_) || absl::LoadTimeZone(std::string(source.file), &rules.zone_);
+    return found ? std::optional(rules) : std::nullopt;
   }
-  return name;
+
+  int32_t at_instant(int64_t utc_seconds) const {
+    const absl::TimeZone::CivilInfo local = zone_.At(absl::FromUnixSeconds(utc_seconds));
+    return local.offset + fixed_offset_ + (is_system_v_summer(local.cs + fixed_offset_) ? 3600 : 0);
+  }
+
+  // In an overlap the earlier instant counts, in a gap the offset before it.
+  int32_t at_local(int64_t local_seconds) const {
+    const absl::CivilSecond local = absl::CivilSecond() + local_seconds;
+    const auto offset = static_cast<int32_t>(local_seconds - absl::ToUnixSeconds(zone_.At(local).pre));
+    return offset + fixed_offset_ + (is_system_v_summer(local - 3600) ? 3600 : 0);
+  }
+
+ private:
+  // From the last Sunday of April to that of October, at 2:00 by the clock; longer in 1974 and 1975.
+  bool is_system_v_summer(absl::CivilSecond standard_time) const {
+    if (!system_v_summer_) return false;
+    const int64_t year = standard_time.year();
+    const auto last_sunday = [year](int month) {
+      return absl::PrevWeekday(absl::CivilDay(year, month + 1, 1), absl::Weekday::sunday);
+    };
+    const absl::CivilDay first = year == 1974   ? absl::CivilDay(year, 1, 6)
+                                 : year == 1975 ? absl::CivilDay(year, 2, 23)
+                                                : last_sunday(4);
+    const absl::CivilDay last = last_sunday(year == 1974 ? 11 : 10);
+    return standard_time >= absl::CivilHour(first) + 2 && standard_time < absl::CivilHour(last) + 1;
+  }
+
+  absl::TimeZone zone_;       // UTC for a zone without a file
+  int32_t fixed_offset_ = 0;  // not absl::FixedTimeZone, which keeps every zone that it has made
+  bool system_v_summer_ = false;
+};
+
+ZoneRules rules_of(const std::string& name) {
+  const std::optional<ZoneRules> rules = ZoneRules::of(name);
+  if (!rules) bad_zone(name);
+  return *rules;
 }
 
-// Whether the database lists the zone and its rules can be read. A client may send any name.
-bool known(std::string_view name) {
-  const auto& zones = date::get_tzdb().zones;
-  auto at = std::lower_bound(zones.begin(), zones.end(), name,
-                             [](const date::time_zone& zone, std::string_view wanted) { return zone.name() < wanted; });
-  absl::TimeZone rules;
-  return at != zones.end() && at->name() == name && absl::LoadTimeZone(at->name(), &rules);
-}
-
-// Uses Abseil instead of date: it applies a zone's rule beyond 2037, where the list of changes ends.
-absl::TimeZone rules_of(const std::string& name) {
-  absl::TimeZone rules;
-  if (!absl::LoadTimeZone(name, &rules)) bad_zone(name);
-  return rules;
-}
-
-// In an overlap the earlier instant counts, in a gap the offset before it.
-int32_t offset_at_local(const std::string& name, int64_t local_seconds) {
-  absl::CivilSecond local = absl::ToCivilSecond(absl::FromUnixSeconds(local_seconds), absl::UTCTimeZone());
-  return static_cast<int32_t>(local_seconds - absl::ToUnixSeconds(rules_of(name).At(local).pre));
+// A client may send any text: only ids reach the file system.
+std::optional<ZoneRules> rules_of_id(std::string_view id) {
+  return zone_source(id) ? ZoneRules::of(std::string(id)) : std::nullopt;
 }
 
 bool two_digits(std::string_view* text, int32_t* out) {
@@ -89,32 +111,25 @@ bool parse_offset(std::string_view text, int32_t* offset) {
 }
 
 Zone parse_zone(std::string_view text) {
-  Zone zone;
-  if (parse_offset(text, &zone.offset_seconds)) return zone;
-  if (text.empty() || text[0] == '+' || text[0] == '-') bad_zone(text);
   std::string name(text);
-  for (char& c : name) {
-    if (c == ' ') c = '_';
-  }
-  zone.offset_seconds = 0;
-  zone.name = spelled(std::move(name));
-  if (!known(zone.name)) bad_zone(zone.name);
-  return zone;
+  std::ranges::replace(name, ' ', '_');
+  std::optional<Zone> zone = find_zone(spell_zone_id(name));
+  if (!zone || (!zone->name.empty() && !ZoneRules::of(zone->name))) bad_zone(name);
+  return *std::move(zone);
 }
 
 int32_t offset_at_instant(const Zone& zone, int64_t utc_seconds) {
-  if (zone.name.empty()) return zone.offset_seconds;
-  return rules_of(zone.name).At(absl::FromUnixSeconds(utc_seconds)).offset;
+  return zone.name.empty() ? zone.offset_seconds : rules_of(zone.name).at_instant(utc_seconds);
 }
 
 std::optional<int32_t> named_offset_at_instant(std::string_view name, int64_t utc_seconds) {
-  if (!known(name)) return std::nullopt;
-  return offset_at_instant({0, std::string(name)}, utc_seconds);
+  const std::optional<ZoneRules> rules = rules_of_id(name);
+  return rules ? std::optional(rules->at_instant(utc_seconds)) : std::nullopt;
 }
 
 std::optional<int32_t> named_offset_at_local(std::string_view name, int64_t local_seconds) {
-  if (!known(name)) return std::nullopt;
-  return offset_at_local(std::string(name), local_seconds);
+  const std::optional<ZoneRules> rules = rules_of_id(name);
+  return rules ? std::optional(rules->at_local(local_seconds)) : std::nullopt;
 }
 
 graph::DateTime at_instant(const Zone& zone, int64_t utc_seconds, int32_t nanos) {
@@ -123,7 +138,7 @@ graph::DateTime at_instant(const Zone& zone, int64_t utc_seconds, int32_t nanos)
 
 graph::DateTime at_local(const Zone& zone, int64_t local_seconds, int32_t nanos) {
   if (zone.name.empty()) return {local_seconds - zone.offset_seconds, nanos, zone.offset_seconds, {}};
-  return at_instant(zone, local_seconds - offset_at_local(zone.name, local_seconds), nanos);
+  return at_instant(zone, local_seconds - rules_of(zone.name).at_local(local_seconds), nanos);
 }
 
 }  // namespace graft::cypher

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include <absl/time/civil_time.h>
 #include <fmt/core.h>
 
 namespace graft::graph {
 namespace {
 
-constexpr int64_t kDaysPer400Years = 146'097;
-constexpr int64_t kDaysTo1970 = 719'468;  // from 0000-03-01
+constexpr absl::CivilDay kUnixEpochDay(1970, 1, 1);
 
 std::string year_text(int64_t year) {
   if (year >= 0 && year <= 9999) return fmt::format("{:04}", year);
@@ -46,24 +46,11 @@ int days_in_month(int64_t year, int month) {
   return month == 4 || month == 6 || month == 9 || month == 11 ? 30 : 31;
 }
 
-// Years start in March here, so that the leap day is the last day of a year.
-int64_t days_from_civil(int64_t year, int month, int day) {
-  if (month <= 2) --year;
-  int64_t cycle = floor_div(year, 400), year_of_cycle = year - cycle * 400;
-  int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-  int64_t day_of_cycle = year_of_cycle * 365 + year_of_cycle / 4 - year_of_cycle / 100 + day_of_year;
-  return cycle * kDaysPer400Years + day_of_cycle - kDaysTo1970;
-}
+int64_t days_from_civil(int64_t year, int month, int day) { return absl::CivilDay(year, month, day) - kUnixEpochDay; }
 
 CivilDate civil_from_days(int64_t days) {
-  int64_t shifted = days + kDaysTo1970;
-  int64_t cycle = floor_div(shifted, kDaysPer400Years), day_of_cycle = shifted - cycle * kDaysPer400Years;
-  int64_t year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36'524 - day_of_cycle / 146'096) / 365;
-  int64_t day_of_year = day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
-  int64_t march_month = (5 * day_of_year + 2) / 153;
-  int day = static_cast<int>(day_of_year - (153 * march_month + 2) / 5 + 1);
-  int month = static_cast<int>(march_month < 10 ? march_month + 3 : march_month - 9);
-  return {year_of_cycle + cycle * 400 + (month <= 2), month, day};
+  const absl::CivilDay day = kUnixEpochDay + days;
+  return {day.year(), day.month(), day.day()};
 }
 
 namespace {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/value/calendar.h"
 #include "graph/value/value.h"
 #include "graph/value/value_order.h"
 #include "graph/value/vector.h"
@@ -77,26 +78,6 @@ void put_bytes(std::string_view bytes, std::string* out) {
   out->push_back(')');
 }
 
-// Howard Hinnant's civil_from_days, for any year.
-void put_date(int64_t days, std::string* out) {
-  __int128 z = static_cast<__int128>(days) + 719'468;
-  __int128 era = (z >= 0 ? z : z - 146'096) / 146'097;
-  auto day_of_era = static_cast<int64_t>(z - era * 146'097);
-  int64_t year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36'524 - day_of_era / 146'096) / 365;
-  int64_t day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-  int64_t shifted_month = (5 * day_of_year + 2) / 153;
-  int64_t day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
-  int64_t month = shifted_month < 10 ? shifted_month + 3 : shifted_month - 9;
-  auto year = static_cast<int64_t>(era * 400) + year_of_era + (month <= 2 ? 1 : 0);
-  if (year > 9999) out->push_back('+');
-  if (year < 0) out->push_back('-');
-  put_number(std::llabs(year), 4, out);
-  out->push_back('-');
-  put_number(month, 2, out);
-  out->push_back('-');
-  put_number(day, 2, out);
-}
-
 void put_fraction(int64_t nanos, std::string* out) {
   if (nanos == 0) return;
   out->push_back('.');
@@ -132,7 +113,7 @@ void put_offset(int32_t seconds, std::string* out) {
 
 void put_local_date_time(int64_t seconds, int32_t nanos, std::string* out) {
   int64_t day = seconds / 86'400 - (seconds % 86'400 < 0 ? 1 : 0);
-  put_date(day, out);
+  out->append(iso_text(Date{day}));
   out->push_back('T');
   put_time((seconds - day * 86'400) * 1'000'000'000 + nanos, out);
 }
@@ -245,7 +226,7 @@ void put(const Value& v, std::string* out) {
     case ValueType::kNode: out->append("(").append(std::to_string(v.as_node())).append(")"); return;
     case ValueType::kRelationship: out->append("[").append(std::to_string(v.as_relationship())).append("]"); return;
     case ValueType::kPath: return put_path(v.as_path(), out);
-    case ValueType::kDate: return put_date(v.as_date().days, out);
+    case ValueType::kDate: out->append(iso_text(v.as_date())); return;
     case ValueType::kLocalTime: return put_time(v.as_local_time().nanos, out);
     case ValueType::kTime: put_time(v.as_time().nanos, out); return put_offset(v.as_time().offset_seconds, out);
     case ValueType::kLocalDateTime:
