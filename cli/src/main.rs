@@ -50,8 +50,8 @@ fn run(options: Options) -> ExitCode {
             Err(_) => return wrong_use("no terminal to ask for the password: set GRAFT_PASSWORD"),
         },
     };
-    let security = options.target.security;
-    let login = Login { user: options.user, password, security, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
+    let (security, identity) = (options.target.security, options.identity);
+    let login = Login { user: options.user, password, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
     let mut client = Client::new(options.target, login, options.database, shell::session::remark);
     while let Err(failure) = client.start() {
         shell::session::report(&failure, "");

@@ -4,7 +4,8 @@ use std::env;
 
 use lexopt::prelude::*;
 
-use crate::bolt::target::Target;
+use crate::bolt::target::{Security, Target};
+use crate::bolt::tls::Identity;
 use crate::print::output::Format;
 
 pub const HELP: &str = "\
@@ -19,6 +20,8 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
                        (default: GRAFT_URI, or neo4j://127.0.0.1:7687)
   -u, --user NAME      (default: GRAFT_USER, or admin)
   -d, --database NAME  (default: default)
+  --client-cert FILE   a PEM certificate, for a server with client_ca (default: GRAFT_CLIENT_CERT)
+  --client-key FILE    its private key, if that is not in the same file (default: GRAFT_CLIENT_KEY)
   -f, --format FORMAT  table: fits the terminal
                        csv: RFC 4180, with a header
                        json: one document per row
@@ -42,6 +45,7 @@ examples:
 
 pub struct Options {
     pub target: Target,
+    pub identity: Option<Identity>,
     pub user: String,
     pub database: String,
     pub format: Option<Format>,
@@ -58,12 +62,23 @@ fn value_of(parser: &mut lexopt::Parser) -> Result<String, String> {
     parser.value().and_then(|value| value.string()).map_err(|e| e.to_string())
 }
 
+fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Option<Identity>, String> {
+    match (certificate, key) {
+        ("", "") => Ok(None),
+        ("", _) => Err("--client-key needs its certificate: give --client-cert".to_owned()),
+        _ if security == Security::Plain => Err("--client-cert needs TLS: add +s or +ssc to the scheme of --uri".to_owned()),
+        (_, "") => Identity::read(certificate, certificate).map(Some),
+        _ => Identity::read(certificate, key).map(Some),
+    }
+}
+
 /// Parses the arguments after the program name. Errors are single lines for the user.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String> {
     let variable = |name: &str, default: &str| env::var(name).unwrap_or_else(|_| default.to_owned());
     let mut uri = variable("GRAFT_URI", "neo4j://127.0.0.1:7687");
     let mut user = variable("GRAFT_USER", "admin");
     let mut database = "default".to_owned();
+    let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
@@ -71,6 +86,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             Short('a') | Long("uri") => uri = value_of(&mut parser)?,
             Short('u') | Long("user") => user = value_of(&mut parser)?,
             Short('d') | Long("database") => database = value_of(&mut parser)?,
+            Long("client-cert") => certificate = value_of(&mut parser)?,
+            Long("client-key") => key = value_of(&mut parser)?,
             Short('f') | Long("format") => {
                 let name = value_of(&mut parser)?;
                 let known = Format::parse(&name);
@@ -89,7 +106,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
         }
     }
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
-    Ok(Wish::Run(Options { target, user, database, format, statement }))
+    let identity = identity_of(&certificate, &key, target.security)?;
+    Ok(Wish::Run(Options { target, identity, user, database, format, statement }))
 }
 
 #[cfg(test)]

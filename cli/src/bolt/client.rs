@@ -151,7 +151,13 @@ impl Client {
         if *leader == router.address {
             return Ok(router);
         }
-        Connection::open(leader, &self.login, true)
+        match Connection::open(leader, &self.login, true) {
+            // The advertised addresses are meant for another network. Without routing this member forwards writes.
+            Err(Failure::Connection(_)) if !self.members.contains(address) && router.address == *address => {
+                Connection::open(address, &self.login, false)
+            }
+            opened => opened,
+        }
     }
 
     fn ask_for_writers(&mut self, router: &mut Connection) -> Result<Vec<Address>, Failure> {

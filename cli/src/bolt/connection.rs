@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use super::failure::{Failure, ServerFailure};
 use super::target::{Address, Security};
-use super::tls::Stream;
+use super::tls::{certificate_refusal, Identity, Stream};
 use super::value::Value;
 
 const SEND_TIME: Duration = Duration::from_secs(5);
@@ -41,6 +41,7 @@ pub struct Login {
     pub user: String,
     pub password: String,
     pub security: Security,
+    pub identity: Option<Identity>,
     /// Time limit for connecting.
     pub connect_ms: u64,
     /// Set by Ctrl-C; ends any wait.
@@ -100,7 +101,7 @@ impl Connection {
         };
         let handle = socket.try_clone()?;
         set_up(&handle, connect_time)?;
-        let stream = Stream::secure(socket, &address.host, login.security).map_err(lost)?;
+        let stream = Stream::secure(socket, &address.host, login.security, login.identity.as_ref()).map_err(lost)?;
         set_up(&handle, GLANCE)?;
         let mut connection = Connection {
             stream,
@@ -117,8 +118,15 @@ impl Connection {
     }
 
     fn log_in(&mut self, login: &Login, routing: bool) -> Result<(), Failure> {
-        self.flush()?;
-        let version = match self.take(4)?.as_slice() {
+        // If the server has hung up already, reading tells why.
+        let _ = self.flush();
+        let answer = self.take(4).map_err(|failure| match failure {
+            Failure::Connection(reason) if login.security == Security::Plain => {
+                Failure::Connection(format!("{reason}; if it requires TLS, add +s or +ssc to the scheme"))
+            }
+            other => other,
+        })?;
+        let version = match answer.as_slice() {
             [0, 0, minor, major] if *major > 0 => (*major, *minor),
             [0, 0, 0, 0] => return Err(self.lost("no Bolt version in common (supported: 4.4 and 5.0 to 5.8)")),
             _ => return Err(self.lost("this is not a Bolt server")),
@@ -296,7 +304,7 @@ impl Connection {
                     return Ok(());
                 }
                 Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) => {}
-                Err(_) => return Err(self.lost("connection lost")),
+                Err(e) => return Err(self.lost(certificate_refusal(&e).unwrap_or("connection lost"))),
             }
             let between = !self.within_message && self.input.is_empty();
             if between && self.interrupted.load(Ordering::Relaxed) {

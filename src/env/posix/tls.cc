@@ -60,29 +60,6 @@ EVP_PKEY* read_key(const std::string& path) {
   return key;
 }
 
-Status use_certificate(SSL_CTX* context, const TlsFiles& files) {
-  if (SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
-    return Error{ErrorCode::kInvalidArgument,
-                 "certificate " + files.certificate + " is not a PEM certificate chain: " + openssl_text()};
-  }
-  EVP_PKEY* key = read_key(files.key);
-  const bool used = key != nullptr && SSL_CTX_use_PrivateKey(context, key) == 1;
-  EVP_PKEY_free(key);
-  if (!used) {
-    const std::string reason = openssl_text();  // OpenSSL compares the key with the certificate here
-    const bool mismatch = reason.find("mismatch") != std::string::npos;
-    return Error{ErrorCode::kInvalidArgument, "private key " + files.key +
-                                                  (mismatch ? " does not belong to certificate " + files.certificate
-                                                            : " is not a PEM private key: " + reason)};
-  }
-  if (SSL_CTX_check_private_key(context) != 1) {
-    ERR_clear_error();
-    return Error{ErrorCode::kInvalidArgument,
-                 "private key " + files.key + " does not belong to certificate " + files.certificate};
-  }
-  return {};
-}
-
 Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
   GRAFT_TRY(check_readable("client authority", files.client_ca));
   STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(files.client_ca.c_str());
@@ -99,16 +76,39 @@ Status ask_for_client_certificates(SSL_CTX* context, const TlsFiles& files) {
 
 }  // namespace
 
+Status use_certificate(SSL_CTX* context, const std::string& certificate, const std::string& key_file) {
+  GRAFT_TRY(check_readable("certificate", certificate));
+  GRAFT_TRY(check_readable("private key", key_file));
+  ERR_clear_error();
+  if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
+    return Error{ErrorCode::kInvalidArgument,
+                 "certificate " + certificate + " is not a PEM certificate chain: " + openssl_text()};
+  }
+  EVP_PKEY* key = read_key(key_file);
+  const bool used = key != nullptr && SSL_CTX_use_PrivateKey(context, key) == 1;
+  EVP_PKEY_free(key);
+  if (!used) {
+    const std::string reason = openssl_text();  // OpenSSL compares the key with the certificate here
+    const bool mismatch = reason.find("mismatch") != std::string::npos;
+    return Error{ErrorCode::kInvalidArgument, "private key " + key_file +
+                                                  (mismatch ? " does not belong to certificate " + certificate
+                                                            : " is not a PEM private key: " + reason)};
+  }
+  if (SSL_CTX_check_private_key(context) != 1) {
+    ERR_clear_error();
+    return Error{ErrorCode::kInvalidArgument,
+                 "private key " + key_file + " does not belong to certificate " + certificate};
+  }
+  return {};
+}
+
 Result<std::shared_ptr<TlsContext>> TlsContext::create(const TlsFiles& files) {
-  GRAFT_TRY(check_readable("certificate", files.certificate));
-  GRAFT_TRY(check_readable("private key", files.key));
   std::shared_ptr<TlsContext> result(new TlsContext);
   result->context_ = SSL_CTX_new(TLS_server_method());
   GRAFT_CHECK(result->context_ != nullptr);
   result->refuses_plain_ = files.required;
   set_rules(result->context_);
-  ERR_clear_error();
-  GRAFT_TRY(use_certificate(result->context_, files));
+  GRAFT_TRY(use_certificate(result->context_, files.certificate, files.key));
   if (!files.client_ca.empty()) GRAFT_TRY(ask_for_client_certificates(result->context_, files));
   return result;
 }

@@ -46,6 +46,9 @@ class TlsContext {
   bool for_members_ = false;
 };
 
+// Gives a context its PEM certificate chain and key. kInvalidArgument: names the file and what is wrong with it.
+Status use_certificate(ssl_ctx_st* context, const std::string& certificate, const std::string& key_file);
+
 enum class TlsSide { kServer, kClient };
 
 // One side of a TLS session over a non-blocking socket, which the caller keeps owning.

@@ -28,13 +28,16 @@ Error error_of_failure(const graph::Value& metadata) {
 
 }  // namespace
 
-Result<std::unique_ptr<BoltConnection>> BoltConnection::open(const env::Address& address, env::ClientTls tls) {
+Result<std::unique_ptr<BoltConnection>> BoltConnection::open(const env::Address& address, env::ClientTls tls,
+                                                             const env::ClientCertificate& own) {
   const std::string version{0, 0, 1, 6};
-  GRAFT_TRY_ASSIGN(auto socket, env::ClientSocket::connect(address, tls, kLongestServerSilence));
+  GRAFT_TRY_ASSIGN(auto socket, env::ClientSocket::connect(address, tls, own, kLongestServerSilence));
   GRAFT_TRY(socket->write("\x60\x60\xB0\x17" + version + std::string(12, '\0')));
   for (const char expected : version) {
     char byte = 0;
-    if (!socket->read(&byte, 1).ok() || byte != expected)
+    const Result<size_t> count = socket->read(&byte, 1);
+    if (!count.ok() && count.error().code == ErrorCode::kForbidden) return count.error();
+    if (!count.ok() || byte != expected)
       return Error{ErrorCode::kUnavailable, "no Bolt server answers there, or it requires TLS (neo4j+s://)"};
   }
   return std::unique_ptr<BoltConnection>(new BoltConnection(address, std::move(socket)));

@@ -18,7 +18,8 @@ using RowHandler = std::function<Status(const graph::List&)>;
 
 class BoltConnection {
  public:
-  static Result<std::unique_ptr<BoltConnection>> open(const env::Address& address, env::ClientTls tls);
+  static Result<std::unique_ptr<BoltConnection>> open(const env::Address& address, env::ClientTls tls,
+                                                      const env::ClientCertificate& own);
 
   // Sends a request (server::encode_request) and returns the metadata of its SUCCESS. A FAILURE becomes the server's
   // error; a lost connection is kUnavailable.

@@ -12,6 +12,10 @@ using graph::Value;
 
 Result<Client> Client::connect(const Target& target, Mode mode) {
   GRAFT_TRY_ASSIGN(Uri uri, parse_uri(target.uri));
+  if (target.certificate.chain.empty() && !target.certificate.key.empty())
+    return Error{ErrorCode::kInvalidArgument, "--client-key needs its certificate: give --client-cert"};
+  if (!target.certificate.chain.empty() && uri.tls == env::ClientTls::kOff)
+    return Error{ErrorCode::kInvalidArgument, "--client-cert needs TLS: add +s or +ssc to the scheme of --uri"};
   const char* given = std::getenv("GRAFT_PASSWORD");
   std::string password = given != nullptr ? given : env::ask_password("Password of " + target.user + ": ").value_or("");
   Client client(target, std::move(uri), std::move(password), mode);
@@ -21,18 +25,22 @@ Result<Client> Client::connect(const Target& target, Mode mode) {
 
 Status Client::reconnect() {
   std::string reasons;
+  bool all_refused = true;  // each reason has its own remedy
   for (const env::Address& address : uri_.addresses) {
     const Status in = log_in(address);
-    if (in.ok()) return uri_.routing ? learn_members() : in;
+    if (in.ok()) return uri_.routing ? learn_members(address) : in;
+    if (in.error().code == ErrorCode::kInvalidArgument) return in;
     if (in.error().code == ErrorCode::kUnauthorized)
       return Error{in.error().code, "the login of " + target_.user + " was refused: check --user and GRAFT_PASSWORD"};
+    all_refused = all_refused && in.error().code == ErrorCode::kForbidden;
     reasons += (reasons.empty() ? "" : ", ") + address.to_string() + " (" + in.error().message + ")";
   }
+  if (all_refused) return Error{ErrorCode::kForbidden, "cannot connect to " + reasons};
   return Error{ErrorCode::kUnavailable, "cannot connect to " + reasons + ": check --uri, and that the server runs"};
 }
 
 Status Client::log_in(const env::Address& address) {
-  GRAFT_TRY_ASSIGN(auto connection, BoltConnection::open(address, uri_.tls));
+  GRAFT_TRY_ASSIGN(auto connection, BoltConnection::open(address, uri_.tls, target_.certificate));
   const Value agent = Value::string("graft/" + std::string(kVersion));
   GRAFT_TRY(connection->ask("HELLO",
                             {Value::map({{"user_agent", agent}, {"bolt_agent", Value::map({{"product", agent}})}})}));
@@ -43,17 +51,22 @@ Status Client::log_in(const env::Address& address) {
   return {};
 }
 
-Status Client::learn_members() {
-  GRAFT_TRY_ASSIGN(const auto members, rows("CALL db.bolt.listRaftNodes() YIELD ip, bolt_port, is_leader"));
-  if (members.size() == 1) return {};  // its recorded address may mean another server here
-  // A member that is cut off knows no leader. Any other that runs may, and then forwards writes to it.
-  bool searching = std::ranges::none_of(members, [](const graph::List& member) { return member[2].as_boolean(); });
-  for (const graph::List& member : members) {
-    const env::Address address{std::string(member[0].as_string()), static_cast<uint16_t>(member[1].as_integer())};
+// From the routing table, which has the addresses that are meant for clients. Unlike ROUTE, the procedure does not wait
+// for a leader.
+Status Client::learn_members(env::Address current) {
+  GRAFT_TRY_ASSIGN(const auto table, rows("CALL dbms.routing.getRoutingTable({}) YIELD servers UNWIND servers AS s "
+                                          "UNWIND s.addresses AS address RETURN address, s.role = 'WRITE'"));
+  const auto is_first = [&table](const graph::List& row) { return row[0].as_string() == table[0][0].as_string(); };
+  if (std::ranges::all_of(table, is_first)) return {};  // a sole member's address may mean another server here
+  bool searching = mode_ == Mode::kWrite;
+  for (const graph::List& row : table) {
+    const Result<Uri> member = parse_uri(row[0].as_string());
+    if (!member.ok()) continue;
+    const env::Address& address = member->addresses.front();
     if (std::ranges::count(uri_.addresses, address) == 0) uri_.addresses.push_back(address);
-    // If the leader cannot be reached, the current member forwards writes to it.
-    if (mode_ == Mode::kWrite && member[2].as_boolean()) (void)log_in(address);
-    if (mode_ == Mode::kWrite && searching && log_in(address).ok()) {
+    // If the leader cannot be reached, the current member forwards writes to it. A member that is cut off names all
+    // others as writers: any that knows a leader will do.
+    if (searching && row[1].as_boolean() && address != current && log_in(address).ok()) {
       GRAFT_TRY_ASSIGN(const auto leaders,
                        rows("CALL db.bolt.listRaftNodes() YIELD is_leader WHERE is_leader RETURN 1"));
       searching = leaders.empty();

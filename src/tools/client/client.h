@@ -39,7 +39,7 @@ class Client {
       : target_(std::move(target)), uri_(std::move(uri)), password_(std::move(password)), mode_(mode) {}
   Status reconnect();
   Status log_in(const env::Address& address);
-  Status learn_members();
+  Status learn_members(env::Address current);  // by value: uri_.addresses grows
   Status ask(std::string_view name, const graph::List& fields, const RowHandler& on_row = {});
   graph::Value transaction_options() const;
 

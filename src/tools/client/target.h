@@ -25,6 +25,7 @@ struct Target {
   std::string uri = "neo4j://127.0.0.1:7687";
   std::string user = "admin";
   std::string database = "default";
+  env::ClientCertificate certificate;
 
   // app: a CLI::App. A template, so that only programs compile CLI11.
   template <class App>
@@ -36,6 +37,12 @@ struct Target {
         ->envname("GRAFT_USER")
         ->capture_default_str();
     app.add_option("--database", database)->capture_default_str();
+    app.add_option("--client-cert", certificate.chain, "A PEM certificate, for a server with client_ca")
+        ->type_name("FILE")
+        ->envname("GRAFT_CLIENT_CERT");
+    app.add_option("--client-key", certificate.key, "Its private key, if that is not in the same file")
+        ->type_name("FILE")
+        ->envname("GRAFT_CLIENT_KEY");
   }
 };
 
