@@ -20,7 +20,7 @@ HELLO, LOGON, RESET, RUN, BEGIN, COMMIT, ROLLBACK, DISCARD, PULL, ROUTE = (
     0x66,
 )
 SUCCESS, RECORD, IGNORED, FAILURE = 0x70, 0x71, 0x7E, 0x7F
-VERSIONS = [(4, minor) for minor in range(5)] + [(5, minor) for minor in range(9)] + [(6, 0), (6, 1)]
+VERSIONS = [(4, minor) for minor in range(5)] + [(5, minor) for minor in range(9) if minor != 5] + [(6, 0), (6, 1)]
 
 
 @dataclasses.dataclass
@@ -123,11 +123,20 @@ class Bolt:
     """One connection, logged in. address: a pair, or an open connection with a socket's methods."""
 
     def __init__(
-        self, address, version, auth, manifest=False, patch_utc=True, user_agent="graft-tests/1.0", routing=None
+        self,
+        address,
+        version,
+        auth,
+        manifest=False,
+        patch_utc=True,
+        user_agent="graft-tests/1.0",
+        routing=None,
+        product="graft-tests/1.0",
     ):
         self.socket = socket.create_connection(address, timeout=30) if isinstance(address, tuple) else address
         self.version = version
         self.offered = None
+        self.keep_alives = 0
         if manifest:
             self.shake_hands_by_manifest()
         else:
@@ -138,10 +147,9 @@ class Bolt:
         if routing is not None:
             hello["routing"] = routing
         if version >= (5, 3):
-            hello["bolt_agent"] = {"product": "graft-tests/1.0"}
+            hello["bolt_agent"] = {"product": product}
         self.hello = self.ask(HELLO, hello if version >= (5, 1) else {**hello, **token})
-        if version >= (5, 1):
-            self.ask(LOGON, token)
+        self.login = self.ask(LOGON, token) if version >= (5, 1) else self.hello
 
     def shake_hands_by_manifest(self):
         self.socket.sendall(MAGIC + MANIFEST + bytes(12))
@@ -179,8 +187,10 @@ class Bolt:
             size = struct.unpack(">H", self.exactly(2))[0]
             if size:
                 message += self.exactly(size)
-            elif message:  # empty: a keep-alive
+            elif message:
                 return Reader(message).value()
+            else:
+                self.keep_alives += 1
 
     def answer(self):
         """The rows up to the next summary, and the summary; raises Failure."""

@@ -10,7 +10,7 @@ import socket
 import subprocess
 
 import pytest
-from harness import AUTH, wait_for
+from harness import AUTH, Server, wait_for
 from test_http import get
 
 PATIENCE = 30
@@ -322,3 +322,52 @@ def test_the_examples_of_the_docs(tmp_path, standalone):
 def test_the_description_is_served(standalone):
     described = json.loads(get(standalone, "/openapi.json")[2])
     assert "post" in described["paths"]["/db/{database}/query/v2"]
+
+
+def test_vectors_have_their_type_from_version_1_1(standalone):
+    vector = {"$type": "Vector", "_value": {"coordinatesType": "FLOAT32", "coordinates": ["0.1", "-2.0"]}}
+    small = {"$type": "Vector", "_value": {"coordinatesType": "INT8", "coordinates": ["1", "-5"]}}
+    statement = "RETURN vector([1, -5], 2, INT8)"
+    body = {"statement": statement + ", $v, valueType($v)", "parameters": {"v": vector}}
+    [row] = ask(standalone, body, form=TYPED + ".v1.1")[2]["data"]["values"]
+    assert row[:2] == [small, vector] and row[2]["_value"].startswith("VECTOR<FLOAT32")
+    numbers = [{"$type": "Integer", "_value": text} for text in ("1", "-5")]
+    older = ask(standalone, {"statement": statement}, form=TYPED)[2]
+    assert older["data"]["values"] == [[{"$type": "List", "_value": numbers}]]
+    assert rows(standalone, statement) == [[[1, -5]]]
+    for wrong in ({"coordinatesType": "INT8", "coordinates": ["300"]}, {"coordinates": ["1"]}, {}):
+        body = {"statement": "RETURN $v", "parameters": {"v": {"$type": "Vector", "_value": wrong}}}
+        assert ask(standalone, body, form=TYPED + ".v1.1")[0] == 400
+
+
+@pytest.mark.parametrize(
+    "accept, chosen",
+    [
+        (f"application/json;q=0.5, {TYPED}", TYPED),
+        (f"{TYPED}; Q=0.1, */*;q=0.2", "application/json"),
+        (f"{TYPED}, application/json", TYPED),
+        ("application/json;q=0, application/jsonl;q=0, application/*", TYPED),
+        ("application/json;q=0", None),
+    ],
+)
+def test_accept_has_weights(standalone, accept, chosen):
+    status, headers, _ = ask(standalone, {"statement": "RETURN 1"}, Accept=accept)
+    assert (status, headers["Content-Type"]) == ((202, chosen) if chosen else (406, "application/json"))
+
+
+def test_pages_of_other_origins_may_ask(standalone, tmp_path):
+    def preflight(server, origin):
+        return get(server, "/db/neo4j/query/v2/tx/1", "OPTIONS", Origin=origin, Access_Control_Request_Method="DELETE")
+
+    other = "https://other.example"
+    status, headers, _ = preflight(standalone, other)
+    assert status == 200 and headers["Access-Control-Allow-Origin"] == "*"
+    assert "DELETE" in headers["Access-Control-Allow-Methods"]
+    assert "Authorization" in headers["Access-Control-Allow-Headers"]
+    for request in ({}, {"auth": None}, {"Accept": "text/csv"}):
+        headers = ask(standalone, {"statement": "RETURN 1"}, Origin=other, **request)[1]
+        assert headers["Access-Control-Allow-Origin"] == "*" and "Access-Control-Allow-Credentials" not in headers
+    with Server.standalone(tmp_path, disable_auth=True) as server:
+        assert preflight(server.wait_serving(), "http://localhost:5173")[0] == 200
+        status, headers, _ = preflight(server, other)
+        assert status == 403 and "Access-Control-Allow-Origin" not in headers

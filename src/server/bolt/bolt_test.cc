@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/bolt/framing.h"
+#include "server/bolt/gql_status.h"
 #include "server/bolt/handshake.h"
 #include "server/bolt/messages.h"
 #include "server/bolt/replies.h"
@@ -88,6 +89,22 @@ TEST(PackStream, LegacyDateTimesCountLocalSeconds) {
   const auto back = decoded(legacy);
   ASSERT_TRUE(back.ok()) << back.error().message;
   EXPECT_TRUE(graph::identical(*back, zoned));
+}
+
+TEST(PackStream, StoredZonesThatAreNoIdsAreSentAsOffsets) {
+  for (const char* zone : {"EST", "ROC", "GMT+0", "localtime", "Factory"}) {
+    for (const bool utc : {true, false}) {
+      const ValueFormat format{.utc_date_times = utc};
+      EXPECT_EQ(encoded(Value::date_time({7, 5, -18000, zone}), format),
+                encoded(Value::date_time({7, 5, -18000, ""}), format))
+          << zone;
+    }
+  }
+}
+
+TEST(PackStream, ADurationThatOverflowsIsRefused) {
+  EXPECT_FALSE(decoded(encoded(Value::duration({0, 0, INT64_MAX, 1'000'000'000}))).ok());
+  EXPECT_FALSE(decoded(encoded(Value::duration({0, 0, INT64_MIN, -1}))).ok());
 }
 
 TEST(PackStream, RefusesWhatIsMalformed) {
@@ -225,7 +242,8 @@ TEST(Handshake, ManifestOffersRangesAndTakesAChoice) {
   Handshake handshake;
   std::string in = slots({0x000001FF, 0x00080805, 0x00020404, 3}), out;
   EXPECT_EQ(handshake.feed(&in, &out), Handshake::State::kWaiting);
-  EXPECT_EQ(out, std::string("\x00\x00\x01\xFF\x03\x00\x01\x01\x06\x00\x08\x08\x05\x00\x04\x04\x04\x00", 18));
+  EXPECT_EQ(
+      out, std::string("\x00\x00\x01\xFF\x04\x00\x01\x01\x06\x00\x02\x08\x05\x00\x04\x04\x05\x00\x04\x04\x04\x00", 22));
   in.append(std::string("\x00\x00\x08\x05\x00rest", 9));
   EXPECT_EQ(handshake.feed(&in, &out), Handshake::State::kDone);
   EXPECT_EQ(handshake.version(), (BoltVersion{5, 8}));
@@ -280,6 +298,17 @@ TEST(Messages, RefusesWrongShapes) {
   EXPECT_FALSE(decode_request(request(0x6A, {map}), {4, 4}).ok());  // LOGON came with 5.1
   EXPECT_FALSE(decode_request(request(0x0F, {}) + "x", v58).ok());  // more than the message
   EXPECT_TRUE(decode_request(request(0x54, {Value::integer(1)}), {5, 4}).ok());
+}
+
+TEST(Replies, OnlyFaultsOfTheServerAreUnexpectedAndNothingClaimsARollback) {
+  for (int number = 0; number <= static_cast<int>(ErrorCode::kCredentialsExpired); ++number) {
+    const auto code = static_cast<ErrorCode>(number);
+    const std::string_view status = gql_status({code, ""}).code;
+    const bool fault = code == ErrorCode::kInternal || code == ErrorCode::kIo || code == ErrorCode::kCorruption;
+    EXPECT_EQ(status == "50N42", fault) << neo4j_status(code);
+    EXPECT_EQ(status == "08007", code == ErrorCode::kUnknownOutcome) << neo4j_status(code);
+    EXPECT_FALSE(status.starts_with("40")) << neo4j_status(code);
+  }
 }
 
 TEST(Replies, FailuresCarryGqlStatusFrom57On) {

@@ -36,6 +36,7 @@ class BoltChannel {
   Input feed(std::string_view bytes);
   bool has_version() const { return handshake_done_; }
   BoltVersion version() const { return handshake_.version(); }
+  bool used_manifest() const { return handshake_.used_manifest(); }
   void set_message_limit(size_t bytes) { reader_.set_limit(bytes); }
 
   bool has_message() const { return !queue_.empty(); }

@@ -16,9 +16,11 @@ uint8_t byte_at(const std::string& s, size_t i) { return static_cast<uint8_t>(s[
 // Our side of manifest v1: the marker, the ranges (0, how many minors below, minor, major), no capabilities.
 std::string manifest() {
   std::string out(kManifest);
-  out.push_back(std::size(kNewestBoltVersions));
-  for (const auto [major, minor] : kNewestBoltVersions)
-    out.append({0, static_cast<char>(minor), static_cast<char>(minor), static_cast<char>(major)});
+  out.push_back(std::size(kBoltVersions));
+  for (const auto& [oldest, newest] : kBoltVersions) {
+    out.append({0, static_cast<char>(newest.minor - oldest.minor), static_cast<char>(newest.minor),
+                static_cast<char>(newest.major)});
+  }
   out.push_back(0);
   return out;
 }
@@ -35,8 +37,8 @@ std::optional<BoltVersion> best_of(uint8_t range, uint8_t minor, uint8_t major) 
 }  // namespace
 
 bool is_supported(BoltVersion version) {
-  return std::ranges::any_of(kNewestBoltVersions, [version](BoltVersion newest) {
-    return version.major == newest.major && version <= newest;
+  return std::ranges::any_of(kBoltVersions, [version](const BoltVersionRange& range) {
+    return range.oldest <= version && version <= range.newest;
   });
 }
 

@@ -17,7 +17,8 @@ class Handshake {
 
   // Consumes the handshake bytes of *in, leaving the rest, and appends the reply to *out.
   State feed(std::string* in, std::string* out);
-  BoltVersion version() const { return version_; }       // kDone
+  BoltVersion version() const { return version_; }  // kDone
+  bool used_manifest() const { return choice_expected_; }
   const std::string& reason() const { return reason_; }  // kRefused: for the trace
 
  private:

@@ -132,7 +132,15 @@ Result<Request> hello(const Value& extra, BoltVersion version) {
     request.routing_address = inner.text("address");
     if (auto error = inner.error()) return *std::move(error);
   }
-  for (const std::string& patch : fields.texts("patch_bolt")) request.utc_patch |= patch == "utc";
+  if (const Value* agent = fields.map("bolt_agent")) {
+    Fields inner("HELLO's bolt_agent", *agent);
+    request.driver = inner.text("product");
+    if (auto error = inner.error()) return *std::move(error);
+  }
+  for (const std::string& patch : fields.texts("patch_bolt")) {
+    request.utc_patch |= patch == "utc";
+    request.vector_patch |= patch == kVectorPatch;
+  }
   return finish(fields, std::move(request));
 }
 

@@ -25,12 +25,17 @@ struct AuthToken {
   Secret credentials;
 };
 
+// Our own entry of patch_bolt: the client reads vectors, though its version of Bolt has none. The Query API sends it.
+inline constexpr std::string_view kVectorPatch = "graft.vectors";
+
 struct HelloRequest {
-  std::string user_agent;
+  std::string user_agent;         // the application may set it
+  std::string driver;             // bolt_agent.product, from 5.3
   std::optional<AuthToken> auth;  // before 5.1
   bool routes = false;            // `routing` is given: the client finds the leader itself
   std::string routing_address;    // routing: {address: "host:port"}: how the client reached us
   bool utc_patch = false;         // 4.4: patch_bolt has "utc"
+  bool vector_patch = false;      // patch_bolt has kVectorPatch
   NotificationFilter notifications;
 };
 struct LogonRequest {

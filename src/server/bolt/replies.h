@@ -24,11 +24,4 @@ void append_ignored(std::string* out);
 // out of a long one.
 std::string failure_text(std::string_view message);
 
-// The GQL status of an error code.
-struct GqlStatus {
-  std::string_view code;         // five characters
-  std::string_view description;  // "error: condition - subcondition"
-};
-GqlStatus gql_status(ErrorCode code);
-
 }  // namespace graft::server

@@ -10,6 +10,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/query.h"
+#include "env/printable.h"
 #include "graph/read/virtual_counts.h"
 #include "graph/value/calendar.h"
 #include "graph/value/element_id.h"
@@ -255,7 +256,9 @@ class Encoder {
 
   void date_time(const graph::DateTime& t) {
     const int64_t seconds = format_.utc_date_times ? t.seconds : t.seconds + t.offset_seconds;
-    const bool zoned = !t.zone.empty();
+    // A driver fails on a name that its language does not know.
+    const bool zoned =
+        !t.zone.empty() && (format_.java_zones ? cypher::is_java_zone_id(t.zone) : cypher::is_iana_zone_id(t.zone));
     const uint8_t tag = format_.utc_date_times ? (zoned ? 'i' : 'I') : (zoned ? 'f' : 'F');
     out_.structure_header(3, tag);
     out_.integer(seconds);
@@ -470,24 +473,33 @@ class Decoder {
         !valid_in_some_zone(f[0].integer, f[1].integer)) {
       return bad_temporal();
     }
-    const std::optional<int32_t> offset = utc ? cypher::named_offset_at_instant(f[2].text, f[0].integer)
-                                              : cypher::named_offset_at_local(f[2].text, f[0].integer);
-    if (!offset) return malformed("A date-time names a time zone that is not known here.");
+    const std::optional<cypher::Zone> zone = cypher::find_zone(f[2].text);
+    if (!zone) return unknown_zone(f[2].text);
+    const std::optional<int32_t> offset = zone->name.empty() ? zone->offset_seconds
+                                          : utc              ? cypher::named_offset_at_instant(zone->name, f[0].integer)
+                                                             : cypher::named_offset_at_local(zone->name, f[0].integer);
+    if (!offset) return unknown_zone(f[2].text);
     if (!valid_moment(f[0].integer + (utc ? *offset : 0), 0)) return bad_temporal();
     const int64_t seconds = utc ? f[0].integer : f[0].integer - *offset;
-    return Value::date_time({seconds, static_cast<int32_t>(f[1].integer), *offset, std::string(f[2].text)});
+    return Value::date_time({seconds, static_cast<int32_t>(f[1].integer), *offset, zone->name});
   }
 
+  static Error unknown_zone(std::string_view id) {
+    return malformed(
+        fmt::format("A date-time names the time zone '{}', which is not known here: use an offset or a name such as "
+                    "Europe/Stockholm.",
+                    env::printable(id, 100)));
+  }
+
+  // Whole seconds among the nanoseconds are carried over, and the rest counts forwards.
   static Result<Value> duration(const std::vector<PackItem>& f) {
-    if (f.size() != 4 || !integers(f, 4) || !in_range(f[3].integer, -kNanosPerSecond + 1, kNanosPerSecond - 1))
+    if (f.size() != 4 || !integers(f, 4)) return bad_temporal();
+    const int64_t rest = f[3].integer % kNanosPerSecond;
+    int64_t seconds = 0;
+    if (__builtin_add_overflow(f[2].integer, graph::floor_div(f[3].integer, kNanosPerSecond), &seconds))
       return bad_temporal();
-    graph::Duration d{f[0].integer, f[1].integer, f[2].integer, static_cast<int32_t>(f[3].integer)};
-    if (d.nanos < 0) {  // nanoseconds always count forwards
-      if (d.seconds == INT64_MIN) return bad_temporal();
-      d.seconds -= 1;
-      d.nanos += static_cast<int32_t>(kNanosPerSecond);
-    }
-    return Value::duration(d);
+    const auto nanos = static_cast<int32_t>(rest < 0 ? rest + kNanosPerSecond : rest);
+    return Value::duration({f[0].integer, f[1].integer, seconds, nanos});
   }
 
   static Result<Value> point(uint8_t tag, const std::vector<PackItem>& f) {

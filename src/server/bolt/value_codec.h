@@ -19,6 +19,7 @@ struct ValueFormat {
   bool utc_date_times = true;  // Bolt 5, or 4.4 with the utc patch: zoned date-times count from UTC
   bool vectors = true;         // Bolt 6.0; older clients get a list of numbers
   bool uuids = true;           // Bolt 6.1; older clients get a string
+  bool java_zones = true;      // zone ids that only Java has, such as GMT+08:00; otherwise the offset is sent
 };
 
 // Appends `value`; entities are read from `view`. An entity that no longer exists is written without labels or

@@ -10,6 +10,7 @@ struct BoltVersion {
   uint8_t minor = 0;
   auto operator<=>(const BoltVersion&) const = default;
 
+  bool has_keep_alives() const { return *this >= BoltVersion{4, 1}; }  // empty chunks
   bool has_element_ids() const { return major >= 5; }
   bool has_logon() const { return *this >= BoltVersion{5, 1}; }  // LOGON is separate from HELLO
   bool has_notification_filters() const { return *this >= BoltVersion{5, 2}; }
@@ -22,7 +23,12 @@ struct BoltVersion {
   bool has_uuids() const { return *this >= BoltVersion{6, 1}; }
 };
 
-// The server speaks these, and every earlier minor version of each.
-inline constexpr BoltVersion kNewestBoltVersions[] = {{6, 1}, {5, 8}, {4, 4}};
+struct BoltVersionRange {
+  BoltVersion oldest, newest;  // of one major version
+};
+
+// The versions that the server speaks. 5.5 was withdrawn: no server may choose it.
+inline constexpr BoltVersionRange kBoltVersions[] = {
+    {{6, 0}, {6, 1}}, {{5, 6}, {5, 8}}, {{5, 0}, {5, 4}}, {{4, 0}, {4, 4}}};
 
 }  // namespace graft::server

@@ -6,6 +6,7 @@
 #include <exception>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "env/memory_shortage.h"
@@ -20,6 +21,10 @@ struct HttpAnswer {
   std::string body;
   std::string headers = {};  // more headers, each ended by \r\n
 };
+
+// Lets pages of any origin read the answer. With the wildcard a browser adds no stored login: the page has to know one.
+inline constexpr std::string_view kCorsHeaders =
+    "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: neo4j-cluster-affinity\r\n";
 
 // Sends the response to the client. Outlives the responder.
 class HttpReply {

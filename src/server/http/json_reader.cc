@@ -2,6 +2,7 @@
 #include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "cypher/query.h"
+#include "graph/value/vector.h"
 #include "server/http/json_values.h"
 
 namespace graft::server {
@@ -142,6 +144,29 @@ std::optional<Value> value_of_text(std::string_view type, const std::string& tex
   return std::nullopt;
 }
 
+Result<Value> vector_of_typed(const Value& value) {
+  const Error wrong = bad_body(
+      "A Vector has coordinatesType (INT8, INT16, INT32, INT64, FLOAT32 or FLOAT64) and coordinates, a list of such "
+      "numbers as text.");
+  const Value *name = value.find("coordinatesType"), *texts = value.find("coordinates");
+  if (name == nullptr || name->type() != ValueType::kString || texts == nullptr || texts->type() != ValueType::kList)
+    return wrong;
+  const auto* const named = std::ranges::find(kJsonCoordinateTypes, name->as_string());
+  if (named == std::end(kJsonCoordinateTypes)) return wrong;
+  graph::List numbers;
+  for (const Value& text : texts->as_list()) {
+    if (text.type() != ValueType::kString) return wrong;
+    std::optional<Value> number =
+        value_of_text(named->starts_with("INT") ? "Integer" : "Float", std::string(text.as_string()));
+    if (!number) return wrong;
+    numbers.push_back(*std::move(number));
+  }
+  Result<Value> made =
+      graph::make_vector(numbers, static_cast<graph::CoordinateType>(named - std::begin(kJsonCoordinateTypes)));
+  if (!made.ok()) return bad_body(made.error().message);
+  return made;
+}
+
 }  // namespace
 
 Result<Value> parse_json(std::string_view text, size_t max_values) {
@@ -158,6 +183,7 @@ Result<Value> value_of_typed(const Value& typed) {
   const std::string_view name = type->as_string();
   if (name == "Null" && value->is_null()) return Value();
   if (name == "Boolean" && value->type() == ValueType::kBoolean) return *value;
+  if (name == "Vector" && value->type() == ValueType::kMap) return vector_of_typed(*value);
   if (name == "List" && value->type() == ValueType::kList) {
     graph::List list;
     for (const Value& item : value->as_list()) {

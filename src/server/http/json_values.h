@@ -13,7 +13,11 @@
 
 namespace graft::server {
 
-enum class JsonForm : uint8_t { kPlain, kTyped };
+// kTypedWithVectors is version 1.1 of the typed form. In the others a vector is written as a list.
+enum class JsonForm : uint8_t { kPlain, kTyped, kTypedWithVectors };
+
+// The coordinatesType of a typed vector, by graph::CoordinateType.
+inline constexpr std::string_view kJsonCoordinateTypes[] = {"INT8", "INT16", "INT32", "INT64", "FLOAT32", "FLOAT64"};
 
 // Appends the next value of `in`, as a RECORD holds it, to *out. JSON can be far longer than PackStream, so this stops
 // soon after *out exceeds max_bytes, which the caller must check. Fails if the value cannot be decoded.

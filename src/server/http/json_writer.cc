@@ -2,10 +2,13 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <concepts>
 #include <cstdlib>
+#include <utility>
 #include <vector>
 
 #include "graph/value/calendar.h"
+#include "graph/value/vector.h"
 #include "server/bolt/value_codec.h"
 #include "server/http/json_values.h"
 
@@ -15,7 +18,8 @@ namespace {
 using graph::Value;
 using graph::ValueType;
 
-std::string float_text(double number) {
+// The shortest text that reads back as the same float or double.
+std::string float_text(std::floating_point auto number) {
   if (std::isnan(number)) return "NaN";
   if (std::isinf(number)) return number > 0 ? "Infinity" : "-Infinity";
   std::string text = fmt::format("{}", number);
@@ -84,7 +88,10 @@ void append_escaped(std::string_view text, size_t max_bytes, std::string* out) {
 class JsonWriter {
  public:
   JsonWriter(JsonForm form, size_t max_bytes, std::string* out)
-      : typed_(form == JsonForm::kTyped), max_bytes_(max_bytes), out_(*out) {}
+      : typed_(form != JsonForm::kPlain),
+        has_vectors_(form == JsonForm::kTypedWithVectors),
+        max_bytes_(max_bytes),
+        out_(*out) {}
 
   const Status& status() const { return status_; }
 
@@ -182,8 +189,28 @@ class JsonWriter {
       return;
     }
     *in = *whole;
+    if (decoded->type() == ValueType::kVector) return vector(decoded->as_vector());
     const NamedText named = named_text(*decoded);
     text(named.type, named.text);
+  }
+
+  void vector(const graph::Vector& v) {
+    open(has_vectors_ ? "Vector" : "List");
+    if (has_vectors_)
+      out_ +=
+          fmt::format(R"({{"coordinatesType":"{}","coordinates":)", kJsonCoordinateTypes[static_cast<size_t>(v.type)]);
+    char separator = '[';
+    for (const Value& coordinate : v.coordinates()) {
+      out_ += std::exchange(separator, ',');
+      const bool whole = coordinate.type() == ValueType::kInteger;
+      const bool single = has_vectors_ && v.type == graph::CoordinateType::kFloat32;
+      const std::string digits = whole    ? std::to_string(coordinate.as_integer())
+                                 : single ? float_text(static_cast<float>(coordinate.as_float()))
+                                          : float_text(coordinate.as_float());
+      has_vectors_ ? quoted(digits) : number(whole ? "Integer" : "Float", digits, true);
+    }
+    out_ += has_vectors_ ? "]}" : "]";
+    close();
   }
 
   // Fields: id, labels, properties, element id.
@@ -284,6 +311,7 @@ class JsonWriter {
   }
 
   const bool typed_;
+  const bool has_vectors_;
   const size_t max_bytes_;
   std::string& out_;
   Status status_;

@@ -1,11 +1,12 @@
 #include "server/http/query_api.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include <optional>
 #include <vector>
+
+#include "server/http/accept.h"
 
 namespace graft::server {
 namespace {
@@ -48,34 +49,39 @@ std::optional<ApiPath> read_path(std::string_view path) {
   return api;
 }
 
-// The media types of this API, as a request or a response has them.
-std::optional<ResponseFormat> read_type(std::string_view type) {
-  std::string name = absl::AsciiStrToLower(std::string(type.substr(0, type.find(';'))));
-  absl::StripAsciiWhitespace(&name);
-  if (name == "application/json" || name == "application/*" || name == "*/*")
-    return ResponseFormat{JsonForm::kPlain, false, "application/json"};
-  if (name == "application/jsonl") return ResponseFormat{JsonForm::kPlain, true, name};
-  for (const char* typed :
-       {"application/vnd.neo4j.query", "application/vnd.neo4j.query.v1.0", "application/vnd.neo4j.query.v1.1"}) {
-    if (name == typed) return ResponseFormat{JsonForm::kTyped, false, name};
-    if (name == std::string(typed) + "+jsonl") return ResponseFormat{JsonForm::kTyped, true, name};
-  }
-  return std::nullopt;
+// The media types of this API, as a request or a response has them. The first is the default.
+constexpr std::string_view kQueryMediaTypes[] = {
+    "application/json",
+    "application/jsonl",
+    "application/vnd.neo4j.query",
+    "application/vnd.neo4j.query+jsonl",
+    "application/vnd.neo4j.query.v1.0",
+    "application/vnd.neo4j.query.v1.0+jsonl",
+    "application/vnd.neo4j.query.v1.1",
+    "application/vnd.neo4j.query.v1.1+jsonl",
+};
+
+// header: Accept, or Content-Type, which reads as a list of one.
+std::optional<ResponseFormat> read_format(std::string_view header) {
+  const std::optional<std::string_view> type = negotiate(header, kQueryMediaTypes);
+  if (!type) return std::nullopt;
+  const auto has = [&type](std::string_view part) { return type->find(part) != std::string_view::npos; };
+  const JsonForm form = has(".v1.1") ? JsonForm::kTypedWithVectors : has("/vnd.") ? JsonForm::kTyped : JsonForm::kPlain;
+  return ResponseFormat{form, type->ends_with("jsonl"), std::string(*type)};
 }
 
-// Returns the first supported media type.
-std::optional<ResponseFormat> read_accept(std::string_view accept) {
-  if (accept.empty()) return read_type("*/*");
-  for (const std::string_view type : split(accept, ',')) {
-    if (auto format = read_type(type)) return format;
-  }
-  return std::nullopt;
-}
-
-HttpAnswer refusal(int status, std::string_view message, std::string headers = {}) {
+HttpAnswer refusal(int status, std::string_view message, std::string_view headers = kCorsHeaders) {
   QueryResponse response(ResponseFormat{});
   response.fail(neo4j_status(ErrorCode::kRequestInvalid), message);
-  return {status, "application/json", response.take_text(), std::move(headers)};
+  return {status, "application/json", response.take_text(), std::string(headers)};
+}
+
+// What a browser asks before it lets a page of another origin send a request. The wildcard leaves out Authorization.
+HttpAnswer preflight(std::string_view methods) {
+  return {.headers = fmt::format("{0}Allow: {1}, OPTIONS\r\nAccess-Control-Allow-Methods: {1}\r\n"
+                                 "Access-Control-Allow-Headers: Authorization, Content-Type, *\r\n"
+                                 "Access-Control-Max-Age: 600\r\n",
+                                 kCorsHeaders, methods)};
 }
 
 }  // namespace
@@ -97,27 +103,27 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
   GRAFT_CHECK(services_.io.is_current());
   std::optional<ApiPath> api = read_path(request.path());
   if (!api) return nullptr;
-  const auto refuse = [&](const HttpAnswer& answer) {
+  const auto answer_with = [&](const HttpAnswer& answer) {
     reply.send(answer);
     return std::make_shared<Answered>();
   };
   if (const Status allowed = check_origin_(request.header("Origin"), request.header("Host")); !allowed.ok())
-    return refuse(refusal(403, allowed.error().message));
+    return answer_with(refusal(403, allowed.error().message, ""));
+  if (request.method() == "OPTIONS") return answer_with(preflight(api->methods));
   const bool deletes = request.method() == "DELETE" && api->route.kind == QueryRoute::Kind::kContinue;
   if (request.method() != "POST" && !deletes) {
-    return refuse(
-        refusal(405, fmt::format("This path takes {}.", api->methods), fmt::format("Allow: {}\r\n", api->methods)));
+    return answer_with(refusal(405, fmt::format("This path takes {}.", api->methods),
+                               fmt::format("{}Allow: {}, OPTIONS\r\n", kCorsHeaders, api->methods)));
   }
   if (deletes) api->route.kind = QueryRoute::Kind::kRollback;
-  const std::string_view sent = request.header("Content-Type");
-  const std::optional<ResponseFormat> body = read_type(sent.empty() ? "application/json" : sent),
-                                      response = read_accept(request.header("Accept"));
+  const std::optional<ResponseFormat> body = read_format(request.header("Content-Type")),
+                                      response = read_format(request.header("Accept"));
   if (!body || body->events)
-    return refuse(refusal(415, "Send application/json, or typed JSON: application/vnd.neo4j.query."));
+    return answer_with(refusal(415, "Send application/json, or typed JSON: application/vnd.neo4j.query."));
   if (!response) {
-    return refuse(refusal(406,
-                          "This is answered in application/json, application/jsonl or typed JSON: "
-                          "application/vnd.neo4j.query."));
+    return answer_with(refusal(406,
+                               "This is answered in application/json, application/jsonl or typed JSON: "
+                               "application/vnd.neo4j.query."));
   }
   QueryHead head{std::move(api->route), std::string(request.header("Authorization")),
                  std::string(request.header("User-Agent")), body->form, *response};

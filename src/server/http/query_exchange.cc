@@ -6,6 +6,7 @@
 
 #include "base/secret.h"
 #include "server/audit/iso_time.h"
+#include "server/bolt/driver_traits.h"
 #include "server/session/statement.h"
 
 namespace graft::server {
@@ -68,7 +69,10 @@ void QueryExchange::log_in() {
   user_ = text_in(*login, "principal");
   client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer());
   listen();
-  ask(Step::kHello, "HELLO", {Value::map({{"user_agent", Value::string(head_.user_agent)}})});
+  ask(Step::kHello, "HELLO",
+      {Value::map({{"user_agent", Value::string(head_.user_agent)},
+                   {"bolt_agent", Value::map({{"product", Value::string(kQueryApiProduct)}})},
+                   {"patch_bolt", Value::list({Value::string(kVectorPatch)})}})});
   ask(Step::kLogon, "LOGON", {Value::map(*login)});
 }
 
@@ -278,7 +282,7 @@ void QueryExchange::close_with(int status, const std::string& more_headers) {
 }
 
 std::string QueryExchange::headers() const {
-  std::string text = "Cache-Control: no-store\r\n";
+  std::string text = "Cache-Control: no-store\r\n" + std::string(kCorsHeaders);
   if (head_.route.kind != Kind::kQuery) text += "neo4j-cluster-affinity: " + services_.affinity + "\r\n";
   return text;
 }

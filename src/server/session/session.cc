@@ -71,6 +71,7 @@ Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env:
       services_owner_(std::move(services)),
       services_(*services_owner_),
       number_(number),
+      forwarded_(forwarded),
       channel_(std::move(connection), services_.io, services_.clock, services_.limits.memory_pool),
       stranger_since_(services_.clock.monotonic()),
       may_forward_(!forwarded && services_.server_side_routing) {
@@ -305,7 +306,8 @@ void Session::sweep(env::Duration now) {
   if (leader_ != nullptr) go_on([&] { leader_->sweep(now); });
   // A client that has sent all of a long message waits, though the message may still be on its way.
   const bool client_waits = waits_for() == Wait::kNothing ? channel_.in_message() : waits_for() != Wait::kClient;
-  if (client_waits) channel_.keep_alive(now);
+  // A member that forwards a client needs them whatever that client's version, and does not pass them on.
+  if (client_waits && (forwarded_ || channel_.version().has_keep_alives())) channel_.keep_alive(now);
 }
 
 }  // namespace graft::server

@@ -22,6 +22,7 @@
 #include "graph/access/access_rights.h"
 #include "server/auth/authenticator.h"
 #include "server/bolt/channel.h"
+#include "server/bolt/driver_traits.h"
 #include "server/bolt/messages.h"
 #include "server/session/autocommit_statement.h"
 #include "server/session/client_transaction.h"
@@ -37,11 +38,13 @@ struct SessionServices : StatementServices {
   bool disable_auth = false;
   bool require_password_change = false;  // for users with the default password
   bool server_side_routing = true;       // for clients that do not find the leader themselves
-  // A standalone server that listens on all addresses has no address of its own to advertise: ROUTE answers with the
-  // one that the client used.
+  // A standalone server cannot know how its port is mapped: ROUTE answers with the address that the client used.
   bool route_to_client_address = false;
   std::function<void(uint64_t session)> on_closed;
   size_t max_unauthenticated = 4096;  // connections that have not logged in; the oldest is closed for a new one
+  // How long drivers are told to wait for a silent server.
+  uint32_t receive_timeout_s = 3;
+  uint32_t javascript_receive_timeout_s = 120;
 };
 
 class Session final : public env::ConnectionHandler, public RequestFlow {
@@ -105,6 +108,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // session_login.cc
   void handle_hello(HelloRequest& request);
+  graph::Map hello_metadata() const;
   void handle_logon(const AuthToken& token);
   void handle_logoff();
   void logged_in(User user);
@@ -140,6 +144,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   const std::shared_ptr<SessionServices> services_owner_;
   SessionServices& services_;
   const uint64_t number_;
+  const bool forwarded_;
   BoltChannel channel_;
   State state_ = State::kHandshake;
   bool processing_ = false;
@@ -149,7 +154,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Set by HELLO and LOGON.
   StatementSetting setting_;
   std::string routing_address_;
-  int64_t routing_seconds_ = 0;        // how long the client may keep a routing table
+  DriverTraits driver_;
   uint64_t password_stamp_ = 0;        // 0: there was no login
   bool gave_leader_password_ = false;  // the stamp will change
   const bool may_forward_;             // writes, to the leader

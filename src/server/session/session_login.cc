@@ -17,41 +17,43 @@ namespace {
 constexpr size_t kMessageLimit = size_t{256} << 20;
 // Drivers identify the server by this string; some require Neo4j's name and a known version.
 const std::string kServerAgent = fmt::format("Neo4j/{}-graft.{}", kNeo4jVersion, kVersion);
-// Drivers drop a connection that is silent for this long, so they survive a machine that fails without closing it.
-// sweep() sends a keep-alive well before that.
-constexpr int64_t kReceiveTimeoutSeconds = 3;
 
-graph::Map hello_metadata(uint64_t session, BoltVersion version, bool utc_date_times) {
+}  // namespace
+
+graph::Map Session::hello_metadata() const {
   using graph::Value;
+  const BoltVersion version = channel_.version();
   graph::Map hints, metadata;
-  hints.emplace_back("connection.recv_timeout_seconds", Value::integer(kReceiveTimeoutSeconds));
+  // Drivers drop a connection that is silent for this long, so they survive a machine that fails without closing it.
+  // sweep() sends a keep-alive well before that.
+  const uint32_t timeout_s =
+      driver_.needs_long_timeout ? services_.javascript_receive_timeout_s : services_.receive_timeout_s;
+  if (version.has_keep_alives()) hints.emplace_back("connection.recv_timeout_seconds", Value::integer(timeout_s));
   // Drivers use this hint for one thing: a session that names no database reuses the previous session's home database
   // without resolving it first. That saves a round trip; there is one database, so the guess is never wrong.
   if (version.has_home_database()) hints.emplace_back("ssr.enabled", Value::boolean(true));
   if (version.has_telemetry()) hints.emplace_back("telemetry.enabled", Value::boolean(false));
   metadata.emplace_back("server", Value::string(kServerAgent));
-  metadata.emplace_back("connection_id", Value::string(fmt::format("bolt-{}", session)));
+  metadata.emplace_back("connection_id", Value::string(fmt::format("bolt-{}", number_)));
   metadata.emplace_back("hints", Value::map(std::move(hints)));
-  if (!version.has_element_ids() && utc_date_times)
+  if (channel_.used_manifest())
+    metadata.emplace_back("protocol_version", Value::string(fmt::format("{}.{}", version.major, version.minor)));
+  if (!version.has_element_ids() && setting_.format.utc_date_times)
     metadata.emplace_back("patch_bolt", Value::list({Value::string("utc")}));
   return metadata;
 }
 
-}  // namespace
-
 void Session::handle_hello(HelloRequest& request) {
-  const BoltVersion version = channel_.version();
   routing_address_ = request.routing_address;
-  // The JDBC driver sends `routing`, but never asks for a routing table.
-  if (request.routes && !request.user_agent.starts_with("neo4j-jdbc/")) routes_itself_ = true;
-  // With a TTL of 0 a driver fetches the table for each transaction, and finds a new leader at its first retry. The Go
-  // driver treats such a table as stale, and its VerifyConnectivity fails.
-  routing_seconds_ = request.user_agent.starts_with("Go Driver/") ? 2 : 0;
+  driver_ = driver_traits(request);
+  if (request.routes && driver_.follows_routing_table) routes_itself_ = true;
   connection_notifications_ = request.notifications;
-  if (!version.has_element_ids()) setting_.format.utc_date_times = request.utc_patch;
+  if (!channel_.version().has_element_ids()) setting_.format.utc_date_times = request.utc_patch;
+  if (request.vector_patch) setting_.format.vectors = true;
+  setting_.format.java_zones = driver_.reads_java_zones;
   if (request.auth) return handle_logon(*request.auth);
   state_ = State::kAuthentication;
-  channel_.succeed(hello_metadata(number_, version, setting_.format.utc_date_times));
+  channel_.succeed(hello_metadata());
 }
 
 void Session::handle_logon(const AuthToken& token) {
@@ -107,8 +109,9 @@ void Session::logged_in(User user) {
   const bool by_hello = state_ == State::kConnected;
   state_ = State::kReady;
   channel_.set_message_limit(kMessageLimit);
-  channel_.succeed(by_hello ? hello_metadata(number_, channel_.version(), setting_.format.utc_date_times)
-                            : graph::Map{});
+  graph::Map metadata = by_hello ? hello_metadata() : graph::Map{};
+  if (setting_.must_change_password()) metadata.emplace_back("credentials_expired", graph::Value::boolean(true));
+  channel_.succeed(metadata);
 }
 
 // A statement that sets a password has taken effect.

@@ -1,0 +1,29 @@
+#pragma once
+
+// Where drivers differ in ways that the server has to allow for.
+
+#include <cstdint>
+#include <string_view>
+
+#include "server/bolt/messages.h"
+
+namespace graft::server {
+
+struct DriverTraits {
+  // Its receive timeout also runs while the application keeps the event loop busy, and it repeats a transaction whose
+  // COMMIT has timed out. A short timeout would make it write twice.
+  bool needs_long_timeout = false;
+  // With a TTL of 0 a driver fetches the table for each transaction, and finds a new leader at its first retry. The Go
+  // driver treats such a table as stale, and its VerifyConnectivity fails.
+  int64_t routing_table_seconds = 0;
+  bool follows_routing_table = true;  // if it sends `routing`: the JDBC driver does, but never asks for a table
+  bool reads_java_zones = true;       // see ValueFormat
+};
+
+// The bolt_agent of the Query API, whose user_agent is that of its HTTP client.
+inline constexpr std::string_view kQueryApiProduct = "graft-query-api";
+
+// By bolt_agent, which only the driver sets; where that names no known driver, by user_agent.
+DriverTraits driver_traits(const HelloRequest& hello);
+
+}  // namespace graft::server

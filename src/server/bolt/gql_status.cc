@@ -1,0 +1,170 @@
+#include "server/bolt/gql_status.h"
+
+namespace graft::server {
+namespace {
+
+struct StatusRow {
+  ErrorCode code;
+  GqlStatus status;
+  std::string_view begins = {}, holds = {};  // the message, where one code stands for several statuses
+};
+
+// The first matching row wins. Only faults of the server have none.
+constexpr StatusRow kStatusRows[] = {
+    // Not 40003: its class, 40, says that the transaction was rolled back.
+    {ErrorCode::kUnknownOutcome, {"08007", "error: connection exception - transaction resolution unknown"}},
+    {ErrorCode::kUnavailable, {"08N09", "error: connection exception - database unavailable"}},
+    {ErrorCode::kNotLeader, {"08N07", "error: connection exception - not the leader"}},
+    {ErrorCode::kLeadershipLost, {"08N07", "error: connection exception - not the leader"}},
+    {ErrorCode::kRequestInvalid, {"08N06", "error: connection exception - protocol error"}},
+    {ErrorCode::kAccessMode, {"08N03", "error: connection exception - failed to write to graph"}},
+    {ErrorCode::kBookmark, {"08N12", "error: connection exception - failed to parse bookmark"}},
+    {ErrorCode::kBookmarkTimeout, {"08N13", "error: connection exception - database not up to requested bookmark"}},
+    {ErrorCode::kInvalidArgument, {"22000", "error: data exception"}},
+    {ErrorCode::kArgument, {"22000", "error: data exception"}},
+    {ErrorCode::kArithmetic, {"22000", "error: data exception"}},
+    {ErrorCode::kNotFound, {"22000", "error: data exception"}},
+    {ErrorCode::kEntityNotFound, {"22000", "error: data exception"}},
+    {ErrorCode::kInvalidOptions, {"22000", "error: data exception"}},
+    {ErrorCode::kMalformedCommand, {"22000", "error: data exception"}},
+    {ErrorCode::kType, {"22G03", "error: data exception - invalid value type"}},
+    {ErrorCode::kExternalResource, {"22N43", "error: data exception - unable to load external resource"}},
+    {ErrorCode::kConstraintViolation,
+     {"22N77", "error: data exception - property presence verification failed"},
+     "",
+     "` must have the property"},
+    {ErrorCode::kConstraintViolation,
+     {"G1001", "error: dependent object error - edges still exist"},
+     "",
+     "you must first delete its relationships"},
+    {ErrorCode::kConstraintViolation,
+     {"22N78", "error: data exception - property type verification failed"},
+     "Property `",
+     "` must be "},
+    {ErrorCode::kConstraintViolation,
+     {"22N78", "error: data exception - property type verification failed"},
+     "Field `",
+     ""},
+    {ErrorCode::kConstraintViolation,
+     {"22N78", "error: data exception - property type verification failed"},
+     "",
+     "): a property is not "},
+    {ErrorCode::kConstraintViolation,
+     {"22N79", "error: data exception - property uniqueness verification failed"},
+     "",
+     " already exists with "},
+    {ErrorCode::kConstraintViolation,
+     {"22N79", "error: data exception - property uniqueness verification failed"},
+     "Both ",
+     ""},
+    {ErrorCode::kConstraintViolation, {"22000", "error: data exception"}},
+    {ErrorCode::kLabelNotFound, {"22N59", "error: data exception - token does not exist"}},
+    {ErrorCode::kConstraintNotFound, {"22N64", "error: data exception - constraint does not exist"}},
+    {ErrorCode::kEquivalentRuleExists,
+     {"22N65", "error: data exception - equivalent constraint already exists"},
+     "An equivalent constraint",
+     ""},
+    {ErrorCode::kEquivalentRuleExists, {"22N70", "error: data exception - equivalent index already exists"}},
+    {ErrorCode::kConstraintAlreadyExists, {"22N66", "error: data exception - conflicting constraint already exists"}},
+    {ErrorCode::kConstraintNameTaken, {"22N67", "error: data exception - duplicated constraint name"}},
+    {ErrorCode::kIndexNotFound, {"22N69", "error: data exception - index does not exist"}},
+    {ErrorCode::kIndexAlreadyExists, {"22N70", "error: data exception - equivalent index already exists"}},
+    {ErrorCode::kIndexNameTaken, {"22N71", "error: data exception - index with the same name already exists"}},
+    {ErrorCode::kRepeatedProperty,
+     {"22N75", "error: data exception - constraint contains duplicated tokens"},
+     "Constraint",
+     ""},
+    {ErrorCode::kRepeatedProperty, {"22N76", "error: data exception - index contains duplicated tokens"}},
+    {ErrorCode::kCancelled, {"25N14", "error: invalid transaction state - transaction termination client error"}},
+    {ErrorCode::kTimeout, {"25N14", "error: invalid transaction state - transaction termination client error"}},
+    {ErrorCode::kClientTimeout, {"25N14", "error: invalid transaction state - transaction termination client error"}},
+    {ErrorCode::kTransactionTerminated,
+     {"25N14", "error: invalid transaction state - transaction termination client error"}},
+    {ErrorCode::kTransactionNotFound,
+     {"25N04", "error: invalid transaction state - specified transaction does not exist"}},
+    {ErrorCode::kTransactionStartFailed, {"25N06", "error: invalid transaction state - transaction start failed"}},
+    {ErrorCode::kSyntax, {"42001", "error: syntax error or access rule violation - invalid syntax"}},
+    {ErrorCode::kProcedureNotFound, {"42001", "error: syntax error or access rule violation - invalid syntax"}},
+    {ErrorCode::kSemantic, {"42000", "error: syntax error or access rule violation"}},
+    {ErrorCode::kUnsupported, {"42000", "error: syntax error or access rule violation"}},
+    {ErrorCode::kDatabaseNotFound, {"42N00", "error: syntax error or access rule violation - no such database"}},
+    {ErrorCode::kParameterMissing,
+     {"42N81", "error: syntax error or access rule violation - missing request parameter"}},
+    {ErrorCode::kCredentialsExpired, {"42NFD", "error: syntax error or access rule violation - credentials expired"}},
+    {ErrorCode::kUnauthorized, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
+    {ErrorCode::kAuthRateLimit, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
+    {ErrorCode::kForbidden, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
+    {ErrorCode::kConflict, {"50N05", "error: general processing exception - deadlock detected"}},
+    {ErrorCode::kIndexDropFailed, {"50N10", "error: general processing exception - index drop failed"}},
+    {ErrorCode::kConstraintCreationFailed,
+     {"50N11", "error: general processing exception - constraint creation failed"}},
+    {ErrorCode::kConstraintDropFailed, {"50N12", "error: general processing exception - constraint drop failed"}},
+    {ErrorCode::kOverloaded,
+     {"51N59", "error: system configuration or operation exception - internal resource exhaustion"}},
+    {ErrorCode::kOutOfMemory,
+     {"51N72", "error: system configuration or operation exception - memory pool out of memory"}},
+    {ErrorCode::kQueryMemory,
+     {"51N73", "error: system configuration or operation exception - transaction memory limit reached"}},
+    {ErrorCode::kTransactionTooLarge,
+     {"51N73", "error: system configuration or operation exception - transaction memory limit reached"}},
+    {ErrorCode::kProcedureTimedOut, {"52N01", "error: procedure exception - procedure execution timeout"}},
+    {ErrorCode::kProcedureCallFailed, {"52N37", "error: procedure exception - procedure execution error"}},
+};
+
+struct CauseRow {
+  std::string_view begins, holds;  // the message
+  GqlStatus status;
+};
+
+// The status of the cause behind a failure, found by the wording of our own messages. The first matching row wins.
+constexpr CauseRow kCauses[] = {
+    {"Variable `", "not defined", {"42N62", "error: syntax error or access rule violation - variable not defined"}},
+    {"Variable `",
+     "already declared",
+     {"42N59", "error: syntax error or access rule violation - variable already defined"}},
+    {"Unknown function", "", {"42N48", "error: syntax error or access rule violation - no such function"}},
+    {"There is no procedure",
+     "",
+     {"42N08", "error: syntax error or access rule violation - no such procedure or function"}},
+    {"Type mismatch", "defined with conflicting type", {"22N27", "error: data exception - invalid entity type"}},
+    {"Type mismatch", "", {"22NB1", "error: data exception - type mismatch"}},
+    {"",
+     "parameters for function",
+     {"42I13", "error: syntax error or access rule violation - invalid number of procedure or function arguments"}},
+    {"Expression in WITH", "", {"42N21", "error: syntax error or access rule violation - unaliased return item"}},
+    {"All sub queries in an UNION",
+     "",
+     {"42N39", "error: syntax error or access rule violation - incompatible return columns"}},
+    {"Multiple result columns",
+     "",
+     {"42N38", "error: syntax error or access rule violation - duplicate return item name"}},
+    {"Invalid input. ", "", {"42N31", "error: syntax error or access rule violation - specified number out of range"}},
+    {"Invalid input", "", {"42I06", "error: syntax error or access rule violation - invalid input"}},
+    {"", "number is too large", {"22003", "error: data exception - numeric value out of range"}},
+    {"integer", "", {"22003", "error: data exception - numeric value out of range"}},
+    {"/ by zero", "", {"22012", "error: data exception - division by zero"}},
+    {"Text cannot be parsed", "", {"22N36", "error: data exception - invalid temporal format"}},
+    {"Invalid Regex", "", {"22N11", "error: data exception - invalid argument"}},
+};
+
+bool has_wording(std::string_view message, const auto& row) {
+  return message.starts_with(row.begins) && message.find(row.holds) != std::string_view::npos;
+}
+
+}  // namespace
+
+GqlStatus gql_status(const Error& error) {
+  for (const StatusRow& row : kStatusRows) {
+    if (row.code == error.code && has_wording(error.message, row)) return row.status;
+  }
+  return {"50N42", "error: general processing exception - unexpected error"};
+}
+
+std::optional<GqlStatus> gql_cause(std::string_view message, GqlStatus failure) {
+  for (const CauseRow& row : kCauses) {
+    if (has_wording(message, row)) return row.status.code == failure.code ? std::nullopt : std::optional(row.status);
+  }
+  return std::nullopt;
+}
+
+}  // namespace graft::server
