@@ -30,6 +30,7 @@ struct ReplicaOptions {
   std::string directory;
   Member self;                        // id, ip, ports as configured
   std::vector<Member> initial_peers;  // bolt_raft_init_peers, self included
+  std::string advertised;             // "host:port" at which clients reach self; empty: its ip and Bolt port
   env::Address raft_listen;           // host and port to bind
   env::Duration tick_interval = std::chrono::milliseconds(20);
   uint32_t heartbeat_ticks = 2;

@@ -26,7 +26,9 @@ ReplicaCore::ReplicaCore(const ReplicaOptions& options, const Roles& roles, env:
       transport_(transport),
       inheritance_(std::move(inheritance)),
       board_(options.self.id, clock),
-      room_(fs, options.disk, clock, options.directory, options.disk_reserve_bytes) {}
+      room_(fs, options.disk, clock, options.directory, options.disk_reserve_bytes) {
+  board_.set_advertised(options.self.id, options.advertised);
+}
 
 ReplicaCore::~ReplicaCore() = default;
 
@@ -80,6 +82,7 @@ Status ReplicaCore::start_peers() {
   options.key = files_->key();
   options.cluster_secret = options_.cluster_secret;
   options.cluster_id = files_->identity().cluster_id;
+  options.advertised = options_.advertised;
   options.listen = options_.raft_listen;
   options.newest_format = options_.newest_format;
   options.start = files_->start_number();
@@ -295,7 +298,9 @@ std::optional<Refusal> ReplicaCore::judge(const Hello& hello) {
     return Refusal{RefusalCode::kNotYet, fmt::format("node {} does not take part yet", options_.self.id)};
   if (std::optional<Refusal> refusal = directory_->judge(hello)) return refusal;
   if (hello.purpose == Purpose::kSnapshot || hello.purpose == Purpose::kClient) return std::nullopt;
-  return starts_->judge(hello, peers_->other_process(hello.from.id, hello.start));
+  std::optional<Refusal> refusal = starts_->judge(hello, peers_->other_process(hello.from.id, hello.start));
+  if (!refusal) board_.set_advertised(hello.from.id, hello.advertised);
+  return refusal;
 }
 
 void ReplicaCore::on_message(raft::MemberId from, std::string message) {

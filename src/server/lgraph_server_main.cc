@@ -29,6 +29,7 @@
 #include "graph/access/access_records.h"
 #include "graph/access/password.h"
 #include "replication/recovery/page_file_in_use.h"
+#include "server/admin/certificate_watch.h"
 #include "server/admin/information.h"
 #include "server/admin/jmx_metrics.h"
 #include "server/admin/procedures.h"
@@ -36,6 +37,7 @@
 #include "server/audit/audit_log.h"
 #include "server/auth/users.h"
 #include "server/bolt_server.h"
+#include "server/config/advertised.h"
 #include "server/config/command_line.h"
 #include "server/config/config.h"
 #include "server/http/origin.h"
@@ -99,6 +101,7 @@ replication::ReplicaOptions replica_options(const Config& config, env::Random& r
   options.self = own_member(config);
   options.initial_peers = config.bolt_raft_init_peers;
   if (options.initial_peers.empty()) options.initial_peers.push_back(options.self);
+  options.advertised = advertised_to_members(config);
   options.raft_listen = {config.host, config.bolt_raft_port};
   options.tick_interval = std::chrono::milliseconds(config.bolt_raft_tick_interval);
   options.heartbeat_ticks = config.bolt_raft_heartbeat_tick;
@@ -164,8 +167,10 @@ class Server {
     services.disable_auth = config_.disable_auth;
     services.require_password_change = config_.require_password_change;
     services.server_side_routing = config_.server_side_routing;
+    services.receive_timeout_s = config_.receive_timeout_s;
+    services.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;
     services.audit = audit_log();
-    services.route_to_client_address = config_.bolt_raft_init_peers.empty() && own_member(config_).ip != config_.host;
+    services.route_to_client_address = routes_to_client_address(config_);
     services.limits.memory_bytes = uint64_t{config_.query_memory_mb} << 20;
     services.limits.memory_pool = &query_memory_;
     services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
@@ -190,7 +195,7 @@ class Server {
                                 options.metrics,
                                 services.metrics,
                                 [this] { return bolt_->connections(); },
-                                offers_tls() ? config_.server_cert : std::string()};
+                                certificates_};
     site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(files_, config_.web));
     GRAFT_TRY_ASSIGN(bolt_,
                      BoltServer::start(std::move(services), web_sockets_, {config_.host, config_.bolt_port}, tls));
@@ -201,12 +206,15 @@ class Server {
     sum_up_trace();
     load_.post([this] { load_pages(); });
     if (!config_.disable_auth) login_.post([this] { warn_of_default_password(); });
-    if (offers_tls()) load_.post([this] { renew_certificates(); });
+    if (offers_tls()) renew_certificates();
     return {};
   }
 
   // Any thread, after start.
-  std::string status() const { return status_report(*replica_) + backup_report(backup_schedule_->report()); }
+  std::string status() const {
+    return status_report(*replica_) + backup_report(backup_schedule_->report()) +
+           certificate_lines(certificates_.warnings());
+  }
 
   // Leadership is handed over while clients are still served; then their connections end.
   void stop() {
@@ -271,9 +279,9 @@ class Server {
             config_.ssl_auth == "required"};
   }
 
-  // Load role, as it waits for the disk.
+  // Repeats on the load role, as it waits for the disk.
   void renew_certificates() {
-    bolt_transport_.renew_certificates();
+    certificates_.note(bolt_transport_.renew_certificates());
     load_.post_after(kCertificateInterval, [this] { renew_certificates(); });
   }
 
@@ -328,7 +336,7 @@ class Server {
   // With authentication any page may connect: it has to know a password.
   env::OriginCheck origin_check() {
     return [this](std::string_view origin, std::string_view host) {
-      return config_.disable_auth ? check_origin(origin, host, replica_->status().members) : Status();
+      return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
     };
   }
 
@@ -397,9 +405,10 @@ class Server {
       watch_{"watch"}, load_{"load"}, audit_{"audit"}, backup_{"backup"};
   env::AsioTransport raft_transport_{"raft-io", 1, descriptors_of_members(descriptors_)},
       bolt_transport_{"bolt-io", 1, descriptors_of_clients(descriptors_)};
-  env::WebSocketTransport web_sockets_{bolt_transport_, config_.port, origin_check()};
+  env::WebSocketTransport web_sockets_{bolt_transport_, advertised_http(config_).port, origin_check()};
   cypher::MemoryPool query_memory_{uint64_t{config_.total_query_memory_mb} << 20};
   const cypher::ImportDirectory imports_{&files_, config_.import_directory};
+  CertificateWatch certificates_{config_, clock_};
   std::optional<Information> information_;
   std::unique_ptr<replication::Replica> replica_;
   std::unique_ptr<cypher::QueryEngine> engine_;
@@ -478,6 +487,13 @@ int show_status(const Config& config) {
   return stopped ? 3 : 4;
 }
 
+std::vector<CertificateWarning> check_certificates(const Config& config) {
+  if (config.ssl_auth == "false") return {};
+  const env::Duration now = env::PosixClock().wall();
+  const std::optional<env::TlsValidity> validity = env::read_validity(config.server_cert, config.client_ca, now);
+  return validity ? certificate_warnings(config, *validity, now) : std::vector<CertificateWarning>();
+}
+
 int check_configuration(ParsedConfig parsed) {
   fill_memory_limits(env::memory_bytes(), &parsed.config);
   const bool running = env::pid_file_holder(pid_path(parsed.config)).has_value();
@@ -486,7 +502,11 @@ int check_configuration(ParsedConfig parsed) {
   env::PosixFileSystem files;
   const Result<std::string> report = config_report(parsed, files);
   if (!report.ok()) return complain(report.error().message);
-  fmt::print("{}The configuration is valid.{}\n", *report,
+  const std::vector<CertificateWarning> warnings = check_certificates(parsed.config);
+  for (const CertificateWarning& warning : warnings) {
+    if (warning.invalid) return complain(warning.text);
+  }
+  fmt::print("{}{}The configuration is valid.{}\n", *report, certificate_lines(warnings),
              running ? " The server runs, so its ports were not tried." : "");
   return 0;
 }

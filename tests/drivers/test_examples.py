@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 import pytest
-from harness import AUTH, ROOT
+from harness import AUTH, ROOT, Server
 
 EXAMPLES = {
     "python": [[ROOT / ".venv" / "bin" / "python", "friends.py"]],
@@ -15,20 +15,42 @@ EXAMPLES = {
     "go": [["go", "run", "."]],
     "java": [["mvn", "-q", "compile", "exec:java"]],
 }
+PROGRAMS = ROOT / "tests" / "drivers" / "programs"
+pytestmark = pytest.mark.timeout(600)  # a fresh machine downloads the drivers first
 
 
-@pytest.mark.timeout(600)  # a fresh machine downloads the drivers first
-@pytest.mark.parametrize("language", EXAMPLES)
-def test_example(language, standalone, tmp_path):
-    commands = EXAMPLES[language]
+def run_in_example(language, commands, standalone, tmp_path, added=()):
+    """Runs the commands in a copy of the language's example; returns the lines that the last one printed. added: pairs
+    of a further program and its folder there."""
     missing = [command[0] for command in commands if not shutil.which(command[0])]
     if missing:
         pytest.skip(f"{missing[0]} is not installed")
     home = tmp_path / language
     shutil.copytree(ROOT / "examples" / language, home, ignore=shutil.ignore_patterns("node_modules", "target"))
+    for program, folder in added:
+        shutil.copy(PROGRAMS / program, home / folder)
     uri = standalone.bolt_uri.replace("bolt://", "neo4j://")
     environment = {**os.environ, "GRAFT_URI": uri, "GRAFT_USER": AUTH[0], "GRAFT_PASSWORD": AUTH[1]}
     for command in commands:
         done = subprocess.run(command, cwd=home, env=environment, capture_output=True, text=True)
         assert done.returncode == 0, f"{command}\n{done.stdout}\n{done.stderr}"
-    assert "Ada knows Grace, Edsger" in re.sub(r"\x1b\[\d*m", "", done.stdout).splitlines()  # Maven colours its output
+    return re.sub(r"\x1b\[\d*m", "", done.stdout).splitlines()  # Maven colours its output
+
+
+@pytest.mark.parametrize("language", EXAMPLES)
+def test_example(language, standalone, tmp_path):
+    assert "Ada knows Grace, Edsger" in run_in_example(language, EXAMPLES[language], standalone, tmp_path)
+
+
+def test_a_busy_event_loop_does_not_make_javascript_write_twice(standalone, tmp_path):
+    commands = [EXAMPLES["javascript"][0], ["node", "busy-event-loop.mjs"]]
+    lines = run_in_example("javascript", commands, standalone, tmp_path, [("busy-event-loop.mjs", ".")])
+    assert lines == ["1 attempt, 1 order"]
+
+
+def test_all_of_javas_time_zones(tmp_path):
+    commands = [[*EXAMPLES["java"][0], "-Dexec.mainClass=Zones"]]
+    # The server reads six hundred files for this one request, which may take long on a busy machine.
+    with Server.standalone(tmp_path / "server", receive_timeout_s=120) as server:
+        lines = run_in_example("java", commands, server.wait_serving(), tmp_path, [("Zones.java", "src/main/java")])
+    assert "0 differ; EST is -05:00" in lines, lines

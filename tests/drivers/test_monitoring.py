@@ -56,11 +56,13 @@ def test_what_alerts_and_panels_name_exists(cluster, tmp_path, certificate):
         lambda: any(name.startswith("graft_member_lag") for name in samples(leader)), "the leader reports its members"
     )
     known = {name.split("{")[0] for name in samples(leader)} | {"up"}
-    with Server.standalone(tmp_path, **certificate) as encrypted:
+    with Server.standalone(
+        tmp_path, **certificate, client_ca=certificate["server_cert"], client_cert_required=False
+    ) as encrypted:
         encrypted.wait_serving()
-        expiry = "graft_certificate_expiry_timestamp_seconds"
-        assert samples(encrypted)[expiry] > time.time()
-        known.add(expiry)
+        for expiry in ("graft_certificate_expiry_timestamp_seconds", "graft_client_ca_expiry_timestamp_seconds"):
+            assert samples(encrypted)[expiry] > time.time()
+            known.add(expiry)
     for expression in EXPRESSIONS:
         named = set(re.findall(r"\b(?:graft|process)_\w+|\bup\b", expression))
         assert named and named <= known, expression

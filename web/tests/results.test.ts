@@ -1,7 +1,7 @@
 import neo4j from 'neo4j-driver-lite';
 import { describe, expect, it } from 'vitest';
 import { consequenceOf, MovedError, readFailure, readNotice, titleOf } from '../src/bolt/errors';
-import { portOf } from '../src/bolt/discovery';
+import { addressIn } from '../src/bolt/discovery';
 import { fromInput, toJson, toText } from '../src/bolt/values';
 import { GraphData } from '../src/graph/data';
 import { grow, layout as looks, type Box, type Line } from '../src/graph/layout';
@@ -95,9 +95,11 @@ describe('values', () => {
 });
 
 describe('the discovery document', () => {
-  it('names the port', () => {
-    expect([portOf('bolt://localhost:7688'), portOf('bolt://[::1]:7689/'), portOf(undefined)]).toEqual([
-      7688, 7689, 7687,
+  it('names the Bolt address', () => {
+    expect(['bolt://db.example:7688', 'bolt://[::1]:7689/', undefined].map(addressIn)).toEqual([
+      'db.example:7688',
+      '[::1]:7689',
+      undefined,
     ]);
   });
 });

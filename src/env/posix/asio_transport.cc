@@ -301,16 +301,18 @@ Result<std::unique_ptr<Listener>> AsioTransport::listen_with(const Address& addr
       std::make_unique<AsioListener>(acceptor, Address{bound.address().to_string(), bound.port()}));
 }
 
-void AsioTransport::renew_certificates() {
+std::optional<TlsValidity> AsioTransport::renew_certificates() {
   std::vector<std::shared_ptr<ServerTls>> all;
   {
     MutexLock lock(impl_->mutex);
     std::erase_if(impl_->listeners_tls, [](const std::weak_ptr<ServerTls>& tls) { return tls.expired(); });
     for (const auto& tls : impl_->listeners_tls) all.push_back(tls.lock());
   }
+  std::optional<TlsValidity> validity;
   for (const auto& tls : all) {
-    if (tls != nullptr) tls->renew();
+    if (tls != nullptr) validity = tls->renew();
   }
+  return validity;
 }
 
 void AsioTransport::connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "env/member_transport.h"
+#include "env/posix/certificate.h"
 #include "env/posix/name_resolver.h"
 #include "env/task_runner.h"
 #include "env/transport.h"
@@ -34,8 +36,8 @@ class AsioTransport final : public Transport, public MemberTransport {
 
   // Reloads listeners' TLS files that have changed and been stable since the last call. Open connections are
   // unaffected. Unusable files are reported, and the previous ones stay in use. Blocks on disk I/O: call periodically
-  // from a single non-io thread.
-  void renew_certificates();
+  // from a single non-io thread. Returns the validity of what the newest listener with TLS uses, if there is one.
+  std::optional<TlsValidity> renew_certificates();
 
   // Between members.
   Result<std::unique_ptr<Listener>> listen(const Address& address, const KeyPair& own,

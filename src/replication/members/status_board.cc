@@ -43,11 +43,17 @@ bool ReplicaStatus::is_needed_for_majority() const {
   return hears_majority() && 2 * std::ranges::count_if(members, stays_ready) <= voters;
 }
 
-Error not_leader_error(const std::vector<Member>& members, raft::MemberId leader) {
+std::string advertised_address(const Member& member, const AdvertisedAddresses& advertised) {
+  const auto found = advertised.find(member.id);
+  return found != advertised.end() ? found->second : env::Address{member.ip, member.bolt_port}.to_string();
+}
+
+Error not_leader_error(const std::vector<Member>& members, const AdvertisedAddresses& advertised,
+                       raft::MemberId leader) {
   for (const Member& member : members) {
     if (member.id != leader) continue;
     return Error{ErrorCode::kNotLeader, fmt::format("This member is not the leader: write to the leader, {}.",
-                                                    env::Address{member.ip, member.bolt_port}.to_string())};
+                                                    advertised_address(member, advertised))};
   }
   return Error{ErrorCode::kNotLeader, "This member is not the leader, and no leader is known now."};
 }
@@ -75,6 +81,7 @@ ReplicaStatus StatusBoard::status() const {
   describe_others(now, &status);
   status.ready = state_ == ReplicaState::kServing && caught_up_ && !differs_;
   status.starting = is_starting(now);
+  status.advertised = advertised_;
   status.cluster_id = cluster_.record.id;
   status.epoch = cluster_.record.epoch;
   status.format = cluster_.format;
@@ -220,7 +227,7 @@ raft::MemberId StatusBoard::leader_hint() const {
 
 Error StatusBoard::not_leader_error() const {
   MutexLock lock(mutex_);
-  return replication::not_leader_error(cluster_.members, leader_ == self_ ? 0 : leader_);
+  return replication::not_leader_error(cluster_.members, advertised_, leader_ == self_ ? 0 : leader_);
 }
 
 void StatusBoard::wait_for_leader(env::Duration timeout, std::function<void(Status)> done) {
@@ -331,6 +338,12 @@ void StatusBoard::end_doubt() {
 void StatusBoard::set_no_room(std::string why) {
   MutexLock lock(mutex_);
   no_room_ = std::move(why);
+}
+
+void StatusBoard::set_advertised(raft::MemberId id, const std::string& address) {
+  MutexLock lock(mutex_);
+  if (address.empty()) advertised_.erase(id);
+  else advertised_[id] = address;
 }
 
 void StatusBoard::set_raft(const raft::RaftStatus& status) {

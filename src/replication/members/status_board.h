@@ -27,6 +27,12 @@ struct Absence {
   std::string reason;
 };
 
+// The Bolt addresses that members have given for clients, "host:port". Each member tells its own when it connects.
+using AdvertisedAddresses = std::map<raft::MemberId, std::string>;
+
+// Where clients reach a member: its advertised address, or else its recorded one.
+std::string advertised_address(const Member& member, const AdvertisedAddresses& advertised);
+
 struct ReplicaStatus {
   raft::MemberId self = 0;
   ReplicaState state = ReplicaState::kStarting;
@@ -42,6 +48,7 @@ struct ReplicaStatus {
   std::vector<raft::MemberId> not_ready;    // others that are present but not ready; sorted
   bool ready = false;                       // it serves, and has caught up with a leader since its start
   bool starting = false;                    // it is about to serve without anybody's help, so clients should wait
+  AdvertisedAddresses advertised;
   std::string cluster_id;
   uint64_t epoch = 0;
   FormatVersion format = kOldestFormat;  // that the cluster writes
@@ -57,7 +64,8 @@ struct ReplicaStatus {
 };
 
 // kNotLeader, with the leader's Bolt address for the client. leader: 0 when none is known.
-Error not_leader_error(const std::vector<Member>& members, raft::MemberId leader);
+Error not_leader_error(const std::vector<Member>& members, const AdvertisedAddresses& advertised,
+                       raft::MemberId leader);
 
 // kUnavailable: writes are refused for lack of disk space.
 Error no_room_error(const std::string& why);
@@ -113,7 +121,8 @@ class StatusBoard {
   // The member cannot vouch for what it has applied. differs: its state is not the leader's.
   void begin_doubt(const std::string& reason, bool differs);
   void end_doubt();
-  void set_no_room(std::string why);  // empty: client writes are accepted
+  void set_no_room(std::string why);                                   // empty: client writes are accepted
+  void set_advertised(raft::MemberId id, const std::string& address);  // empty: none
   void set_raft(const raft::RaftStatus& status);
   void set_leader(raft::MemberId leader);
   void begin_catching_up();  // the files are open
@@ -153,6 +162,7 @@ class StatusBoard {
   bool differs_ ABSL_GUARDED_BY(mutex_) = false;
   std::string no_room_ ABSL_GUARDED_BY(mutex_);
   ClusterView cluster_ ABSL_GUARDED_BY(mutex_);
+  AdvertisedAddresses advertised_ ABSL_GUARDED_BY(mutex_);
   raft::RaftStatus raft_ ABSL_GUARDED_BY(mutex_);
   raft::MemberId leader_ ABSL_GUARDED_BY(mutex_) = 0;
   env::Duration had_leader_at_ ABSL_GUARDED_BY(mutex_);

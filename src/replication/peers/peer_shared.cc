@@ -49,7 +49,8 @@ Status PeerShared::greet(FrameConnection& connection, Purpose purpose, const Mem
                     .history = history,
                     .proof = prove_secret(options.cluster_secret, options.self.incarnation, key),
                     .client = client,
-                    .text_libraries = graph::text_libraries()};
+                    .text_libraries = graph::text_libraries(),
+                    .advertised = options.advertised};
   connection.send(FrameType::kHello, encode_hello(hello));
   return {};
 }

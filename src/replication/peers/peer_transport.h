@@ -76,6 +76,7 @@ struct PeerOptions {
   std::string cluster_secret;                   // empty: none
   std::string cluster_id;                       // empty: not known yet
   FormatVersion newest_format = kNewestFormat;  // advertised to peers
+  std::string advertised;                       // see Hello
   env::Address listen;
   env::TaskRunner* io = nullptr;            // the role of clients' connections
   env::Transport::Accept accept_client;     // accepts a client connection forwarded by another member; io role

@@ -94,7 +94,8 @@ std::string encode_hello(const Hello& hello) {
   }
   writer.bytes(hello.proof);
   if (hello.purpose == Purpose::kClient) writer.bytes(hello.client);
-  if (!hello.text_libraries.empty()) writer.bytes(hello.text_libraries);
+  writer.bytes(hello.text_libraries);  // older programs end before these two, and ignore them
+  writer.bytes(hello.advertised);
   return out;
 }
 
@@ -114,6 +115,7 @@ Result<Hello> decode_hello(std::string_view body) {
   hello.purpose = static_cast<Purpose>(purpose);
   if (hello.purpose == Purpose::kClient) hello.client = env::printable(reader.bytes());
   if (reader.ok() && !reader.done()) hello.text_libraries = env::printable(reader.bytes());
+  if (reader.ok() && !reader.done()) hello.advertised = env::printable(reader.bytes());
   if (!reader.ok()) return malformed_frame("hello");
   GRAFT_TRY_ASSIGN(hello.from, decode_member(member));
   if (hello.from.id == 0 || !env::is_host(hello.from.ip)) return malformed_frame("hello");

@@ -76,6 +76,7 @@ struct Hello {
   std::string proof;                            // see prove_secret
   std::string client;                           // kClient: the client's "address:port"
   std::string text_libraries;                   // see graph::text_libraries; empty: the sender's program does not say
+  std::string advertised;                       // "host:port" at which clients reach the sender; empty: as recorded
 };
 std::string encode_hello(const Hello& hello);
 Result<Hello> decode_hello(std::string_view body);

@@ -20,6 +20,7 @@ Value remark_value(const std::string& text) { return text.empty() ? Value() : Va
 
 std::vector<std::vector<Value>> health_rows(const replication::Replica& replica) {
   std::vector<std::vector<Value>> rows;
+  const replication::AdvertisedAddresses advertised = replica.status().advertised;
   for (const replication::MemberHealth& h : replica.health()) {
     const replication::Member& m = h.member;
     const bool seen = h.last_seen.has_value();
@@ -28,7 +29,8 @@ std::vector<std::vector<Value>> health_rows(const replication::Replica& replica)
                     Value::boolean(m.id == replica.self()), Value::string(h.leads ? "leader" : role),
                     Value::string(health_name(h.health)), wall_time_value(h.since),
                     h.last_seen ? wall_time_value(*h.last_seen) : Value(), count_value(h.term, h.term != 0),
-                    count_value(h.applied, seen), count_value(h.lag, seen), remark_value(h.reason)});
+                    count_value(h.applied, seen), count_value(h.lag, seen), remark_value(h.reason),
+                    Value::string(advertised_address(m, advertised))});
   }
   return rows;
 }
@@ -61,7 +63,8 @@ void add_health_procedures(cypher::ProcedureRegistry& registry, const replicatio
                     {"term", "INTEGER"},
                     {"applied", "INTEGER"},
                     {"lag", "INTEGER"},
-                    {"reason", "STRING"}};
+                    {"reason", "STRING"},
+                    {"advertised_address", "STRING"}};
   health.mode = cypher::ProcedureMode::kDbms;
   health.description = "Which members are up, lag or are away, and since when, as this member sees them.";
   health.call = [&replica](const cypher::ProcedureCall&) { return cypher::make_rows(health_rows(replica)); };

@@ -6,6 +6,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
 #include "server/admin/health_procedures.h"
+#include "server/config/advertised.h"
 #include "server/session/cluster_transactions.h"
 #include "server/session/routing_table.h"
 
@@ -161,19 +162,22 @@ void add_export_procedure(cypher::ProcedureRegistry& registry) {
   registry.add(std::move(info));
 }
 
-// Bolt 4.0 to 4.2 clients call this instead of ROUTE. A sole member is listed under the address the client used.
-void add_routing_procedure(cypher::ProcedureRegistry& registry, const replication::Replica& replica) {
+// Bolt 4.0 to 4.2 clients call this instead of ROUTE. A sole member is listed under the address the client used, unless
+// it advertises a host.
+void add_routing_procedure(cypher::ProcedureRegistry& registry, const replication::Replica& replica,
+                           const Config& config) {
   ProcedureInfo routing;
   routing.name = "dbms.routing.getRoutingTable";
   routing.inputs = {{"context", "MAP", {}}, {"database", "STRING?", Value()}};
   routing.outputs = {{"ttl", "INTEGER"}, {"servers", "LIST<MAP>"}};
   routing.mode = ProcedureMode::kDbms;
   routing.description = "Which members take writes, reads and this question.";
-  routing.call = [&replica](const ProcedureCall& call) {
+  routing.call = [&replica, has_host = !advertised_bolt(config).host.empty()](const ProcedureCall& call) {
     const replication::ReplicaStatus status = replica.status();
     const Value* address = call.arguments[0].find("address");
-    const bool named = address != nullptr && address->type() == graph::ValueType::kString && status.members.size() == 1;
-    const Value table = routing_table(status.members, replication::choose_routes(status),
+    const bool named =
+        address != nullptr && address->type() == graph::ValueType::kString && status.members.size() == 1 && !has_host;
+    const Value table = routing_table(status, replication::choose_routes(status),
                                       named ? std::string(address->as_string()) : std::string(), {}, 0);
     return cypher::make_rows({{*table.find("ttl"), *table.find("servers")}});
   };
@@ -225,7 +229,7 @@ void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Rep
                            const env::Clock& clock) {
   add_information_procedures(registry, config, clock);
   add_backup_procedures(registry);
-  add_routing_procedure(registry, replica);
+  add_routing_procedure(registry, replica, config);
   add_health_procedures(registry, replica);
   add_transaction_procedures(registry);
   add_export_procedure(registry);

@@ -8,6 +8,7 @@
 #include "replication/members/identity.h"
 #include "replication/recovery/seed.h"
 #include "server/admin/procedures.h"
+#include "server/config/advertised.h"
 
 namespace graft::server {
 namespace {
@@ -131,6 +132,8 @@ Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& f
     report += report_line("listed", replication::describe(peer));
   report += report_line("listens", fmt::format("on {}: Bolt port {}, HTTP port {}, Raft port {}", config.host,
                                                config.bolt_port, config.port, config.bolt_raft_port));
+  if (const std::string address = advertised_to_members(config); !address.empty())
+    report += report_line("clients", "are sent to " + address);
   const char* const tls = config.ssl_auth == "true" ? "offered to clients" : "required of clients";
   report += report_line("TLS", config.ssl_auth == "false" ? "between members only" : tls);
   report += report_line("data", config.directory);
@@ -143,6 +146,12 @@ Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& f
   const uint64_t silence_ms = uint64_t{config.bolt_raft_tick_interval} * config.bolt_raft_election_tick;
   report += report_line("election", fmt::format("after {} to {} ms without a heartbeat", silence_ms, 2 * silence_ms));
   return report + warning_lines(parsed);
+}
+
+std::string certificate_lines(const std::vector<CertificateWarning>& warnings) {
+  std::string lines;
+  for (const CertificateWarning& warning : warnings) lines += report_line("warning", warning.text);
+  return lines;
 }
 
 }  // namespace graft::server

@@ -7,6 +7,7 @@
 
 #include "env/file.h"
 #include "replication/replica.h"
+#include "server/admin/certificate_watch.h"
 #include "server/config/config.h"
 
 namespace graft::server {
@@ -25,5 +26,8 @@ bool reports_ready(std::string_view report);
 // Reports what a server would do with this configuration, and any risks. Writes nothing. Fails if the server would
 // reject its data directory.
 Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& fs);
+
+// Further lines for both reports.
+std::string certificate_lines(const std::vector<CertificateWarning>& warnings);
 
 }  // namespace graft::server

@@ -1,6 +1,7 @@
 #include "server/config/config.h"
 
 #include "env/host.h"
+#include "server/config/advertised.h"
 
 #include <algorithm>
 #include <charconv>
@@ -252,6 +253,14 @@ Status check_ports(const Config& c) {
   return {};
 }
 
+Status check_advertised(const char* key, const std::string& text) {
+  if (parse_advertised(text)) return {};
+  return bad_value(
+      fmt::format("'{}' is \"{}\", which no client can connect to: give HOST:PORT, HOST or :PORT, without a scheme and "
+                  "with IPv6 in brackets.",
+                  key, text));
+}
+
 Status check_distinct_peers(const std::vector<replication::Member>& peers) {
   std::set<uint64_t> ids;
   std::set<std::pair<std::string, uint16_t>> addresses;
@@ -324,6 +333,8 @@ Status check_config(const Config& c) {
   if (c.log_format != "text" && c.log_format != "json")
     return bad_value(fmt::format("'log_format' is \"{}\": give text or json.", c.log_format));
   GRAFT_TRY(check_ports(c));
+  GRAFT_TRY(check_advertised("advertised_bolt_address", c.advertised_bolt_address));
+  GRAFT_TRY(check_advertised("advertised_http_address", c.advertised_http_address));
   if (!c.cluster_secret.empty() && c.cluster_secret.size() < kMinSecretBytes) {
     return bad_value(
         fmt::format("'cluster_secret' has {} characters: give at least {}, for example what `openssl rand "

@@ -19,6 +19,8 @@ struct Config {
   std::string host = "0.0.0.0";
   uint16_t port = 7070;
   uint16_t bolt_port = 7687;
+  std::string advertised_bolt_address;
+  std::string advertised_http_address;
   uint16_t bolt_raft_port = 9093;
   uint64_t bolt_raft_node_id = 1;
   std::vector<replication::Member> bolt_raft_init_peers;
@@ -49,6 +51,8 @@ struct Config {
   uint32_t total_query_memory_mb = 0;
   uint32_t transaction_timeout_ms = 0;
   uint32_t idle_transaction_timeout_ms = 600'000;
+  uint32_t receive_timeout_s = 3;
+  uint32_t javascript_receive_timeout_s = 120;
   std::string import_directory;
   std::string backup_to;
   uint32_t backup_interval_s = 3600;

@@ -33,6 +33,17 @@ const std::vector<ConfigKey>& config_keys() {
        .fallback = "7687",
        .help = "The port for clients: Bolt, also over WebSocket, plain or TLS.",
        .small = &Config::bolt_port},
+      {.name = "advertised_bolt_address",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help = "Where clients reach bolt_port, if it is mapped or behind a proxy: HOST:PORT, HOST or :PORT. Routing "
+               "tables, errors and the browser page of all members name it. What is left out is the node's own.",
+       .text = &Config::advertised_bolt_address},
+      {.name = "advertised_http_address",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help = "The same for port, in the discovery document. What is left out is taken from the request.",
+       .text = &Config::advertised_http_address},
       {.name = "bolt_raft_port",
        .type = KeyType::kInteger,
        .low = 1,
@@ -268,6 +279,23 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "Milliseconds without a request after which a transaction, or a result that is not read to its end, is "
                "given up. 0: never.",
        .medium = &Config::idle_transaction_timeout_ms},
+      {.name = "receive_timeout_s",
+       .type = KeyType::kInteger,
+       .low = 3,
+       .high = 86'400,
+       .fallback = "3",
+       .help = "Seconds of silence after which drivers give up a connection, and so notice that a machine has "
+               "vanished. A member that works for a client sends it a keep-alive every second.",
+       .medium = &Config::receive_timeout_s},
+      {.name = "javascript_receive_timeout_s",
+       .type = KeyType::kInteger,
+       .low = 3,
+       .high = 86'400,
+       .fallback = "120",
+       .help = "The same for the JavaScript driver, and for clients that do not name their driver. Keep it above the "
+               "longest time that an application blocks its event loop: that driver then repeats a transaction that "
+               "has been committed.",
+       .medium = &Config::javascript_receive_timeout_s},
   };
   return keys;
 }

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/version.h"
-#include "env/posix/certificate.h"
 #include "env/posix/machine.h"
 
 namespace graft::server {
@@ -74,6 +73,16 @@ void add_statements(const MetricSources& sources, Families* out) {
   counter(out, "graft_query_memory_refusals_total", "How often a statement was refused memory.", memory.refusals());
 }
 
+void add_certificates(const env::TlsValidity& validity, Families* out) {
+  constexpr auto kSecond = std::chrono::seconds(1);
+  gauge(out, "graft_certificate_expiry_timestamp_seconds",
+        "When the server's certificate, or one of its chain, expires.", validity.certificate.end / kSecond);
+  if (validity.client_ca) {
+    gauge(out, "graft_client_ca_expiry_timestamp_seconds", "When the next authority of clients' certificates expires.",
+          validity.client_ca->end / kSecond);
+  }
+}
+
 // Under the names that all of Prometheus' client libraries use.
 void add_process(Families* out) {
   const env::ProcessUse use = env::process_use();
@@ -90,11 +99,7 @@ std::string metrics_text(const MetricSources& sources) {
   add_raft(sources.replica.status(), &families);
   add_statements(sources, &families);
   add_process(&families);
-  const auto expiry = sources.certificate.empty() ? std::nullopt : env::certificate_expiry(sources.certificate);
-  if (expiry) {
-    gauge(&families, "graft_certificate_expiry_timestamp_seconds", "When the server's certificate expires.",
-          std::chrono::duration_cast<std::chrono::seconds>(*expiry).count());
-  }
+  if (const auto validity = sources.certificates.validity()) add_certificates(*validity, &families);
   for (const prometheus::Collectable* counted :
        {static_cast<const prometheus::Collectable*>(&sources.member->registry), &sources.clients->registry()}) {
     Families more = counted->Collect();

@@ -8,6 +8,7 @@
 
 #include "cypher/query.h"
 #include "replication/replica.h"
+#include "server/admin/certificate_watch.h"
 #include "server/session/client_metrics.h"
 #include "server/session/transaction_registry.h"
 
@@ -21,7 +22,7 @@ struct MetricSources {
   std::shared_ptr<const replication::MemberMetrics> member;
   std::shared_ptr<const ClientMetrics> clients;
   std::function<size_t()> bolt_connections;  // io role
-  std::string certificate;                   // a PEM file; empty: none
+  const CertificateWatch& certificates;
 };
 
 // In Prometheus' text form, version 0.0.4. Io role.

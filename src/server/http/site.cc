@@ -5,6 +5,8 @@
 
 #include "base/version.h"
 #include "server/admin/reports.h"
+#include "server/config/advertised.h"
+#include "server/http/accept.h"
 #include "server/http/query_api.h"
 
 namespace graft::server {
@@ -23,23 +25,24 @@ HttpAnswer health_answer(const std::string& quality, const Status& check) {
 }
 
 bool wants_document(const env::HttpReader& request) {
-  const std::string_view accept = request.header("Accept");
-  return accept.find("application/json") != std::string_view::npos &&
-         accept.find("text/html") == std::string_view::npos;
+  constexpr std::string_view kOffered[] = {"text/html", "application/json"};
+  return negotiate(request.header("Accept"), kOffered) == "application/json";
 }
 
-std::string address_text(const replication::Member& member) {
-  return env::Address{member.ip, member.bolt_port}.to_string();
+// Without an advertised host: the one that the client asked for, or the configured one if it named none.
+std::string address_for(const env::HttpReader& request, const Config& config, env::Address advertised) {
+  const std::string asked = request.host();
+  if (advertised.host.empty() && !asked.empty()) return fmt::format("{}:{}", asked, advertised.port);
+  if (advertised.host.empty()) advertised.host = own_member(config).ip;
+  return advertised.to_string();
 }
 
 }  // namespace
 
 HttpAnswer Site::answer(const env::HttpReader& request) const {
   const std::string_view path = request.path();
-  // Use the host name sent by the client, or the configured one if it sent none.
-  const std::string host = request.host();
-  const std::string bolt =
-      host.empty() ? address_text(own_member(sources_.config)) : fmt::format("{}:{}", host, sources_.config.bolt_port);
+  const Config& config = sources_.config;
+  const std::string bolt = address_for(request, config, advertised_bolt(config));
   if (path == "/health/live") return json_answer(200, {{"status", "live"}});
   if (path == "/health/ready") return health_answer("ready", check_ready(sources_.replica));
   if (path == "/health/current") return health_answer("current", check_current(sources_.replica));
@@ -48,11 +51,15 @@ HttpAnswer Site::answer(const env::HttpReader& request) const {
     return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(sources_.metrics),
             "Cache-Control: no-store\r\n"};
   }
-  if (path == "/openapi.json") return {200, "application/json", std::string(kOpenApi)};
+  if (path == "/openapi.json") return {200, "application/json", std::string(kOpenApi), std::string(kCorsHeaders)};
   if (path == "/" && wants_document(request)) {
-    const std::string own = fmt::format("{}:{}", own_member(sources_.config).ip, sources_.config.port);
-    return discovery(bolt, fmt::format("{}://{}", sources_.metrics.certificate.empty() ? "http" : "https",
-                                       host.empty() ? own : request.header("Host")));
+    // The Host header has the port that the client used, however it is mapped.
+    const bool as_asked = config.advertised_http_address.empty() && !request.host().empty();
+    const std::string http =
+        as_asked ? std::string(request.header("Host")) : address_for(request, config, advertised_http(config));
+    HttpAnswer document = discovery(bolt, fmt::format("{}://{}", config.ssl_auth == "false" ? "http" : "https", http));
+    document.headers += kCorsHeaders;
+    return document;
   }
   return page_file(request, path.substr(path.starts_with('/') ? 1 : 0), bolt);
 }
@@ -88,7 +95,8 @@ std::string Site::policy(const std::string& bolt) const {
   std::string members = fmt::format("ws://{0} wss://{0}", bolt);
   const replication::ReplicaStatus status = sources_.replica.status();
   const auto& known = status.members.empty() ? sources_.config.bolt_raft_init_peers : status.members;
-  for (const replication::Member& member : known) members += fmt::format(" ws://{0} wss://{0}", address_text(member));
+  for (const replication::Member& member : known)
+    members += fmt::format(" ws://{0} wss://{0}", advertised_address(member, status.advertised));
   return "default-src 'self'; connect-src 'self' " + members +
          "; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 }
@@ -99,7 +107,7 @@ HttpAnswer Site::leader() const {
       status.state == replication::ReplicaState::kServing && status.leader == status.raft.id && status.leader != 0;
   ordered_json document = {{"status", leads ? "leader" : "not the leader"}};
   for (const replication::Member& member : status.members) {
-    if (member.id == status.leader) document["leader"] = address_text(member);
+    if (member.id == status.leader) document["leader"] = advertised_address(member, status.advertised);
   }
   return json_answer(leads ? 200 : 503, document);
 }

@@ -18,7 +18,7 @@ bool same_word(std::string_view a, std::string_view b) {
 
 Error not_leader_error(const replication::Replica& replica) {
   const replication::ReplicaStatus status = replica.status();
-  return replication::not_leader_error(status.members, status.leader);
+  return replication::not_leader_error(status.members, status.advertised, status.leader);
 }
 
 Error unavailable_error(const replication::Replica& replica) {

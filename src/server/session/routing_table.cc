@@ -1,6 +1,5 @@
 #include "server/session/routing_table.h"
 
-#include "env/transport.h"
 #include "graph/access/access_rights.h"
 
 namespace graft::server {
@@ -19,14 +18,13 @@ Value role(const char* name, List addresses) {
 
 }  // namespace
 
-Value routing_table(const std::vector<replication::Member>& members, const replication::Routes& routes,
+Value routing_table(const replication::ReplicaStatus& status, const replication::Routes& routes,
                     const std::string& own_address, const std::string& database, int64_t seconds_to_live) {
   const auto addresses = [&](const std::vector<raft::MemberId>& ids) {
     List list;
     for (const raft::MemberId id : ids) {
-      const replication::Member& member = *replication::find_member(members, id);
-      list.push_back(
-          Value::string(own_address.empty() ? env::Address{member.ip, member.bolt_port}.to_string() : own_address));
+      const replication::Member& member = *replication::find_member(status.members, id);
+      list.push_back(Value::string(own_address.empty() ? advertised_address(member, status.advertised) : own_address));
     }
     return list;
   };

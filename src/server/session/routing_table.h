@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "graph/value/value.h"
 #include "replication/members/routes.h"
@@ -11,7 +10,7 @@ namespace graft::server {
 // The reply to ROUTE. own_address, when not empty, replaces the address of a sole member.
 // seconds_to_live: how long a driver may keep it. database: as the client named it; drivers keep the table under the
 // name that comes back.
-graph::Value routing_table(const std::vector<replication::Member>& members, const replication::Routes& routes,
+graph::Value routing_table(const replication::ReplicaStatus& status, const replication::Routes& routes,
                            const std::string& own_address, const std::string& database, int64_t seconds_to_live);
 
 }  // namespace graft::server

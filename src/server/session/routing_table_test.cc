@@ -23,8 +23,7 @@ replication::ReplicaStatus three_members(raft::MemberId leader, const std::vecto
 
 // "WRITE n1; READ n2 n3; ROUTE n1 n2 n3"
 std::string shown(const replication::ReplicaStatus& status, bool client_is_ahead = false) {
-  const graph::Value table =
-      routing_table(status.members, replication::choose_routes(status, client_is_ahead), "", "", 0);
+  const graph::Value table = routing_table(status, replication::choose_routes(status, client_is_ahead), "", "", 0);
   std::string text;
   for (const graph::Value& server : table.find("servers")->as_list()) {
     text += (text.empty() ? "" : "; ") + std::string(server.find("role")->as_string());

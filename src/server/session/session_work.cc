@@ -162,7 +162,7 @@ void Session::handle_route(RouteRequest& request) {
     if (services_.route_to_client_address && status.members.size() == 1)
       own_address = request.routing_address.empty() ? routing_address_ : request.routing_address;
     channel_.succeed(
-        {{"rt", routing_table(status.members, routes, own_address, request.database, driver_.routing_table_seconds)}});
+        {{"rt", routing_table(status, routes, own_address, request.database, driver_.routing_table_seconds)}});
   };
   const replication::ReplicaStatus status = services_.replica.status();
   if (!expects_leader(status)) return answer(status);

@@ -34,7 +34,7 @@ const reasonOf = (error: unknown, address: string): string => {
   if (/RateLimit/.test(failure.code)) return 'Too many wrong passwords. Wait some seconds, then try again.';
   if (/Unauthorized/.test(failure.code)) return 'User or password is wrong. Capital letters count.';
   if (/ServiceUnavailable|SessionExpired/.test(failure.code))
-    return `Nobody answers at ${address}. Is the Bolt port open to this computer?`;
+    return `Nobody answers at ${address}. Is the Bolt port open to this computer? If it is mapped to another number, set advertised_bolt_address on the server.`;
   return failure.message;
 };
 

@@ -1,5 +1,5 @@
-// Where the member that served this page speaks Bolt. Its discovery document names the port; the host is the page's
-// own, because a member's idea of its address may differ from the one that this browser reaches.
+// Where the member that served this page speaks Bolt. Its discovery document names the advertised address, or else the
+// host that this browser has asked for.
 export interface Discovery {
   bolt_direct?: string;
   bolt_routing?: string;
@@ -7,21 +7,18 @@ export interface Discovery {
   neo4j_edition?: string;
 }
 
-export const defaultPort = 7687;
+const defaultPort = 7687;
 
-export const portOf = (address: string | undefined): number => {
-  const port = /:(\d+)\/?$/.exec(address ?? '');
-  return port ? Number(port[1]) : defaultPort;
-};
+export const addressIn = (uri: string | undefined): string | undefined => /:\/\/(.+:\d+)\/?$/.exec(uri ?? '')?.[1];
 
 // "host:port"; brackets around an IPv6 host stay.
 export const findAddress = async (): Promise<string> => {
-  const host = location.hostname || 'localhost';
+  const fallback = `${location.hostname || 'localhost'}:${defaultPort}`; // an older server, or a file server in front
   try {
     const answer = await fetch('/', { headers: { Accept: 'application/json' } });
     const document = (await answer.json()) as Discovery;
-    return `${host}:${portOf(document.bolt_direct ?? document.bolt_routing)}`;
+    return addressIn(document.bolt_direct ?? document.bolt_routing) ?? fallback;
   } catch {
-    return `${host}:${defaultPort}`; // an older server, or a file server in front of it
+    return fallback;
   }
 };

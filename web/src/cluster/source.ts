@@ -9,6 +9,7 @@ export interface Member {
   ip: string;
   boltPort: number;
   raftPort: number;
+  advertised?: string; // where browsers reach it; older members do not tell
   voter: boolean;
   health: Health;
   since?: number; // of this health
@@ -44,6 +45,7 @@ const memberOf = (row: Parameters): Member => ({
   ip: String(row.ip),
   boltPort: Number(row.bolt_port),
   raftPort: Number(row.bolt_raft_port),
+  advertised: typeof row.advertised_address === 'string' ? row.advertised_address : undefined,
   voter: row.role !== 'learner',
   health: row.health as Health,
   since: time(row.since),
@@ -76,7 +78,8 @@ const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
   };
 };
 
-export const addressOf = ({ ip, boltPort }: Member) => `${ip.includes(':') ? `[${ip}]` : ip}:${boltPort}`;
+export const addressOf = ({ ip, boltPort, advertised }: Member) =>
+  advertised ?? `${ip.includes(':') ? `[${ip}]` : ip}:${boltPort}`;
 
 const within = <T>(ms: number, promise: Promise<T>): Promise<T> =>
   Promise.race([promise, new Promise<T>((_, reject) => setTimeout(() => reject(new Error('No answer')), ms))]);

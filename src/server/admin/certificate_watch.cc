@@ -1,0 +1,62 @@
+#include "server/admin/certificate_watch.h"
+
+#include <fmt/format.h>
+
+#include "env/trace.h"
+
+namespace graft::server {
+namespace {
+
+constexpr env::Duration kExpiryNotice = std::chrono::days(30);  // as in monitoring/alerts.yml
+constexpr env::Duration kExpiryReminder = std::chrono::days(1);
+
+void add_expiry_warning(const std::string& what, const env::Validity& validity, env::Duration now,
+                        std::vector<CertificateWarning>* out) {
+  const auto add = [&](bool invalid, std::string_view state, env::Duration time, std::string_view remedy) {
+    out->push_back({invalid, fmt::format("{} {} {}: {}", what, state, env::utc_time_text(time), remedy)});
+  };
+  constexpr std::string_view kRenew = "replace the file; a running server takes it by itself";
+  if (now > validity.end) add(true, "expired at", validity.end, kRenew);
+  else if (now < validity.begin)
+    add(true, "is not valid before", validity.begin, "check this machine's clock, or replace the file");
+  else if (validity.end - now <= kExpiryNotice) add(false, "expires at", validity.end, kRenew);
+}
+
+}  // namespace
+
+std::vector<CertificateWarning> certificate_warnings(const Config& config, const env::TlsValidity& validity,
+                                                     env::Duration now) {
+  std::vector<CertificateWarning> warnings;
+  add_expiry_warning(fmt::format("the certificate in 'server_cert' ({})", config.server_cert), validity.certificate,
+                     now, &warnings);
+  if (validity.client_ca)
+    add_expiry_warning(fmt::format("a certificate in 'client_ca' ({})", config.client_ca), *validity.client_ca, now,
+                       &warnings);
+  return warnings;
+}
+
+void CertificateWatch::note(const std::optional<env::TlsValidity>& validity) {
+  if (!validity) return;
+  const std::vector<CertificateWarning> warnings = certificate_warnings(config_, *validity, clock_.wall());
+  {
+    MutexLock lock(mutex_);
+    validity_ = validity;
+    if (warnings == warnings_ && clock_.monotonic() - traced_at_ < kExpiryReminder) return;
+    warnings_ = warnings;
+    traced_at_ = clock_.monotonic();
+  }
+  for (const CertificateWarning& warning : warnings)
+    env::trace(warning.invalid ? env::TraceLevel::kError : env::TraceLevel::kWarning, "tls", "{}", warning.text);
+}
+
+std::optional<env::TlsValidity> CertificateWatch::validity() const {
+  MutexLock lock(mutex_);
+  return validity_;
+}
+
+std::vector<CertificateWarning> CertificateWatch::warnings() const {
+  MutexLock lock(mutex_);
+  return warnings_;
+}
+
+}  // namespace graft::server
