@@ -1,6 +1,6 @@
 // bench_growth [file] [part of a name]: how the time of a statement grows with its data. Each case of the file
-// (growth.txt) runs with $n (and $map, of n entries) and with four times as much; each line shows: case | ms | ms with
-// 4n | ratio. A ratio of about 4 is linear; one of 16 is quadratic, and is marked.
+// (growth.txt) runs with $n (and $map, of n entries) and with ten times as much; each line shows: case | ms | ms with
+// 10n | ratio. A ratio of about 10 is linear, one of 100 quadratic. Those above 15 are marked.
 //
 // A case is "### name [n]" (default n: 1,000), with statements separated by empty lines; the last one is measured, the
 // fastest of three runs, in the thread's own processor time. Statements are stopped after 30 seconds.
@@ -92,15 +92,15 @@ double measure(const Case& c, int64_t n) {
 
 int run(int count, char** arguments) {
   const std::string file = count > 1 ? arguments[1] : "bench/growth.txt", part = count > 2 ? arguments[2] : "";
-  fmt::print("{:<60} {:>9} {:>9} {:>7}\n", "", "n, ms", "4n, ms", "ratio");
+  fmt::print("{:<60} {:>9} {:>9} {:>7}\n", "", "n, ms", "10n, ms", "ratio");
   for (const Case& c : read_cases(file)) {
     if (c.name.find(part) == std::string::npos) continue;
-    const double once = measure(c, c.n), more = once < 0 ? -1 : measure(c, 4 * c.n);
+    const double once = measure(c, c.n), more = once < 0 ? -1 : measure(c, 10 * c.n);
     const double ratio = more / std::max(once, 0.2);
     if (more < 0) {
       fmt::print("{:<60} {:>9.1f} {:>9} {:>7} !\n", c.name, once, "-", "-");
     } else {
-      fmt::print("{:<60} {:>9.1f} {:>9.1f} {:>7.1f}{}\n", c.name, once, more, ratio, ratio > 8 ? " !" : "");
+      fmt::print("{:<60} {:>9.1f} {:>9.1f} {:>7.1f}{}\n", c.name, once, more, ratio, ratio > 15 ? " !" : "");
     }
     std::fflush(stdout);
   }
