@@ -184,7 +184,7 @@ class RegexParser {
     } else if (!special_group(&node)) {
       set_flags();
       if (in_.take(')')) return std::nullopt;
-      if (!in_.take(':')) in_.refuse(in_.peek() == 'P' ? "unknown flag P (write (?<name>...))" : "unknown flag");
+      if (!in_.take(':')) in_.refuse("unknown flag");
     }
     descend();
     node.children.push_back(alternation());
@@ -196,6 +196,10 @@ class RegexParser {
 
   // Behind "(?".
   bool special_group(RegexNode* node) {
+    if (in_.peek_raw() == 'P') {  // (?P<name>, as RE2 spells it
+      in_.take_raw();
+      if (in_.peek_raw() != '<') in_.refuse("unknown flag P");
+    }
     const CodePoint c = in_.peek_raw();
     if (c != '=' && c != '!' && c != '>' && c != '<') return false;
     in_.take_raw();

@@ -113,8 +113,9 @@ icu::UnicodeSet RegexScanner::property() {
     append_utf8(static_cast<uint32_t>(literal(letter)), &name);
   }
   if (std::optional<icu::UnicodeSet> set = named_class(name, flags.ignore_case, flags.unicode_classes)) return *set;
-  const bool script = named_class("Is" + name, false, false).has_value();
-  refuse("unknown character class \\p{" + name + "}" + (script ? " (write \\p{Is" + name + "})" : ""));
+  // Java wants \p{IsGreek}. RE2's \p{Greek} can mean nothing else, and statements written for it have to go on working.
+  if (std::optional<icu::UnicodeSet> script = named_class("sc=" + name, false, false)) return *script;
+  refuse("unknown character class \\p{" + name + "}");
 }
 
 CodePoint RegexScanner::character_escape() {
