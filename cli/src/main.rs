@@ -51,7 +51,8 @@ fn run(options: Options) -> ExitCode {
         },
     };
     let (security, identity) = (options.target.security, options.identity);
-    let login = Login { user: options.user, password, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
+    let login =
+        Login { user: options.user, password, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
     let mut client = Client::new(options.target, login, options.database, shell::session::remark);
     while let Err(failure) = client.start() {
         shell::session::report(&failure, "");

@@ -66,7 +66,9 @@ fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Optio
     match (certificate, key) {
         ("", "") => Ok(None),
         ("", _) => Err("--client-key needs its certificate: give --client-cert".to_owned()),
-        _ if security == Security::Plain => Err("--client-cert needs TLS: add +s or +ssc to the scheme of --uri".to_owned()),
+        _ if security == Security::Plain => {
+            Err("--client-cert needs TLS: add +s or +ssc to the scheme of --uri".to_owned())
+        }
         (_, "") => Identity::read(certificate, certificate).map(Some),
         _ => Identity::read(certificate, key).map(Some),
     }

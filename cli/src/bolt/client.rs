@@ -320,7 +320,9 @@ fn first_to_answer(addresses: Vec<Address>, login: &Login) -> Option<Connection>
     let (sender, opened) = mpsc::channel();
     for address in addresses {
         let (sender, login) = (sender.clone(), Login { interrupted: &NEVER, ..login.clone() });
-        thread::spawn(move || Connection::open(&address, &login, true).map(|connection| sender.send(connection).is_ok()));
+        thread::spawn(move || {
+            Connection::open(&address, &login, true).map(|connection| sender.send(connection).is_ok())
+        });
     }
     drop(sender);
     opened.recv_timeout(SEARCH_TIME).ok()

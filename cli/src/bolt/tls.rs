@@ -27,7 +27,8 @@ pub struct Identity {
 impl Identity {
     /// Reads PEM files, which may be the same one. Errors are single lines for the user.
     pub fn read(chain_file: &str, key_file: &str) -> Result<Identity, String> {
-        let wrong = |what: String| format!("{what}; give --client-cert and --client-key PEM files that belong together");
+        let wrong =
+            |what: String| format!("{what}; give --client-cert and --client-key PEM files that belong together");
         let read = |what, path| fs::read(path).map_err(|e| wrong(format!("{what} {path} cannot be read: {e}")));
         let mut chain = X509::stack_from_pem(&read("certificate", chain_file)?).unwrap_or_default().into_iter();
         let certificate =
