@@ -104,10 +104,7 @@ Expr* Parser::not_or_operand(int min_precedence) {
     for (; count > 0; --count) operand = make(ExprKind::kNot, position, {operand});
     return operand;
   }
-  const uint32_t outside = std::exchange(tallest_, 0);
-  Expr* operand = unary();
-  tallest_ = std::max(tallest_, outside);
-  return operand;
+  return unary();
 }
 
 Expr* Parser::binary(int min_precedence) {
@@ -219,21 +216,23 @@ Expr* Parser::negative_number() {
 Expr* Parser::unary() {
   if (!is_symbol("-") && !is_symbol("+")) return postfix();
   const Position position = here();
-  if (is_symbol("-") && token(1).kind == TokenKind::kInteger) {
-    return postfix_on(negative_number());
-  }
   std::vector<ExprKind> signs;
   while (is_symbol("-") || is_symbol("+")) {
     if (is_symbol("-") && token(1).kind == TokenKind::kInteger) break;
     signs.push_back(is_symbol("-") ? ExprKind::kNegate : ExprKind::kPlus);
     ++next_;
   }
-  Expr* operand = is_symbol("-") ? postfix_on(negative_number()) : postfix();
+  Expr* operand = postfix();
   for (auto it = signs.rbegin(); it != signs.rend(); ++it) operand = make(*it, position, {operand});
   return operand;
 }
 
-Expr* Parser::postfix() { return postfix_on(atom()); }
+Expr* Parser::postfix() {
+  const uint32_t outside = std::exchange(tallest_, 0);
+  Expr* operand = postfix_on(is_symbol("-") && token(1).kind == TokenKind::kInteger ? negative_number() : atom());
+  tallest_ = std::max(tallest_, outside);
+  return operand;
+}
 
 Expr* Parser::postfix_on(Expr* subject) {
   for (;;) {
