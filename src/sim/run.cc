@@ -130,8 +130,8 @@ class Run {
       result_.report.count("damage found at the end");
       run_until(kNoticeTime, [] { return false; });
     }
-    const replication::ReadVersion read = cluster_.machine(cluster_.leader()).replica->applied();
-    workload_->check_end(graph::GraphView(read.version));
+    // The version must not stay pinned while time passes: its machine may still be killed.
+    workload_->check_end(graph::GraphView(cluster_.machine(cluster_.leader()).replica->applied().version));
     if (!run_until(kHealTime, [&] { return check_routing(cluster_).ok(); }) && result_.report.ok())
       result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
   }
