@@ -150,8 +150,7 @@ class Respeller {
         " WITH *", " WITH * WHERE any(@ IN [1] WHERE @ = 1)",
         " WITH * WHERE COUNT { CALL () { UNWIND [1, 2] AS @ RETURN @ AS inner_ } RETURN inner_ } = 2",
         " WITH * WHERE EXISTS { CALL { WITH 1 AS @ RETURN @ AS inner_ } WITH inner_ WHERE inner_ = 1 }",
-        " WITH * WHERE COLLECT { CALL () { OPTIONAL MATCH (@:Nowhere) RETURN count(@) AS inner_ } RETURN inner_ } = "
-        "[0]"};
+        " WITH * WHERE COLLECT { CALL () { OPTIONAL MATCH (@:No) RETURN count(@) AS inner_ } RETURN inner_ } = [0]"};
     const std::string name = backticked(names_.empty() ? "x" : renamed(pick(names_)));
     std::string out;
     for (char c : pick(kClauses)) out += c == '@' ? name : std::string(1, c);
