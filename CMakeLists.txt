@@ -13,7 +13,12 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 set(CMAKE_C_FLAGS_DEBUG "-O0 -g")
 
-option(GRAFT_WERROR "Treat warnings as errors" ON)
+# Each new optimiser finds new things to warn of, often wrongly. That must not stop a user's build.
+set(tested_compiler OFF)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+  set(tested_compiler ON)
+endif()
+option(GRAFT_WERROR "Treat warnings as errors" ${tested_compiler})
 option(GRAFT_PRECOMPILE "Compile the headers of cmake/precompiled.h once for each layer" OFF)
 set(GRAFT_SANITIZER "" CACHE STRING "Empty, 'address' (with undefined) or 'thread'")
 
