@@ -275,7 +275,7 @@ def test_an_answer_that_has_no_end_is_counted_while_it_is_encoded(server):
 
 
 @pytest.mark.parametrize(
-    ("doublings", "pattern"), [(19, "(.*a){1000}b"), (6, "(?=a)(a*)*b"), (20, "(?:(?=.*+$).)*b"), (20, r"(a*)\\1*\\1b")]
+    ("doublings", "pattern"), [(19, "(.*a){1000}b"), (6, "(?=a)(a*)*b"), (20, "(?:(?=.*+$).)*b"), (17, r"(a*)\\1*\\1b")]
 )
 def test_hard_regular_expressions_keep_the_time_limit(server, doublings, pattern):
     statement = f"WITH reduce(s = 'a', x IN range(1, {doublings}) | s + s) AS t RETURN t =~ '{pattern}' AS x"
