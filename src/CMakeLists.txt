@@ -17,7 +17,8 @@ set_source_files_properties(env/posix/aws_client.cc PROPERTIES SKIP_UNITY_BUILD_
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it
 graft_layer(storage DEPS env base)
 graft_layer(graph DEPS storage env base
-  LIBS argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time)
+  LIBS argon2 stemmer icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::civil_time
+    nlohmann_json::nlohmann_json)
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core)
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml absl::strings absl::time)

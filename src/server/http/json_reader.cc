@@ -4,13 +4,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <limits>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "cypher/query.h"
+#include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 #include "server/http/json_values.h"
 
@@ -20,87 +18,7 @@ namespace {
 using graph::Value;
 using graph::ValueType;
 
-constexpr size_t kDeepest = 256;
-
 Error bad_body(std::string message) { return {ErrorCode::kRequestInvalid, std::move(message)}; }
-
-// Builds the value while the text is read.
-class ValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
- public:
-  explicit ValueBuilder(size_t max_values) : max_values_(max_values) {}
-
-  bool null() override { return add(Value()); }
-  bool boolean(bool value) override { return add(Value::boolean(value)); }
-  bool number_integer(int64_t value) override { return add(Value::integer(value)); }
-  bool number_unsigned(uint64_t value) override {
-    if (value > static_cast<uint64_t>(std::numeric_limits<int64_t>::max())) return too_large(std::to_string(value));
-    return add(Value::integer(static_cast<int64_t>(value)));
-  }
-  bool number_float(double value, const std::string& text) override {
-    return text.find_first_of(".eE") == std::string::npos ? too_large(text) : add(Value::floating(value));
-  }
-  bool string(std::string& value) override { return add(Value::string(value)); }
-  bool binary(nlohmann::json::binary_t&) override { return false; }  // JSON text has none
-  bool start_object(size_t) override { return begin(true); }
-  bool start_array(size_t) override { return begin(false); }
-  bool key(std::string& name) override {
-    open_.back().key = std::move(name);
-    return true;
-  }
-  bool end_object() override { return end(); }
-  bool end_array() override { return end(); }
-  bool parse_error(size_t at, const std::string&, const nlohmann::json::exception&) override {
-    return fail(fmt::format("The body is not valid JSON: see byte {}.", at));
-  }
-
-  Result<Value> result() {
-    if (error_) return *std::move(error_);
-    return std::move(whole_);
-  }
-
- private:
-  struct Open {
-    bool is_map;
-    graph::Map map;
-    graph::List list;
-    std::string key;
-  };
-  bool fail(std::string message) {
-    error_ = bad_body(std::move(message));
-    return false;
-  }
-  bool too_large(const std::string& number) {
-    return fail(fmt::format("The number {} does not fit into 64 bits.", number));
-  }
-  bool begin(bool is_map) {
-    if (open_.size() == kDeepest) return fail("The body is nested too deeply.");
-    open_.push_back({is_map, {}, {}, {}});
-    return true;
-  }
-  bool end() {
-    Open done = std::move(open_.back());
-    open_.pop_back();
-    return add(done.is_map ? Value::map(std::move(done.map)) : Value::list(std::move(done.list)));
-  }
-  bool add(Value value) {
-    if (++values_ > max_values_)
-      return fail(fmt::format("The body holds more than {} values: send the data in several requests.", max_values_));
-    if (open_.empty()) {
-      whole_ = std::move(value);
-    } else if (Open& in = open_.back(); in.is_map) {
-      in.map.emplace_back(std::move(in.key), std::move(value));
-    } else {
-      in.list.push_back(std::move(value));
-    }
-    return true;
-  }
-
-  const size_t max_values_;
-  size_t values_ = 0;
-  std::vector<Open> open_;
-  Value whole_;
-  std::optional<Error> error_;
-};
 
 std::optional<Value> point_of(const std::string& text) {
   graph::Point p{};
@@ -170,9 +88,7 @@ Result<Value> vector_of_typed(const Value& value) {
 }  // namespace
 
 Result<Value> parse_json(std::string_view text, size_t max_values) {
-  ValueBuilder builder(max_values);
-  nlohmann::json::sax_parse(text, &builder);
-  return builder.result();
+  return graph::read_json(text, {.subject = "The body", .error = ErrorCode::kRequestInvalid, .max_values = max_values});
 }
 
 Result<Value> value_of_typed(const Value& typed) {

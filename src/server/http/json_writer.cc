@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "graph/value/calendar.h"
+#include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 #include "server/bolt/value_codec.h"
 #include "server/http/json_values.h"
@@ -62,29 +63,6 @@ void skip(PackReader* in) {
   for (uint64_t i = 0; nested && i < parts; ++i) skip(in);
 }
 
-// Stops soon after *out exceeds max_bytes.
-void append_escaped(std::string_view text, size_t max_bytes, std::string* out) {
-  if (text.size() > max_bytes) text = text.substr(0, max_bytes + 1);
-  size_t plain = 0;  // from here on nothing has to be escaped
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\') continue;
-    if (out->size() > max_bytes) return;
-    out->append(text, plain, i - plain);
-    plain = i + 1;
-    if (c == '\n') {
-      *out += "\\n";
-    } else if (c < 0x20) {
-      *out += c < 0x10 ? "\\u000" : "\\u001";
-      *out += "0123456789abcdef"[c & 0xF];
-    } else {
-      *out += '\\';
-      *out += text[i];
-    }
-  }
-  out->append(text, plain);
-}
-
 class JsonWriter {
  public:
   JsonWriter(JsonForm form, size_t max_bytes, std::string* out)
@@ -130,7 +108,7 @@ class JsonWriter {
 
   void quoted(std::string_view text) {
     out_ += '"';
-    append_escaped(text, max_bytes_, &out_);
+    graph::append_json_escaped(text, max_bytes_, &out_);
     out_ += '"';
   }
   void open(const char* type) {
@@ -327,7 +305,7 @@ Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string*
 
 void append_json_text(std::string_view text, std::string* out) {
   *out += '"';
-  append_escaped(text, SIZE_MAX, out);
+  graph::append_json_escaped(text, SIZE_MAX, out);
   *out += '"';
 }
 

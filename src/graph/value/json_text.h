@@ -1,0 +1,28 @@
+#pragma once
+
+// JSON text (RFC 8259) as values, and strings as JSON text. Both count their work in base/work_meter.h.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "graph/value/value.h"
+
+namespace graft::graph {
+
+struct JsonOptions {
+  std::string_view subject = "The text";  // begins the error messages
+  ErrorCode error = ErrorCode::kArgument;
+  size_t max_values = SIZE_MAX;
+  bool round_long_integers = false;  // an integer beyond 64 bits becomes a float instead of an error
+};
+
+// Objects become maps; of a key that is repeated the last value counts. The error gives the position, or the limit that
+// was exceeded. At most 256 levels are taken.
+Result<Value> read_json(std::string_view text, const JsonOptions& options);
+
+// Appends the text as it stands between the quotes of a JSON string. Stops soon after *out exceeds max_bytes.
+void append_json_escaped(std::string_view text, size_t max_bytes, std::string* out);
+
+}  // namespace graft::graph
