@@ -2,12 +2,13 @@ import neo4j from 'neo4j-driver-lite';
 import { describe, expect, it } from 'vitest';
 import { consequenceOf, MovedError, readFailure, readNotice, titleOf } from '../src/bolt/errors';
 import { addressIn } from '../src/bolt/discovery';
-import { fromInput, toJson, toText } from '../src/bolt/values';
+import { fromInput, toJsonText, toText } from '../src/bolt/values';
+import { inScript, replaceAt, split } from '../src/cypher/script';
 import { GraphData } from '../src/graph/data';
 import { grow, layout as looks, type Box, type Line } from '../src/graph/layout';
 import { appleTree } from '../src/query/apple-tree';
+import { changesOf } from '../src/query/changes';
 import { toCsv } from '../src/query/export';
-import { replaceAt } from '../src/query/failure';
 import { stepsOf } from '../src/query/plan-steps';
 
 const { Node, Relationship, Path, PathSegment, Date: CypherDate } = neo4j.types;
@@ -69,7 +70,13 @@ describe('errors', () => {
 
 describe('values', () => {
   it('keep integers that JSON cannot hold', () => {
-    expect(toJson([1n, 9007199254740993n, NaN])).toEqual([1, '9007199254740993', 'NaN']);
+    expect(toJsonText([1n, 9007199254740993n, NaN])).toBe('[1,"9007199254740993","NaN"]');
+  });
+  it('show floats as floats, at any depth', () => {
+    expect([1, -0, 2.5, 1e21, -Infinity, 1n].map(toText)).toEqual(['1.0', '-0.0', '2.5', '1e+21', '-Infinity', '1']);
+    expect(toText({ a: [1, 1n], b: new Int8Array([1]) })).toBe('{"a":[1.0,1],"b":[1]}');
+    const nested = { a: [1.5, { b: [], 'c"': {} }], d: 'x' };
+    expect(toJsonText(nested, true)).toBe(JSON.stringify(nested, null, 2));
   });
   it('become text', () => {
     expect(toText(new CypherDate(2026, 12, 17))).toBe('2026-12-17');
@@ -80,6 +87,12 @@ describe('values', () => {
     expect(fromInput('"12"')).toBe('12');
     expect(fromInput("Cox's Orange Pippin")).toBe("Cox's Orange Pippin");
     expect(fromInput('[1, {"a": 2.5}]')).toEqual([1n, { a: 2.5 }]);
+    expect(fromInput('[1.0, 1e3, 9007199254740993, {"i1" : "i2 \\" 3"}]')).toEqual([
+      1,
+      1000,
+      9007199254740993n,
+      { i1: 'i2 " 3' },
+    ]);
   });
   it('survive a spreadsheet', () => {
     expect(
@@ -91,6 +104,61 @@ describe('values', () => {
         ],
       }).join(''),
     ).toBe('a,b\r\n"x, ""y""",\r\n1,z\r\n');
+  });
+});
+
+describe('a CSV file', () => {
+  it('holds no formula', () => {
+    const cells = ['=1+1', '@SUM(1)', '+1', '-1+2', ' =1', '\t1', -1n, -1.5, 'a=1', 'a;=1'];
+    const lines = toCsv({ columns: ['=name'], rows: cells.map((cell) => [cell]) })
+      .join('')
+      .split('\r\n');
+    expect(lines).toEqual([
+      "'=name",
+      "'=1+1",
+      "'@SUM(1)",
+      "'+1",
+      "'-1+2",
+      "' =1",
+      `"'\t1"`,
+      '-1',
+      '-1.5',
+      'a=1',
+      '"a;=1"',
+      '',
+    ]);
+  });
+});
+
+describe('changes', () => {
+  it('are counted in the singular and the plural', () => {
+    expect(changesOf({ nodesCreated: 1, propertiesSet: 1, indexesAdded: 1, labelsAdded: 0, nodesDeleted: 2000 })).toBe(
+      '1 node created, 1 property set, 1 index added, 2,000 nodes deleted',
+    );
+  });
+});
+
+describe('a script', () => {
+  it('is split at semicolons outside texts, names and comments', () => {
+    const script = "// one; two\nRETURN ';' AS `a;b`; ;\n/* ; */ RETURN 2 // end";
+    expect(split(script).map((part) => part.text)).toEqual(["RETURN ';' AS `a;b`", 'RETURN 2']);
+  });
+  it('has commands that end with their line', () => {
+    const script = ':param {a: 1,\n b: 2}\n:use x;:help\nMATCH (n\n:A)\nRETURN n';
+    expect(split(script).map((part) => part.text)).toEqual([
+      ':param {a: 1,\n b: 2}',
+      ':use x',
+      ':help',
+      'MATCH (n\n:A)\nRETURN n',
+    ]);
+  });
+  it('has errors at their place in the whole text', () => {
+    const script = 'RETURN 1;\nRETURN 2; RETURN x';
+    expect(inScript({ line: 1, column: 8, offset: 7 }, script, split(script)[2])).toEqual({
+      line: 2,
+      column: 18,
+      offset: 27,
+    });
   });
 });
 

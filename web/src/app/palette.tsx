@@ -3,11 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { addMember, transfer } from '../cluster/dialogs';
 import { alive } from '../cluster/facts';
 import { cluster } from '../cluster/state';
-import { starters, tour } from '../query/apple-tree';
-import { runExample } from '../query/first';
+import { examples, runExample } from '../query/examples';
 import { saved } from '../query/history';
 import { run, text } from '../query/run';
-import { names } from '../schema/names';
 import { Keys } from '../ui/controls';
 import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { openPassword } from './password';
@@ -51,7 +49,7 @@ const commands = (): Command[] => [
       void run();
     },
   })),
-  ...(names.value.labels.has('Apple') ? tour : starters).map((example) => ({
+  ...examples().map((example) => ({
     group: 'Run',
     text: example.title,
     run: () => {

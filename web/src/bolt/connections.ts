@@ -1,5 +1,6 @@
 // The connections of one signed-in user: a driver for each member that the page has to talk to. Passwords live here
 // only.
+import { signal } from '@preact/signals';
 import neo4j, { type Driver, type Record as Row, type ResultSummary, type Session } from 'neo4j-driver-lite';
 import { leaderIn, MovedError } from './errors';
 
@@ -25,6 +26,7 @@ export class Connections {
   private drivers = new Map<string, Driver>();
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
+  readonly database = signal('default'); // of the user's statements
 
   constructor(login: Login) {
     this.login = login;
@@ -65,13 +67,31 @@ export class Connections {
     return driver;
   }
 
-  private session(address: string, mode: Mode): Session {
-    return this.driver(address).session({ database: 'default', defaultAccessMode: mode, bookmarks: this.bookmarks });
+  private session(address: string, mode: Mode, database: string): Session {
+    return this.driver(address).session({ database, defaultAccessMode: mode, bookmarks: this.bookmarks });
+  }
+
+  // Changes the database, if the server has one of that name.
+  async use(database: string) {
+    const session = this.session(this.home, 'READ', database);
+    try {
+      await (await session.beginTransaction()).rollback();
+    } finally {
+      await session.close();
+    }
+    this.database.value = database;
   }
 
   // Runs a statement and streams its rows.
-  stream(address: string, mode: Mode, text: string, parameters: Parameters, to: Receiver): Stream {
-    const session = this.session(address, mode);
+  stream(
+    address: string,
+    mode: Mode,
+    text: string,
+    parameters: Parameters,
+    to: Receiver,
+    database = this.database.peek(),
+  ): Stream {
+    const session = this.session(address, mode, database);
     let close: Promise<void> | undefined;
     const stop = () => (close ??= session.close());
     const done = new Promise<ResultSummary>((resolve, reject) => {
@@ -98,7 +118,9 @@ export class Connections {
     const rows: Parameters[] = [];
     let names: string[] = [];
     const row = (values: unknown[]) => rows.push(Object.fromEntries(names.map((name, i) => [name, values[i]])));
-    await this.stream(address, mode, text, parameters, { keys: (keys) => (names = keys), row }).done;
+    const chosen = this.database.peek();
+    const database = chosen.toLowerCase() === 'system' ? 'default' : chosen; // system holds no graph
+    await this.stream(address, mode, text, parameters, { keys: (keys) => (names = keys), row }, database).done;
     return rows;
   }
 

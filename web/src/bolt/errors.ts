@@ -1,4 +1,6 @@
 // A server error, split into parts that are displayed separately.
+import type { ResultSummary } from 'neo4j-driver-lite';
+
 export interface Failure {
   message: string; // the first sentence, without position
   code: string;
@@ -20,6 +22,11 @@ export class MovedError extends Error {
   ) {
     super(String(original));
   }
+}
+
+// A command that the page does not have, or cannot read.
+export class CommandError extends Error {
+  readonly code = 'Command';
 }
 
 export const readFailure = (error: unknown): Failure => {
@@ -56,6 +63,8 @@ const plain = (text: string): string =>
     .replace(/^([^.!?]*[^.!?\s])$/, '$1.');
 
 const titles: [RegExp, string][] = [
+  [/^Command /, 'This command does not work'],
+  [/DatabaseNotFound/, 'There is no such database'],
   [/not defined|Unknown function|no procedure|non-existing column|Unknown procedure output/, 'This name is not known'],
   [/ConstraintValidationFailed/, 'A constraint forbids this'],
   [/SyntaxError/, 'This is not valid Cypher'],
@@ -89,6 +98,13 @@ export const readNotice = ({ code, description }: { code: string; description: s
   const message = `${words} \`${wrong}\`.${suggestion ? ` Did you mean \`${suggestion}\`?` : ''}`;
   return { message, code, status: '', wrong, ...(suggestion && { suggestion }) };
 };
+
+export const noticesOf = (summary?: ResultSummary): Failure[] =>
+  (summary?.notifications ?? []).flatMap((notification) => {
+    const notice = readNotice(notification);
+    const { offset } = (notification.position ?? {}) as { offset?: number | bigint };
+    return notice ? [{ ...notice, ...(offset !== undefined && { offset: Number(offset) }) }] : [];
+  });
 
 // Whether the failed statement changed data. This is unknown only if the connection was lost during a write.
 export const consequenceOf = (failure: Failure, wrote: boolean): string => {

@@ -2,11 +2,13 @@
 import { isNode, isPath, isRelationship, type Node, type Relationship } from '../bolt/values';
 
 export const mostNodes = 10_000; // more cannot be told apart on a screen
+export const mostConnecting = 20_000;
 
 export class GraphData {
   nodes = new Map<string, Node>();
   relationships = new Map<string, Relationship>();
   left = 0; // nodes beyond mostNodes, not held
+  connecting?: Relationship[] | null; // all among the nodes. null: switched off; undefined: nobody has chosen
 
   add(value: unknown) {
     if (value === null || typeof value !== 'object') return;
@@ -34,7 +36,8 @@ export class GraphData {
 
   // Relationships that can be drawn: both ends are here.
   drawn(): Relationship[] {
-    return [...this.relationships.values()].filter(
+    const more = (this.connecting ?? []).filter((r) => !this.relationships.has(r.elementId));
+    return [...this.relationships.values(), ...more].filter(
       (r) => this.nodes.has(r.startNodeElementId) && this.nodes.has(r.endNodeElementId),
     );
   }
@@ -44,6 +47,7 @@ export class GraphData {
     copy.nodes = new Map(this.nodes);
     copy.relationships = new Map(this.relationships);
     copy.left = this.left;
+    copy.connecting = this.connecting;
     return copy;
   }
 }

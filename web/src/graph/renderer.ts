@@ -8,12 +8,16 @@ import { captionOf } from '../query/cell';
 import { colourOf, lookOf } from '../schema/look';
 import { fade, readPalette, type Palette } from './colours';
 import type { GraphData } from './data';
-import { grow, type Box, type Line, type Places } from './layout';
+import { grow, type Box, type Line, type Places, type Point } from './layout';
 import type { Look } from './layout-worker';
+import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
 
 const captionSize = 12;
 const letter = { width: 6.6, height: 12 }; // of a caption, in pixels
 const most = 26; // letters of a caption
+const mostCaptioned = 100; // relationships; among more, only those of the selection show their type
+const reach = 6; // px between the pointer and a relationship that it hits
+const mostHovered = 2000; // relationships that are searched on every move of the pointer
 const arrow = { lengthToThicknessRatio: 5, widenessToThicknessRatio: 4 };
 
 interface Events {
@@ -25,7 +29,9 @@ export class GraphRenderer {
   private sigma: Sigma;
   private palette: Palette = readPalette();
   private places: Places = {};
-  private selected: string | null = null;
+  private data: GraphData | null = null; // what is drawn
+  private loops: string[] = [];
+  private selected: string | null = null; // a node or a relationship
   private worker: Worker | null = null;
   private readonly container: HTMLElement;
   private captions: { x: number; y: number; half: number }[] = []; // drawn in this frame
@@ -43,10 +49,6 @@ export class GraphRenderer {
       defaultDrawNodeHover: (context, data) => this.drawCaption(context, data, true),
       nodeReducer: (id, data) => this.node(id, data),
       edgeReducer: (id, data) => this.edge(id, data),
-      renderEdgeLabels: true,
-      edgeLabelSize: 10,
-      edgeLabelFont: this.palette.font,
-      edgeLabelColor: { attribute: 'textColour', color: this.palette.quiet },
       zIndex: true,
       labelRenderedSizeThreshold: 4,
       labelDensity: 1.6,
@@ -55,16 +57,67 @@ export class GraphRenderer {
       maxCameraRatio: 8,
       stagePadding: 0,
     });
-    this.sigma.on('afterRender', () => (this.captions = []));
-    this.sigma.on('clickNode', ({ node }) => events.select(node));
-    this.sigma.on('clickStage', () => events.select(null));
-    this.sigma.on('enterNode', () => {
-      container.style.cursor = 'pointer';
+    this.sigma.on('afterRender', () => {
+      this.drawRelationships();
+      this.captions = [];
     });
-    this.sigma.on('leaveNode', () => {
-      container.style.cursor = '';
+    this.sigma.on('clickNode', ({ node }) => events.select(node));
+    this.sigma.on('clickStage', ({ event }) => events.select(this.relationshipAt(event)));
+    let onNode = false;
+    this.sigma.on('enterNode', () => (onNode = true));
+    this.sigma.on('leaveNode', () => (onNode = false));
+    this.sigma.getMouseCaptor().on('mousemove', (event) => {
+      const hit = onNode || (this.graph.size <= mostHovered && this.relationshipAt(event));
+      container.style.cursor = hit ? 'pointer' : '';
     });
     // The wheel scrolls the page's parts everywhere else: here it zooms, as on a map.
+  }
+
+  private courseOf(id: string): Point[] {
+    const [from, to] = this.graph.extremities(id).map((end) => this.sigma.getNodeDisplayData(end)!);
+    const { curvature = 0, nth } = this.graph.getEdgeAttributes(id);
+    const start = this.sigma.framedGraphToViewport(from);
+    if (this.graph.isSelfLoop(id)) return loop(start, this.sigma.scaleSize(from.size), nth);
+    return curve(start, this.sigma.framedGraphToViewport(to), curvature);
+  }
+
+  private relationshipAt(point: Point): string | null {
+    let best: string | null = null;
+    let least = reach;
+    this.graph.forEachEdge((id) => {
+      const distance = distanceTo(this.courseOf(id), point);
+      if (distance < least) [least, best] = [distance, id];
+    });
+    return best;
+  }
+
+  // Loops and types, on a layer that sigma clears for each frame. A type is left out where it would cover a caption.
+  private drawRelationships() {
+    const { graph, selected, sigma } = this;
+    const context = sigma.getCanvases().edgeLabels.getContext('2d')!;
+    for (const id of this.loops) {
+      const look = sigma.getEdgeDisplayData(id);
+      if (look) drawArrow(context, this.courseOf(id), sigma.scaleSize(look.size), look.color);
+    }
+    context.font = `10px ${this.palette.font}`;
+    context.fillStyle = this.palette.quiet;
+    let named = graph.size <= mostCaptioned ? graph.edges() : [];
+    if (selected) named = graph.hasNode(selected) ? graph.edges(selected) : [selected];
+    const taken: Point[] = [];
+    const isFree = (p: Point) =>
+      taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) &&
+      this.captions.every(({ x, y, half }) => Math.abs(y + letter.height - p.y) >= 9 || Math.abs(x - p.x) >= half);
+    for (const id of named.slice(0, mostCaptioned)) {
+      if (!graph.hasEdge(id) || !sigma.getEdgeDisplayData(id)) continue;
+      taken.push(...drawAlong(context, this.courseOf(id), graph.getEdgeAttribute(id, 'name'), isFree));
+    }
+  }
+
+  private isNearSelection(node: string): boolean {
+    const { graph, selected } = this;
+    if (!selected || node === selected) return true;
+    if (graph.hasEdge(selected)) return graph.hasExtremity(selected, node);
+    return !graph.hasNode(selected) || graph.areNeighbors(node, selected);
   }
 
   private text(data: { label?: string | null }) {
@@ -109,7 +162,7 @@ export class GraphRenderer {
 
   private node(id: string, data: Record<string, unknown>): Partial<NodeDisplayData> {
     const colour = this.palette.data[data.colour as number];
-    const near = !this.selected || id === this.selected || this.graph.areNeighbors(id, this.selected);
+    const near = this.isNearSelection(id);
     const marked = id === this.selected;
     return {
       ...data,
@@ -123,16 +176,13 @@ export class GraphRenderer {
 
   private edge(id: string, data: Record<string, unknown>) {
     const { palette, selected } = this;
-    const near = selected !== null && this.graph.hasExtremity(id, selected);
+    const near = selected !== null && (id === selected || this.graph.hasExtremity(id, selected));
     const plain = this.graph.size > 1000 ? 0.5 : 0.8; // many relationships overlap
     const color = near ? palette.ink : fade(palette.line, palette.ground, selected ? plain / 2 : plain);
-    const few = this.graph.size <= 12 && !selected;
     return {
       ...data,
-      color,
+      color: id === selected ? palette.accent : color,
       size: near ? 2 : (data.size as number),
-      label: near || few ? (data.name as string) : null,
-      forceLabel: near,
       zIndex: near ? 1 : 0,
     };
   }
@@ -189,6 +239,8 @@ export class GraphRenderer {
 
   private fill(data: GraphData) {
     const { graph } = this;
+    this.data = data;
+    this.loops = [];
     graph.clear();
     const degrees = new Map<string, number>();
     const drawn = data.drawn();
@@ -218,7 +270,10 @@ export class GraphRenderer {
       // The second relationship between two nodes bends one way, the third the other way.
       const way = (nth % 2 ? 1 : -1) * (ends[0] < ends[1] ? 1 : -1);
       const bend = nth === 0 ? {} : { type: 'curve', curvature: way * 0.25 * Math.ceil(nth / 2) };
-      graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { name: r.type, size: 0.3 + 1.1 * scale, ...bend });
+      const isLoop = ends[0] === ends[1];
+      if (isLoop) this.loops.push(r.elementId);
+      const shape = isLoop ? { hidden: true, nth } : bend;
+      graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { name: r.type, size: 0.3 + 1.1 * scale, ...shape });
     }
   }
 
@@ -261,7 +316,7 @@ export class GraphRenderer {
   }
 
   select(id: string | null) {
-    this.selected = id !== null && this.graph.hasNode(id) ? id : null;
+    this.selected = id !== null && (this.graph.hasNode(id) || this.graph.hasEdge(id)) ? id : null;
     this.sigma.refresh({ skipIndexation: false });
     if (this.selected && this.container.clientWidth < 640) this.centre(this.selected);
   }
@@ -280,9 +335,9 @@ export class GraphRenderer {
     void this.sigma.getCamera().animate({ x: at.x, y: at.y + shift, ratio }, { duration: 200 });
   }
 
-  repaint(data: GraphData) {
+  repaint() {
     this.palette = readPalette();
-    if (Object.keys(this.places).length) this.fill(data);
+    if (this.data) this.fill(this.data);
     this.sigma.refresh();
   }
 

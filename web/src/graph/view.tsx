@@ -2,18 +2,20 @@
 import { signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { theme } from '../app/theme';
+import { readFailure } from '../bolt/errors';
 import { captionOf } from '../query/cell';
 import { Label } from '../schema/label';
 import { looks } from '../schema/look';
 import { IconButton } from '../ui/controls';
 import { openDialog, say, toast } from '../ui/overlay';
 import { number, plural } from '../ui/text';
-import { expand, type Result } from '../query/run';
-import type { GraphData } from './data';
+import type { Result } from '../query/run';
+import { mostConnecting, type GraphData } from './data';
+import { connect, expand } from './explore';
 import { LookDialog } from './look-dialog';
 import type { GraphRenderer } from './renderer';
 
-export const selected = signal<string | null>(null);
+export const selected = signal<string | null>(null); // the element id of a node or a relationship
 let renderer: GraphRenderer | null = null;
 export const picture = () => renderer?.picture();
 
@@ -22,6 +24,8 @@ export const expandSelected = async () => {
   const added = await expand(selected.value);
   toast(added ? `${plural(added, 'node')} added` : 'All its neighbours are here already.');
 };
+
+const switchConnecting = (on: boolean) => connect(on).catch((error) => toast(readFailure(error).message));
 
 const ways: Record<string, [number, number]> = {
   ArrowRight: [1, 0],
@@ -44,7 +48,7 @@ const onKey = (event: KeyboardEvent, graph: GraphData) => {
       selected.value = next;
       say(describe(graph, next));
     }
-  } else if (event.key === 'e' && selected.value) void expandSelected();
+  } else if (event.key === 'e' && graph.nodes.has(selected.value ?? '')) void expandSelected();
   else if (event.key === 'Enter' && selected.value) document.querySelector<HTMLElement>('.details button')?.focus();
   else return;
   event.preventDefault();
@@ -76,6 +80,9 @@ const Legend = ({ graph }: { graph: GraphData }) => {
             </Label>
           </button>
         ))}
+      {graph.connecting?.length === mostConnecting && (
+        <span class="note">Only {number(mostConnecting)} of the relationships among the nodes are drawn</span>
+      )}
       {graph.left > 0 && <span class="note">{number(graph.left)} more nodes are not drawn</span>}
     </div>
   );
@@ -85,7 +92,14 @@ export const GraphView = ({ result }: { result: Result }) => {
   const host = useRef<HTMLDivElement>(null);
   const shown = useRef<unknown[][] | null>(null); // rows of the result that is drawn: expanding keeps them
   const [waiting, setWaiting] = useState(true);
+  const wasConnected = useRef(false);
   const { graph } = result;
+  const connected = !!graph.connecting;
+  // Bare nodes say little, so they start connected. Beside a returned path, further relationships would mislead.
+  const bare = graph.connecting === undefined && !graph.relationships.size;
+  useEffect(() => {
+    if (bare) void switchConnecting(true);
+  }, [graph, bare]);
   useEffect(() => {
     let mounted = true;
     const resized = new ResizeObserver(() => renderer?.resize());
@@ -107,8 +121,9 @@ export const GraphView = ({ result }: { result: Result }) => {
     };
   }, []);
   useEffect(() => {
-    if (waiting || !renderer) return;
-    const keep = shown.current === result.rows;
+    if (waiting || !renderer || bare) return;
+    const keep = shown.current === result.rows && wasConnected.current === connected;
+    wasConnected.current = connected;
     shown.current = result.rows;
     if (!keep) selected.value = null;
     const stage = host.current!;
@@ -119,7 +134,7 @@ export const GraphView = ({ result }: { result: Result }) => {
     });
   }, [waiting, graph, graph.nodes.size]);
   useEffect(() => renderer?.select(selected.value), [selected.value]);
-  useEffect(() => renderer?.repaint(graph), [theme(), looks.value]);
+  useEffect(() => renderer?.repaint(), [theme(), looks.value]);
   const label =
     `Graph of ${plural(graph.nodes.size, 'node')} and ${plural(graph.drawn().length, 'relationship')}. ` +
     'Arrow keys go from node to node, E adds the neighbours.';
@@ -135,6 +150,15 @@ export const GraphView = ({ result }: { result: Result }) => {
         data-nodes={graph.nodes.size}
         onKeyDown={(event) => onKey(event, graph)}
       />
+      <label class="connect">
+        <input
+          type="checkbox"
+          role="switch"
+          checked={connected || bare}
+          onChange={(event) => switchConnecting(event.currentTarget.checked)}
+        />
+        All relationships among these nodes
+      </label>
       <Legend graph={graph} />
       <div class="zoom">
         <IconButton icon="plus" label="Zoom in" onClick={() => renderer?.zoom(1.5)} />

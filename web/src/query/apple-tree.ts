@@ -103,32 +103,3 @@ export const tour: Example[] = [
       'RETURN a.name AS apple, a.year AS year',
   },
 ];
-
-// For a database that has data already.
-export const starters: Example[] = [
-  {
-    title: 'Look around',
-    note: 'Some nodes with their relationships',
-    view: 'graph',
-    text: 'MATCH (a)-[r]->(b)\nRETURN a, r, b\nLIMIT 50',
-  },
-  {
-    title: 'What is in it',
-    note: 'Labels and how many nodes have them',
-    view: 'table',
-    text: 'MATCH (n)\nRETURN labels(n) AS labels, count(*) AS nodes\nORDER BY nodes DESC',
-  },
-  {
-    title: 'How it is connected',
-    note: 'Relationship types and how often they occur',
-    view: 'table',
-    text: 'MATCH ()-[r]->()\nRETURN type(r) AS type, count(*) AS relationships\nORDER BY relationships DESC',
-  },
-  {
-    title: 'Who has most relationships',
-    note: 'The ten best connected nodes',
-    view: 'table',
-    text: 'MATCH (n)-[r]-()\nRETURN n, count(r) AS relationships\nORDER BY relationships DESC\nLIMIT 10',
-  },
-  { title: 'What is indexed', note: 'Indexes with their state', view: 'table', text: 'SHOW INDEXES' },
-];

@@ -1,8 +1,10 @@
 // Errors under the text: the server explains the statement after a pause in typing. Nothing is run.
 import { effect, signal } from '@preact/signals';
 import { connections, session } from '../app/session';
-import { readFailure, readNotice, type Failure } from '../bolt/errors';
-import { parameterValues, phase, text } from './run';
+import { noticesOf, readFailure, type Failure } from '../bolt/errors';
+import { inScript, isCommand, split } from '../cypher/script';
+import { parameterValues } from './parameters';
+import { phase, text } from './run';
 
 export interface Finding {
   failure: Failure;
@@ -13,6 +15,7 @@ export interface Finding {
 export const finding = signal<Finding | null>(null);
 
 const pause = 500;
+const mostChecked = 20; // statements of a script
 
 export const lengthOfName = (statement: string, offset: number, wrong?: string) =>
   wrong && statement.startsWith(wrong, offset)
@@ -22,17 +25,28 @@ export const lengthOfName = (statement: string, offset: number, wrong?: string) 
 const explain = async (statement: string): Promise<Finding | null> => {
   try {
     const summary = await connections().explain(statement, parameterValues(statement));
-    for (const notification of summary.notifications) {
-      const notice = readNotice(notification);
-      const { offset } = (notification.position ?? {}) as { offset?: number };
-      if (notice && offset !== undefined) return found(statement, notice, offset - explained(statement), false);
-    }
-    return null;
+    const [notice] = noticesOf(summary);
+    if (notice?.offset === undefined) return null;
+    return found(statement, notice, notice.offset - explained(statement), false);
   } catch (error) {
     const failure = readFailure(error);
     if (failure.offset === undefined) return null; // not about the text
     return found(statement, failure, failure.offset, true);
   }
+};
+
+// The first finding in a script. What a statement means can depend on those before it: on the names that they create,
+// and on commands.
+const check = async (script: string): Promise<Finding | null> => {
+  for (const [i, part] of split(script).slice(0, mostChecked).entries()) {
+    if (isCommand(part)) break;
+    const answer = await explain(part.text);
+    if (!answer || (i > 0 && !answer.grave)) continue;
+    // An error at the very end means that the user is still typing.
+    if (answer.grave && part.from + answer.offset >= script.trimEnd().length) break;
+    return { ...answer, failure: inScript(answer.failure, script, part), offset: part.from + answer.offset };
+  }
+  return null;
 };
 
 // Notices count "EXPLAIN ", which the page puts before the statement when it is not there.
@@ -57,11 +71,8 @@ export const watchText = () => {
     finding.value = null;
     if (!statement.trim() || running || !session.value) return;
     timer = window.setTimeout(async () => {
-      const answer = await explain(statement).catch(() => null);
-      if (asked !== number) return;
-      // An error at the very end means that the user is still typing.
-      const unfinished = answer?.grave && answer.offset >= statement.trimEnd().length;
-      finding.value = unfinished ? null : answer;
+      const answer = await check(statement).catch(() => null);
+      if (asked === number) finding.value = answer;
     }, pause);
   });
 };

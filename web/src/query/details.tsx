@@ -1,5 +1,6 @@
-// Details of the selected node: its properties and its neighbours in the graph.
-import { toJson, toText, type Node } from '../bolt/values';
+// Details of the selected node or relationship: its properties and what it connects in the graph.
+import type { ComponentChildren } from 'preact';
+import { toJsonText, toText, type Node, type Relationship } from '../bolt/values';
 import { expandSelected, selected } from '../graph/view';
 import { Label } from '../schema/label';
 import { colourOf } from '../schema/look';
@@ -11,84 +12,116 @@ import type { Result } from './run';
 
 const mostNeighbours = 30; // listed for each type
 
-const neighbours = ({ graph }: Result, id: string): [string, Node[]][] => {
-  const found = new Map<string, Node[]>();
+const relationshipsOf = ({ graph }: Result, id: string): [string, Relationship[]][] => {
+  const found = new Map<string, Relationship[]>();
   for (const r of graph.drawn()) {
     if (r.startNodeElementId !== id && r.endNodeElementId !== id) continue;
-    const out = r.startNodeElementId === id;
-    const key = out ? `${r.type} →` : `← ${r.type}`;
-    const other = graph.nodes.get(out ? r.endNodeElementId : r.startNodeElementId)!;
-    found.set(key, [...(found.get(key) ?? []), other]);
+    const key = r.startNodeElementId === id ? `${r.type} →` : `← ${r.type}`;
+    if (!found.has(key)) found.set(key, []);
+    found.get(key)!.push(r);
   }
   return [...found];
 };
 
-const copy = (node: Node) =>
-  navigator.clipboard?.writeText(JSON.stringify(toJson(node), null, 2)).then(
+const copy = (entity: Node | Relationship) =>
+  navigator.clipboard?.writeText(toJsonText(entity, true)).then(
     () => toast('Copied as JSON'),
     () => toast('The browser does not allow copying here'),
   );
 
-export const Details = ({ result }: { result: Result }) => {
-  const node = selected.value ? result.graph.nodes.get(selected.value) : undefined;
-  if (!node) return null;
+const select = (id: string | null) => () => {
+  selected.value = id;
+};
+
+const NodeLink = ({ node }: { node: Node }) => (
+  <button type="button" class="link" data-c={colourOf(node.labels[0])} onClick={select(node.elementId)}>
+    {captionOf(node.labels, node.properties)}
+  </button>
+);
+
+interface PanelProps {
+  entity: Node | Relationship;
+  kind: ComponentChildren;
+  title: string;
+  action?: ComponentChildren;
+  children: ComponentChildren;
+}
+
+const Panel = ({ entity, kind, title, action, children }: PanelProps) => (
+  <aside class="details" aria-label="Details">
+    <header>
+      <span class="labels">{kind}</span>
+      <IconButton icon="close" label="Close details" onClick={select(null)} />
+    </header>
+    <h2>{title}</h2>
+    <dl>
+      {Object.entries(entity.properties).map(([key, value]) => (
+        <div key={key}>
+          <dt title={key}>{key}</dt>
+          <dd>{toText(value)}</dd>
+        </div>
+      ))}
+    </dl>
+    {children}
+    <footer>
+      {action}
+      <Button icon="copy" onClick={() => copy(entity)}>
+        Copy
+      </Button>
+    </footer>
+  </aside>
+);
+
+const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
+  const other = (r: Relationship) =>
+    result.graph.nodes.get(r.startNodeElementId === node.elementId ? r.endNodeElementId : r.startNodeElementId)!;
   return (
-    <aside class="details" aria-label="Details">
-      <header>
-        <span class="labels">
-          {node.labels.map((label) => (
-            <Label key={label} name={label} />
-          ))}
-        </span>
-        <IconButton
-          icon="close"
-          label="Close details"
-          onClick={() => {
-            selected.value = null;
-          }}
-        />
-      </header>
-      <h2>{captionOf(node.labels, node.properties)}</h2>
-      <dl>
-        {Object.entries(node.properties).map(([key, value]) => (
-          <div key={key}>
-            <dt title={key}>{key}</dt>
-            <dd>{toText(value)}</dd>
-          </div>
-        ))}
-      </dl>
-      {neighbours(result, node.elementId).map(([type, nodes]) => (
+    <Panel
+      entity={node}
+      kind={node.labels.map((label) => (
+        <Label key={label} name={label} />
+      ))}
+      title={captionOf(node.labels, node.properties)}
+      action={
+        <Button icon="expand" title="Adds its neighbours to the graph" onClick={expandSelected}>
+          Expand
+        </Button>
+      }
+    >
+      {relationshipsOf(result, node.elementId).map(([type, all]) => (
         <section key={type}>
           <h3>
             <code>{type}</code>
-            <span>{number(nodes.length)}</span>
+            <span>{number(all.length)}</span>
           </h3>
           <ul>
-            {nodes.slice(0, mostNeighbours).map((other, i) => (
-              <li key={i}>
-                <button
-                  type="button"
-                  class="link"
-                  data-c={colourOf(other.labels[0])}
-                  onClick={() => {
-                    selected.value = other.elementId;
-                  }}
-                >
-                  {captionOf(other.labels, other.properties)}
-                </button>
+            {all.slice(0, mostNeighbours).map((r) => (
+              <li key={r.elementId}>
+                <NodeLink node={other(r)} />
+                <IconButton icon="more" class="quiet" label="Show the relationship" onClick={select(r.elementId)} />
               </li>
             ))}
           </ul>
         </section>
       ))}
-      <footer>
-        <Button icon="expand" title="Adds its neighbours to the graph" onClick={expandSelected}>
-          Expand
-        </Button>
-        <Button icon="copy" onClick={() => copy(node)}>
-          Copy
-        </Button>
-      </footer>
-    </aside>
+    </Panel>
+  );
+};
+
+export const Details = ({ result }: { result: Result }) => {
+  const { graph } = result;
+  const node = graph.nodes.get(selected.value ?? '');
+  if (node) return <NodeDetails result={result} node={node} />;
+  const r = graph.drawn().find(({ elementId }) => elementId === selected.value);
+  if (!r) return null;
+  return (
+    <Panel entity={r} kind="Relationship" title={r.type}>
+      {Object.entries({ From: r.startNodeElementId, To: r.endNodeElementId }).map(([end, id]) => (
+        <section key={end}>
+          <h3>{end}</h3>
+          <NodeLink node={graph.nodes.get(id)!} />
+        </section>
+      ))}
+    </Panel>
   );
 };

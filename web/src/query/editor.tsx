@@ -131,6 +131,7 @@ const extensions = () => [
   keys(),
   undo(),
   lineNumbers(),
+  EditorView.lineWrapping,
   closeBrackets(),
   colours,
   wrong,

@@ -5,10 +5,15 @@ import type { Result } from './run';
 
 const slice = 5000; // rows for each part, so that no single string holds a million of them
 
+// Spreadsheets evaluate a cell that begins like this, in quotes too. After an apostrophe it is text.
+const formula = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
+
 export const csvField = (value: unknown): string => {
   if (value === null) return '';
-  const text = toText(value);
-  return /[",\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  const plain = toText(value);
+  const isNumber = typeof value === 'bigint' || Number.isFinite(value);
+  const text = !isNumber && formula.test(plain) ? `'${plain}` : plain;
+  return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 };
 
 export const toCsv = ({ columns, rows }: Pick<Result, 'columns' | 'rows'>): string[] => {
@@ -29,7 +34,7 @@ export const toJsonParts = (result: Result): string[] => {
   for (let from = 0; from < result.rows.length; from += slice) {
     const end = Math.min(result.rows.length, from + slice);
     const some = [];
-    for (let i = from; i < end; i++) some.push(JSON.stringify(rowAsJson(result, i)));
+    for (let i = from; i < end; i++) some.push(rowAsJson(result, i));
     parts.push(some.join(',\n'), end < result.rows.length ? ',\n' : '\n');
   }
   return [...parts, ']\n'];

@@ -1,6 +1,7 @@
 // Shows an error, its position, the suggested fix and the effect on the data. The code comes last.
 import { consequenceOf, titleOf, type Failure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
+import { replaceAt } from '../cypher/script';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { lengthOfName } from './check';
@@ -43,7 +44,7 @@ const Place = ({
   );
 };
 
-const Sentence = ({ text: sentence }: { text: string }) => (
+export const Sentence = ({ text: sentence }: { text: string }) => (
   <>
     {sentence
       .split(/(`[^`]+`)/)
@@ -51,22 +52,18 @@ const Sentence = ({ text: sentence }: { text: string }) => (
   </>
 );
 
-export const replaceAt = (statement: string, offset: number, wrong: string, right: string): string =>
-  statement.slice(offset).startsWith(wrong)
-    ? statement.slice(0, offset) + right + statement.slice(offset + wrong.length)
-    : statement.replace(wrong, right);
-
 interface Props {
   statement: string;
   failure: Failure;
   wrote: boolean;
+  part: number; // of a script; those before it have run
 }
 
-export const FailureView = ({ statement, failure, wrote }: Props) => {
+export const FailureView = ({ statement, failure, wrote, part }: Props) => {
   const { line, column = 1, offset = 0, wrong, suggestion } = failure;
   const fix = () => {
     text.value = replaceAt(statement, offset, wrong!, suggestion!);
-    void run();
+    void run(text.value, undefined, part);
   };
   return (
     <div class="failure" role="alert">
@@ -84,9 +81,14 @@ export const FailureView = ({ statement, failure, wrote }: Props) => {
             Use “{suggestion}” and run
           </Button>
         )}
-        <span class="note">{consequenceOf(failure, wrote)}</span>
+        <span class="note">
+          {part > 0 && `The statements before it took effect. This one, number ${part + 1}: `}
+          {consequenceOf(failure, wrote)}
+        </span>
       </div>
-      <p class="code-name">{[failure.code, failure.status].filter(Boolean).join(' · ')}</p>
+      <p class="code-name">
+        {[failure.code !== 'Command' && failure.code, failure.status].filter(Boolean).join(' · ')}
+      </p>
     </div>
   );
 };

@@ -1,27 +1,23 @@
-// Before the first result: a small graph to load, and five queries to begin with.
-import { counted, nodeCount, names } from '../schema/names';
+// Before the first result: a small graph to load, and queries to begin with.
+import { connections } from '../app/session';
+import { counted, nodeCount } from '../schema/names';
 import { Button } from '../ui/controls';
-import { number } from '../ui/text';
+import { plural } from '../ui/text';
 import { oneLine } from '../cypher/tokens';
-import { appleTree, starters, tour, type Example } from './apple-tree';
-import { inputs, phase, run, text } from './run';
-
-export const runExample = (example: Example) => {
-  text.value = example.text;
-  if (example.inputs) inputs.value = { ...inputs.value, ...example.inputs };
-  void run(example.text, example.view);
-};
+import { appleTree, tour, type Example } from './apple-tree';
+import { examples, runExample } from './examples';
+import { phase, run } from './run';
 
 const loadTree = async () => {
   await run(appleTree());
   if (phase.value.name === 'idle') runExample(tour[0]); // else there is an error to be seen
 };
 
-const Tour = ({ examples }: { examples: Example[] }) => (
+const Tour = ({ list, disabled }: { list: Example[]; disabled: boolean }) => (
   <ol class="tour">
-    {examples.map((example, i) => (
+    {list.map((example, i) => (
       <li key={example.title}>
-        <button type="button" onClick={() => runExample(example)}>
+        <button type="button" disabled={disabled} onClick={() => runExample(example)}>
           <span class="tour-n">{i + 1}</span>
           <span>
             <b>{example.title}</b>
@@ -37,13 +33,13 @@ const Tour = ({ examples }: { examples: Example[] }) => (
 export const First = () => {
   if (!counted.value) return <div class="first" />;
   const empty = nodeCount.value === 0;
-  const apples = names.value.labels.has('Apple') && names.value.labels.has('Rootstock');
+  const database = connections().database.value;
   return (
     <div class="first" tabIndex={0} role="region" aria-label="First steps">
       <div class="first-in">
         {empty ? (
           <>
-            <p class="kicker">The database “default” is empty</p>
+            <p class="kicker">The database “{database}” is empty</p>
             <h2 class="h1">Start with an apple tree</h2>
             <p>
               Twenty-one apples, who their parents are, and what they are grafted on. One statement loads it, and{' '}
@@ -58,12 +54,14 @@ export const First = () => {
           </>
         ) : (
           <>
-            <p class="kicker">The database “default” has {number(nodeCount.value)} nodes</p>
+            <p class="kicker">
+              The database “{database}” has {plural(nodeCount.value, 'node')}
+            </p>
             <h2 class="h1">Ask it something</h2>
             <p>Type a statement above, or begin with one of these.</p>
           </>
         )}
-        <Tour examples={empty || apples ? tour : starters} />
+        <Tour list={empty ? tour : examples()} disabled={empty} />
       </div>
     </div>
   );

@@ -1,16 +1,16 @@
 // The result as JSON, a row at a time; rows differ in height and are measured when they scroll into view.
-import { toJson } from '../bolt/values';
+import { toJsonText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
 import type { Result } from './run';
 
-export const rowAsJson = (result: Result, index: number): unknown =>
-  Object.fromEntries(result.columns.map((name, i) => [name, toJson(result.rows[index][i])]));
+export const rowAsJson = (result: Result, index: number, indented = false): string =>
+  toJsonText(Object.fromEntries(result.columns.map((name, i) => [name, result.rows[index][i]])), indented);
 
 const sign = /("(?:[^"\\]|\\.)*")(?=:)|("(?:[^"\\]|\\.)*")|(-?\b\d[\d.eE+-]*)/g;
 
 // A row as a part of one list: brackets before the first and after the last.
 const rowText = (result: Result, index: number, count: number) => {
-  const row = JSON.stringify(rowAsJson(result, index), null, 2).replaceAll('\n', '\n ');
+  const row = rowAsJson(result, index, true).replaceAll('\n', '\n ');
   return `${index === 0 ? '[' : ' '}${row}${index === count - 1 ? ']' : ','}`;
 };
 

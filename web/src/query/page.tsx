@@ -1,23 +1,30 @@
 // The query page: editor above, result below, lists at the side.
 import { useEffect, useReducer } from 'preact/hooks';
 import { linkTo, route } from '../app/routes';
+import { connections } from '../app/session';
+import { noticesOf } from '../bolt/errors';
 import { nameOfMember } from '../cluster/state';
+import { isCommand, replaceAt } from '../cypher/script';
 import { isSecret, parametersOf } from '../cypher/tokens';
 import { GraphView, picture, selected } from '../graph/view';
 import { Button, IconButton, Keys, modifier, Tabs } from '../ui/controls';
 import { openMenu, toast } from '../ui/overlay';
 import { duration, number, plural } from '../ui/text';
-import { fromInput, typeOfInput } from '../bolt/values';
+import { typeOfInput } from '../bolt/values';
+import { changesOf } from './changes';
 import { finding, watchText } from './check';
 import { Details } from './details';
 import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
-import { FailureView, replaceAt } from './failure';
+import { FailureView } from './failure';
 import { First } from './first';
 import { history } from './history';
 import { Json } from './json';
+import { Notices } from './notices';
+import { parameterOf, typeParameter } from './parameters';
 import { Plan } from './plan';
-import { arrived, inputs, mostRows, phase, result, run, stop, text, view, type Result, type View } from './run';
+import { Progress } from './progress';
+import { arrived, mostRows, phase, result, run, stop, text, view, type Result, type View } from './run';
 import { saveQuery, Side, sideOpen, toggleSide } from './side';
 import { Table } from './table';
 
@@ -33,19 +40,17 @@ const useClock = (on: boolean) => {
 const seconds = (since: number) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
 const Parameter = ({ name }: { name: string }) => {
-  const value = inputs.value[name] ?? '';
+  const { text: typed, value } = parameterOf(name);
   return (
     <label class="param">
       <code>${name}</code>
       <input
-        value={value}
+        value={typed}
         placeholder="value"
-        title={`Sent as ${typeOfInput(fromInput(value))}`}
-        onInput={(event) => {
-          inputs.value = { ...inputs.value, [name]: event.currentTarget.value };
-        }}
+        title={`Sent as ${typeOfInput(value)}`}
+        onInput={(event) => typeParameter(name, event.currentTarget.value)}
       />
-      <small>{typeOfInput(fromInput(value))}</small>
+      <small>{typeOfInput(value)}</small>
     </label>
   );
 };
@@ -54,6 +59,7 @@ const Parameter = ({ name }: { name: string }) => {
 const Hint = () => {
   const found = finding.value;
   if (!found || phase.value.name === 'failed') return null;
+  if (!found.grave && result.value?.script === text.value) return null; // the result has the same notice
   const { message, line, wrong, suggestion } = found.failure;
   const fix = () => {
     text.value = replaceAt(text.value, found.offset, wrong!, suggestion!);
@@ -73,6 +79,7 @@ const Hint = () => {
 
 const EditorSection = () => {
   const running = phase.value.name === 'running';
+  const database = connections().database.value;
   return (
     <section class="editor" aria-label="Editor">
       <Editor />
@@ -91,6 +98,7 @@ const EditorSection = () => {
             <Parameter key={name} name={name} />
           ))}
         </div>
+        {database !== 'default' && <span class="note">Database “{database}”</span>}
         <span class="note keys-note">
           <Keys>{`${modifier} ↵`}</Keys> runs
         </span>
@@ -106,6 +114,7 @@ const EditorSection = () => {
           )}
         </div>
       </div>
+      <Progress />
     </section>
   );
 };
@@ -131,14 +140,11 @@ const Summary = ({ shown }: { shown: Result }) => {
   const size = graph
     ? `${plural(shown.graph.nodes.size, 'node')}, ${plural(shown.graph.drawn().length, 'relationship')}`
     : plural(shown.rows.length, 'row');
-  const changes = Object.entries(shown.summary?.counters.updates() ?? {})
-    .filter(([, count]) => count > 0)
-    .map(([what, count]) => `${number(count)} ${what.replace(/([A-Z])/g, ' $1').toLowerCase()}`)
-    .join(', ');
+  const changes = changesOf(shown.summary?.counters.updates());
   return (
     <p class="sum">
       <b>{shown.cut ? `the first ${number(mostRows)} rows` : size}</b>
-      <span>
+      <span hidden={isCommand(shown)}>
         {changes && `${changes}, `}
         {shown.wrote ? 'written through' : 'read on'} {nameOfMember(shown.address)} in {duration(shown.ms ?? 0)}
       </span>
@@ -147,7 +153,7 @@ const Summary = ({ shown }: { shown: Result }) => {
 };
 
 const exports = (event: Event, shown: Result) => {
-  const rows = `${number(shown.rows.length)} rows`;
+  const rows = plural(shown.rows.length, 'row');
   const png = async () => {
     const blob = await picture();
     if (blob) download('graph.png', [blob], 'image/png');
@@ -177,16 +183,24 @@ const exports = (event: Event, shown: Result) => {
 
 const Body = ({ shown }: { shown: Result }) => {
   const count = arrived.value;
-  if (view.value === 'plan') return <Plan result={shown} />;
+  if (view.value === 'plan' && !isCommand(shown)) return <Plan result={shown} />;
   if (!count)
     return (
       <div class="waiting">
         <h2>{shown.wrote ? 'Done' : 'No rows'}</h2>
-        <p>{shown.wrote ? 'The statement returns no rows.' : 'Nothing in the database fits the statement.'}</p>
+        {noticesOf(shown.summary).length ? (
+          <Notices shown={shown} />
+        ) : (
+          <p>
+            {shown.wrote || isCommand(shown)
+              ? 'The statement returns no rows.'
+              : 'Nothing in the database fits the statement.'}
+          </p>
+        )}
       </div>
     );
   if (view.value === 'json') return <Json key={shown.text} result={shown} count={count} />;
-  if (view.value === 'table') return <Table key={shown.text} result={shown} count={count} />;
+  if (view.value !== 'graph') return <Table key={shown.text} result={shown} count={count} />;
   // A graph is laid out once, when all of it is here.
   if (shown.ms === undefined) return <div class="graph" />;
   return <GraphView result={shown} />;
@@ -202,16 +216,19 @@ const ResultView = ({ shown }: { shown: Result }) => {
     { id: 'graph', text: 'Graph', disabled: shown.graph.nodes.size ? undefined : 'This result has no nodes' },
     { id: 'table', text: 'Table' },
     { id: 'json', text: 'JSON' },
-    { id: 'plan', text: 'Plan' },
+    { id: 'plan', text: 'Plan', disabled: isCommand(shown) ? 'A command has no plan' : undefined },
   ];
   return (
     <>
-      <div class="result-bar">
-        <Tabs label="Show the result as" tabs={views} chosen={view.value} panel="result-body" choose={chooseView} />
-        <Summary shown={shown} />
-        <Button icon="export" class="quiet" aria-haspopup="menu" onClick={(event) => exports(event, shown)}>
-          Export
-        </Button>
+      <div>
+        <div class="result-bar">
+          <Tabs label="Show the result as" tabs={views} chosen={view.value} panel="result-body" choose={chooseView} />
+          <Summary shown={shown} />
+          <Button icon="export" class="quiet" aria-haspopup="menu" onClick={(event) => exports(event, shown)}>
+            Export
+          </Button>
+        </div>
+        {shown.rows.length > 0 && <Notices shown={shown} />}
       </div>
       <div class="result-body" id="result-body" role="tabpanel" aria-label="Result">
         <Body shown={shown} />
@@ -250,7 +267,7 @@ const Stopped = () => (
 const Outcome = () => {
   const state = phase.value;
   if (state.name === 'failed')
-    return <FailureView statement={state.text} failure={state.failure} wrote={state.wrote} />;
+    return <FailureView statement={state.text} failure={state.failure} wrote={state.wrote} part={state.part} />;
   if (state.name === 'stopped') return <Stopped />;
   if (result.value) return <ResultView shown={result.value} />;
   if (state.name === 'running') return <Waiting since={state.since} />;

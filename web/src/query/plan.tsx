@@ -20,7 +20,7 @@ const Rail = ({ step }: { step: Step }) => (
   </svg>
 );
 
-const Row = ({ step, most }: { step: Step; most: number }) => (
+const Row = ({ step, total }: { step: Step; total: number }) => (
   <li>
     <Rail step={step} />
     <div class="plan-op">
@@ -41,7 +41,7 @@ const Row = ({ step, most }: { step: Step; most: number }) => (
       <>
         <svg class="bar" aria-hidden="true">
           <rect class="bar-bg" width="100%" height="6" rx="3" />
-          <rect class="bar-fg" width={`${Math.max(2, (step.ms / most) * 100)}%`} height="6" rx="3" />
+          <rect class="bar-fg" width={`${Math.max(2, (step.ms / total) * 100)}%`} height="6" rx="3" />
         </svg>
         <span class="plan-ms">{step.ms.toFixed(1)} ms</span>
       </>
@@ -76,7 +76,7 @@ export const Plan = ({ result }: { result: Result }) => {
     );
   const steps = stepsOf(plan);
   const measured = steps.some((step) => step.ms !== undefined);
-  const most = Math.max(0.001, ...steps.map((step) => step.ms ?? 0));
+  const total = steps.reduce((sum, step) => sum + (step.ms ?? 0), 0) || 1;
   return (
     <div class="plan scroll" tabIndex={0} role="region" aria-label="Plan">
       <div class="plan-head">
@@ -93,7 +93,7 @@ export const Plan = ({ result }: { result: Result }) => {
       </div>
       <ol>
         {steps.map((step, i) => (
-          <Row key={i} step={step} most={most} />
+          <Row key={i} step={step} total={total} />
         ))}
       </ol>
     </div>

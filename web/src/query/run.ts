@@ -1,22 +1,24 @@
-// Runs the statement in the editor. The last result stays until the next one has something to show.
+// Runs the statements in the editor. The last result stays until the next one has something to show.
 import { batch, signal } from '@preact/signals';
 import type { ResultSummary } from 'neo4j-driver-lite';
 import { connections, session } from '../app/session';
 import type { Mode, Parameters, Stream } from '../bolt/connections';
 import { leaderIn, readFailure, type Failure } from '../bolt/errors';
-import { fromInput } from '../bolt/values';
-import { parametersOf } from '../cypher/tokens';
+import { inScript, isCommand, split, type Part } from '../cypher/script';
 import { GraphData } from '../graph/data';
 import { refreshNames } from '../schema/names';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
+import { runCommand } from './commands';
 import { remember } from './history';
+import { parameterValues } from './parameters';
 
 export const mostRows = 1_000_000; // held in memory; the rest is not read
+const mostResults = 100; // of a script, the last ones
 
 export type View = 'graph' | 'table' | 'json' | 'plan';
-export interface Result {
-  text: string;
+export interface Result extends Part {
+  script: string; // the text that it is a part of
   parameters: Parameters;
   columns: string[];
   rows: unknown[][];
@@ -30,76 +32,103 @@ export interface Result {
 export type Phase =
   | { name: 'idle' }
   | { name: 'running'; since: number }
-  | { name: 'failed'; text: string; failure: Failure; wrote: boolean }
+  | { name: 'failed'; text: string; failure: Failure; wrote: boolean; part: number }
   | { name: 'stopped' };
 
 export const text = signal('');
-export const inputs = signal<Record<string, string>>({}); // parameters as they are typed
 export const phase = signal<Phase>({ name: 'idle' });
 export const result = signal<Result | null>(null);
 export const arrived = signal(0); // rows that the result's views know of
 export const view = signal<View>('graph');
+export const progress = signal({ total: 0, done: 0, results: [] as Result[] });
 
 let stream: Stream | null = null;
 let current = 0; // counts runs: late results of a stopped run are ignored
 
-export const parameterValues = (statement: string): Parameters =>
-  Object.fromEntries(parametersOf(statement).map((name) => [name, fromInput(inputs.value[name] ?? '')]));
-
 // Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
 const modeOf = async (statement: string, parameters: Parameters): Promise<Mode> => {
+  if (/^(EXPLAIN|SHOW)\b/i.test(statement)) return 'READ';
   const summary = await connections().explain(statement, parameters);
-  const reads = summary.queryType === 'r' || /^\s*(EXPLAIN|SHOW)\b/i.test(statement);
-  return reads ? 'READ' : 'WRITE';
+  return summary.queryType === 'r' ? 'READ' : 'WRITE';
 };
 
-export const run = async (statement = text.value, show?: View) => {
-  if (!statement.trim() || !session.value) return;
+const resultOf = (script: string, part: Part): Result => ({
+  ...part,
+  script,
+  parameters: parameterValues(part.text),
+  columns: [],
+  rows: [],
+  graph: new GraphData(),
+  address: connections().home,
+  wrote: false,
+  cut: false,
+});
+
+// Runs a script's parts in order, until one fails. `first`: the parts before it have run already.
+export const run = async (script = text.value, show?: View, first = 0) => {
+  const parts = split(script);
+  if (first >= parts.length || !session.value) return;
   if (phase.value.name === 'running') await stop();
   const number = ++current;
   const since = performance.now();
-  const started = Date.now();
-  const parameters = parameterValues(statement);
+  const at = Date.now();
   let wrote = false;
   phase.value = { name: 'running', since };
-  try {
-    const mode = await modeOf(statement, parameters);
-    if (number !== current) return;
-    wrote = mode === 'WRITE';
-    const next: Result = {
-      text: statement,
-      parameters,
-      columns: [],
-      rows: [],
-      graph: new GraphData(),
-      address: connections().home,
-      wrote,
-      cut: false,
-    };
-    const summary = await receive(next, mode, number, show).catch((error) => {
-      const leader = leaderIn(error);
-      if (!leader) throw error;
-      next.address = leader;
-      next.wrote = wrote = true;
-      return receive(next, 'WRITE', number, show);
-    });
-    if (number !== current) return;
-    finish(next, summary, performance.now() - since, show);
-    remember({ text: statement, at: started, ms: next.ms });
-  } catch (error) {
-    if (number !== current) return;
-    const failure = readFailure(error);
-    phase.value = { name: 'failed', text: statement, failure, wrote };
-    say(failure.message);
-    remember({ text: statement, at: started, failed: true });
+  progress.value = { total: parts.length, done: first, results: first ? progress.value.results : [] };
+  for (let part = first; part < parts.length && number === current; part++) {
+    const next = resultOf(script, parts[part]);
+    const last = part === parts.length - 1;
+    try {
+      await execute(next, number, last, show);
+      if (number !== current) break;
+      const results = [...progress.value.results, next].slice(-mostResults);
+      progress.value = { total: parts.length, done: part + 1, results };
+      if (!last) continue;
+      finish(next, show);
+      remember({ text: script, at, ms: performance.now() - since });
+    } catch (error) {
+      if (number !== current) break;
+      const failure = inScript(readFailure(error), script, next);
+      phase.value = { name: 'failed', text: script, failure, wrote: next.wrote, part };
+      say(failure.message);
+      remember({ text: script, at, failed: true });
+      break;
+    } finally {
+      wrote ||= next.wrote;
+    }
   }
   if (wrote) void refreshNames(connections()).catch(() => {});
 };
 
+// Fills `next`. `visible`: its rows are shown while they arrive.
+const execute = async (next: Result, number: number, visible: boolean, show?: View) => {
+  const since = performance.now();
+  if (isCommand(next)) Object.assign(next, await runCommand(next.text));
+  else {
+    const mode = await modeOf(next.text, next.parameters);
+    if (number !== current) return;
+    next.wrote = mode === 'WRITE';
+    const shown = () => visible && number === current;
+    next.summary = await receive(next, mode, shown, show).catch((error) => {
+      const leader = leaderIn(error);
+      if (!leader) throw error;
+      next.address = leader;
+      next.wrote = true;
+      return receive(next, 'WRITE', shown, show);
+    });
+  }
+  next.ms = performance.now() - since;
+};
+
 // Shows the result as soon as it has rows, and updates the displayed count several times a second.
-const receive = async (next: Result, mode: Mode, number: number, show?: View): Promise<ResultSummary | undefined> => {
+const receive = async (
+  next: Result,
+  mode: Mode,
+  shown: () => boolean,
+  show?: View,
+): Promise<ResultSummary | undefined> => {
   const paint = () => {
-    if (number !== current || !next.rows.length) return;
+    if (!shown() || !next.rows.length || next.ms !== undefined) return;
     // Lists remeasure all rows on every addition, so they are notified only after 25% growth.
     if (result.value === next && next.rows.length < arrived.value * 1.25) return;
     batch(() => {
@@ -147,9 +176,8 @@ const present = (next: Result, show?: View) => {
 const isOnlyGraph = (next: Result) =>
   next.graph.nodes.size > 0 && next.rows[0].every((value) => value !== null && typeof value === 'object');
 
-const finish = (next: Result, summary: ResultSummary | undefined, ms: number, show?: View) => {
-  next.ms = ms;
-  next.summary = summary;
+const finish = (next: Result, show?: View) => {
+  const { summary } = next;
   batch(() => {
     if (result.value !== next || summary?.profile) present(next, summary?.plan && !next.rows.length ? 'plan' : show);
     result.value = { ...next };
@@ -159,6 +187,9 @@ const finish = (next: Result, summary: ResultSummary | undefined, ms: number, sh
   say(`${plural(next.rows.length, 'row')}.`);
 };
 
+// Shows the result of one of a script's statements.
+export const revisit = (earlier: Result) => finish(earlier);
+
 export const stop = async () => {
   if (phase.value.name !== 'running') return;
   current++;
@@ -166,16 +197,4 @@ export const stop = async () => {
   say('Stopped.');
   await stream?.stop().catch(() => {});
   stream = null;
-};
-
-// Adds a node's neighbours to the graph; existing nodes do not move.
-export const expand = async (id: string): Promise<number> => {
-  const shown = result.value;
-  if (!shown) return 0;
-  const rows = await connections().ask('MATCH (n)-[r]-(m) WHERE elementId(n) = $id RETURN r, m LIMIT 200', { id });
-  const graph = shown.graph.copy();
-  const before = graph.nodes.size;
-  for (const row of rows) Object.values(row).forEach((value) => graph.add(value));
-  if (result.value === shown) result.value = { ...shown, graph };
-  return graph.nodes.size - before;
 };

@@ -5,8 +5,8 @@ import { oneLine } from '../cypher/tokens';
 import { Button, IconButton, Tabs } from '../ui/controls';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
 import { clock, duration } from '../ui/text';
-import { tour } from './apple-tree';
 import { focusEditor } from './editor';
+import { editExample, examples } from './examples';
 import { clearHistory, forget, history, save, saved } from './history';
 import { phase, text } from './run';
 
@@ -39,11 +39,17 @@ const Saved = () => {
   if (!saved.value.length) {
     return (
       <>
-        <p class="note">Keep a query with the bookmark under the editor. Until then, the tour:</p>
+        <p class="note">Keep a query with the bookmark under the editor. Until then, try these:</p>
         <ul>
-          {tour.map((example) => (
+          {examples().map((example) => (
             <li key={example.title}>
-              <button type="button" onClick={() => pick(example.text)}>
+              <button
+                type="button"
+                onClick={() => {
+                  editExample(example);
+                  pick(example.text);
+                }}
+              >
                 <b>{example.title}</b>
                 <code>{oneLine(example.text)}</code>
               </button>

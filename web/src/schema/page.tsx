@@ -270,7 +270,7 @@ export const SchemaPage = () => {
       <section aria-labelledby="patterns">
         <h2 id="patterns">How nodes are connected</h2>
         {all.patterns.length ? (
-          <ul class="patterns">
+          <ul class="patterns" style={{ '--count-width': `${number(most).length + 1}ch` }}>
             {all.patterns.map((pattern) => (
               <PatternRow key={pattern.type} pattern={pattern} most={most} />
             ))}

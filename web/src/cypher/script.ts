@@ -1,0 +1,59 @@
+// Splits the editor's text into statements and commands, as the shell does.
+import { tokenize } from './tokens';
+
+export interface Part {
+  text: string; // without the final semicolon
+  from: number; // offset in the whole text
+}
+
+export const isCommand = (part: Part) => part.text.startsWith(':');
+
+// A statement ends at a semicolon. A command also ends with its line, unless a bracket is open.
+export const split = (script: string): Part[] => {
+  const parts: Part[] = [];
+  let from = -1;
+  let to = 0;
+  let depth = 0;
+  const close = () => {
+    if (from >= 0) parts.push({ text: script.slice(from, to), from });
+    from = -1;
+    depth = 0;
+  };
+  for (const token of tokenize(script)) {
+    if (token.kind === 'comment') continue;
+    if (token.text === ';') close();
+    else if (!token.text.trim()) {
+      if (token.text.includes('\n') && script[from] === ':' && depth <= 0) close();
+    } else {
+      if (from < 0) from = token.from;
+      to = token.from + token.text.length;
+      if (/^[([{]$/.test(token.text)) depth++;
+      if (/^[)\]}]$/.test(token.text)) depth--;
+    }
+  }
+  close();
+  return parts;
+};
+
+interface Position {
+  line?: number;
+  column?: number;
+  offset?: number;
+}
+
+// Turns a position in a part into one in the whole text.
+export const inScript = <T extends Position>(found: T, script: string, part: Part): T => {
+  if (found.line === undefined) return found;
+  const before = script.slice(0, part.from).split('\n');
+  return {
+    ...found,
+    line: found.line + before.length - 1,
+    column: (found.column ?? 1) + (found.line === 1 ? before.at(-1)!.length : 0),
+    offset: (found.offset ?? 0) + part.from,
+  };
+};
+
+export const replaceAt = (statement: string, offset: number, wrong: string, right: string): string =>
+  statement.slice(offset).startsWith(wrong)
+    ? statement.slice(0, offset) + right + statement.slice(offset + wrong.length)
+    : statement.replace(wrong, right);

@@ -1,0 +1,40 @@
+// Adds to the graph of a result what its statement did not return.
+import { connections } from '../app/session';
+import type { Relationship } from '../bolt/values';
+import { result } from '../query/run';
+import { mostConnecting, type GraphData } from './data';
+
+const among =
+  'MATCH (a) WHERE elementId(a) IN $ids WITH collect(a) AS nodes ' +
+  'UNWIND nodes AS a MATCH (a)-[r]->(b) WHERE b IN nodes RETURN r LIMIT $most';
+
+const readConnecting = async (graph: GraphData) => {
+  const rows = await connections().ask(among, { ids: [...graph.nodes.keys()], most: BigInt(mostConnecting) });
+  graph.connecting = rows.map((row) => row.r as Relationship);
+};
+
+// Shows or hides all relationships among the nodes.
+export const connect = async (on: boolean) => {
+  const shown = result.value;
+  if (!shown) return;
+  const graph = shown.graph.copy();
+  graph.connecting = null;
+  try {
+    if (on) await readConnecting(graph);
+  } finally {
+    if (result.value === shown) result.value = { ...shown, graph };
+  }
+};
+
+// Adds a node's neighbours, and gives their number.
+export const expand = async (id: string): Promise<number> => {
+  const shown = result.value;
+  if (!shown) return 0;
+  const rows = await connections().ask('MATCH (n)-[r]-(m) WHERE elementId(n) = $id RETURN r, m LIMIT 200', { id });
+  const graph = shown.graph.copy();
+  const before = graph.nodes.size;
+  for (const row of rows) Object.values(row).forEach((value) => graph.add(value));
+  if (graph.connecting) await readConnecting(graph);
+  if (result.value === shown) result.value = { ...shown, graph };
+  return graph.nodes.size - before;
+};

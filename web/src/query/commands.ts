@@ -1,0 +1,85 @@
+// The shell's commands, which begin with a colon. Each answers with a small table.
+import { go, type Page } from '../app/routes';
+import { connections } from '../app/session';
+import { CommandError, readFailure } from '../bolt/errors';
+import { unquoted } from '../cypher/tokens';
+import { refreshNames } from '../schema/names';
+import { assignParameter, parameters, parameterValues } from './parameters';
+
+export interface Answer {
+  columns: string[];
+  rows: unknown[][];
+}
+
+const help: Answer = {
+  columns: ['command', 'effect'],
+  rows: [
+    ['STATEMENT; STATEMENT', 'runs them in order, each in its own transaction, until one fails'],
+    [':param NAME => VALUE', 'sets $NAME to the value of any expression'],
+    [':param {NAME: VALUE}', 'sets several parameters'],
+    [':param', 'lists all parameters'],
+    [':param clear', 'deletes them'],
+    [':use DATABASE', 'changes the database'],
+    [':schema', 'shows labels, relationship types, indexes and constraints'],
+    [':cluster', 'shows the members'],
+    [':help', 'shows this table'],
+  ],
+};
+
+const evaluate = async (expression: string): Promise<unknown> => {
+  try {
+    return (await connections().ask(`RETURN ${expression} AS value`, parameterValues(expression)))[0].value;
+  } catch (error) {
+    const { code, message } = readFailure(error);
+    throw code.includes('.Statement.') ? new CommandError(`Not a valid value: ${message}`) : error;
+  }
+};
+
+const param = async (rest: string): Promise<Answer> => {
+  if (rest === 'clear') parameters.value = new Map();
+  else if (rest.startsWith('{')) {
+    const map = await evaluate(rest);
+    if (!map || Object.getPrototypeOf(map) !== Object.prototype)
+      throw new CommandError('Write `:param {NAME: VALUE, ...}`.');
+    for (const [name, value] of Object.entries(map)) assignParameter(name, value);
+  } else if (rest) {
+    const [, name, expression] = /^\$?(`[^`]+`|[\p{L}\p{N}_]+)(?:\s*=>|\s+(?![\s=]))\s*(\S.*)$/su.exec(rest) ?? [];
+    if (!name) throw new CommandError('Write `:param NAME => VALUE`.');
+    assignParameter(unquoted(name), await evaluate(expression));
+  }
+  return { columns: ['parameter', 'value'], rows: [...parameters.value].map(([name, { value }]) => [name, value]) };
+};
+
+const use = async (rest: string): Promise<Answer> => {
+  if (!rest) throw new CommandError('Write `:use DATABASE`.');
+  await connections().use(unquoted(rest));
+  void refreshNames(connections()).catch(() => {});
+  return { columns: ['database'], rows: [[connections().database.value]] };
+};
+
+const open = (page: Page): Answer => {
+  go(page);
+  return { columns: ['page'], rows: [[page]] };
+};
+
+export const runCommand = async (line: string): Promise<Answer> => {
+  const [, name, rest] = /^:(\S*)\s*(.*)$/s.exec(line)!;
+  switch (name) {
+    case 'help':
+      return help;
+    case 'param':
+    case 'params':
+      return param(rest);
+    case 'use':
+      return use(rest);
+    case 'schema':
+    case 'cluster':
+      return open(name);
+    case 'begin':
+    case 'commit':
+    case 'rollback':
+      throw new CommandError(`Here each statement is a transaction. \`:${name}\` works in the shell, \`lgraph_cli\`.`);
+    default:
+      throw new CommandError(`The page has no command \`:${name}\`. \`:help\` lists those that it has.`);
+  }
+};

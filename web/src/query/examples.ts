@@ -1,0 +1,55 @@
+// Queries to begin with: only such as show something in the database at hand.
+import { names, nodeCount } from '../schema/names';
+import { appleTree, tour, type Example } from './apple-tree';
+import { typeParameter } from './parameters';
+import { run, text } from './run';
+
+const connected: Example[] = [
+  {
+    title: 'Look around',
+    note: 'Some nodes with their relationships',
+    view: 'graph',
+    text: 'MATCH (a)-[r]->(b)\nRETURN a, r, b\nLIMIT 50',
+  },
+  {
+    title: 'How it is connected',
+    note: 'Relationship types and how often they occur',
+    view: 'table',
+    text: 'MATCH ()-[r]->()\nRETURN type(r) AS type, count(*) AS relationships\nORDER BY relationships DESC',
+  },
+  {
+    title: 'Who has most relationships',
+    note: 'The ten best connected nodes',
+    view: 'table',
+    text: 'MATCH (n)-[r]-()\nRETURN n, count(r) AS relationships\nORDER BY relationships DESC\nLIMIT 10',
+  },
+];
+
+const general: Example[] = [
+  { title: 'Some nodes', note: 'The first fifty', view: 'graph', text: 'MATCH (n)\nRETURN n\nLIMIT 50' },
+  {
+    title: 'What is in it',
+    note: 'Labels and how many nodes have them',
+    view: 'table',
+    text: 'MATCH (n)\nRETURN labels(n) AS labels, count(*) AS nodes\nORDER BY nodes DESC',
+  },
+  { title: 'What is indexed', note: 'Indexes with their state', view: 'table', text: 'SHOW INDEXES' },
+];
+
+export const examples = (): Example[] => {
+  const { labels, types } = names.value;
+  if (nodeCount.value === 0)
+    return [{ title: 'Load the apple tree', note: 'A small graph', view: 'table', text: appleTree() }];
+  if (labels.get('Apple') && labels.get('Rootstock') && types.get('PARENT_OF')) return tour;
+  return [...types.values()].some((count) => count > 0) ? [...connected, ...general] : general;
+};
+
+export const editExample = (example: Example) => {
+  text.value = example.text;
+  for (const [name, value] of Object.entries(example.inputs ?? {})) typeParameter(name, value);
+};
+
+export const runExample = (example: Example) => {
+  editExample(example);
+  void run(example.text, example.view);
+};

@@ -1,0 +1,29 @@
+// The server's remarks on names that a statement uses and the database does not have.
+import { noticesOf, type Failure } from '../bolt/errors';
+import { replaceAt } from '../cypher/script';
+import { Sentence } from './failure';
+import { progress, run, text, type Result } from './run';
+
+export const Notices = ({ shown }: { shown: Result }) => {
+  const again = !shown.wrote && progress.value.total === 1; // anything else could write twice
+  const fix = ({ offset = 0, wrong, suggestion }: Failure) => {
+    text.value = replaceAt(shown.script, shown.from + offset, wrong!, suggestion!);
+    if (again) void run();
+  };
+  return (
+    <>
+      {noticesOf(shown.summary).map((notice, i) => (
+        <p key={i} class="hint warn">
+          <span>
+            <Sentence text={notice.message} />
+          </span>
+          {notice.suggestion && (
+            <button type="button" class="btn quiet" onClick={() => fix(notice)}>
+              Use “{notice.suggestion}”{again && ' and run'}
+            </button>
+          )}
+        </p>
+      ))}
+    </>
+  );
+};

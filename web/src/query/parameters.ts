@@ -1,0 +1,23 @@
+// The values of $names: typed into their fields, or computed by :param.
+import { signal } from '@preact/signals';
+import type { Parameters } from '../bolt/connections';
+import { fromInput, toText } from '../bolt/values';
+import { parametersOf } from '../cypher/tokens';
+
+interface Parameter {
+  text: string; // what its field shows
+  value: unknown;
+}
+
+export const parameters = signal<ReadonlyMap<string, Parameter>>(new Map());
+
+const set = (name: string, parameter: Parameter) => {
+  parameters.value = new Map(parameters.value).set(name, parameter);
+};
+export const typeParameter = (name: string, text: string) => set(name, { text, value: fromInput(text) });
+export const assignParameter = (name: string, value: unknown) => set(name, { text: toText(value), value });
+
+export const parameterOf = (name: string): Parameter => parameters.value.get(name) ?? { text: '', value: '' };
+
+export const parameterValues = (statement: string): Parameters =>
+  Object.fromEntries(parametersOf(statement).map((name) => [name, parameterOf(name).value]));
