@@ -33,4 +33,16 @@ bool is_wildcard_address(std::string_view text) {
   return written == "::" || written == "::ffff:0.0.0.0";
 }
 
+std::string canonical_ip(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) return "";
+  const int family = text.find(':') == std::string_view::npos ? AF_INET : AF_INET6;
+  in6_addr address{};
+  if (::inet_pton(family, std::string(text.substr(0, text.find('%'))).c_str(), &address) != 1) return "";
+  char shortest[INET6_ADDRSTRLEN];
+  const std::string_view written = ::inet_ntop(family, &address, shortest, sizeof(shortest));
+  constexpr std::string_view kMapped = "::ffff:";
+  const bool mapped = written.starts_with(kMapped) && written.find('.') != std::string_view::npos;
+  return std::string(written.substr(mapped ? kMapped.size() : 0));
+}
+
 }  // namespace graft::env

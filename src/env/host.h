@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace graft::env {
@@ -9,5 +10,8 @@ bool is_host(std::string_view text);
 
 // Whether the text is 0.0.0.0 or a spelling of ::. A server can listen there, but others cannot reach it there.
 bool is_wildcard_address(std::string_view text);
+
+// The one spelling of an IP address; one of IPv4 inside IPv6 is written as IPv4. Empty: the text is no IP address.
+std::string canonical_ip(std::string_view text);
 
 }  // namespace graft::env

@@ -1,96 +1,12 @@
 #include "graph/catalog/schema_check.h"
 
 #include <cctype>
-#include <cmath>
-#include <limits>
 
 #include <fmt/format.h>
 
 #include "graph/value/vector.h"
 
 namespace graft::graph {
-
-namespace {
-
-struct IntegerType {
-  std::string_view name;
-  int64_t minimum, maximum;
-};
-constexpr IntegerType kIntegerTypes[] = {
-    {"INT8", INT8_MIN, INT8_MAX},
-    {"INT16", INT16_MIN, INT16_MAX},
-    {"INT32", INT32_MIN, INT32_MAX},
-    {"INT64", INT64_MIN, INT64_MAX},
-};
-struct PlainType {
-  std::string_view name;
-  ValueType type;
-};
-constexpr PlainType kPlainTypes[] = {
-    {"BOOL", ValueType::kBoolean}, {"STRING", ValueType::kString}, {"DATE", ValueType::kDate},
-    {"BLOB", ValueType::kBytes},   {"POINT", ValueType::kPoint},
-};
-
-const IntegerType* integer_type(std::string_view name) {
-  for (const IntegerType& t : kIntegerTypes)
-    if (t.name == name) return &t;
-  return nullptr;
-}
-
-Error mismatch(const SchemaField& field, const Value& value) {
-  return {ErrorCode::kConstraintViolation, "Field `" + field.name + "` is " + field.type + ": " + to_text(value) +
-                                               " (" + std::string(type_name(value.type())) + ") does not fit"};
-}
-
-Status fit_float(const SchemaField& field, Value* value) {
-  if (value->type() == ValueType::kInteger) *value = Value::floating(static_cast<double>(value->as_integer()));
-  if (value->type() != ValueType::kFloat) return mismatch(field, *value);
-  double d = value->as_float();
-  if (field.type == "FLOAT") {
-    if (std::isfinite(d) && std::fabs(d) > static_cast<double>(std::numeric_limits<float>::max()))
-      return mismatch(field, *value);
-    *value = Value::floating(static_cast<double>(static_cast<float>(d)));
-  }
-  return {};
-}
-
-Status fit_float_vector(const SchemaField& field, Value* value) {
-  if (value->type() != ValueType::kList) return mismatch(field, *value);
-  List floats;
-  for (const Value& v : value->as_list()) {
-    if (!v.is_number()) return mismatch(field, *value);
-    floats.push_back(Value::floating(v.as_number()));
-  }
-  *value = Value::list(std::move(floats));
-  return {};
-}
-
-}  // namespace
-
-bool is_field_type(std::string_view type) {
-  for (const PlainType& t : kPlainTypes)
-    if (t.name == type) return true;
-  return integer_type(type) != nullptr || type == "FLOAT" || type == "DOUBLE" || type == "DATETIME" ||
-         type == "FLOAT_VECTOR";
-}
-
-Status fit_field(const SchemaField& field, Value* value) {
-  if (value->is_null()) return {};
-  if (const IntegerType* t = integer_type(field.type)) {
-    if (value->type() != ValueType::kInteger) return mismatch(field, *value);
-    if (value->as_integer() < t->minimum || value->as_integer() > t->maximum) return mismatch(field, *value);
-    return {};
-  }
-  if (field.type == "FLOAT" || field.type == "DOUBLE") return fit_float(field, value);
-  if (field.type == "FLOAT_VECTOR") return fit_float_vector(field, value);
-  if (field.type == "DATETIME") {
-    bool fits = value->type() == ValueType::kLocalDateTime || value->type() == ValueType::kDateTime;
-    return fits ? Status() : Status(mismatch(field, *value));
-  }
-  for (const PlainType& t : kPlainTypes)
-    if (t.name == field.type && value->type() != t.type) return mismatch(field, *value);
-  return {};
-}
 
 namespace {
 

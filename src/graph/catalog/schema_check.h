@@ -12,9 +12,10 @@ namespace graft::graph {
 
 // True for a type name of TuGraph's typed schema (upper case).
 bool is_field_type(std::string_view type);
+bool is_shape_type(std::string_view type);  // LINESTRING or POLYGON
 
-// Converts `value` to the field's type (an integer becomes a float in FLOAT and DOUBLE), or says why it does not fit:
-// wrong type, out of range. Null passes: presence is checked elsewhere.
+// Converts `value` to the field's type (numbers into each other, text to a date ...), or says why it does not fit:
+// wrong type, out of range. A converted value stays as it is. Null passes: presence is checked elsewhere.
 Status fit_field(const SchemaField& field, Value* value);
 
 // Property type constraint (`IS :: INTEGER NOT NULL | STRING`, `LIST<FLOAT NOT NULL>`): true when the value conforms.

@@ -15,7 +15,10 @@ inline constexpr std::string_view kClusterIdentityKey = "cluster/identity";
 inline constexpr std::string_view kClusterFormatKey = "cluster/format";
 
 inline constexpr uint8_t kFormatWithAnalysisVersions = 3;
-inline constexpr uint8_t kFormatWithLongTextKeys = 3;
+inline constexpr uint8_t kFormatWithLongKeys = 3;
+inline constexpr uint8_t kFormatWithPairUniqueIndexes = 3;
+inline constexpr uint8_t kFormatWithInnerProduct = 3;
+inline constexpr uint8_t kFormatWithShapeFields = 3;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline bool may_write_format(const GraphView& view, uint8_t format) {

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
-#include <functional>
 #include <limits>
+#include <optional>
+#include <utility>
 
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
@@ -24,27 +25,54 @@ std::string after_prefix(std::string prefix) {
   return prefix;
 }
 
-// Entries with keys in [low, high). Seeks again for each batch: the tree may have changed.
+// An index that is not unique keeps this much of a longer key.
+constexpr size_t kMaxIndexedBytes = kMaxTreeKeyBytes - sizeof(uint64_t);
+
+// The keys in [low, high). high empty: no bound.
+struct KeyRange {
+  std::string low, high;
+
+  bool is_long() const { return low.size() > kMaxIndexedBytes || high.size() > kMaxIndexedBytes; }
+  bool contains(const std::string& key) const { return key >= low && (high.empty() || key < high); }
+  // Where the index has the entries for these keys.
+  KeyRange cut() const {
+    return {low.substr(0, kMaxIndexedBytes),
+            high.size() > kMaxIndexedBytes ? after_prefix(high.substr(0, kMaxIndexedBytes)) : high};
+  }
+};
+
+uint64_t id_of_entry(std::string_view entry) {
+  uint64_t id;
+  std::memcpy(&id, entry.data() + entry.size() - 8, 8);
+  return __builtin_bswap64(id);
+}
+
+// The entries of a range of keys, in their order. Seeks again for each batch: the tree may have changed.
 class IndexScan final : public NodeCursor {
  public:
-  IndexScan(const GraphView& view, IndexId index, std::string low, std::string high, bool descending)
+  IndexScan(const GraphView& view, IndexId index, KeyRange range, bool descending)
       : view_(view),
         index_(index),
         generation_(view.meta().generation),
-        low_(std::move(low)),
-        high_(std::move(high)),
-        descending_(descending) {}
+        entries_(std::move(range)),
+        descending_(descending) {
+    if (entries_.is_long()) long_range_ = std::exchange(entries_, entries_.cut());
+  }
 
   size_t next(std::span<NodeId> out) override {
-    if (view_.meta().generation != generation_ || done_ || out.empty()) return 0;
+    if (view_.meta().generation != generation_) return 0;
+    size_t n = take_waiting(out);
+    if (done_ || n == out.size()) return n;
     TreeCursor cursor(view_.reader(), index_table(generation_, index_));
     bool more = position(&cursor);
-    size_t n = 0;
     while (more && n < out.size() && inside(cursor.key())) {
-      std::string_view key = cursor.key();
-      uint64_t id;
-      std::memcpy(&id, key.data() + key.size() - 8, 8);
-      out[n++] = __builtin_bswap64(id);
+      const std::string_view key = cursor.key();
+      if (key.size() == kMaxTreeKeyBytes) [[unlikely]] {
+        more = read_cut_entries(&cursor);
+        n += take_waiting(out.subspan(n));
+        continue;
+      }
+      out[n++] = id_of_entry(key);
       if (n == out.size()) last_ = key;
       more = descending_ ? cursor.previous() : cursor.next();
     }
@@ -55,65 +83,74 @@ class IndexScan final : public NodeCursor {
  private:
   bool position(TreeCursor* cursor) {
     if (!descending_) {
-      if (last_.empty()) return cursor->seek(low_);
+      if (last_.empty()) return cursor->seek(entries_.low);
       return cursor->seek(last_ + '\0');
     }
     if (!last_.empty()) return cursor->seek_before(last_);
-    return high_.empty() ? cursor->seek_last() : cursor->seek_before(high_);
+    return entries_.high.empty() ? cursor->seek_last() : cursor->seek_before(entries_.high);
   }
-  bool inside(std::string_view key) const { return descending_ ? key >= low_ : high_.empty() || key < high_; }
+  bool inside(std::string_view key) const {
+    return descending_ ? key >= entries_.low : entries_.high.empty() || key < entries_.high;
+  }
+
+  // Moves past all entries with the cursor's cut key. Their whole keys decide which of them are in the range, and in
+  // which order. Returns whether the tree has more entries.
+  bool read_cut_entries(TreeCursor* cursor) {
+    const std::string cut(cursor->key().substr(0, kMaxIndexedBytes));
+    std::vector<std::pair<std::string, uint64_t>> group;
+    bool more = true;
+    for (; more && cursor->key().starts_with(cut); more = descending_ ? cursor->previous() : cursor->next()) {
+      WorkMeter::steps(kMaxIndexedBytes / 64);
+      last_ = cursor->key();
+      group.emplace_back("", id_of_entry(last_));
+    }
+    if (group.size() > 1 || long_range_) {
+      for (auto& [key, id] : group) key = whole_key(id);
+      std::erase_if(group, [&](const auto& entry) { return long_range_ && !long_range_->contains(entry.first); });
+      std::ranges::sort(group);
+    }
+    if (!descending_) std::ranges::reverse(group);
+    for (const auto& entry : group) waiting_.push_back(entry.second);
+    return more;
+  }
+
+  std::string whole_key(uint64_t id) const {
+    std::string key;
+    const IndexDefinition* index = view_.catalog_data().index(index_);
+    if (index == nullptr) return key;  // the transaction has dropped it
+    for (const PropertyKeyId property : index->keys) {
+      encode_index_key(index->entity == EntityKind::kNode ? view_.node_property(id, property)
+                                                          : view_.relationship_property(id, property),
+                       &key);
+    }
+    WorkMeter::steps(key.size() / 64);
+    return key;
+  }
+
+  size_t take_waiting(std::span<NodeId> out) {
+    size_t n = 0;
+    for (; n < out.size() && !waiting_.empty(); waiting_.pop_back()) out[n++] = waiting_.back();
+    return n;
+  }
 
   const GraphView& view_;
   IndexId index_;
   uint32_t generation_;
-  std::string low_, high_, last_;
+  KeyRange entries_;
+  std::optional<KeyRange> long_range_;  // the range that was asked for, if it differs
+  std::string last_;
+  std::vector<uint64_t> waiting_;  // ids of cut entries, the next one last
   bool descending_;
   bool done_ = false;
 };
 
-// A text index keeps this much of a longer key.
-constexpr size_t kMaxIndexedBytes = kMaxTreeKeyBytes - sizeof(uint64_t);
-
-// The entries of a text index for a string that is longer than its keys: the rest is compared with the property.
-class LongTextScan final : public NodeCursor {
- public:
-  LongTextScan(const GraphView& view, const IndexDefinition& index, const std::string& cut_key,
-               std::function<bool(std::string_view)> wanted)
-      : view_(view),
-        entity_(index.entity),
-        key_(index.keys[0]),
-        entries_(view, index.id, cut_key, after_prefix(cut_key), false),
-        wanted_(std::move(wanted)) {}
-
-  size_t next(std::span<NodeId> out) override {
-    while (const size_t n = entries_.next(out)) {
-      const auto end = std::remove_if(out.data(), out.data() + n, [&](uint64_t id) { return !matches(id); });
-      if (end != out.data()) return static_cast<size_t>(end - out.data());
-    }
-    return 0;
+std::unique_ptr<NodeCursor> scan_key_range(const GraphView& view, ReadSet* reads, IndexId index, KeyRange range,
+                                           bool descending) {
+  if (reads != nullptr) {
+    const KeyRange entries = range.cut();
+    reads->read_index_range(index, entries.low, entries.high);
   }
-
- private:
-  bool matches(uint64_t id) const {
-    WorkMeter::steps(kMaxIndexedBytes / 64);
-    const Value value =
-        entity_ == EntityKind::kNode ? view_.node_property(id, key_) : view_.relationship_property(id, key_);
-    return value.type() == ValueType::kString && wanted_(value.as_string());
-  }
-
-  const GraphView& view_;
-  EntityKind entity_;
-  PropertyKeyId key_;
-  IndexScan entries_;
-  std::function<bool(std::string_view)> wanted_;
-};
-
-// Cuts a key as a text index does, and returns that index. Null: the key stays whole.
-const IndexDefinition* cut_text_key(const GraphView& view, IndexId id, std::string* key) {
-  const IndexDefinition* index = key->size() > kMaxIndexedBytes ? view.catalog_data().index(id) : nullptr;
-  if (index == nullptr || index->kind != IndexKind::kText) return nullptr;
-  key->resize(kMaxIndexedBytes);
-  return index;
+  return std::make_unique<IndexScan>(view, index, std::move(range), descending);
 }
 
 std::string encode_values(std::span<const Value> values) {
@@ -155,15 +192,9 @@ std::unique_ptr<NodeCursor> GraphView::index_seek(IndexId index, std::span<const
   for (const Value& v : values)
     if (!is_storable(v)) return std::make_unique<NoEntries>();
   std::string key = encode_values(values);
-  const IndexDefinition* cut = cut_text_key(*this, index, &key);
-  if (read_set_ != nullptr) read_set_->read_index_value(index, key);
-  if (cut != nullptr) {
-    return std::make_unique<LongTextScan>(*this, *cut, key, [whole = values[0]](std::string_view text) {
-      return whole.type() == ValueType::kString && text == whole.as_string();
-    });
-  }
+  if (read_set_ != nullptr) read_set_->read_index_value(index, std::string_view(key).substr(0, kMaxIndexedBytes));
   std::string high = after_prefix(key);
-  return std::make_unique<IndexScan>(*this, index, std::move(key), std::move(high), false);
+  return std::make_unique<IndexScan>(*this, index, KeyRange{std::move(key), std::move(high)}, false);
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBound* lower, const IndexBound* upper,
@@ -186,22 +217,15 @@ std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBou
     else narrow({}, bound->inclusive ? after_prefix(key) : key);
   }
   if (!high.empty() && high <= low) return std::make_unique<NoEntries>();
-  if (read_set_ != nullptr) read_set_->read_index_range(index, low, high);
-  return std::make_unique<IndexScan>(*this, index, std::move(low), std::move(high), descending);
+  return scan_key_range(*this, read_set_.get(), index, {std::move(low), std::move(high)}, descending);
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_view prefix) const {
   if (restriction_ != nullptr) return restriction_->visible_entries(index, everything().index_prefix(index, prefix));
   std::string low;
   encode_index_string_prefix(prefix, &low);
-  const IndexDefinition* cut = cut_text_key(*this, index, &low);
   std::string high = after_prefix(low);
-  if (read_set_ != nullptr) read_set_->read_index_range(index, low, high);
-  if (cut != nullptr) {
-    return std::make_unique<LongTextScan>(
-        *this, *cut, low, [whole = std::string(prefix)](std::string_view text) { return text.starts_with(whole); });
-  }
-  return std::make_unique<IndexScan>(*this, index, std::move(low), std::move(high), false);
+  return scan_key_range(*this, read_set_.get(), index, {std::move(low), std::move(high)}, false);
 }
 
 uint64_t GraphView::index_progress(IndexId index) const {

@@ -78,9 +78,10 @@ Result<Value> complete_vector(const Map& written) {
       quantized = value;
     } else if (key == kSimilarityKey) {
       std::string name = value.type() == ValueType::kString ? lower(value.as_string()) : std::string();
-      if (name != "cosine" && name != "euclidean")
-        return bad_option("`vector.similarity_function` must be 'cosine' or 'euclidean', not " + to_text(value));
-      similarity = Value::string(name == "cosine" ? "COSINE" : "EUCLIDEAN");
+      if (name != "cosine" && name != "euclidean" && name != "inner_product")
+        return bad_option("`vector.similarity_function` must be 'inner_product', 'cosine' or 'euclidean', not " +
+                          to_text(value));
+      similarity = Value::string(name == "cosine" ? "COSINE" : name == "euclidean" ? "EUCLIDEAN" : "INNER_PRODUCT");
     } else {
       return unknown_key(key, IndexKind::kVector);
     }
@@ -158,6 +159,8 @@ VectorOptions vector_options_of(const IndexDefinition& definition) {
   if (effort.type() == ValueType::kInteger) out.build_effort = static_cast<uint32_t>(effort.as_integer());
   if (similarity.type() == ValueType::kString && similarity.as_string() == "EUCLIDEAN")
     out.similarity = VectorSimilarity::kEuclidean;
+  if (similarity.type() == ValueType::kString && similarity.as_string() == "INNER_PRODUCT")
+    out.similarity = VectorSimilarity::kInnerProduct;
   return out;
 }
 

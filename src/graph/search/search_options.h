@@ -13,7 +13,7 @@
 
 namespace graft::graph {
 
-enum class VectorSimilarity : uint8_t { kCosine, kEuclidean };
+enum class VectorSimilarity : uint8_t { kCosine, kEuclidean, kInnerProduct };
 
 struct VectorOptions {
   uint32_t dimensions = 0;  // 0: any

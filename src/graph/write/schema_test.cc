@@ -1,5 +1,8 @@
 // Indexes built late and in slices, constraints, typed schemas.
 
+#include "graph/read/pair_unique.h"
+#include "graph/read/stored_format.h"
+#include "graph/search/search_options.h"
 #include "graph/write/test_model.h"
 
 namespace graft::graph {
@@ -281,7 +284,26 @@ TEST_F(SchemaTest, UndoingAWriteDuringABuildLeavesNothing) {
   EXPECT_EQ(state_sums(t_->view()).to_string(), recompute_state_sums(t_->view()).to_string());
 }
 
-TEST_F(SchemaTest, AValueTooLargeFailsTheIndex) {
+TEST_F(SchemaTest, WhatOlderProgramsDoNotKnowWaitsForFormat3) {
+  IndexDefinition pairs{.entity = EntityKind::kRelationship, .labels_or_types = {lives_}, .keys = {id_}};
+  make_pair_unique(&pairs);
+  IndexDefinition vectors{.kind = IndexKind::kVector, .labels_or_types = {person_}, .keys = {id_}};
+  const Value config = Value::map({{"vector.similarity_function", Value::string("inner_product")}});
+  set_options(complete_options(vectors.kind, Value::map({{"indexConfig", config}})).value(), &vectors);
+  const LabelSchema shapes{.label_or_type = city_, .fields = {{"area", "POLYGON", true}}};
+  t_->set_system_record(kClusterFormatKey, "\2");
+  EXPECT_EQ(code(t_->create_index(pairs)), ErrorCode::kUnsupported);
+  EXPECT_EQ(code(t_->create_index(vectors)), ErrorCode::kUnsupported);
+  EXPECT_EQ(code(t_->create_label_schema(shapes)), ErrorCode::kUnsupported);
+  EXPECT_EQ(code(t_->alter_label_schema(shapes)), ErrorCode::kUnsupported);
+  t_->set_system_record(kClusterFormatKey, "\3");
+  EXPECT_TRUE(t_->create_index(pairs).ok());
+  EXPECT_TRUE(t_->create_index(vectors).ok());
+  EXPECT_TRUE(t_->create_label_schema(shapes).ok());
+}
+
+TEST_F(SchemaTest, AValueTooLargeFailsTheIndexInFormat2) {
+  t_->set_system_record(kClusterFormatKey, "\2");
   ASSERT_TRUE(create(person_, {{id_, Value::string(std::string(9000, 'x'))}}).ok());
   IndexDefinition definition;
   definition.labels_or_types = {person_};
@@ -314,8 +336,8 @@ TEST_F(SchemaTest, RangesCompareAsCypherDoes) {
   EXPECT_EQ(drain(*view.index_prefix(index, "abc")), (std::vector<NodeId>{text, longer}));
   EXPECT_EQ(drain(*view.index_prefix(index, "abcd")), std::vector<NodeId>{longer});
   EXPECT_EQ(view.index_entries(index), 6u);
-  EXPECT_EQ(code(t_->set_node_property(i5, id_, Value::string(std::string(9000, 'x')))),
-            ErrorCode::kConstraintViolation);
+  ASSERT_TRUE(t_->set_node_property(i5, id_, Value::string(std::string(9000, 'x'))).ok());
+  EXPECT_EQ(drain(*view.index_range(index, &letter, nullptr, true)), (std::vector<NodeId>{i5, longer, text}));
 }
 
 TEST_F(SchemaTest, NewNamesHaveALimitInCharacters) {
@@ -355,6 +377,7 @@ TEST(IndexKeys, ALabelIsRefusedIfItsIndexCannotHoldTheValue) {
   IndexDefinition index;
   index.labels_or_types = {t->label("L")};
   index.keys = {t->property_key("k")};
+  index.unique = true;
   ASSERT_TRUE(t->create_index(index).ok());
   const NodeId node = t->create_node({}, {{index.keys[0], Value::string(std::string(20'000, 'x'))}}).value();
   const Status added = t->add_label(node, t->label("L"));

@@ -6,6 +6,7 @@
 
 #include "graph/catalog/schema_check.h"
 #include "graph/read/block_sequence.h"
+#include "graph/read/pair_unique.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -82,6 +83,7 @@ Status GraphTransaction::State::index_existing(const IndexDefinition& index, uin
   }
   uint64_t other = index.unique ? writer.other_with_key(index, key.bytes, id) : kNoId;
   if (other != kNoId) return duplicate(index, other, id);
+  if (is_pair_unique(index)) GRAFT_TRY(check_pair_unique(index, id, writer.property(index.entity, id, index.keys[0])));
   if (writer.insert_index_entry(index, key, id)) added(kNoToken);
   return {};
 }

@@ -7,6 +7,7 @@
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/adjacency.h"
 #include "graph/pages/btree.h"
+#include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/write/transaction_state.h"
 
@@ -14,10 +15,9 @@ namespace graft::graph {
 namespace {
 
 Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
-  constexpr size_t kMost = kMaxTreeKeyBytes - sizeof(uint64_t);  // the entity's id follows
-  if (key.bytes.size() <= kMost) return {};
-  const char* remedy =
-      index.kind == IndexKind::kText ? " until all members are upgraded and the format is released" : "";
+  constexpr size_t kMost = kMaxTreeKeyBytes - sizeof(uint64_t);                        // the entity's id follows
+  if (key.bytes.size() <= kMost || key.lengths.size() < index.keys.size()) return {};  // a value is missing: no entry
+  const char* remedy = index.unique ? "" : " until all members are upgraded and the format is released";
   return Error{ErrorCode::kConstraintViolation, "Property value is too large for index `" + index.name +
                                                     "`: a key may have " + std::to_string(kMost) + " bytes" + remedy};
 }
@@ -110,12 +110,25 @@ Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, Prope
       continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
     GRAFT_TRY(check_key_size(index, found));
+    GRAFT_TRY(check_pair_unique(index, id, value));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
     uint64_t other = writer.other_with_key(index, found.bytes, id);
     if (other != kNoId) return duplicate(index, other);
   }
   return {};
+}
+
+// Not recorded in the read set: a commit checks again.
+Status GraphTransaction::State::check_pair_unique(const IndexDefinition& index, RelationshipId id,
+                                                  const Value& value) const {
+  if (!is_pair_unique(index)) return {};
+  const RelationshipRecord ends = writer.relationship(id);
+  const RelationshipId other = find_in_pair(GraphView(writer.graph(), nullptr), index, ends.start, ends.end, value, id);
+  if (other == kNoId) return {};
+  Error error = duplicate(index, other);
+  error.message += " between the same two nodes";
+  return error;
 }
 
 // Checks the node's values against the rules of a label that it is about to get.
@@ -146,8 +159,13 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
     auto k = catalog.property_key(field.name);
     if (!k) continue;
     if (reads() != nullptr) reads()->read_property(id, false, *k);
-    Value value = writer.property(EntityKind::kNode, id, *k);
+    const Value stored = writer.property(EntityKind::kNode, id, *k);
+    Value value = stored;
     GRAFT_TRY(fit_field(field, &value));
+    // A new label converts nothing. An integer may stay in a field for floats, as it compares like one.
+    if (value.type() != stored.type() && value.type() != ValueType::kFloat)
+      return Error{ErrorCode::kConstraintViolation, "Field `" + field.name + "` is " + field.type + ": set it to " +
+                                                        to_text(value) + " before the node gets the label"};
   }
   return {};
 }

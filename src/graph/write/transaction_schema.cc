@@ -5,7 +5,10 @@
 
 #include "base/checksum.h"
 #include "graph/catalog/schema_check.h"
+#include "graph/read/pair_unique.h"
+#include "graph/read/stored_format.h"
 #include "graph/search/fulltext.h"
+#include "graph/search/search_options.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -150,6 +153,18 @@ Status GraphTransaction::State::apply_drop_constraint(std::string name) {
   return {};
 }
 
+Status GraphTransaction::State::check_format(uint8_t format, std::string_view feature) const {
+  if (may_write_format(GraphView(writer.graph(), nullptr), format)) return {};
+  return Error{ErrorCode::kUnsupported, std::string(feature) + " needs format " + std::to_string(format) +
+                                            ": upgrade all members, and call db.bolt.releaseFormat() if it is held"};
+}
+
+Status GraphTransaction::State::check_field_format(const LabelSchema& schema) const {
+  for (const SchemaField& field : schema.fields)
+    if (is_shape_type(field.type)) GRAFT_TRY(check_format(kFormatWithShapeFields, "The type " + field.type));
+  return {};
+}
+
 Status GraphTransaction::State::check_schema(const LabelSchema& schema, bool is_new) const {
   GRAFT_TRY(check_tokens(schema.entity, {schema.label_or_type}, {}));
   const CatalogData& catalog = writer.catalog();
@@ -163,7 +178,7 @@ Status GraphTransaction::State::check_schema(const LabelSchema& schema, bool is_
     if (!is_field_type(field.type))
       return Error{ErrorCode::kInvalidArgument, "field `" + field.name + "`: unknown type " + field.type +
                                                     "; known are BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, DATE, "
-                                                    "DATETIME, STRING, BLOB, POINT, FLOAT_VECTOR"};
+                                                    "DATETIME, STRING, BLOB, POINT, LINESTRING, POLYGON, FLOAT_VECTOR"};
     if (!names.insert(field.name).second)
       return Error{ErrorCode::kInvalidArgument, "field `" + field.name + "` comes twice"};
     if (!catalog.property_key(field.name))
@@ -267,6 +282,10 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
   if (state_->writer.catalog().constraint(definition.name) != nullptr)
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
+  const bool pair_unique = is_pair_unique(definition);
+  if (pair_unique) GRAFT_TRY(state_->check_format(kFormatWithPairUniqueIndexes, "A pair-unique index"));
+  if (vector_options_of(definition).similarity == VectorSimilarity::kInnerProduct)
+    GRAFT_TRY(state_->check_format(kFormatWithInnerProduct, "A vector index by inner product"));
   definition.id = state_->ids.index();
   if (definition.kind == IndexKind::kFulltext)
     set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);
@@ -274,7 +293,9 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
                                 state_->entities_indexed_briefly(definition, 0, kNoId, kBriefTextBytes) != kNoId))
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
+  const bool checks_later = pair_unique && definition.state == IndexState::kPopulating;
   GRAFT_TRY(state_->apply_create_index(std::move(definition)));
+  if (checks_later) state_->counters.unfinished.push_back({SchemaTask::Kind::kBuildIndex, id});
   return id;
 }
 
@@ -346,6 +367,12 @@ Status GraphTransaction::drop_constraint(std::string_view name) {
   const ConstraintDefinition* found = state_->writer.catalog().constraint(name);
   if (found == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + std::string(name) + "`"};
+  const CatalogData& catalog = state_->writer.catalog();
+  const LabelSchema* schema = catalog.schema(found->entity, found->label_or_type);
+  if (schema != nullptr && !schema->primary.empty() && name == primary_constraint(catalog, found->label_or_type))
+    return Error{ErrorCode::kConstraintViolation, "`" + schema->primary + "` is the primary key of `" +
+                                                      catalog.label_name(found->label_or_type) +
+                                                      "`: its index goes only with the label (db.deleteLabel)"};
   IndexId index = found->backing_index;
   GRAFT_TRY(state_->apply_drop_constraint(std::string(name)));
   if (index == kNoToken) return {};
@@ -358,6 +385,7 @@ Status GraphTransaction::create_label_schema(LabelSchema schema) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
+  GRAFT_TRY(s.check_field_format(schema));
   State::Mark mark = s.here();
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
@@ -387,12 +415,10 @@ Status GraphTransaction::drop_label_schema(EntityKind entity, uint32_t label_or_
   const CatalogData& catalog = state_->writer.catalog();
   if (catalog.schema(entity, label_or_type) == nullptr)
     return Error{ErrorCode::kLabelNotFound, "the label or type has no schema"};
-  if (entity == EntityKind::kNode) {
-    std::string primary = primary_constraint(catalog, label_or_type);
-    if (catalog.constraint(primary) != nullptr) GRAFT_TRY(drop_constraint(primary));
-  }
+  const std::string primary = entity == EntityKind::kNode ? primary_constraint(catalog, label_or_type) : "";
+  const bool has_primary = catalog.constraint(primary) != nullptr;
   state_->apply_drop_schema(entity, label_or_type);
-  return {};
+  return has_primary ? drop_constraint(primary) : Status();
 }
 
 Status GraphTransaction::alter_label_schema(LabelSchema schema) {
@@ -400,6 +426,7 @@ Status GraphTransaction::alter_label_schema(LabelSchema schema) {
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
   for (const SchemaField& field : schema.fields)
     if (property_key(field.name) == kNoToken) return name_error();
+  GRAFT_TRY(state_->check_field_format(schema));
   return state_->apply_alter_schema(std::move(schema));
 }
 

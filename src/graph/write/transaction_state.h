@@ -167,6 +167,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::vector<uint32_t> labels_or_type(EntityKind kind, uint64_t id) const;
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
+  Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
   Status check_new_label(NodeId id, LabelId label);
   Status check_ends(TypeId type, NodeId start, NodeId end);
   Status check_present(EntityKind kind, uint64_t id);
@@ -183,6 +184,8 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status apply_drop_constraint(std::string name);
   Status apply_create_schema(LabelSchema schema);
   void apply_drop_schema(EntityKind entity, uint32_t label_or_type);
+  Status check_format(uint8_t format, std::string_view feature) const;
+  Status check_field_format(const LabelSchema& schema) const;
   Status check_schema(const LabelSchema& schema, bool is_new) const;
   Status apply_alter_schema(LabelSchema schema);
   Status check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,

@@ -59,11 +59,12 @@ bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, Prop
     out->lengths.push_back(out->bytes.size());
   }
   if (out->bytes.size() + 8 <= kMaxTreeKeyBytes) return true;
-  if (index.kind != IndexKind::kText || !may_write_format(GraphView(graph_, nullptr), kFormatWithLongTextKeys))
-    return false;
-  // Readers compare the rest with the property (view_index.cc).
-  out->bytes.resize(kMaxTreeKeyBytes - 8);
-  out->lengths = {out->bytes.size()};
+  if (index.unique || !may_write_format(GraphView(graph_, nullptr), kFormatWithLongKeys)) return false;
+  // Readers take the rest from the properties (view_index.cc).
+  constexpr size_t kCut = kMaxTreeKeyBytes - 8;
+  out->bytes.resize(kCut);
+  std::erase_if(out->lengths, [](size_t length) { return length >= kCut; });
+  out->lengths.push_back(kCut);
   return true;
 }
 

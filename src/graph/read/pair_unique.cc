@@ -1,0 +1,49 @@
+#include "graph/read/pair_unique.h"
+
+#include <algorithm>
+
+#include "base/work_meter.h"
+
+namespace graft::graph {
+namespace {
+
+const std::string& pair_unique_options() {
+  static const std::string options = [] {
+    std::string bytes;
+    encode_value(Value::map({{"pairUnique", Value::boolean(true)}}), &bytes);
+    return bytes;
+  }();
+  return options;
+}
+
+}  // namespace
+
+bool is_pair_unique(const IndexDefinition& index) {
+  return !index.options.empty() && index.options == pair_unique_options();
+}
+
+void make_pair_unique(IndexDefinition* index) { index->options = pair_unique_options(); }
+
+// Many pairs may share a value, and one pair may have many relationships. So the entries with the value are read only
+// until they outnumber the relationships that the pair can have.
+RelationshipId find_in_pair(const GraphView& view, const IndexDefinition& index, NodeId start, NodeId end,
+                            const Value& value, RelationshipId except) {
+  const std::span<const TypeId> type = index.labels_or_types;
+  const std::unique_ptr<NodeCursor> entries = view.index_seek(index.id, {&value, 1});
+  const uint64_t most =
+      std::min(view.degree(start, Direction::kOutgoing, type), view.degree(end, Direction::kIncoming, type));
+  for (uint64_t read = 0; read <= most; ++read) {
+    WorkMeter::steps(1);
+    RelationshipId id = kNoId;
+    if (entries->next({&id, 1}) == 0) return kNoId;
+    const RelationshipRecord record = view.relationship(id);
+    if (id != except && record.start == start && record.end == end) return id;
+  }
+  std::vector<RelationshipId> parallel;
+  view.relationships_between(start, end, Direction::kOutgoing, type, &parallel);
+  for (const RelationshipId id : parallel)
+    if (id != except && equivalent(view.relationship_property(id, index.keys[0]), value)) return id;
+  return kNoId;
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,42 @@
+#pragma once
+
+// Points, line strings and polygons in the formats of OGC Simple Features: well-known text (WKT) and binary (WKB).
+// Cypher has no type for the last two, so their values are strings: the extended binary form (EWKB, which includes the
+// SRID) in hexadecimal digits, as TuGraph shows them.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "graph/value/value.h"
+
+namespace graft::graph {
+
+inline constexpr uint32_t kPlaneSrid = 7203, kEarthSrid = 4326;
+
+enum class GeometryKind : uint8_t { kPoint = 1, kLineString, kPolygon };  // WKB's numbers
+
+struct Coordinate {
+  double x = 0, y = 0;  // on the earth: longitude and latitude
+  bool operator==(const Coordinate&) const = default;
+};
+
+struct Geometry {
+  GeometryKind kind = GeometryKind::kPoint;
+  uint32_t srid = kEarthSrid;
+  // A point or a line string has one. A polygon has its outline and then its holes; each ends where it begins.
+  std::vector<std::vector<Coordinate>> parts;
+};
+
+std::string_view geometry_name(GeometryKind kind);  // "POINT", "LINESTRING", "POLYGON"
+
+// Nothing: it is malformed, has too few points, lies outside the globe, or has another SRID than the two above.
+std::optional<Geometry> parse_wkt(std::string_view text, uint32_t srid);
+std::optional<Geometry> parse_wkb(std::string_view hex, uint32_t srid);  // the SRID of an EWKB wins
+
+Value geometry_value(const Geometry& geometry);
+std::optional<Geometry> geometry_of(const Value& value);
+
+}  // namespace graft::graph
