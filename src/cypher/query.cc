@@ -2,6 +2,7 @@
 
 #include "cypher/executor/plan_execution.h"
 #include "cypher/expression/constant.h"
+#include "cypher/functions/functions_tugraph.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
@@ -191,6 +192,8 @@ class Engine final : public QueryEngine {
     const auto& prepared = static_cast<const Prepared&>(*query);
     options.procedures = procedures_.get();
     options.language = prepared.language();
+    if (procedures_->dialect() == Dialect::kTuGraph)
+      for (auto& [name, value] : options.parameters) value = without_zones(value);
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_tree().get());  // keeps the text alive too
     return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }

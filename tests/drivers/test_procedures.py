@@ -47,12 +47,13 @@ def test_a_read_session_may_wait_too(people):
 
 
 def test_an_index_that_cannot_be_built_says_why(people):
-    people.execute_query("MATCH (p:person {id: 4000}) SET p.name = $long", long="x" * 20000)
-    people.execute_query("CREATE INDEX by_name FOR (n:person) ON (n.name)")
+    people.execute_query("CREATE (a) WITH a UNWIND range(1, 2000) AS i CREATE (a)-[:paid {no: i % 1999}]->(a)")
+    with pytest.raises(neo4j.exceptions.Neo4jError, match="between the same two nodes"):
+        people.execute_query("CALL db.addEdgeIndex('paid', 'no', false, true)")
     assert code_of(people.execute_query, "CALL db.awaitIndexes(60)") == "Neo.ClientError.Procedure.ProcedureCallFailed"
     row = people.execute_query("SHOW INDEXES YIELD state, failureMessage").records[0]
-    assert row["state"] == "FAILED" and "too large to index" in row["failureMessage"]
-    people.execute_query("DROP INDEX by_name")
+    assert row["state"] == "FAILED" and "between the same two nodes" in row["failureMessage"]
+    people.execute_query("CALL db.deleteEdgeIndex('paid', 'no')")
 
 
 def test_a_constraint_in_a_transaction_fails_at_its_commit(people):

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/functions_tugraph.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher {
@@ -85,6 +86,7 @@ const FunctionTable& table() {
     add_conversion_functions(*t);
     add_aggregation_functions(*t);
     add_temporal_functions(*t);
+    add_tugraph_functions(*t);
     add_spatial_functions(*t);
     add_vector_functions(*t);
     add_apoc_functions(*t);

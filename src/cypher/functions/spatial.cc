@@ -24,7 +24,6 @@ constexpr Crs kSystems[] = {{7203, "cartesian", false, false},
                             {9157, "cartesian-3d", false, true},
                             {4326, "wgs-84", true, false},
                             {4979, "wgs-84-3d", true, true}};
-constexpr double kEarthRadiusMetres = 6'378'140.0;
 
 const Crs& crs_of(uint32_t srid) {
   for (const Crs& c : kSystems) {

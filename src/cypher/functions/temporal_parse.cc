@@ -183,7 +183,7 @@ ParsedTemporal parse_temporal(ValueType type, std::string_view text) {
     int64_t days = 0;
     if (!parse_date(&c, &days)) cannot_parse(type, text);
     out.days = days;
-    if (has_time && !c.take('T') && !c.take('t')) has_time = false;
+    if (has_time && !c.take('T') && !c.take('t') && !c.take(' ')) has_time = false;
   }
   if (!has_date) c.take('T');
   if (has_time) {

@@ -1,6 +1,7 @@
 #include "cypher/functions/vector_score.h"
 
 #include <algorithm>
+#include <cfloat>
 #include <cmath>
 
 namespace graft::cypher {
@@ -17,6 +18,9 @@ float vector_score(graph::VectorSimilarity similarity, std::span<const float> a,
     aa += double{a[i]} * double{a[i]};
     bb += double{b[i]} * double{b[i]};
   }
+  // Positive, and in the order of the products, as in Lucene.
+  if (similarity == graph::VectorSimilarity::kInnerProduct)
+    return static_cast<float>(dot < 0 ? 1 / (1 - dot) : std::min(1 + dot, double{FLT_MAX}));
   double cosine = dot / std::sqrt(aa * bb);
   return static_cast<float>((1 + std::clamp(cosine, -1.0, 1.0)) / 2);
 }

@@ -84,6 +84,7 @@ int Parser::binary_operator(ExprKind* kind) const {
   if (is_word("OR")) return is(ExprKind::kOr, kOrLevel);
   if (is_word("XOR")) return is(ExprKind::kXor, kXorLevel);
   if (is_word("IN")) return is(ExprKind::kIn, kPredicateLevel);
+  if (is_word("REGEXP")) return is(ExprKind::kRegexMatch, kPredicateLevel);  // TuGraph's
   if (is_word("CONTAINS")) return is(ExprKind::kContains, kPredicateLevel);
   if (is_word("STARTS") && is_word("WITH", 1)) return is(ExprKind::kStartsWith, kPredicateLevel);
   if (is_word("ENDS") && is_word("WITH", 1)) return is(ExprKind::kEndsWith, kPredicateLevel);

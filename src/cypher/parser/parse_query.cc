@@ -150,7 +150,14 @@ MatchClause* Parser::match_clause(bool optional) {
   match->optional = optional;
   match_mode(match);
   match->patterns = pattern_list();
-  while (is_word("USING")) match->hints.push_back(hint());
+  while (is_word("USING")) {
+    if (is_word("START", 1) && is_word("ON", 2)) {  // TuGraph's; the planner chooses the start by cost
+      next_ += 3;
+      expect_name("a variable");
+    } else {
+      match->hints.push_back(hint());
+    }
+  }
   if (word("WHERE")) match->where = expression();
   return match;
 }

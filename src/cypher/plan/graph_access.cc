@@ -204,10 +204,11 @@ void AccessReader::Collector::index(const Expr* e) {
 void AccessReader::Collector::function(const Expr* e) {
   if (e->function == nullptr || e->children.empty() || e->children[0] == nullptr) return;
   const Subject of = subject(e->children[0]);
-  if (e->function->name == "labels") reads(of.slot).labels.add_any();
+  if (e->function->name == "labels" || e->function->name == "label") reads(of.slot).labels.add_any();
   // In Cypher 25 the text of a node has its labels, also inside a list, map or path.
   if (e->function->name.starts_with("toString") && e->function->stability == Stability::kStatement)
     reads(kNoSlot).labels.add_any();
+  if (e->function->name == "getMemberProp") read_all({kNoSlot, true, true});
   if (e->function->name == "properties" || e->function->name == "keys") read_all(of);
 }
 

@@ -1,10 +1,13 @@
-// TuGraph's algo.*. As in TuGraph, paths ignore the direction of relationships.
+// TuGraph's algo.*. Unless they are configured otherwise, paths ignore the direction of relationships.
 #include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
 
+#include "cypher/functions/functions_tugraph.h"
 #include "cypher/paths/path_search.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/path_options.h"
+#include "cypher/procedures/tugraph_procedures.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -12,45 +15,22 @@ namespace {
 
 using graph::NodeId;
 using graph::Value;
-using graph::ValueType;
 
-struct PathConfig {
-  std::optional<uint64_t> max_hops;
-  std::vector<Token> types;
-};
-
-PathConfig path_config(const Value& config) {
-  PathConfig out;
-  for (const auto& [key, value] : config.as_map()) {
-    if (key == "maxHops") {
-      if (value.type() != ValueType::kInteger || value.as_integer() < 1)
-        throw_error(ErrorCode::kArgument, "maxHops must be an integer of 1 or more, not " + graph::to_text(value));
-      out.max_hops = static_cast<uint64_t>(value.as_integer());
-    } else if (key == "relationshipQuery") {
-      if (value.type() != ValueType::kString)
-        throw_error(ErrorCode::kArgument,
-                    "relationshipQuery must be the name of a relationship type, not " + graph::to_text(value));
-      if (value.as_string().empty()) continue;
-      out.types = {Token{std::string(value.as_string()), graph::kNoToken}};
-    } else {
-      throw_error(ErrorCode::kArgument,
-                  "The configuration has no '" + key + "': it may have maxHops and relationshipQuery");
-    }
-  }
-  return out;
-}
-
-std::vector<graph::Path> shortest(const ProcedureCall& call, bool all) {
+// max_hops: unless the configuration has them.
+std::vector<graph::Path> shortest(const ProcedureCall& call, bool all, std::optional<uint64_t> max_hops = {}) {
+  constexpr Slot kPath = 0, kRelationship = 1;
   NodeId from = call.arguments[0].as_node(), to = call.arguments[1].as_node();
-  PathConfig config = path_config(call.arguments[2]);
+  Arena arena;
+  SearchPattern pattern{.segments = {configured_segment(call.arguments[2], dialect_of(call), kRelationship, &arena)},
+                        .path = kPath};
   if (from == to) return {graph::Path{{from}, {}}};
-  SearchPattern pattern{.segments = {PathSegment{.steps = {PathStep{.types = config.types}}}}, .path = 0};
-  pattern.segments[0].rounds.max = config.max_hops;
+  if (!pattern.segments[0].rounds.max) pattern.segments[0].rounds.max = max_hops;
   pattern.junctions.resize(2);
   const SearchPattern backward = mirrored(pattern);
-  Value path;
-  const std::vector<bool> wanted = {true};
-  SearchContext context{Frame{call.query, nullptr, 0, &path}};
+  Value locals[2];
+  const Value& path = locals[kPath];
+  const std::vector<bool> wanted = {true, false};
+  SearchContext context{Frame{call.query, nullptr, 0, locals}};
   PathSearch search(&context, pattern, backward, wanted);
   search.start(from, to, {all ? PathSelection::kShortestGroups : PathSelection::kShortest});
   std::vector<graph::Path> paths;
@@ -75,15 +55,35 @@ std::unique_ptr<ProcedureRows> shortest_path(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
+// Always one row, with a node count of 0 where no path has a relationship. The path is a text.
+std::unique_ptr<ProcedureRows> shortest_path_in_dialect(const ProcedureCall& call) {
+  constexpr uint64_t kDefaultHops = 20;
+  const std::vector<graph::Path> paths = shortest(call, false, kDefaultHops);
+  if (paths.empty() || paths[0].relationships.empty())
+    return make_rows({{Value::integer(0), Value::floating(0), Value::string("[]")}});
+  const graph::Path& path = paths[0];
+  std::string text = "[V[" + std::to_string(path.nodes[0]) + "]";
+  for (size_t i = 0; i < path.relationships.size(); ++i)
+    text +=
+        ",E[" + relationship_uid(call.query, path.relationships[i]) + "],V[" + std::to_string(path.nodes[i + 1]) + "]";
+  return make_rows({{Value::integer(std::ssize(path.nodes)),
+                     Value::floating(static_cast<double>(path.relationships.size())), Value::string(text + "]")}});
+}
+
 std::unique_ptr<ProcedureRows> all_shortest_paths(const ProcedureCall& call) {
+  const bool tugraph = dialect_of(call) == Dialect::kTuGraph;
   std::vector<Row> rows;
   for (const graph::Path& path : shortest(call, true)) {
+    call.query.tick();
     graph::List nodes, relationships;
     for (NodeId id : path.nodes) nodes.push_back(Value::integer(static_cast<int64_t>(id)));
-    for (graph::RelationshipId id : path.relationships)
-      relationships.push_back(Value::integer(static_cast<int64_t>(id)));
+    for (graph::RelationshipId id : path.relationships) {
+      relationships.push_back(tugraph ? Value::string(relationship_uid(call.query, id))
+                                      : Value::integer(static_cast<int64_t>(id)));
+    }
+    const int64_t hops = std::ssize(path.relationships);
     rows.push_back({Value::list(std::move(nodes)), Value::list(std::move(relationships)),
-                    Value::integer(static_cast<int64_t>(path.relationships.size()))});
+                    tugraph ? Value::floating(static_cast<double>(hops)) : Value::integer(hops)});
   }
   return make_rows(std::move(rows));
 }
@@ -176,6 +176,7 @@ std::unique_ptr<ProcedureRows> jaccard(const ProcedureCall& call) {
     if (compared >= 0) ++r;
   }
   size_t either = left.size() + right.size() - both;
+  if (either == 0 && dialect_of(call) == Dialect::kTuGraph) return make_rows({{Value()}});
   return make_rows({{Value::floating(either == 0 ? 0.0 : static_cast<double>(both) / static_cast<double>(either))}});
 }
 
@@ -184,13 +185,16 @@ std::unique_ptr<ProcedureRows> jaccard(const ProcedureCall& call) {
 void add_algorithm_procedures(ProcedureRegistry& r) {
   std::vector<ProcedureInput> ends{
       {"startNode", "NODE", {}}, {"endNode", "NODE", {}}, {"config", "MAP", Value::map({})}};
-  r.add_reading("algo.shortestPath", ends, {{"nodeCount", "INTEGER"}, {"totalCost", "FLOAT"}, {"path", "PATH"}},
-                "One of the shortest paths between two nodes, in either direction of the relationships. Configuration: "
-                "maxHops, relationshipQuery (a type).",
-                shortest_path);
+  const bool tugraph = r.dialect() == Dialect::kTuGraph;
+  r.add_reading("algo.shortestPath", ends,
+                {{"nodeCount", "INTEGER"}, {"totalCost", "FLOAT"}, {"path", tugraph ? "STRING" : "PATH"}},
+                "One of the shortest paths between two nodes. Configuration: maxHops, direction, relationshipQuery.",
+                tugraph ? shortest_path_in_dialect : shortest_path);
   r.add_reading("algo.allShortestPaths", ends,
-                {{"nodeIds", "LIST<INTEGER>"}, {"relationshipIds", "LIST<INTEGER>"}, {"cost", "INTEGER"}},
-                "All shortest paths between two nodes, in either direction of the relationships.", all_shortest_paths);
+                {{"nodeIds", "LIST<INTEGER>"},
+                 {"relationshipIds", tugraph ? "LIST<STRING>" : "LIST<INTEGER>"},
+                 {"cost", tugraph ? "FLOAT" : "INTEGER"}},
+                "All shortest paths between two nodes. Configuration: as for algo.shortestPath.", all_shortest_paths);
   r.add_reading("algo.pagerank", {{"num_iterations", "INTEGER", {}}}, {{"node", "NODE"}, {"pr", "FLOAT"}},
                 "The page rank of every node, damping 0.85.", pagerank);
   r.add_reading("algo.jaccard", {{"lhs", "LIST<ANY>", {}}, {"rhs", "LIST<ANY>", {}}}, {{"similarity", "FLOAT"}},

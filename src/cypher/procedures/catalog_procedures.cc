@@ -3,7 +3,9 @@
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/pair_unique.h"
 
 namespace graft::cypher {
 namespace {
@@ -42,6 +44,12 @@ std::vector<Row> used_types(const ProcedureCall& call) {
 std::unique_ptr<ProcedureRows> labels(const ProcedureCall& call) { return make_rows(used_labels(call)); }
 std::unique_ptr<ProcedureRows> types(const ProcedureCall& call) { return make_rows(used_types(call)); }
 
+std::unique_ptr<ProcedureRows> types_in_two_columns(const ProcedureCall& call) {
+  std::vector<Row> rows;
+  for (const Row& row : used_types(call)) rows.push_back({row[0], row[0]});
+  return make_rows(std::move(rows));
+}
+
 std::unique_ptr<ProcedureRows> property_keys(const ProcedureCall& call) {
   std::vector<Row> rows;
   for (const std::string& name : view_of(call).catalog().property_keys()) rows.push_back({text(name)});
@@ -61,7 +69,7 @@ std::vector<Row> index_rows(const graph::Catalog& catalog, std::string_view only
       for (graph::PropertyKeyId key : index.keys) {
         rows.push_back({text(label), text(catalog.property_key_name(key)),
                         text(index.entity == EntityKind::kNode ? "vertex" : "edge"), Value::boolean(index.unique),
-                        Value::boolean(false)});
+                        Value::boolean(graph::is_pair_unique(index))});
       }
     }
   }
@@ -109,8 +117,13 @@ std::unique_ptr<ProcedureRows> schema_as_map(const ProcedureCall& call) {
   const graph::LabelSchema& schema = schema_named(view_of(call).catalog(), entity, name);
   graph::List properties;
   for (const graph::SchemaField& f : schema.fields) {
-    properties.push_back(
-        Value::map({{"name", text(f.name)}, {"type", text(f.type)}, {"optional", Value::boolean(f.optional)}}));
+    graph::Map property{{"name", text(f.name)}, {"type", text(f.type)}, {"optional", Value::boolean(f.optional)}};
+    if (const graph::IndexDefinition* index = field_index(view_of(call).catalog(), schema, f.name)) {
+      property.insert(property.end(), {{"index", Value::boolean(true)},
+                                       {"unique", Value::boolean(index->unique)},
+                                       {"pair_unique", Value::boolean(graph::is_pair_unique(*index))}});
+    }
+    properties.push_back(Value::map(std::move(property)));
   }
   graph::Map map{{"label", text(name)},
                  {"type", text(entity == EntityKind::kNode ? "VERTEX" : "EDGE")},
@@ -153,7 +166,12 @@ void add_catalog_procedures(ProcedureRegistry& r) {
   r.add_reading("db.relationshipTypes", {}, {{"relationshipType", "STRING"}}, "The relationship types in use.", types);
   r.add_reading("db.propertyKeys", {}, {{"propertyKey", "STRING"}}, "All property keys.", property_keys);
   r.add_reading("db.vertexLabels", {}, {{"label", "STRING"}}, "The labels in use.", labels);
-  r.add_reading("db.edgeLabels", {}, {{"edgeLabels", "STRING"}}, "The relationship types in use.", types);
+  if (r.dialect() == Dialect::kTuGraph) {
+    r.add_reading("db.edgeLabels", {}, {{"label", "STRING"}}, "The relationship types in use.", types);
+  } else {
+    r.add_reading("db.edgeLabels", {}, {{"edgeLabels", "STRING"}, {"label", "STRING"}},
+                  "The relationship types in use, in both columns.", types_in_two_columns);
+  }
   std::vector<ProcedureOutput> index_columns{{"label", "STRING"},
                                              {"field", "STRING"},
                                              {"label_type", "STRING"},

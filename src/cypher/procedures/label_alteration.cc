@@ -71,8 +71,6 @@ bool converted(const SchemaField& field, Value* value) {
     if (std::from_chars(text.data(), end, integer).ptr == end && !text.empty()) other = Value::integer(integer);
     else if (std::from_chars(text.data(), end, number).ptr == end && !text.empty()) other = Value::floating(number);
     else if (text == "true" || text == "false") other = Value::boolean(text == "true");
-  } else if (value->type() == ValueType::kFloat && std::abs(value->as_float()) < 9.0e18) {
-    other = Value::integer(static_cast<int64_t>(value->as_float()));
   } else if (value->type() == ValueType::kBoolean) {
     other = Value::integer(value->as_boolean() ? 1 : 0);
   }

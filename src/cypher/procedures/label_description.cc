@@ -50,12 +50,31 @@ void read_property(const json& property, DescribedLabel* out) {
   if (!property.is_object()) bad("each of \"properties\" must be an object");
   graph::SchemaField field{text_of(property, "name"), to_upper(text_of(property, "type")),
                            flag_of(property, "optional")};
-  if (flag_of(property, "index") && field.name != out->schema.primary)
-    out->indexes.emplace_back(field.name, flag_of(property, "unique"));
+  const bool pair_unique = flag_of(property, "pair_unique");
+  const Uniqueness uniqueness = uniqueness_of(flag_of(property, "unique"), pair_unique, out->schema.entity);
+  if ((flag_of(property, "index") || pair_unique) && field.name != out->schema.primary)
+    out->indexes.emplace_back(field.name, uniqueness);
   out->schema.fields.push_back(std::move(field));
 }
 
 }  // namespace
+
+const graph::IndexDefinition* field_index(const graph::Catalog& catalog, const graph::LabelSchema& schema,
+                                          std::string_view field) {
+  for (const graph::IndexDefinition& index : catalog.indexes()) {
+    if (index.kind == graph::IndexKind::kRange && index.entity == schema.entity && index.keys.size() == 1 &&
+        index.labels_or_types[0] == schema.label_or_type && catalog.property_key_name(index.keys[0]) == field)
+      return &index;
+  }
+  return nullptr;
+}
+
+Uniqueness uniqueness_of(bool unique, bool pair_unique, graph::EntityKind entity) {
+  if (!pair_unique) return unique ? Uniqueness::kGlobal : Uniqueness::kNone;
+  if (unique || entity == graph::EntityKind::kNode)
+    throw_error(ErrorCode::kArgument, "pair_unique is for fields of edges, and cannot be given together with unique");
+  return Uniqueness::kInPair;
+}
 
 std::vector<std::pair<std::string, std::string>> parse_end_labels(std::string_view text) {
   return pairs_of(parse(text));

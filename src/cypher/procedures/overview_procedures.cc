@@ -8,7 +8,9 @@
 #include "cypher/functions/value_string.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
+#include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/pair_unique.h"
 #include "graph/value/virtual_entity.h"
 
 namespace graft::cypher {
@@ -143,18 +145,6 @@ std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   return make_rows({{Value::list(std::move(nodes)), Value::list(std::move(relationships))}});
 }
 
-// The indexes on one field, as TuGraph's schema lists them.
-void describe_index(const graph::Catalog& catalog, EntityKind entity, uint32_t token, const std::string& field,
-                    nlohmann::ordered_json* property) {
-  for (const graph::IndexDefinition& index : catalog.indexes()) {
-    bool on = index.entity == entity && index.labels_or_types == std::vector<uint32_t>{token} &&
-              index.keys.size() == 1 && catalog.property_key_name(index.keys[0]) == field;
-    if (!on) continue;
-    (*property)["index"] = true;
-    (*property)["unique"] = index.unique;
-  }
-}
-
 nlohmann::ordered_json described(const graph::Catalog& catalog, EntityKind entity, const std::string& name,
                                  const graph::LabelSchema& schema) {
   nlohmann::ordered_json out;
@@ -170,7 +160,11 @@ nlohmann::ordered_json described(const graph::Catalog& catalog, EntityKind entit
   out["properties"] = nlohmann::ordered_json::array();
   for (const graph::SchemaField& f : schema.fields) {
     nlohmann::ordered_json property{{"name", f.name}, {"type", f.type}, {"optional", f.optional}};
-    describe_index(catalog, entity, schema.label_or_type, f.name, &property);
+    if (const graph::IndexDefinition* index = field_index(catalog, schema, f.name)) {
+      property["index"] = true;
+      property["unique"] = index->unique;
+      if (graph::is_pair_unique(*index)) property["pair_unique"] = true;
+    }
     out["properties"].push_back(std::move(property));
   }
   return out;

@@ -6,6 +6,7 @@
 #include "cypher/functions/registry.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/tugraph_procedures.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
 #include "graph/value/vector.h"
@@ -179,8 +180,12 @@ std::vector<Value> check_arguments(const ProcedureInfo& p, std::vector<Value> ar
   return arguments;
 }
 
-std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes) {
-  auto registry = std::make_shared<ProcedureRegistry>();
+std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes,
+                                                           Dialect dialect) {
+  auto registry = std::make_shared<ProcedureRegistry>(dialect);
+  add_vertex_vector_procedures(*registry, vector_indexes);
+  add_allowed_host_procedures(*registry);
+  add_tugraph_procedures(*registry);
   add_catalog_procedures(*registry);
   add_index_procedures(*registry);
   add_schema_procedures(*registry);
@@ -196,6 +201,7 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_apoc_create_procedures(*registry);
   add_apoc_refactor_procedures(*registry);
   add_system_procedures(registry);
+  if (dialect == Dialect::kTuGraph) adapt_to_tugraph_dialect(*registry);
   return registry;
 }
 

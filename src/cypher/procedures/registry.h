@@ -12,6 +12,7 @@
 
 #include "base/mutex.h"
 #include "cypher/functions/registry.h"
+#include "cypher/parser/dialect.h"
 #include "cypher/procedures/bulk_change.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
@@ -75,6 +76,10 @@ struct ProcedureInfo {
 // Thread-safe. A ProcedureInfo lives as long as the registry, even if one of the same name replaces it.
 class ProcedureRegistry {
  public:
+  explicit ProcedureRegistry(Dialect dialect = Dialect::kCypher) : dialect_(dialect) {}
+  // Of the procedures, and of all statements that an engine with this registry runs.
+  Dialect dialect() const { return dialect_; }
+
   void add(ProcedureInfo procedure);
   // Adds a procedure that only reads and has a fixed number of arguments.
   void add_reading(std::string name, std::vector<ProcedureInput> inputs, std::vector<ProcedureOutput> outputs,
@@ -85,6 +90,7 @@ class ProcedureRegistry {
   uint64_t version() const;  // grows when a procedure is added; part of the plan cache's key
 
  private:
+  const Dialect dialect_;
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<ProcedureInfo>> owned_ ABSL_GUARDED_BY(mutex_);
   std::vector<const ProcedureInfo*> sorted_ ABSL_GUARDED_BY(mutex_);
@@ -92,7 +98,8 @@ class ProcedureRegistry {
 };
 
 // With all built-in procedures. vector_indexes: speeds up vector search; null: every vector is compared.
-std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr);
+std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr,
+                                                           Dialect dialect = Dialect::kCypher);
 
 // A standalone CALL of a procedure that has to wait for the cluster: the server runs it itself.
 struct ServerCall {

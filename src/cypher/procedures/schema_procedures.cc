@@ -6,6 +6,7 @@
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/read/pair_unique.h"
 
 namespace graft::cypher {
 namespace {
@@ -40,7 +41,7 @@ std::vector<graph::SchemaField> fields_from(const ProcedureCall& call, size_t fi
 }
 
 void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string& label,
-               const std::vector<std::string>& fields, bool unique) {
+               const std::vector<std::string>& fields, Uniqueness uniqueness) {
   uint32_t token = entity == EntityKind::kNode ? tx.label(label) : tx.type(label);
   const graph::LabelSchema* schema = tx.view().everything().catalog().schema(entity, token);
   std::vector<graph::PropertyKeyId> keys;
@@ -51,7 +52,7 @@ void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string
     if (!declared) bad_argument("'" + label + "' has no field '" + field + "'");
     keys.push_back(tx.property_key(field));
   }
-  if (unique) {
+  if (uniqueness == Uniqueness::kGlobal) {
     graph::ConstraintDefinition constraint;
     constraint.entity = entity;
     constraint.kind = graph::ConstraintKind::kUnique;
@@ -64,6 +65,7 @@ void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string
   index.entity = entity;
   index.labels_or_types = {token};
   index.keys = std::move(keys);
+  if (uniqueness == Uniqueness::kInPair) graph::make_pair_unique(&index);
   unwrap(tx.create_index(std::move(index)));
 }
 
@@ -72,7 +74,7 @@ void create_label(graph::GraphTransaction& tx, DescribedLabel label) {
   label.schema.label_or_type = node ? tx.label(label.name) : tx.type(label.name);
   EntityKind entity = label.schema.entity;
   unwrap(tx.create_label_schema(std::move(label.schema)));
-  for (const auto& [field, unique] : label.indexes) add_index(tx, entity, label.name, {field}, unique);
+  for (const auto& [field, uniqueness] : label.indexes) add_index(tx, entity, label.name, {field}, uniqueness);
 }
 
 std::unique_ptr<ProcedureRows> nothing() { return make_rows({}); }
@@ -146,8 +148,9 @@ std::unique_ptr<ProcedureRows> create_label_by_json(const ProcedureCall& call) {
 
 template <EntityKind entity>
 std::unique_ptr<ProcedureRows> add_index_call(const ProcedureCall& call) {
+  const bool pair_unique = entity == EntityKind::kRelationship && call.arguments[3].as_boolean();
   add_index(writer_of(call), entity, text_at(call, 0, "The label"), {text_at(call, 1, "The field")},
-            call.arguments[2].as_boolean());
+            uniqueness_of(call.arguments[2].as_boolean(), pair_unique, entity));
   return nothing();
 }
 
@@ -187,14 +190,6 @@ std::unique_ptr<ProcedureRows> drop_all_vertex(const ProcedureCall& call) {
   return nothing();
 }
 
-// db.addEdgeIndex(label, field, unique, pair_unique)
-std::unique_ptr<ProcedureRows> add_edge_index(const ProcedureCall& call) {
-  if (call.arguments[3].as_boolean())
-    throw_error(ErrorCode::kUnsupported,
-                "An index that is unique for each pair of nodes is not supported: create one that is not");
-  return add_index_call<EntityKind::kRelationship>(call);
-}
-
 // db.addVertexCompositeIndex(label, [field, ...], unique)
 std::unique_ptr<ProcedureRows> add_composite_index(const ProcedureCall& call) {
   std::vector<std::string> fields;
@@ -205,7 +200,8 @@ std::unique_ptr<ProcedureRows> add_composite_index(const ProcedureCall& call) {
     fields.emplace_back(v.as_string());
   }
   if (fields.size() < 2) bad_argument("A composite index needs two fields or more");
-  add_index(writer_of(call), EntityKind::kNode, text_at(call, 0, "The label"), fields, call.arguments[2].as_boolean());
+  add_index(writer_of(call), EntityKind::kNode, text_at(call, 0, "The label"), fields,
+            uniqueness_of(call.arguments[2].as_boolean(), false, EntityKind::kNode));
   return nothing();
 }
 
@@ -261,7 +257,7 @@ void add_schema_procedures(ProcedureRegistry& r) {
        {"field_name", "STRING", {}},
        {"unique", "BOOLEAN", {}},
        {"pair_unique", "BOOLEAN", Value::boolean(false)}},
-      false, {}, "An index on relationships.", add_edge_index);
+      false, {}, "An index on relationships.", add_index_call<EntityKind::kRelationship>);
   add("db.addVertexCompositeIndex",
       {{"label_name", "STRING", {}}, {"field_names", "LIST<STRING>", {}}, {"unique", "BOOLEAN", {}}}, false, {},
       "An index on several fields of nodes.", add_composite_index);

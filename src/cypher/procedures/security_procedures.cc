@@ -5,6 +5,7 @@
 #include "cypher/access/access_editor.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/tugraph_procedures.h"
 
 namespace graft::cypher {
 namespace {
@@ -143,24 +144,33 @@ void delete_user(const ProcedureCall& call) {
   if (!graph::is_built_in_role(name)) editor.drop_role(name, true);
 }
 
-Value user_info(const ProcedureCall& call, const UserRecord& user) {
-  graph::List roles;
+// The highest among the user's enabled roles.
+Level level_of(const ProcedureCall& call, const UserRecord& user) {
   Level level = Level::kNone;
   for (const std::string& name : user.roles) {
     call.query.check();
-    roles.push_back(Value::string(name));
     const std::optional<RoleRecord> role = graph::find_role(call.query.view(), name);
     if (role && !role->disabled) level = std::max(level, level_of(*role));
   }
-  return Value::map({{"description", Value::string(user.description)},
+  return level;
+}
+
+// memory_limit: that of one statement, which is the same for all users.
+Value user_info(const ProcedureCall& call, const UserRecord& user) {
+  graph::List roles;
+  for (const std::string& name : user.roles) roles.push_back(Value::string(name));
+  return Value::map({{"auth_method", Value::string("builtin")},
+                     {"description", Value::string(user.description)},
                      {"disabled", Value::boolean(user.suspended)},
-                     {"permissions", permissions(level)},
+                     {"memory_limit", Value::integer(static_cast<int64_t>(call.query.options().memory_budget_bytes))},
+                     {"permissions", permissions(level_of(call, user))},
                      {"roles", Value::list(std::move(roles))}});
 }
 
 Value role_info(const RoleRecord& role) {
   return Value::map({{"description", Value::string(role.description)},
                      {"disabled", Value::boolean(role.disabled)},
+                     {"field_permissions", Value()},
                      {"permissions", permissions(level_of(role))}});
 }
 
@@ -172,10 +182,25 @@ std::unique_ptr<ProcedureRows> list_users(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
-std::unique_ptr<ProcedureRows> get_user(const ProcedureCall& call) {
+UserRecord user_to_show(const ProcedureCall& call) {
   const std::string name = string_at(call, 0);
   if (name != call.caller.user) require_privilege(call.query, PrivilegeAction::kShowUser, "SHOW USER");
-  return make_rows({{user_info(call, known_user(call, name))}});
+  return known_user(call, name);
+}
+
+std::unique_ptr<ProcedureRows> get_user(const ProcedureCall& call) {
+  return make_rows({{user_info(call, user_to_show(call))}});
+}
+
+// {graph: level}. Outside TuGraph's dialect the map also has the entries of getUserInfo.
+std::unique_ptr<ProcedureRows> get_user_permissions(const ProcedureCall& call) {
+  const UserRecord user = user_to_show(call);
+  Map entries = permissions(level_of(call, user)).as_map();
+  if (dialect_of(call) != Dialect::kTuGraph) {
+    const Value info = user_info(call, user);
+    entries.insert(entries.end(), info.as_map().begin(), info.as_map().end());
+  }
+  return make_rows({{Value::map(std::move(entries))}});
 }
 
 std::unique_ptr<ProcedureRows> list_roles(const ProcedureCall& call) {
@@ -273,7 +298,8 @@ void add_user_procedures(SecurityAdder add) {
               [](const ProcedureCall& call) { describe_user(call, call.caller.user, description_at(call, 0)); });
   add.reads("dbms.security.listUsers", {}, {{"user_name", "STRING"}, {"user_info", "MAP"}}, "All users.", list_users);
   add.reads("dbms.security.getUserInfo", {kUser}, {{"user_info", "MAP"}}, "One user.", get_user);
-  add.reads("dbms.security.getUserPermissions", {kUser}, {{"user_info", "MAP"}}, "One user.", get_user);
+  add.reads("dbms.security.getUserPermissions", {kUser}, {{"user_info", "MAP"}}, "A user's level of access, by graph.",
+            get_user_permissions);
   add.reads("dbms.security.showCurrentUser", {}, {{"current_user", "STRING"}}, "The user who calls it.",
             [](const ProcedureCall& call) { return make_rows({{Value::string(call.caller.user)}}); });
 }

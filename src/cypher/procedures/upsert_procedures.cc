@@ -3,7 +3,10 @@
 #include <optional>
 
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/catalog/schema_check.h"
+#include "graph/read/pair_unique.h"
 
 namespace graft::cypher {
 namespace {
@@ -32,38 +35,54 @@ const LabelSchema& schema_of(const GraphTransaction& t, EntityKind entity, std::
   return *schema;
 }
 
-// The index by which vertices are found.
-graph::IndexId primary_index(const GraphTransaction& t, const LabelSchema& schema) {
-  const graph::Catalog& catalog = t.view().catalog();
-  auto key = catalog.property_key(schema.primary);
-  for (const auto& c : catalog.constraints()) {
-    bool own = key && c.entity == EntityKind::kNode && c.label_or_type == schema.label_or_type &&
-               c.keys == std::vector<graph::PropertyKeyId>{*key};
-    if (!own || c.backing_index == graph::kNoToken) continue;
-    for (const auto& i : catalog.indexes())
-      if (i.id == c.backing_index && i.state == graph::IndexState::kOnline) return i.id;
+const graph::SchemaField* field_named(const LabelSchema& schema, std::string_view name) {
+  WorkMeter::steps(schema.fields.size());
+  const auto found = std::ranges::find(schema.fields, name, &graph::SchemaField::name);
+  return found == schema.fields.end() ? nullptr : &*found;
+}
+
+// The value of a row's entry as its field stores it. Null: it is missing or null, or does not fit.
+Value key_in_row(const Value& row, std::string_view name, const graph::SchemaField& field) {
+  const Value* given = row.find(name);
+  Value value = given == nullptr ? Value() : *given;
+  return graph::fit_field(field, &value).ok() ? value : Value();
+}
+
+// Finds vertices by their primary key.
+class PrimaryKey {
+ public:
+  PrimaryKey(const GraphTransaction& t, const LabelSchema& schema) {
+    const graph::Catalog& catalog = t.view().catalog();
+    const graph::SchemaField* field = field_named(schema, schema.primary);
+    const graph::IndexDefinition* index = field_index(catalog, schema, schema.primary);
+    if (field == nullptr || index == nullptr || !index->unique || index->state != graph::IndexState::kOnline) {
+      throw_error(ErrorCode::kLabelNotFound, "'" + catalog.label_name(schema.label_or_type) +
+                                                 "' has no primary key that vertices could be found by");
+    }
+    index_ = index->id;
+    field_ = *field;
   }
-  throw_error(ErrorCode::kLabelNotFound,
-              "'" + catalog.label_name(schema.label_or_type) + "' has no primary key that vertices could be found by");
-}
+  // name: of the row's entry that has the key.
+  std::optional<graph::NodeId> find(const GraphTransaction& t, const Value& row, std::string_view name) const {
+    const Value key = key_in_row(row, name, field_);
+    graph::NodeId id = graph::kNoId;
+    if (key.is_null() || t.view().index_seek(index_, {&key, 1})->next({&id, 1}) == 0) return std::nullopt;
+    return id;
+  }
 
-std::optional<graph::NodeId> find_vertex(const GraphTransaction& t, graph::IndexId index, const Value& value) {
-  const Value values[] = {value};
-  graph::NodeId id;
-  if (t.view().index_seek(index, values)->next({&id, 1}) == 0) return std::nullopt;
-  return id;
-}
+ private:
+  graph::IndexId index_ = graph::kNoToken;
+  graph::SchemaField field_;
+};
 
-// The row's values for the fields of the schema. Nothing: one of them is null.
+// The row's values for the fields of the schema; null stands for no value. Nothing: one of them does not fit.
 std::optional<graph::PropertyList> fields_of(GraphTransaction& t, const LabelSchema& schema, const Value& row) {
   graph::PropertyList out;
-  for (const auto& [name, value] : row.as_map()) {
-    WorkMeter::steps(schema.fields.size());
-    bool known = std::any_of(schema.fields.begin(), schema.fields.end(),
-                             [&, n = std::string_view(name)](const auto& f) { return f.name == n; });
-    if (!known) continue;
-    if (value.is_null()) return std::nullopt;
-    out.emplace_back(t.property_key(name), value);
+  for (auto [name, value] : row.as_map()) {
+    const graph::SchemaField* field = field_named(schema, name);
+    if (field == nullptr) continue;
+    if (!graph::fit_field(*field, &value).ok()) return std::nullopt;
+    out.emplace_back(t.property_key(name), std::move(value));
   }
   return out;
 }
@@ -85,6 +104,7 @@ void attempt(GraphTransaction& t, int64_t* good, Tally* tally, F&& work) {
     return;
   }
   t.rollback_to(savepoint);
+  if (status.error().code != ErrorCode::kConstraintViolation) throw_error(status.error());  // no fault of the row
   bool duplicate = status.error().message.find("already exists") != std::string::npos;
   ++(duplicate ? tally->index_conflict : tally->data_error);
 }
@@ -92,16 +112,15 @@ void attempt(GraphTransaction& t, int64_t* good, Tally* tally, F&& work) {
 std::unique_ptr<ProcedureRows> upsert_vertex(const ProcedureCall& call) {
   GraphTransaction& t = writer_of(call);
   const LabelSchema schema = schema_of(t, EntityKind::kNode, call.arguments[0].as_string());
-  graph::IndexId index = primary_index(t, schema);
+  const PrimaryKey primary(t, schema);
   Tally tally;
   for (const Value& row : rows_in(call.arguments[1])) {
     call.query.tick();
     ++tally.total;
     auto fields = fields_of(t, schema, row);
-    const Value* primary = row.find(schema.primary);
-    if (!fields || primary == nullptr) {
+    if (!fields) {
       ++tally.data_error;
-    } else if (auto found = find_vertex(t, index, *primary)) {
+    } else if (auto found = primary.find(t, row, schema.primary)) {
       attempt(t, &tally.update, &tally, [&]() -> Status {
         for (const auto& [key, value] : *fields) GRAFT_TRY(t.set_node_property(*found, key, value));
         return {};
@@ -117,50 +136,75 @@ std::unique_ptr<ProcedureRows> upsert_vertex(const ProcedureCall& call) {
   return tally.rows();
 }
 
+std::string_view end_spec_text(const Value& spec, const char* key, const char* what) {
+  const Value* value = spec.find(key);
+  if (value == nullptr || value->type() != ValueType::kString)
+    throw_error(ErrorCode::kArgument, std::string(what) + " must be a map such as {type: 'person', key: 'from'}");
+  return value->as_string();
+}
+
 // {type: label, key: name in the rows}
 struct End {
-  End(const GraphTransaction& t, const Value& spec, const char* what) {
-    const Value *type = spec.find("type"), *key_name = spec.find("key");
-    if (type == nullptr || key_name == nullptr || type->type() != ValueType::kString ||
-        key_name->type() != ValueType::kString) {
-      throw_error(ErrorCode::kArgument, std::string(what) + " must be a map such as {type: 'person', key: 'from'}");
-    }
-    index = primary_index(t, schema_of(t, EntityKind::kNode, type->as_string()));
-    key = key_name->as_string();
-  }
+  End(const GraphTransaction& t, const Value& spec, const char* what)
+      : key(end_spec_text(spec, "key", what)),
+        primary(t, schema_of(t, EntityKind::kNode, end_spec_text(spec, "type", what))) {}
   std::optional<graph::NodeId> find(const GraphTransaction& t, const Value& row) const {
-    const Value* value = row.find(key);
-    return value == nullptr || value->is_null() ? std::nullopt : find_vertex(t, index, *value);
+    return primary.find(t, row, key);
   }
-  graph::IndexId index;
   std::string key;
+  PrimaryKey primary;
 };
 
-std::optional<graph::RelationshipId> find_edge(const GraphTransaction& t, graph::TypeId type, graph::NodeId start,
-                                               graph::NodeId end) {
-  graph::NeighbourCursor cursor;
-  graph::NeighbourRun run;
-  const graph::TypeId types[] = {type};
-  t.view().expand(start, graph::Direction::kOutgoing, types, &cursor);
-  while (cursor.next(&run))
-    for (uint32_t i = 0; i < run.count; ++i)
-      if (run.neighbour(i) == end) return run.relationship(i);
-  return std::nullopt;
-}
+// Finds edges by their ends, and by the value of a pair-unique field unless that is null.
+class EdgeKey {
+ public:
+  EdgeKey(const GraphTransaction& t, const LabelSchema& schema, const Value& field_name) : type_(schema.label_or_type) {
+    if (field_name.is_null()) return;
+    const graph::Catalog& catalog = t.view().catalog();
+    const graph::SchemaField* field = field_named(schema, field_name.as_string());
+    const graph::IndexDefinition* index = field_index(catalog, schema, field_name.as_string());
+    if (field == nullptr || index == nullptr || !graph::is_pair_unique(*index) ||
+        index->state != graph::IndexState::kOnline) {
+      throw_error(ErrorCode::kIndexNotFound, "There is no pair-unique index on " + catalog.type_name(type_) + "." +
+                                                 std::string(field_name.as_string()) +
+                                                 ": make one with db.addEdgeIndex(type, field, false, true)");
+    }
+    index_ = *index;
+    field_ = *field;
+  }
+  bool is_in(const Value& row) const { return !index_ || !key_in_row(row, field_.name, field_).is_null(); }
+  std::optional<graph::RelationshipId> find(const GraphTransaction& t, graph::NodeId start, graph::NodeId end,
+                                            const Value& row) const {
+    if (index_) {
+      const auto id = graph::find_in_pair(t.view(), *index_, start, end, key_in_row(row, field_.name, field_));
+      return id == graph::kNoId ? std::nullopt : std::optional(id);
+    }
+    std::vector<graph::RelationshipId> parallel;
+    t.view().relationships_between(start, end, graph::Direction::kOutgoing, {&type_, 1}, &parallel);
+    WorkMeter::steps(parallel.size());
+    return parallel.empty() ? std::nullopt : std::optional(parallel[0]);
+  }
+
+ private:
+  graph::TypeId type_;
+  std::optional<graph::IndexDefinition> index_;
+  graph::SchemaField field_;
+};
 
 std::unique_ptr<ProcedureRows> upsert_edge(const ProcedureCall& call) {
   GraphTransaction& t = writer_of(call);
   const LabelSchema schema = schema_of(t, EntityKind::kRelationship, call.arguments[0].as_string());
-  End start(t, call.arguments[1], "start_spec"), end(t, call.arguments[2], "end_spec");
+  const End start(t, call.arguments[1], "start_spec"), end(t, call.arguments[2], "end_spec");
+  const EdgeKey edges(t, schema, call.arguments[4]);
   Tally tally;
   for (const Value& row : rows_in(call.arguments[3])) {
     call.query.tick();
     ++tally.total;
     auto fields = fields_of(t, schema, row);
     auto from = start.find(t, row), to = end.find(t, row);
-    if (!fields || !from || !to) {
+    if (!fields || !from || !to || !edges.is_in(row)) {
       ++tally.data_error;
-    } else if (auto found = find_edge(t, schema.label_or_type, *from, *to)) {
+    } else if (auto found = edges.find(t, *from, *to, row)) {
       attempt(t, &tally.update, &tally, [&]() -> Status {
         for (const auto& [key, value] : *fields) GRAFT_TRY(t.set_relationship_property(*found, key, value));
         return {};
@@ -193,11 +237,16 @@ void add_upsert_procedures(ProcedureRegistry& r) {
   r.add(std::move(p));
   ProcedureInfo e;
   e.name = "db.upsertEdge";
-  e.inputs = {
-      {"label_name", "STRING", {}}, {"start_spec", "MAP", {}}, {"end_spec", "MAP", {}}, {"list_data", "LIST<MAP>", {}}};
+  e.inputs = {{"label_name", "STRING", {}},
+              {"start_spec", "MAP", {}},
+              {"end_spec", "MAP", {}},
+              {"list_data", "LIST<MAP>", {}},
+              {"pair_unique_field", "STRING?", Value()}};
   e.outputs = tally;
   e.mode = ProcedureMode::kWrite;
-  e.description = "Inserts edges given as maps, or updates the one between the two vertices.";
+  e.description =
+      "Inserts edges given as maps, or updates the one between the two vertices; with a pair-unique field, the one "
+      "with its value.";
   e.call = upsert_edge;
   r.add(std::move(e));
 }

@@ -25,12 +25,18 @@ namespace {
 constexpr size_t kMinBuildEffort = 200, kFirstCapacity = 1024, kSeed = 100;
 constexpr size_t kMinLinks = 2;  // the library divides by their logarithm
 
+std::unique_ptr<hnswlib::SpaceInterface<float>> space_of(const graph::VectorOptions& options) {
+  if (options.similarity == graph::VectorSimilarity::kInnerProduct)
+    return std::make_unique<hnswlib::InnerProductSpace>(options.dimensions);
+  return std::make_unique<hnswlib::L2Space>(options.dimensions);
+}
+
 }  // namespace
 
 struct HnswGraph::Library {
   explicit Library(const graph::VectorOptions& options)
-      : space(options.dimensions),
-        graph(&space, kFirstCapacity, std::max<size_t>(options.links, kMinLinks),
+      : space(space_of(options)),
+        graph(space.get(), kFirstCapacity, std::max<size_t>(options.links, kMinLinks),
               std::max<size_t>(options.build_effort, kMinBuildEffort), kSeed) {}
 
   // Points are labelled in the order in which they are added, so a label is also the library's own number.
@@ -53,7 +59,7 @@ struct HnswGraph::Library {
     return at != ids.end() && at->first == key;
   }
 
-  hnswlib::L2Space space;
+  std::unique_ptr<hnswlib::SpaceInterface<float>> space;
   hnswlib::HierarchicalNSW<float> graph;
   Key points = 0;
   absl::flat_hash_map<uint64_t, Key> by_hash;  // the live points

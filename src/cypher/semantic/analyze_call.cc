@@ -5,6 +5,7 @@
 #include "cypher/parser/access_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {
 namespace {
@@ -63,6 +64,7 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
   }
   if (info->server_side && !standalone)
     fail("Procedure `" + info->name + "` can only be called on its own, not inside a query", c->position);
+  quote_field_types(info->name, c->arguments, [&](const std::string& name) { return scope->contains(name); });
   call_arguments(c, *info, *scope, standalone);
   if (c->yield_star && !standalone) fail("YIELD * can only be used in a standalone CALL: name the fields", c->position);
   if (info->outputs.empty() && c->has_yield && (!c->yields.empty()))

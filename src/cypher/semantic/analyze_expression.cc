@@ -3,6 +3,8 @@
 #include <limits>
 
 #include "base/work_meter.h"
+#include "cypher/functions/functions_tugraph.h"
+#include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -432,6 +434,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
   }
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
+  e->function = tugraph_overload(e->function, e->children.size(), procedures_.dialect());
   const FunctionInfo& f = *e->function;
   const int count = static_cast<int>(e->children.size());
   if (count < f.min_args || (f.max_args >= 0 && count > f.max_args)) {

@@ -1,7 +1,9 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/tugraph_syntax.h"
 #include "graph/access/access_rights.h"
 
 namespace graft::cypher {
@@ -92,6 +94,7 @@ void Analyzer::single_query(SingleQuery* part, Scope scope, const Scope& fixed, 
   check_in_transactions(*part, role, whole->parts.size() > 1);
   const bool standalone = out_.standalone_call && role == QueryRole::kStatement;
   for (Clause* c : part->clauses) clause(c, &scope, fixed, standalone);
+  if (procedures_.dialect() == Dialect::kTuGraph) rewrite_tugraph_dialect(part, whole, arena_);
   // CALL { } that returns nothing or EXISTS { } without RETURN: no columns
   if (standalone) {
     CallProcedureClause* call = static_cast<CallProcedureClause*>(part->clauses[0]);

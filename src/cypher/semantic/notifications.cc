@@ -8,6 +8,7 @@
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/semantic/analyzer.h"
+#include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {
 namespace {
@@ -373,6 +374,7 @@ class Notifier {
           "The query used a deprecated function: `id`.", e->position, "01N02",
           "warn: feature deprecated without replacement. id is deprecated and will be removed without a replacement.");
     }
+    if (auto warning = zoned_comparison_warning(*e, catalog_)) add(std::move(*warning));
     for (const Expr* child : e->children) expression(child);
     if (e->pattern) pattern(*e->pattern);
     if (e->query) query(*e->query);

@@ -2,6 +2,7 @@
 
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/schema_text.h"
+#include "graph/read/pair_unique.h"
 #include "graph/search/search_options.h"
 
 namespace graft::cypher {
@@ -92,6 +93,10 @@ std::string options_text(const IndexDefinition& index) {
 }
 
 std::string create_index_text(const graph::Catalog& catalog, const IndexDefinition& index) {
+  if (graph::is_pair_unique(index)) {
+    return "CALL db.addEdgeIndex(" + graph::to_text(row_text(catalog.type_name(index.labels_or_types[0]))) + ", " +
+           graph::to_text(row_text(catalog.property_key_name(index.keys[0]))) + ", false, true)";
+  }
   std::string text =
       "CREATE " + std::string(index_type_name(index.kind)) + " INDEX " + backticked(index.name) + " FOR ";
   if (index.kind == IndexKind::kLookup || index.labels_or_types.empty()) {

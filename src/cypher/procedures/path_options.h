@@ -1,0 +1,15 @@
+#pragma once
+
+// The configuration of algo.shortestPath and algo.allShortestPaths: {maxHops, direction, relationshipQuery}.
+
+#include "cypher/parser/arena.h"
+#include "cypher/parser/dialect.h"
+#include "cypher/paths/search_pattern.h"
+
+namespace graft::cypher {
+
+// The segment that such paths consist of. Its conditions are made in `arena`, and find the relationship in the local
+// slot `relationship`. Throws kArgument; in TuGraph's dialect unknown keys are ignored.
+PathSegment configured_segment(const graph::Value& config, Dialect dialect, Slot relationship, Arena* arena);
+
+}  // namespace graft::cypher
