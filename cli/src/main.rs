@@ -42,7 +42,7 @@ fn wrong_use(reason: &str) -> ExitCode {
 fn run(options: Options) -> ExitCode {
     let interactive = options.statement.is_none() && io::stdin().is_terminal();
     let question = format!("Password of {}: ", options.user);
-    let (mut tries, password) = match std::env::var("GRAFT_PASSWORD") {
+    let (mut tries, password) = match options.password.map_or_else(|| std::env::var("GRAFT_PASSWORD"), Ok) {
         Ok(password) => (1, password),
         Err(_) => match terminal::password(&question) {
             Ok(Some(password)) => (LOGIN_TRIES, password),

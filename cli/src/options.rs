@@ -47,6 +47,8 @@ pub struct Options {
     pub target: Target,
     pub identity: Option<Identity>,
     pub user: String,
+    /// Only from a command line in TuGraph's form, with --ip or --port.
+    pub password: Option<String>,
     pub database: String,
     pub format: Option<Format>,
     pub statement: Option<String>,
@@ -74,6 +76,14 @@ fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Optio
     }
 }
 
+fn tugraph_uri(ip: &str, port: &str) -> String {
+    if ip.contains(':') {
+        format!("bolt://[{ip}]:{port}")
+    } else {
+        format!("bolt://{ip}:{port}")
+    }
+}
+
 /// Parses the arguments after the program name. Errors are single lines for the user.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String> {
     let variable = |name: &str, default: &str| env::var(name).unwrap_or_else(|_| default.to_owned());
@@ -82,6 +92,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let mut database = "default".to_owned();
     let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
+    let (mut ip, mut port, mut password) = (None, None, None);
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
@@ -97,9 +108,12 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             }
             Short('h') | Long("help") => return Ok(Wish::Help),
             Short('V') | Long("version") => return Ok(Wish::Version),
-            Short('p') | Long("password") => {
-                return Err("others can see a password on the command line: set GRAFT_PASSWORD instead".to_owned())
-            }
+            // TuGraph's
+            Long("ip") => ip = Some(value_of(&mut parser)?),
+            Long("port") => port = Some(value_of(&mut parser)?),
+            Long("graph") => database = value_of(&mut parser)?,
+            Long("print_time") => drop(value_of(&mut parser)?),
+            Short('p') | Long("password") => password = Some(value_of(&mut parser)?),
             Value(text) if statement.is_none() => {
                 statement = Some(text.string().map_err(|e| e.to_string())?);
             }
@@ -107,9 +121,15 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             other => return Err(other.unexpected().to_string()),
         }
     }
+    if ip.is_some() || port.is_some() {
+        uri = tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687"));
+        format = format.or(Some(Format::Table));
+    } else if password.is_some() {
+        return Err("others can see a password on the command line: set GRAFT_PASSWORD instead".to_owned());
+    }
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
     let identity = identity_of(&certificate, &key, target.security)?;
-    Ok(Wish::Run(Options { target, identity, user, database, format, statement }))
+    Ok(Wish::Run(Options { target, identity, user, password, database, format, statement }))
 }
 
 #[cfg(test)]
@@ -130,6 +150,14 @@ mod tests {
         assert_eq!(options.target.addresses[0].to_string(), "h:1");
         assert_eq!(options.format, Some(Format::Json));
         assert_eq!(options.statement.as_deref(), Some(":cluster"));
+    }
+
+    #[test]
+    fn tugraphs_command_line_is_taken() {
+        let options = options("--ip ::1 --port 7 --graph g --user eve --password secret --print_time false").unwrap();
+        assert_eq!(options.target.addresses[0].to_string(), "[::1]:7");
+        assert_eq!((options.database.as_str(), options.password.as_deref()), ("g", Some("secret")));
+        assert_eq!(options.format, Some(Format::Table));
     }
 
     #[test]

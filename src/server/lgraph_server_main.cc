@@ -155,7 +155,8 @@ class Server {
       return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
     };
     GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles, clock_, random_, files_, raft_transport_));
-    auto registry = cypher::make_procedure_registry(make_vector_indexes());
+    const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
+    auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
     add_server_procedures(*registry, *replica_, config_, clock_);
     add_jmx_procedure(*registry, *replica_, files_, config_.directory);
     if (config_.test_procedures) cypher::add_test_procedures(registry);
@@ -166,6 +167,7 @@ class Server {
                              *authenticator_};
     services.disable_auth = config_.disable_auth;
     services.require_password_change = config_.require_password_change;
+    services.check_hosts = config_.enable_ip_check;
     services.server_side_routing = config_.server_side_routing;
     services.receive_timeout_s = config_.receive_timeout_s;
     services.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;

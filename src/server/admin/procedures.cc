@@ -88,12 +88,15 @@ Value config_value(const ConfigKey& key, const Config& config) {
 }
 
 // TuGraph's names; what has no counterpart here is left out.
-std::vector<std::vector<Value>> system_rows(env::Duration up) {
+std::vector<std::vector<Value>> system_rows(env::Duration up, cypher::Dialect dialect) {
+  constexpr std::string_view kTuGraphVersion = "4.5.2";  // applications compare it with those that have a feature
   const double seconds = std::chrono::duration<double>(up).count();
-  return {{Value::string("lgraph_version"), Value::string(kVersion)},
+  return {{Value::string("lgraph_version"),
+           Value::string(dialect == cypher::Dialect::kTuGraph ? kTuGraphVersion : kVersion)},
           {Value::string("up_time"), Value::floating(seconds)},
           {Value::string("cpp_compiler_id"), Value::string("GNU")},
-          {Value::string("cpp_compiler_version"), Value::string(__VERSION__)}};
+          {Value::string("cpp_compiler_version"), Value::string(__VERSION__)},
+          {Value::string("graft_version"), Value::string(kVersion)}};
 }
 
 // The settings that Neo4j Browser requests on connecting.
@@ -117,8 +120,8 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
   system.outputs = {{"name", "STRING"}, {"value", "ANY"}};
   system.mode = ProcedureMode::kDbms;
   system.description = "This server's version and how long it has been up, in seconds.";
-  system.call = [&clock, begun = clock.monotonic()](const ProcedureCall&) {
-    return cypher::make_rows(system_rows(clock.monotonic() - begun));
+  system.call = [&clock, begun = clock.monotonic(), dialect = registry.dialect()](const ProcedureCall&) {
+    return cypher::make_rows(system_rows(clock.monotonic() - begun, dialect));
   };
   registry.add(std::move(system));
 
@@ -144,6 +147,32 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
     return cypher::make_rows(std::move(rows));
   };
   registry.add(std::move(list));
+}
+
+// Settings come from the configuration alone. The call succeeds if that already is what it asks for.
+void add_config_update_procedure(cypher::ProcedureRegistry& registry, const Config& config) {
+  ProcedureInfo update;
+  update.name = "dbms.config.update";
+  update.inputs = {{"updates", "MAP", {}}};
+  update.mode = ProcedureMode::kDbms;
+  update.admin = true;
+  update.description = "Accepts TuGraph's keys that have no effect here, and values that are already set.";
+  update.call = [&config](const ProcedureCall& call) {
+    for (const auto& [name, value] : call.arguments[0].as_map()) {
+      if (is_tugraph_key(name)) continue;
+      const auto key = std::ranges::find(config_keys(), name, &ConfigKey::name);
+      if (key == config_keys().end())
+        throw cypher::QueryError{ErrorCode::kArgument, "There is no key '" + name + "': dbms.config.list() has all."};
+      if (!graph::identical(value, config_value(*key, config))) {
+        throw cypher::QueryError{
+            ErrorCode::kUnsupported,
+            "'" + name +
+                "' cannot change while the server runs: set it in lgraph.json, and restart the members one by one."};
+      }
+    }
+    return cypher::make_rows({});
+  };
+  registry.add(std::move(update));
 }
 
 void add_export_procedure(cypher::ProcedureRegistry& registry) {
@@ -228,6 +257,7 @@ std::string raft_status_json(const replication::ReplicaStatus& status, const std
 void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Replica& replica, const Config& config,
                            const env::Clock& clock) {
   add_information_procedures(registry, config, clock);
+  add_config_update_procedure(registry, config);
   add_backup_procedures(registry);
   add_routing_procedure(registry, replica, config);
   add_health_procedures(registry, replica);

@@ -65,7 +65,7 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     }
     if (name == "-c" || name == "--config") {
       line.file = value;
-    } else if (name == "-d") {
+    } else if (name == "-d" || name == "--mode") {
       GRAFT_TRY_ASSIGN(line.command, command_of(value));
     } else if (name == "-v") {
       line.flags.emplace_back("verbose", value);

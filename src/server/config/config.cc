@@ -34,7 +34,6 @@ constexpr std::string_view kTuGraphKeys[] = {"durable",
                                              "max_backup_log_file_size",
                                              "snapshot_dir",
                                              "snapshot_interval",
-                                             "enable_ip_check",
                                              "enable_plugin",
                                              "load_plugins",
                                              "idle_seconds",
@@ -79,8 +78,14 @@ const ConfigKey* find_key(std::string_view name) {
   return nullptr;
 }
 
-bool is_tugraph_key(std::string_view name) {
-  return std::find(std::begin(kTuGraphKeys), std::end(kTuGraphKeys), name) != std::end(kTuGraphKeys);
+bool is_rpc_cluster_key(std::string_view name) { return name == "enable_ha" || name.starts_with("ha_"); }
+
+// With "enable_ha": false, the keys of TuGraph's RPC cluster have no effect there either.
+bool turns_rpc_cluster_off(const Json& file, const std::vector<std::pair<std::string, std::string>>& flags) {
+  bool off = file.contains("enable_ha") && file.at("enable_ha") == false;
+  for (const auto& [name, value] : flags)
+    if (name == "enable_ha") off = value == "false" || value == "0";
+  return off;
 }
 
 // Levenshtein distance.
@@ -113,7 +118,7 @@ std::string_view nearest_key(std::string_view name) {
 }
 
 Error unknown_key(std::string_view name) {
-  if (name == "enable_ha" || name.starts_with("ha_")) {
+  if (is_rpc_cluster_key(name)) {
     return bad_value(
         fmt::format("'{}' belongs to TuGraph's RPC cluster, which is not here: remove it and describe the cluster by "
                     "bolt_raft_node_id, bolt_raft_port and bolt_raft_init_peers.",
@@ -137,7 +142,8 @@ Json flag_value(const ConfigKey& key, const std::string& text) {
     if (error == std::errc() && end == text.data() + text.size()) return v;
   }
   const bool takes_boolean = key.type == KeyType::kBoolean || key.type == KeyType::kSwitch;
-  if (takes_boolean && (text == "true" || text == "false")) return text == "true";
+  if (takes_boolean && (text == "true" || text == "1")) return true;
+  if (takes_boolean && (text == "false" || text == "0")) return false;
   return text;
 }
 
@@ -332,6 +338,8 @@ Status check_config(const Config& c) {
     return bad_value(fmt::format("'host' is \"{}\", which is no address: give a name, IPv4 or IPv6.", c.host));
   if (c.log_format != "text" && c.log_format != "json")
     return bad_value(fmt::format("'log_format' is \"{}\": give text or json.", c.log_format));
+  if (c.dialect != "cypher" && c.dialect != "tugraph")
+    return bad_value(fmt::format("'dialect' is {}: give cypher or tugraph.", shown(c.dialect)));
   GRAFT_TRY(check_ports(c));
   GRAFT_TRY(check_advertised("advertised_bolt_address", c.advertised_bolt_address));
   GRAFT_TRY(check_advertised("advertised_http_address", c.advertised_http_address));
@@ -404,16 +412,20 @@ Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
   ParsedConfig parsed;
   GRAFT_TRY_ASSIGN(const Json json, parse_file(text, file));
   auto in_file = [&](Error error) { return bad_value(fmt::format("{}: {}", file, error.message)); };
+  const auto ignore = [&, off = turns_rpc_cluster_off(json, flags)](const std::string& name) {
+    if (!is_tugraph_key(name) && !(off && is_rpc_cluster_key(name))) return false;
+    if (std::ranges::count(parsed.ignored, name) == 0) parsed.ignored.push_back(name);
+    return true;
+  };
   for (const auto& [name, value] : json.items()) {
     if (const ConfigKey* key = find_key(name)) {
       if (Status status = set_key(*key, value, &parsed.config); !status.ok()) return in_file(status.error());
-    } else if (is_tugraph_key(name)) {
-      parsed.ignored.push_back(name);
-    } else {
+    } else if (!ignore(name)) {
       return in_file(unknown_key(name));
     }
   }
   for (const auto& [name, value] : flags) {
+    if (ignore(name)) continue;
     const ConfigKey* key = find_key(name);
     if (key == nullptr) return bad_value(fmt::format("--{}: {}", name, unknown_key(name).message));
     if (Status status = set_key(*key, flag_value(*key, value), &parsed.config); !status.ok())
@@ -421,6 +433,10 @@ Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
   }
   if (Status status = check_config(parsed.config); !status.ok()) return in_file(status.error());
   return parsed;
+}
+
+bool is_tugraph_key(std::string_view name) {
+  return std::find(std::begin(kTuGraphKeys), std::end(kTuGraphKeys), name) != std::end(kTuGraphKeys);
 }
 
 void fill_memory_limits(uint64_t memory_bytes, Config* config) {

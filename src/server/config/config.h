@@ -39,6 +39,8 @@ struct Config {
   bool server_side_routing = true;
   bool disable_auth = false;
   bool require_password_change = false;
+  bool enable_ip_check = false;
+  std::string dialect = "cypher";
   std::string ssl_auth = "false";
   std::string server_key;
   std::string server_cert;
@@ -91,6 +93,8 @@ struct ParsedConfig {
 // key, value and remedy, or the line and column of a JSON error.
 Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
                                   const std::vector<std::pair<std::string, std::string>>& flags);
+
+bool is_tugraph_key(std::string_view name);  // one that has no effect here
 
 // Sets the memory limits that were not configured, from the memory that the process may use.
 void fill_memory_limits(uint64_t memory_bytes, Config* config);

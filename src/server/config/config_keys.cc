@@ -159,6 +159,18 @@ const std::vector<ConfigKey>& config_keys() {
        .fallback = "false",
        .help = "Whoever logs in with the default password may do nothing but change it.",
        .boolean = &Config::require_password_change},
+      {.name = "enable_ip_check",
+       .type = KeyType::kBoolean,
+       .fallback = "false",
+       .help = "Refuses logins from addresses that dbms.security.addAllowedHosts has not listed, unless the list is "
+               "empty. 127.0.0.1 and ::1 are always allowed.",
+       .boolean = &Config::enable_ip_check},
+      {.name = "dialect",
+       .type = KeyType::kText,
+       .fallback = "cypher",
+       .help = "cypher, or tugraph: where TuGraph contradicts Cypher, statements mean what they mean in TuGraph. Give "
+               "all members the same.",
+       .text = &Config::dialect},
       {.name = "ssl_auth",
        .type = KeyType::kSwitch,
        .word = "required",
@@ -346,10 +358,8 @@ constexpr const char* kMarkdownHead = R"(# Configuration
 )";
 
 constexpr const char* kMarkdownTail = R"(
-TuGraph's other keys (`durable`, `optimistic_txn`, `enable_rpc`, `bolt_io_thread_num` ...) mean nothing here: they are
-named in one warning at the start and ignored, so that a working lgraph.json goes on working. `enable_ha` and the
-`ha_*` keys belong to TuGraph's RPC cluster and are refused: use the `bolt_raft_*` keys. Any other key is refused by
-name, with the nearest known one.
+[TuGraph's other keys](from-tugraph.md#configuration) are named in one warning at the start and ignored. Any other key
+is refused by name, with the nearest known one.
 
 A bad value, a port in use, an unreadable certificate or a directory that cannot be used ends the program within a
 second with a message that names key, value and remedy, exit code 1, and nothing written.

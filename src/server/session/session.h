@@ -37,6 +37,7 @@ struct SessionServices : StatementServices {
   Authenticator& authenticator;
   bool disable_auth = false;
   bool require_password_change = false;  // for users with the default password
+  bool check_hosts = false;              // graph/access/allowed_hosts.h
   bool server_side_routing = true;       // for clients that do not find the leader themselves
   // A standalone server cannot know how its port is mapped: ROUTE answers with the address that the client used.
   bool route_to_client_address = false;

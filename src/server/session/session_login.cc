@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 
 #include "base/version.h"
+#include "env/host.h"
 #include "env/trace.h"
+#include "env/trace_limited.h"
 #include "graph/access/access_records.h"
+#include "graph/access/allowed_hosts.h"
 #include "replication/members/member_records.h"
 #include "server/audit/audit_log.h"
 #include "server/auth/users.h"
@@ -17,6 +20,19 @@ namespace {
 constexpr size_t kMessageLimit = size_t{256} << 20;
 // Drivers identify the server by this string; some require Neo4j's name and a known version.
 const std::string kServerAgent = fmt::format("Neo4j/{}-graft.{}", kNeo4jVersion, kVersion);
+
+// peer: "ip:port" or "[ip]:port".
+Status check_client_host(const replication::Replica& replica, std::string_view peer) {
+  const replication::ReadVersion applied = replica.applied();
+  if (!applied.version) return unavailable_error(replica);
+  std::string_view host = peer.substr(0, peer.rfind(':'));
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  if (graph::is_allowed_host(graph::GraphView(applied.version), env::canonical_ip(host))) return {};
+  return Error{ErrorCode::kUnauthorized,
+               fmt::format("Logins from {} are not allowed (enable_ip_check): an administrator can call "
+                           "dbms.security.addAllowedHosts.",
+                           host)};
+}
 
 }  // namespace
 
@@ -57,6 +73,14 @@ void Session::handle_hello(HelloRequest& request) {
 }
 
 void Session::handle_logon(const AuthToken& token) {
+  // The member that forwards a client has checked its address.
+  if (services_.check_hosts && !forwarded_) {
+    const Status allowed = check_client_host(services_.replica, channel_.peer());
+    if (!allowed.ok()) {
+      env::trace_limited(env::TraceLevel::kWarning, "bolt", "{}: not among the allowed hosts", channel_.peer());
+      return fail_and_close(allowed.error());
+    }
+  }
   if (services_.disable_auth) {
     const User user{token.principal.empty() ? std::string(kDefaultUser) : token.principal};
     if (services_.audit != nullptr)

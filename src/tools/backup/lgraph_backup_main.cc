@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "tools/backup/commands.h"
 #include "tools/backup/recover.h"
+#include "tools/client/tugraph_usage.h"
 
 namespace graft::tools {
 namespace {
@@ -101,6 +102,10 @@ Status run(const CLI::App& app, const Arguments& given) {
 }  // namespace graft::tools
 
 int main(int argc, char** argv) try {
+  if (const std::string advice = graft::tools::tugraph_backup_advice({argv, argv + argc}); !advice.empty()) {
+    std::fputs(advice.c_str(), stderr);
+    return 1;
+  }
   CLI::App app("Backs up, restores and recovers a Graft database.", "lgraph_backup");
   app.footer(graft::tools::kExamples);
   app.set_version_flag("--version", "lgraph_backup " + std::string(graft::kVersion) + " (Graft)");

@@ -9,10 +9,15 @@
 #include "env/posix/file_system.h"
 #include "env/posix/machine.h"
 #include "tools/client/progress.h"
+#include "tools/client/tugraph_usage.h"
 #include "tools/export/exporter.h"
 
 int main(int argc, char** argv) {
   using namespace graft;
+  if (const std::string advice = tools::tugraph_export_advice({argv, argv + argc}); !advice.empty()) {
+    std::fputs(advice.c_str(), stderr);
+    return 1;
+  }
   CLI::App app("Writes the graph and its schema to files, as of one moment, while writes go on.", "lgraph_export");
   app.footer(R"(Examples:
   lgraph_export --to export

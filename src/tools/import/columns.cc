@@ -8,6 +8,7 @@
 #include <set>
 
 #include "env/printable.h"
+#include "graph/catalog/schema_check.h"
 #include "server/bolt/packstream.h"
 #include "tools/formats/bad_input.h"
 #include "tools/formats/export_manifest.h"
@@ -136,6 +137,7 @@ Status check_source_columns(const ImportSource& source) {
 ColumnType type_of_schema_field(const graph::SchemaField& field) {
   if (field.type.starts_with("INT")) return {ValueType::kInteger};
   if (field.type == "BOOL") return {ValueType::kBoolean};
+  if (graph::is_shape_type(field.type)) return {ValueType::kString};
   if (field.type == "BLOB") return {ValueType::kBytes};
   if (field.type == "DATETIME") return {ValueType::kLocalDateTime};
   if (field.type == "FLOAT_VECTOR") return {ValueType::kFloat, ColumnType::Form::kList};

@@ -11,6 +11,7 @@
 #include "env/posix/process.h"
 #include "env/posix/thread_runner.h"
 #include "tools/client/progress.h"
+#include "tools/client/tugraph_usage.h"
 #include "tools/formats/bad_input.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
@@ -36,6 +37,7 @@ struct Arguments {
   ImportSource defaults;
   Importer::Options importer;
   Target target;
+  bool overwrite = false, dry_run = false;  // TuGraph's
 };
 
 // TuGraph's switches take true or false.
@@ -75,7 +77,9 @@ void add_tugraph_options(CLI::App& app, Arguments& a) {
   app.add_option("-p,--password", a.password);
   app.add_option("-g,--graph", a.target.database);
   app.add_option("-r,--url", a.url);
-  for (const char* ignored : {"--overwrite", "--log", "-v,--verbose", "--v3"}) app.add_option(ignored);
+  add_switch(app, "--overwrite", a.overwrite, "");
+  add_switch(app, "--dry_run", a.dry_run, "");
+  for (const char* ignored : kIgnoredImportOptions) app.add_option(ignored)->expected(0, 1);
 }
 
 Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
@@ -93,6 +97,7 @@ Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
 }
 
 Status run(Arguments& a) {
+  if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
   if (a.online != a.to.empty()) return bad_input("give either --to DATADIR or --online; --help has examples");
@@ -128,5 +133,7 @@ int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   const graft::Status done = run(arguments);
   if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", done.error().message);
+  if (!done.ok() && arguments.overwrite && done.error().message.find("is not empty") != std::string::npos)
+    std::fputs(kOverwriteAdvice, stderr);
   return done.ok() ? 0 : 1;
 }

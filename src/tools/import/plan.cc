@@ -70,11 +70,6 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
 std::string configured_label_statement(const JsonObject& label) {
   const std::string type = absl::AsciiStrToUpper(label.text("type"));
   if (type != "VERTEX" && type != "EDGE") label.refuse("type", "VERTEX or EDGE");
-  if (label.has("properties"))
-    for (const JsonObject& property : label.objects("properties"))
-      if (property.flag("pair_unique"))
-        fmt::print(stderr, "Warning: pair_unique of {}.{} is not enforced.\n", label.text("label"),
-                   property.text("name"));
   return create_label_statement(type == "EDGE" ? EntityKind::kRelationship : EntityKind::kNode, label.value());
 }
 

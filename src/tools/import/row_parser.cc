@@ -28,6 +28,13 @@ Status RowParser::check_shape(const TableRow& row, size_t columns) {
 }
 
 Result<Value> RowParser::field(const TableRow& in, size_t i, ColumnType type) const {
+  // TuGraph's export writes null as "NUL", and points as hexadecimal EWKB.
+  if (const auto& declared = source_.columns[i].field; declared && declared->type != "STRING") {
+    const bool is_text = !in.texts.empty() || in.values[i].type() == ValueType::kString;
+    const std::string_view text = !is_text ? "" : in.texts.empty() ? in.values[i].as_string() : in.texts[i];
+    if (text == "NUL") return Value();
+    if (declared->type == "POINT" && text.starts_with("01")) return Value::string(text);  // fit_field reads it
+  }
   if (in.texts.empty()) return convert_field(in.values[i], type, source_.array_delimiter);
   if (in.texts[i].data() != nullptr) return parse_field(in.texts[i], type, source_.array_delimiter);
   const SourceColumn& column = source_.columns[i];
