@@ -6,6 +6,7 @@
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan_cache.h"
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
@@ -33,23 +34,11 @@ int count_nodes(const PlanNode* node) {
 
 // Whether the plan only calls a procedure about the server, and filters, projects or orders its rows.
 bool calls_server(const PlanNode* node) {
-  switch (node->op) {
-    case PlanOp::kProcedureCall: {
-      const ProcedureInfo* procedure = static_cast<const PlanProcedureCall*>(node)->procedure;
-      const bool alone = node->left == nullptr || node->left->op == PlanOp::kArgument;
-      return alone && procedure != nullptr && procedure->mode == ProcedureMode::kDbms && !procedure->server_side;
-    }
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kEagerAggregation:
-    case PlanOp::kDistinct:
-    case PlanOp::kSort:
-    case PlanOp::kTop:
-    case PlanOp::kSkip:
-    case PlanOp::kLimit:
-    case PlanOp::kProduceResults: return calls_server(node->left);
-    default: return false;
-  }
+  while (has_trait(*node, OperatorTraits::kRowsOnly)) node = node->left;
+  if (node->op != PlanOp::kProcedureCall) return false;
+  const ProcedureInfo* procedure = static_cast<const PlanProcedureCall*>(node)->procedure;
+  const bool alone = node->left == nullptr || node->left->op == PlanOp::kArgument;
+  return alone && procedure != nullptr && procedure->mode == ProcedureMode::kDbms && !procedure->server_side;
 }
 
 // Operators of subqueries in expressions are not in the tree, but are included in node_count.

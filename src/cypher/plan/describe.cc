@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
 
 namespace graft::cypher {
@@ -125,10 +126,6 @@ std::string Describer::index_operator(const PlanIndexSeek& n) {
 
 std::string Describer::operator_name(const PlanNode& node) {
   switch (node.op) {
-    case PlanOp::kArgument: return "Argument";
-    case PlanOp::kAllNodesScan: return "AllNodesScan";
-    case PlanOp::kNodeByLabelScan: return "NodeByLabelScan";
-    case PlanOp::kUnionNodeByLabelsScan: return "UnionNodeByLabelsScan";
     case PlanOp::kNodeByIdSeek:
       return static_cast<const PlanIdSeek&>(node).element_id ? "NodeByElementIdSeek" : "NodeByIdSeek";
     case PlanOp::kNodeIndexSeek:
@@ -142,51 +139,20 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kRelationshipByIdSeek:
       return static_cast<const PlanIdSeek&>(node).directed ? "DirectedRelationshipByIdSeek"
                                                            : "UndirectedRelationshipByIdSeek";
-    case PlanOp::kNodeCountFromCountStore: return "NodeCountFromCountStore";
-    case PlanOp::kRelationshipCountFromCountStore: return "RelationshipCountFromCountStore";
     case PlanOp::kSchemaCommand:
       return static_cast<const PlanSchemaCommand&>(node).command->kind == CommandKind::kAccess ? "AdministrationCommand"
                                                                                                : "SchemaCommand";
-    case PlanOp::kShow: return "Show";
-    case PlanOp::kExpandAll: return "Expand(All)";
-    case PlanOp::kExpandInto: return "Expand(Into)";
-    case PlanOp::kOptionalExpandAll: return "OptionalExpand(All)";
-    case PlanOp::kOptionalExpandInto: return "OptionalExpand(Into)";
     case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
-    case PlanOp::kFilter: return "Filter";
-    case PlanOp::kProjection: return "Projection";
-    case PlanOp::kEagerAggregation: return "EagerAggregation";
-    case PlanOp::kDistinct: return "Distinct";
-    case PlanOp::kSort: return "Sort";
-    case PlanOp::kTop: return "Top";
-    case PlanOp::kSkip: return "Skip";
-    case PlanOp::kLimit: return "Limit";
-    case PlanOp::kUnwind: return "Unwind";
-    case PlanOp::kOptional: return "Optional";
-    case PlanOp::kEager: return "Eager";
-    case PlanOp::kLoadCsv: return "LoadCSV";
-    case PlanOp::kProcedureCall: return "ProcedureCall";
-    case PlanOp::kProduceResults: return "ProduceResults";
-    case PlanOp::kEmptyResult: return "EmptyResult";
-    case PlanOp::kProjectEndpoints: return "ProjectEndpoints";
-    case PlanOp::kCreate: return "Create";
     case PlanOp::kSetProperties:
     case PlanOp::kRemove: return set_operator(static_cast<const PlanSet&>(node));
     case PlanOp::kDelete: return static_cast<const PlanDelete&>(node).detach ? "DetachDelete" : "Delete";
-    case PlanOp::kMultiwayJoin: return "Walk";
-    case PlanOp::kApply: return "Apply";
     case PlanOp::kSemiApply: return "SemiApply";
     case PlanOp::kAntiSemiApply: return "AntiSemiApply";
     case PlanOp::kForeach: return static_cast<const PlanForeach&>(node).list == nullptr ? "SubqueryForeach" : "Foreach";
-    case PlanOp::kMerge: return "Merge";
     case PlanOp::kTransactionApply:
       return static_cast<const PlanTransactionApply&>(node).unit ? "TransactionForeach" : "TransactionApply";
-    case PlanOp::kCartesianProduct: return "CartesianProduct";
-    case PlanOp::kNodeHashJoin: return "NodeHashJoin";
-    case PlanOp::kValueHashJoin: return "ValueHashJoin";
-    case PlanOp::kUnion: return "Union";
+    default: return std::string(traits_of(node.op).name);
   }
-  return "";
 }
 
 std::string Describer::step(Slot from, Slot relationship, const std::vector<Token>& types, graph::Direction direction,

@@ -5,6 +5,7 @@
 #include "cypher/functions/registry.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
 
 namespace graft::cypher {
@@ -207,27 +208,6 @@ SlotSet created_slots(const PlanMerge& merge) {
   return slots;
 }
 
-namespace {
-
-bool only_reads_graph(PlanOp op) {
-  switch (op) {
-    case PlanOp::kSchemaCommand:
-    case PlanOp::kShow:
-    case PlanOp::kLoadCsv:
-    case PlanOp::kProcedureCall:
-    case PlanOp::kCreate:
-    case PlanOp::kSetProperties:
-    case PlanOp::kRemove:
-    case PlanOp::kDelete:
-    case PlanOp::kForeach:
-    case PlanOp::kMerge:
-    case PlanOp::kTransactionApply: return false;
-    default: return true;
-  }
-}
-
-}  // namespace
-
 bool repeats(const Expr& e) {
   if (e.kind == ExprKind::kFunction && e.function != nullptr && e.function->stability == Stability::kNever)
     return false;
@@ -238,7 +218,7 @@ bool repeats(const Expr& e) {
 
 bool repeats(const PlanNode& plan) {
   for (const PlanNode* n = &plan; n != nullptr; n = n->left) {
-    if (!only_reads_graph(n->op)) return false;
+    if (has_trait(*n, OperatorTraits::kWrites | OperatorTraits::kExternal)) return false;
     bool same = true;
     each_expression(*n, [&](const Expr* e) { same &= repeats(*e); });
     if (!same || (n->right != nullptr && !repeats(*n->right))) return false;

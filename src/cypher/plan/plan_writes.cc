@@ -1,23 +1,13 @@
 #include "cypher/plan/plan_writes.h"
 
+#include "cypher/plan/operator_traits.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
 
 bool writes_itself(const PlanNode& node) {
-  switch (node.op) {
-    case PlanOp::kCreate:
-    case PlanOp::kSetProperties:
-    case PlanOp::kRemove:
-    case PlanOp::kDelete:
-    case PlanOp::kMerge:
-    case PlanOp::kForeach:
-    case PlanOp::kTransactionApply:
-    case PlanOp::kSchemaCommand: return true;
-    case PlanOp::kProcedureCall:
-      return static_cast<const PlanProcedureCall&>(node).procedure->mode != ProcedureMode::kRead;
-    default: return false;
-  }
+  if (node.op != PlanOp::kProcedureCall) return has_trait(node, OperatorTraits::kWrites);
+  return static_cast<const PlanProcedureCall&>(node).procedure->mode != ProcedureMode::kRead;
 }
 
 bool may_write(const PlanNode& plan) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {
@@ -30,17 +31,6 @@ Slot found_once(const PlanNode& leaf) {
   }
 }
 
-// Whether the leaf has read everything when it returns its first row.
-bool reads_at_once(PlanOp op) {
-  switch (op) {
-    case PlanOp::kNodeByIdSeek:
-    case PlanOp::kRelationshipByIdSeek:
-    case PlanOp::kNodeCountFromCountStore:
-    case PlanOp::kRelationshipCountFromCountStore: return true;
-    default: return false;
-  }
-}
-
 bool gives_one_row(const PlanNode& leaf) {
   switch (leaf.op) {
     case PlanOp::kArgument:
@@ -50,36 +40,6 @@ bool gives_one_row(const PlanNode& leaf) {
     case PlanOp::kNodeIndexSeek:
       return static_cast<const PlanIndexSeek&>(leaf).unique &&
              asks_for_one_key(static_cast<const PlanIndexSeek&>(leaf));
-    default: return false;
-  }
-}
-
-// Whether the operator reads all of its input before it returns a row.
-bool drains_input(PlanOp op) {
-  return op == PlanOp::kSort || op == PlanOp::kTop || op == PlanOp::kEager || op == PlanOp::kEagerAggregation;
-}
-
-// Whether the operator returns each input row at most once.
-bool repeats_no_row(PlanOp op) {
-  switch (op) {
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kDistinct:
-    case PlanOp::kSort:
-    case PlanOp::kTop:
-    case PlanOp::kSkip:
-    case PlanOp::kLimit:
-    case PlanOp::kOptional:
-    case PlanOp::kEager:
-    case PlanOp::kProduceResults:
-    case PlanOp::kEmptyResult:
-    case PlanOp::kCreate:
-    case PlanOp::kSetProperties:
-    case PlanOp::kRemove:
-    case PlanOp::kDelete:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-    case PlanOp::kForeach: return true;
     default: return false;
   }
 }
@@ -95,7 +55,7 @@ Slot single_now(const PlanNode& op, bool from_one_row) {
 
 bool keeps_one_row(const PlanNode& op, bool from_one_row, bool right_gives_one) {
   if (op.op == PlanOp::kEagerAggregation) return static_cast<const PlanAggregation&>(op).grouping.empty();
-  return from_one_row && (repeats_no_row(op.op) || (op.op == PlanOp::kApply && right_gives_one));
+  return from_one_row && (has_trait(op, OperatorTraits::kNoRepeat) || (op.op == PlanOp::kApply && right_gives_one));
 }
 
 // Whether the operator has finished with the graph when it returns its first row.
@@ -157,17 +117,14 @@ void EagerAnalysis::start(const PlanNode& leaf, Slot outer_entity, Stream* s) {
   s->one_row = gives_one_row(leaf);
   const OperatorAccess access = access_.of(leaf, s->entity);
   s->add_to_all(access);
-  if (reads_at_once(leaf.op)) return;
+  if (has_trait(leaf, OperatorTraits::kDrains)) return;
   s->running.add(access.other);
   s->running_on_entity.add(access.own);
 }
 
 void EagerAnalysis::put_on(PlanNode* op, const Stream* right, Stream* s) {
   GRAFT_CHECK(op->left != nullptr && (op->right == nullptr) == (right == nullptr));
-  if (op->op == PlanOp::kNodeHashJoin || op->op == PlanOp::kValueHashJoin || op->op == PlanOp::kCartesianProduct ||
-      op->op == PlanOp::kUnion) {
-    return put_join_on(op, *right, s);
-  }
+  if (has_trait(*op, OperatorTraits::kIndependent)) return put_join_on(op, *right, s);
   OperatorAccess access = access_.of(*op, s->entity);
   if (right != nullptr) {  // runs again for each row
     access.other.add(right->all);
@@ -183,7 +140,7 @@ void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& acces
   const bool from_one_row = s->one_row;
   s->one_row = keeps_one_row(op, from_one_row, right != nullptr && right->one_row);
   s->in_batches |= op.op == PlanOp::kTransactionApply;
-  if (drains_input(op.op)) {
+  if (has_trait(op, OperatorTraits::kDrains)) {
     s->running = s->running_on_entity = {};
     s->in_batches = false;
   } else if (from_one_row && op.op == PlanOp::kApply) {  // the right side runs once
@@ -193,7 +150,7 @@ void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& acces
     s->running.add(access.other);
     (s->entity_once ? s->running_on_entity : s->running).add(access.own);
   }
-  s->entity_once &= repeats_no_row(op.op);
+  s->entity_once &= has_trait(op, OperatorTraits::kNoRepeat);
   if (const Slot made_single = single_now(op, from_one_row); made_single != kNoSlot) {
     s->running.add(s->running_on_entity);
     s->running_on_entity = {};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {
@@ -10,26 +11,8 @@ namespace {
 
 // Whether the operator handles each input row by itself. A barrier does not.
 bool goes_row_by_row(const PlanNode& op) {
-  switch (op.op) {
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kUnwind:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPathSearch:
-    case PlanOp::kCreate:
-    case PlanOp::kSetProperties:
-    case PlanOp::kRemove:
-    case PlanOp::kDelete:
-    case PlanOp::kMerge:
-    case PlanOp::kForeach:
-    case PlanOp::kApply: return true;
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply: return !static_cast<const PlanApply&>(op).once;
-    default: return false;
-  }
+  const bool semi = op.op == PlanOp::kSemiApply || op.op == PlanOp::kAntiSemiApply;
+  return has_trait(op, OperatorTraits::kPerRow) && !(semi && static_cast<const PlanApply&>(op).once);
 }
 
 bool scans_one_name_or_all(const PlanNode& leaf) {

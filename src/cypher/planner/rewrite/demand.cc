@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/query_graph.h"
 
@@ -65,31 +66,6 @@ Demand through_projection(const PlanProjection& projection, Demand demand) {
   return demand;
 }
 
-// Whether what the operator makes of a row depends on nothing but the slots that it reads.
-bool maps_rows(PlanOp op) {
-  switch (op) {
-    case PlanOp::kFilter:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPathSearch:
-    case PlanOp::kProjectEndpoints:
-    case PlanOp::kSort:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-    case PlanOp::kApply:
-    case PlanOp::kOptional:
-    case PlanOp::kUnwind:
-    case PlanOp::kCartesianProduct:
-    case PlanOp::kNodeHashJoin:
-    case PlanOp::kValueHashJoin:
-    case PlanOp::kDelete:  // a second time changes nothing
-    case PlanOp::kMultiwayJoin: return true;
-    default: return false;
-  }
-}
-
 bool has_random_expression(const PlanNode& n) {
   bool random = false;
   each_expression(n, [&](const Expr* e) { random |= !repeats(*e); });
@@ -98,7 +74,7 @@ bool has_random_expression(const PlanNode& n) {
 
 Demand through_operator(const PlanNode& n, Demand demand) {
   // The columns of a union's sides have other slots, all of which count as observed
-  const bool passes = maps_rows(n.op) || (n.op == PlanOp::kUnion && demand.least.empty());
+  const bool passes = has_trait(n, OperatorTraits::kMapsRows) || (n.op == PlanOp::kUnion && demand.least.empty());
   if (demand.every_row || !passes) return {};
   add_reads(n, &demand.observed);
   return demand;

@@ -4,6 +4,7 @@
 
 #include "cypher/expression/constant.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
 
@@ -24,64 +25,17 @@ bool is_small(const graph::Value& v) {
 }
 
 bool can_be_folded(const Expr* e) {
-  switch (e->kind) {
-    case ExprKind::kAnd:
-    case ExprKind::kOr:
-    case ExprKind::kXor:
-    case ExprKind::kNot:
-    case ExprKind::kEqual:
-    case ExprKind::kNotEqual:
-    case ExprKind::kLess:
-    case ExprKind::kLessEqual:
-    case ExprKind::kGreater:
-    case ExprKind::kGreaterEqual:
-    case ExprKind::kAdd:
-    case ExprKind::kSubtract:
-    case ExprKind::kMultiply:
-    case ExprKind::kDivide:
-    case ExprKind::kModulo:
-    case ExprKind::kPower:
-    case ExprKind::kConcat:
-    case ExprKind::kNegate:
-    case ExprKind::kPlus:
-    case ExprKind::kStartsWith:
-    case ExprKind::kEndsWith:
-    case ExprKind::kContains:
-    case ExprKind::kIsNull:
-    case ExprKind::kIsNotNull:
-    case ExprKind::kCase: return true;
-    case ExprKind::kFunction: {
-      constexpr TypeMask kSmall = kBooleanMask | kNumberMask | kDateMask | kLocalTimeMask | kTimeMask |
-                                  kLocalDateTimeMask | kDateTimeMask | kDurationMask | kPointMask;
-      return e->function != nullptr && !e->function->aggregating && e->function->stability == Stability::kForever &&
-             (e->function->result_type & ~kSmall) == 0;
-    }
-    default: return false;
-  }
+  if (e->kind != ExprKind::kFunction)
+    return is_connective(e) || is_comparison(e) || is_arithmetic(e) || is_one_of(e, {ExprKind::kXor, ExprKind::kCase});
+  constexpr TypeMask kSmall = kBooleanMask | kNumberMask | kDateMask | kLocalTimeMask | kTimeMask | kLocalDateTimeMask |
+                              kDateTimeMask | kDurationMask | kPointMask;
+  return e->function != nullptr && !e->function->aggregating && e->function->stability == Stability::kForever &&
+         (e->function->result_type & ~kSmall) == 0;
 }
 
 // Whether the value can only be true, false or null.
 bool is_truth(const Expr* e) {
-  switch (e->kind) {
-    case ExprKind::kEqual:
-    case ExprKind::kNotEqual:
-    case ExprKind::kLess:
-    case ExprKind::kLessEqual:
-    case ExprKind::kGreater:
-    case ExprKind::kGreaterEqual:
-    case ExprKind::kIn:
-    case ExprKind::kIsNull:
-    case ExprKind::kIsNotNull:
-    case ExprKind::kAnd:
-    case ExprKind::kOr:
-    case ExprKind::kNot:
-    case ExprKind::kHasLabels:
-    case ExprKind::kStartsWith:
-    case ExprKind::kEndsWith:
-    case ExprKind::kContains:
-    case ExprKind::kExists: return true;
-    default: return false;
-  }
+  return is_connective(e) || is_comparison(e) || is_one_of(e, {ExprKind::kIn, ExprKind::kHasLabels, ExprKind::kExists});
 }
 
 bool is_boolean(const Expr* e, bool value) {

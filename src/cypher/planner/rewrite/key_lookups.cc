@@ -5,6 +5,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/plan/key_lookup.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/repeatable.h"
@@ -72,17 +73,12 @@ class LookupPlanner {
       if (!predicates.empty()) add_lookup(n, predicates, repeated);
       // The filter has to see what later runs of the right side write.
       if (n->op != PlanOp::kApply || may_write(*n->right)) predicates.clear();
-      if (n->right != nullptr) visit(n->right, repeated || !runs_right_once(n->op), predicates);
+      if (n->right != nullptr) visit(n->right, repeated || !has_trait(*n, OperatorTraits::kIndependent), predicates);
       predicates.clear();
     }
   }
 
  private:
-  static bool runs_right_once(PlanOp op) {
-    return op == PlanOp::kCartesianProduct || op == PlanOp::kNodeHashJoin || op == PlanOp::kValueHashJoin ||
-           op == PlanOp::kUnion;
-  }
-
   void visit_subqueries(const Expr* e) {
     if (e->plan != nullptr && visited_.insert(e).second) visit(e->plan, true);
     for (const Expr* child : e->children) {

@@ -3,35 +3,13 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
 namespace graft::cypher {
 namespace {
-
-// Whether the operator keeps the order of its left input.
-bool keeps_order(PlanOp op) {
-  switch (op) {
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPathSearch:
-    case PlanOp::kUnwind:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-    case PlanOp::kApply:
-    case PlanOp::kSkip:
-    case PlanOp::kLimit:
-    case PlanOp::kCartesianProduct:
-    case PlanOp::kEager:
-    case PlanOp::kMultiwayJoin: return true;
-    default: return false;
-  }
-}
 
 struct OrderKey {
   Slot slot = kNoSlot;  // of the value; once it is known to be a property, of the entity
@@ -119,7 +97,7 @@ void PlanRewriter::serve_order(PlanNode** link) {
     keys.push_back({key.slot, ""});
   }
   PlanNode* n = sort->left;
-  for (; keeps_order(n->op) && n->left; n = n->left) {
+  for (; has_trait(*n, OperatorTraits::kKeepsOrder) && n->left; n = n->left) {
     if (n->right && may_write(*n->right)) return;  // the values may have changed since the seek
     if (n->op != PlanOp::kProjection) continue;
     for (OrderKey& key : keys) {

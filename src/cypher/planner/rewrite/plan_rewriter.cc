@@ -5,58 +5,12 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/index_extremes.h"
 
 namespace graft::cypher {
 namespace {
-
-// Whether the operator returns no slots of its input beyond `available`, and reads none beyond add_reads().
-bool may_narrow(PlanOp op) {
-  switch (op) {
-    case PlanOp::kArgument:
-    case PlanOp::kAllNodesScan:
-    case PlanOp::kNodeByLabelScan:
-    case PlanOp::kUnionNodeByLabelsScan:
-    case PlanOp::kNodeByIdSeek:
-    case PlanOp::kNodeIndexSeek:
-    case PlanOp::kNodeIndexScan:
-    case PlanOp::kRelationshipScan:
-    case PlanOp::kRelationshipByIdSeek:
-    case PlanOp::kRelationshipIndexSeek:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPathSearch:
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kEagerAggregation:
-    case PlanOp::kDistinct:
-    case PlanOp::kSort:
-    case PlanOp::kTop:
-    case PlanOp::kSkip:
-    case PlanOp::kLimit:
-    case PlanOp::kUnwind:
-    case PlanOp::kOptional:
-    case PlanOp::kEager:
-    case PlanOp::kProduceResults:
-    case PlanOp::kApply:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-    case PlanOp::kCartesianProduct:
-    case PlanOp::kNodeHashJoin:
-    case PlanOp::kValueHashJoin:
-    case PlanOp::kUnion:
-    case PlanOp::kMultiwayJoin:
-    case PlanOp::kCreate:
-    case PlanOp::kMerge:
-    case PlanOp::kSetProperties:
-    case PlanOp::kRemove:
-    case PlanOp::kDelete: return true;
-    default: return false;
-  }
-}
 
 SlotSet set_of(const std::vector<Slot>& slots) { return {slots.begin(), slots.end()}; }
 
@@ -104,7 +58,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     rewrite_expressions(n);
     Demand on_right = n->right ? demand_on_right(*n, demand) : Demand();
     demand = demand_on_left(*n, std::move(demand), draft_.arena());
-    if (!may_narrow(n->op)) {
+    if (!has_trait(*n, OperatorTraits::kNarrows)) {
       if (n->right) rewrite(&n->right, set_of(n->right->available));
       needed = n->left ? set_of(n->left->available) : SlotSet{};
       continue;

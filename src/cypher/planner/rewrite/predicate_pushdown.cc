@@ -8,6 +8,7 @@
 #include <map>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/query_graph.h"
 #include "cypher/planner/rewrite/index_extremes.h"
 #include "cypher/semantic/analyzer.h"
@@ -161,12 +162,9 @@ class PredicatePushdown {
     e = without_alias(e);
     if (--nodes_left_ < 0 || is_aggregation(e)) return false;
     if (e->kind == ExprKind::kVariable) return own_.contains(e->slot) || bound_.contains(e->slot);
-    if (e->pattern || e->query || e->slot != kNoSlot || (e->labels && !is_static(*e->labels))) return false;
+    if (e->pattern || e->query || e->slot != kNoSlot || !has_static_names(e->labels)) return false;
     if (e->function && e->function->stability == Stability::kNever) return false;
     return std::ranges::all_of(e->children, [&](const Expr* child) { return !child || is_translatable(child); });
-  }
-  static bool is_static(const LabelExpr& labels) {
-    return !labels.dynamic && std::ranges::all_of(labels.children, [](const LabelExpr* l) { return is_static(*l); });
   }
   Expr* translate(const Expr* e) const {
     Expr* copy = draft_.arena()->make<Expr>(*without_alias(e));
@@ -208,28 +206,12 @@ class PredicatePushdown {
   bool may_move(const Expr* e, bool about_match) const {
     const auto is_early = [&](const Expr* operand) { return about_match && may_be_computed_early(operand); };
     const auto is_operand = [&](const Expr* operand) { return cannot_fail(operand) || is_early(operand); };
-    switch (e->kind) {
-      case ExprKind::kAnd:
-      case ExprKind::kOr:
-      case ExprKind::kNot:
-        return std::ranges::all_of(e->children, [&](const Expr* child) { return may_move(child, about_match); });
-      case ExprKind::kEqual:
-      case ExprKind::kNotEqual:
-      case ExprKind::kLess:
-      case ExprKind::kLessEqual:
-      case ExprKind::kGreater:
-      case ExprKind::kGreaterEqual:
-      case ExprKind::kStartsWith:
-      case ExprKind::kEndsWith:
-      case ExprKind::kContains:
-      case ExprKind::kIsNull:
-      case ExprKind::kIsNotNull: return std::ranges::all_of(e->children, is_operand);
-      case ExprKind::kIn:
-        return is_operand(e->children[0]) &&
-               (e->children[1]->kind == ExprKind::kList ? is_operand(e->children[1]) : is_early(e->children[1]));
-      case ExprKind::kHasLabels: return is_entity(e->children[0]);
-      default: return false;
-    }
+    if (is_connective(e))
+      return std::ranges::all_of(e->children, [&](const Expr* child) { return may_move(child, about_match); });
+    if (is_comparison(e)) return std::ranges::all_of(e->children, is_operand);
+    if (e->kind != ExprKind::kIn) return e->kind == ExprKind::kHasLabels && is_entity(e->children[0]);
+    return is_operand(e->children[0]) &&
+           (e->children[1]->kind == ExprKind::kList ? is_operand(e->children[1]) : is_early(e->children[1]));
   }
 
   MatchClause& match_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
@@ -11,22 +12,9 @@ namespace graft::cypher {
 
 namespace {
 
-// Whether the operator treats each input row separately, and keeps their order.
-bool takes_rows_singly(PlanOp op) {
-  switch (op) {
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kUnwind:
-    case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto:
-    case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto:
-    case PlanOp::kPathSearch:
-    case PlanOp::kProjectEndpoints:
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply: return true;
-    default: return false;
-  }
+// Whether the operator can as well go on from the rows of all runs.
+bool takes_rows_singly(const PlanNode& n) {
+  return has_trait(n, OperatorTraits::kPerRow) && !has_trait(n, OperatorTraits::kWrites) && n.op != PlanOp::kApply;
 }
 
 bool reads_any_of(const PlanNode* plan, const std::vector<Slot>& slots) {
@@ -49,7 +37,7 @@ bool PlanRewriter::unnest(PlanNode** link) {
   PlanNode* apply = *link;
   if (apply->op != PlanOp::kApply) return false;
   PlanNode** bottom = &apply->right;
-  while (takes_rows_singly((*bottom)->op)) bottom = &(*bottom)->left;
+  while (takes_rows_singly(**bottom)) bottom = &(*bottom)->left;
   if ((*bottom)->op != PlanOp::kArgument) return false;
   for (PlanNode* n = apply->right; n != *bottom; n = n->left) {
     std::vector<Slot> available;

@@ -1,0 +1,41 @@
+#pragma once
+
+// The families of operators in expressions that the planner's passes tell apart.
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "cypher/parser/ast.h"
+
+namespace graft::cypher {
+
+inline bool is_one_of(const Expr* e, std::initializer_list<ExprKind> kinds) {
+  return std::ranges::find(kinds, e->kind) != kinds.end();
+}
+
+inline bool is_connective(const Expr* e) { return is_one_of(e, {ExprKind::kAnd, ExprKind::kOr, ExprKind::kNot}); }
+
+// True, false or null for operands of any type: it never fails itself.
+inline bool is_comparison(const Expr* e) {
+  using enum ExprKind;
+  return is_one_of(e, {kEqual, kNotEqual, kLess, kLessEqual, kGreater, kGreaterEqual, kStartsWith, kEndsWith, kContains,
+                       kIsNull, kIsNotNull});
+}
+
+inline bool is_arithmetic(const Expr* e) {
+  using enum ExprKind;
+  return is_one_of(e, {kAdd, kSubtract, kMultiply, kDivide, kModulo, kPower, kConcat, kNegate, kPlus});
+}
+
+// Whether all names of labels or types stand in the text.
+inline bool has_static_names(const LabelExpr* labels) {
+  return labels == nullptr || (labels->dynamic == nullptr && std::ranges::all_of(labels->children, has_static_names));
+}
+
+// variable:Name
+inline bool is_label_test(const Expr* e) {
+  return e->kind == ExprKind::kHasLabels && e->labels->kind == LabelExprKind::kName &&
+         e->children[0]->kind == ExprKind::kVariable;
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,65 @@
+#include "cypher/plan/operator_traits.h"
+
+namespace graft::cypher {
+
+OperatorTraits traits_of(PlanOp op) {
+  using enum OperatorTraits::Flag;
+  constexpr int kStreams = kNarrows | kPerRow | kKeepsOrder | kMapsRows;
+  constexpr int kUpdates = kNarrows | kPerRow | kNoRepeat | kWrites;
+  constexpr int kJoins = kNarrows | kMapsRows | kIndependent;
+  switch (op) {
+    case PlanOp::kArgument: return {"Argument", kNarrows};
+    case PlanOp::kAllNodesScan: return {"AllNodesScan", kNarrows};
+    case PlanOp::kNodeByLabelScan: return {"NodeByLabelScan", kNarrows};
+    case PlanOp::kUnionNodeByLabelsScan: return {"UnionNodeByLabelsScan", kNarrows};
+    case PlanOp::kNodeByIdSeek: return {"", kNarrows | kDrains};
+    case PlanOp::kNodeIndexSeek: return {"", kNarrows};
+    case PlanOp::kNodeIndexScan: return {"", kNarrows};
+    case PlanOp::kRelationshipScan: return {"", kNarrows};
+    case PlanOp::kRelationshipByIdSeek: return {"", kNarrows | kDrains};
+    case PlanOp::kRelationshipIndexSeek: return {"", kNarrows};
+    case PlanOp::kNodeCountFromCountStore: return {"NodeCountFromCountStore", kDrains};
+    case PlanOp::kRelationshipCountFromCountStore: return {"RelationshipCountFromCountStore", kDrains};
+    case PlanOp::kSchemaCommand: return {"", kWrites};
+    case PlanOp::kShow: return {"Show", kExternal};
+    case PlanOp::kExpandAll: return {"Expand(All)", kStreams};
+    case PlanOp::kExpandInto: return {"Expand(Into)", kStreams};
+    case PlanOp::kOptionalExpandAll: return {"OptionalExpand(All)", kStreams};
+    case PlanOp::kOptionalExpandInto: return {"OptionalExpand(Into)", kStreams};
+    case PlanOp::kPathSearch: return {"", kStreams};
+    case PlanOp::kFilter: return {"Filter", kStreams | kNoRepeat | kRowsOnly};
+    case PlanOp::kProjection: return {"Projection", kStreams | kNoRepeat | kRowsOnly};
+    case PlanOp::kEagerAggregation: return {"EagerAggregation", kNarrows | kDrains | kRowsOnly};
+    case PlanOp::kDistinct: return {"Distinct", kNarrows | kNoRepeat | kRowsOnly};
+    case PlanOp::kSort: return {"Sort", kNarrows | kMapsRows | kNoRepeat | kDrains | kRowsOnly};
+    case PlanOp::kTop: return {"Top", kNarrows | kNoRepeat | kDrains | kRowsOnly};
+    case PlanOp::kSkip: return {"Skip", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
+    case PlanOp::kLimit: return {"Limit", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
+    case PlanOp::kUnwind: return {"Unwind", kStreams};
+    case PlanOp::kOptional: return {"Optional", kNarrows | kMapsRows | kNoRepeat};
+    case PlanOp::kEager: return {"Eager", kNarrows | kKeepsOrder | kNoRepeat | kDrains};
+    case PlanOp::kLoadCsv: return {"LoadCSV", kExternal};
+    case PlanOp::kProcedureCall: return {"ProcedureCall", kExternal};
+    case PlanOp::kProduceResults: return {"ProduceResults", kNarrows | kNoRepeat | kRowsOnly};
+    case PlanOp::kEmptyResult: return {"EmptyResult", kNoRepeat};
+    case PlanOp::kProjectEndpoints: return {"ProjectEndpoints", kPerRow | kMapsRows};
+    case PlanOp::kCreate: return {"Create", kUpdates};
+    case PlanOp::kSetProperties: return {"", kUpdates};
+    case PlanOp::kRemove: return {"", kUpdates};
+    case PlanOp::kDelete: return {"", kUpdates | kMapsRows};  // a second deletion changes nothing
+    case PlanOp::kMultiwayJoin: return {"Walk", kNarrows | kKeepsOrder | kMapsRows};
+    case PlanOp::kApply: return {"Apply", kStreams};
+    case PlanOp::kSemiApply: return {"", kStreams | kNoRepeat};
+    case PlanOp::kAntiSemiApply: return {"", kStreams | kNoRepeat};
+    case PlanOp::kForeach: return {"", kPerRow | kNoRepeat | kWrites};
+    case PlanOp::kMerge: return {"Merge", kNarrows | kPerRow | kWrites};
+    case PlanOp::kTransactionApply: return {"", kWrites};
+    case PlanOp::kCartesianProduct: return {"CartesianProduct", kJoins | kKeepsOrder};
+    case PlanOp::kNodeHashJoin: return {"NodeHashJoin", kJoins};
+    case PlanOp::kValueHashJoin: return {"ValueHashJoin", kJoins};
+    case PlanOp::kUnion: return {"Union", kNarrows | kIndependent};
+  }
+  return {};
+}
+
+}  // namespace graft::cypher
