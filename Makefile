@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb test-packaging test-upgrade
+.PHONY: programs install uninstall deb test-packaging test-upgrade bench-loops
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -94,7 +94,14 @@ differential: build
 	@.venv/bin/python tests/differential/run.py --peer "$(PEER)" \
 	  --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
 
-bench: build
+# Against embedded graph databases; BENCH holds the options of bench/README.md.
+bench: programs
+	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
+	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
+	build/bench-venv/bin/python bench/peers/compare.py $(BENCH)
+
+# Against loops over plain arrays.
+bench-loops: build
 	build/bin/bench_storage
 	build/bin/bench_queries
 
