@@ -11,21 +11,40 @@ bool fits(const PlanBasis& basis, const PlanBasis& now) {
 
 }  // namespace
 
-std::shared_ptr<const PreparedQuery> PlanCache::find(std::string_view text, const PlanBasis& now) {
-  MutexLock lock(mutex_);
+const PlanCache::Entry* PlanCache::use(std::string_view text, const PlanBasis& now) {
   auto found = by_key_.find(Key(text, now.access));
   if (found == by_key_.end() || !fits(found->second->basis, now)) return nullptr;
   entries_.splice(entries_.begin(), entries_, found->second);
-  return found->second->query;
+  return &*found->second;
 }
 
-void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query) {
-  if (text.size() > kMaxTextBytes || query->memory_bytes() > kMaxPlanBytes) return;
+std::shared_ptr<const PreparedQuery> PlanCache::find(std::string_view text, const PlanBasis& now) {
+  MutexLock lock(mutex_);
+  const Entry* entry = use(text, now);
+  return entry == nullptr ? nullptr : entry->variants.front();
+}
+
+PlanCache::Variants PlanCache::variants(std::string_view text, const PlanBasis& now) {
+  MutexLock lock(mutex_);
+  const Entry* entry = use(text, now);
+  return entry == nullptr ? Variants() : entry->variants;
+}
+
+void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query,
+                    const Variants& others) {
+  uint64_t bytes = query->memory_bytes();
+  if (text.size() > kMaxTextBytes || bytes > kMaxPlanBytes) return;
+  Variants variants = {std::move(query)};
+  for (const auto& other : others) {
+    if (variants.size() == kMaxVariants || bytes + other->memory_bytes() > kMaxPlanBytes) break;
+    bytes += other->memory_bytes();
+    variants.push_back(other);
+  }
   std::list<Entry> removed;
   MutexLock lock(mutex_);
   if (auto found = by_key_.find(Key(text, basis.access)); found != by_key_.end()) remove(found->second, &removed);
-  entries_.push_front({std::string(text), basis, std::move(query)});
-  bytes_ += entries_.front().query->memory_bytes();
+  entries_.push_front({std::string(text), basis, std::move(variants), bytes});
+  bytes_ += bytes;
   by_key_.emplace(Key(entries_.front().text, basis.access), entries_.begin());
   GRAFT_CHECK(entries_.size() == by_key_.size());
   while (entries_.size() > kMaxPlans || bytes_ > kMaxBytes) remove(std::prev(entries_.end()), &removed);
@@ -33,7 +52,7 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
 
 void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
   by_key_.erase(Key(entry->text, entry->basis.access));
-  bytes_ -= entry->query->memory_bytes();
+  bytes_ -= entry->bytes;
   removed->splice(removed->end(), entries_, entry);
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 
 // Prepared statements, keyed by text, catalog, procedures and the user's read access: notifications and the indexes in
-// a plan must not reveal hidden data to other users. Evicts the least recently used first. Thread-safe.
+// a plan must not reveal hidden data to other users. A statement may have several plans, for rare and for common
+// values of its parameters. Evicts the least recently used statement first. Thread-safe.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -11,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/mutex.h"
 #include "cypher/query.h"
@@ -30,16 +32,25 @@ class PlanCache {
   static constexpr size_t kMaxTextBytes = 64 << 10;  // longer statements are not kept
   static constexpr uint64_t kMaxBytes = 128 << 20, kMaxPlanBytes = kMaxBytes / 8;
 
+  static constexpr size_t kMaxVariants = 16;
+  using Variants = std::vector<std::shared_ptr<const PreparedQuery>>;  // the newest first
+
+  // The statement's newest plan, or null.
   std::shared_ptr<const PreparedQuery> find(std::string_view text, const PlanBasis& now);
-  void put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query);
+  Variants variants(std::string_view text, const PlanBasis& now);
+  // Replaces the statement's plans by `query` and as many of the others as fit.
+  void put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query,
+           const Variants& others = {});
 
  private:
   using Key = std::pair<std::string_view, uint64_t>;  // the text, PlanBasis::access
   struct Entry {
     std::string text;
     PlanBasis basis;
-    std::shared_ptr<const PreparedQuery> query;
+    Variants variants;
+    uint64_t bytes = 0;
   };
+  const Entry* use(std::string_view text, const PlanBasis& now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Moves the entry to *removed, so that it is freed outside the lock.
   void remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

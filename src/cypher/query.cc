@@ -8,6 +8,7 @@
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan_cache.h"
+#include "cypher/planner/informed_plan.h"
 #include "cypher/planner/planner.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer.h"
@@ -73,10 +74,13 @@ bool has_transaction_apply(const PlanNode* node) {
 
 class Prepared final : public PreparedQuery {
  public:
-  Prepared(std::string_view text, PlannedStatement planned, std::vector<Notification> notifications,
-           const Statement& statement, const PlanProcedureCall* server_side, bool restricted, uint64_t bytes)
+  // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
+  Prepared(std::string_view text, PlannedStatement planned, std::shared_ptr<const Plan> unproved,
+           std::vector<Notification> notifications, const Statement& statement, const PlanProcedureCall* server_side,
+           bool restricted, uint64_t bytes)
       : text_(text.substr(0, kMaxTextBytes)),
         planned_(std::move(planned)),
+        unproved_(std::move(unproved)),
         notifications_(std::move(notifications)),
         mode_(statement.mode),
         language_(statement.language),
@@ -85,6 +89,7 @@ class Prepared final : public PreparedQuery {
         restricted_(restricted),
         in_batches_(has_transaction_apply(planned_.plan->root)),
         asks_server_(asks_server_only(*planned_.plan)),
+        depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
         administration_(administration_of(planned_.plan->root)) {
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
@@ -105,22 +110,44 @@ class Prepared final : public PreparedQuery {
   bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
 
   std::string_view text() const { return text_; }
-  const std::shared_ptr<const Plan>& plan_tree() const { return planned_.plan; }
   LanguageVersion language() const { return language_; }
   const PlanProcedureCall* server_side() const { return server_side_; }
-  const std::vector<CountUsed>& counts_used() const { return planned_.counts_used; }
+
+  // The version may be another than the one that the statement was prepared on.
+  const Plan* plan_for(const graph::GraphView& view) const {
+    if (!proofs_hold(planned_, view)) return unproved_.get();
+    for (const LabelProof& proof : planned_.proofs_used) view.record_label_read(proof.label);
+    return planned_.plan.get();
+  }
+  bool holds_in(const graph::GraphView& view) const {
+    return still_hold(planned_.counts_used, view.everything()) && proofs_hold(planned_, view);
+  }
+  bool depends_on_call() const { return depends_on_call_; }
+  // Counts a use of the plan. False: it takes a look at the data to tell whether the plan is good. sampler: null if
+  // there is no time for that.
+  bool use(FilterSampler* sampler) const {
+    if (planned_.samples_used.empty()) return true;
+    const bool due = uses_.load(std::memory_order_relaxed) >= kUsesPerSampling;
+    if ((due || depends_on_call_) && (sampler == nullptr || !suits_call(planned_, sampler, due))) return false;
+    if (due) uses_.store(0, std::memory_order_relaxed);
+    else uses_.fetch_add(1, std::memory_order_relaxed);
+    return true;
+  }
 
  private:
-  static constexpr size_t kMaxTextBytes = 2048;  // more than a crash report shows
+  static constexpr size_t kMaxTextBytes = 2048;     // more than a crash report shows
+  static constexpr uint32_t kUsesPerSampling = 32;  // values may change while all counts stay
 
   std::string text_;
   PlannedStatement planned_;
+  std::shared_ptr<const Plan> unproved_;
   std::vector<Notification> notifications_;
   QueryMode mode_;
   LanguageVersion language_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
   uint64_t bytes_;
-  bool restricted_, in_batches_, asks_server_;
+  bool restricted_, in_batches_, asks_server_, depends_on_call_;
+  mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Administration administration_;
   std::vector<std::string> columns_;
 };
@@ -147,11 +174,9 @@ class Engine final : public QueryEngine {
     if (auto cached = find_prepared(text, view)) return cached;
     const env::RunningStatement running(text);
     try {
-      std::shared_ptr<const PreparedQuery> query =
-          limits == nullptr ? make(text, view) : limits->run([&] { return make(text, view); });
-      made_.fetch_add(1, std::memory_order_relaxed);
-      if (!query->administers()) cache_.put(text, basis_of(view), query);  // there may be a password in it
-      return query;
+      FilterSampler sampler(view, limits == nullptr ? nullptr : &limits->options());
+      const auto work = [&] { return choose_or_make(text, view, &sampler); };
+      return limits == nullptr ? work() : limits->run(work);
     } catch (QueryError& error) {
       return with_picture(std::move(error), text);
     } catch (Planning::Ended& ended) {
@@ -166,8 +191,8 @@ class Engine final : public QueryEngine {
 
   std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) override {
     auto cached = cache_.find(text, basis_of(view));
-    if (cached == nullptr || !still_hold(static_cast<const Prepared&>(*cached).counts_used(), view.everything()))
-      return nullptr;
+    const auto* prepared = static_cast<const Prepared*>(cached.get());
+    if (prepared == nullptr || !prepared->holds_in(view) || !prepared->use(nullptr)) return nullptr;
     cached_.fetch_add(1, std::memory_order_relaxed);
     return cached;
   }
@@ -183,7 +208,7 @@ class Engine final : public QueryEngine {
     options.language = prepared.language();
     if (procedures_->dialect() == Dialect::kTuGraph)
       for (auto& [name, value] : options.parameters) value = without_zones(value);
-    std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_tree().get());  // keeps the text alive too
+    std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_for(view));  // keeps the text alive too
     return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }
 
@@ -210,7 +235,35 @@ class Engine final : public QueryEngine {
     return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id()};
   }
 
-  std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view) const {
+  std::shared_ptr<const PreparedQuery> choose_or_make(std::string_view text, const graph::GraphView& view,
+                                                      FilterSampler* sampler) {
+    PlanCache::Variants others;
+    for (const auto& cached : cache_.variants(text, basis_of(view))) {
+      const auto& prepared = static_cast<const Prepared&>(*cached);
+      if (!prepared.holds_in(view)) continue;
+      if (prepared.use(sampler)) {
+        cached_.fetch_add(1, std::memory_order_relaxed);
+        return cached;
+      }
+      if (prepared.depends_on_call()) others.push_back(cached);
+    }
+    std::shared_ptr<const PreparedQuery> query = make(text, view, sampler);
+    made_.fetch_add(1, std::memory_order_relaxed);
+    if (!query->administers()) cache_.put(text, basis_of(view), query, others);  // there may be a password in it
+    return query;
+  }
+
+  // The planner changes the syntax tree, so each planning begins with the text.
+  PlannedStatement plan_again(std::string_view text, const graph::GraphView& view,
+                              const DataKnowledge& knowledge) const {
+    auto arena = std::make_shared<Arena>();
+    Statement statement = parse(text, arena.get());
+    Analysis analysis = analyze(&statement, arena.get(), *procedures_);
+    return plan_statement(statement, std::move(analysis), arena, *procedures_, view, options_, knowledge);
+  }
+
+  std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view,
+                                            FilterSampler* sampler) const {
     const int64_t heap_before = env::thread_heap_bytes();
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get());
@@ -220,6 +273,14 @@ class Engine final : public QueryEngine {
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
     PlannedStatement planned = plan_statement(statement, std::move(analysis), arena, *procedures_, view, options_);
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
+    std::shared_ptr<const Plan> unproved;
+    if (is_worth_sampling(planned, options_)) {
+      const DataKnowledge knowledge{sampler,
+                                    planned.type == QueryType::kRead && !has_transaction_apply(planned.plan->root)};
+      unproved = planned.plan;
+      planned = plan_with_samples([&] { return plan_again(text, view, knowledge); }, sampler);
+      if (planned.proofs_used.empty()) unproved = nullptr;
+    }
     const PlanProcedureCall* server_side = find_server_side(planned.plan->root);
     if (server_side != nullptr && !standalone) {
       throw QueryError{ErrorCode::kSemantic,
@@ -229,8 +290,8 @@ class Engine final : public QueryEngine {
                        {}};
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
-    return std::make_shared<Prepared>(text, std::move(planned), std::move(notifications), statement, server_side,
-                                      view.access() != nullptr, bytes);
+    return std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications),
+                                      statement, server_side, view.access() != nullptr, bytes);
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;

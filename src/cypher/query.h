@@ -80,10 +80,11 @@ class QueryEngine {
   virtual ~QueryEngine() = default;
 
   // Parses, analyses and plans, or returns the cached plan for this text and catalog version. limits: null for none.
+  // The plan is right for any parameters, and is chosen for those in `limits`.
   virtual std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
                                                                                  const graph::GraphView& view,
                                                                                  Planning* limits = nullptr) = 0;
-  // The cached plan, or null; takes next to no time.
+  // The cached plan; takes next to no time. Null: there is none, or prepare() has to look at the data to choose one.
   virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
   // How often the cache had the plan, and how often one was made. Any thread.
   struct PlanUse {

@@ -217,8 +217,10 @@ class InProcessDatabase {
     return status;
   }
 
-  Result<std::shared_ptr<const PreparedQuery>> prepare(std::string_view text, const graph::GraphView& view) {
-    auto prepared = engine_->prepare(text, view);
+  Result<std::shared_ptr<const PreparedQuery>> prepare(std::string_view text, const graph::GraphView& view,
+                                                       const Parameters& parameters = {}) {
+    Planning planning({.parameters = parameters});
+    auto prepared = engine_->prepare(text, view, &planning);
     if (auto* error = std::get_if<QueryError>(&prepared)) return Error{error->code, error->message};
     return std::get<std::shared_ptr<const PreparedQuery>>(std::move(prepared));
   }
@@ -245,7 +247,7 @@ class InProcessDatabase {
     std::optional<graph::ActingFor> acting;
     if (access_ == nullptr) acting.emplace(work, rights);
     else work.restrict(access_);
-    GRAFT_TRY_ASSIGN(const auto query, prepare(text, work.view()));
+    GRAFT_TRY_ASSIGN(const auto query, prepare(text, work.view(), parameters));
     ExecutionOptions options = options_;
     options.parameters = parameters;
     options.clock = &clock_;

@@ -37,6 +37,7 @@ class RandomQueries {
               std::to_string(below(nodes)) + ")";
     }
     out.push_back(text);
+    if (below(2) == 0) out.emplace_back("MATCH (a)-[:R]->(b) SET a:A, b:B");  // labels that the counts prove
     return out;
   }
 
@@ -48,6 +49,12 @@ class RandomQueries {
     if (below(8) == 0) return text + extremes();
     text += "MATCH " + patterns() + where(unwound);
     for (int n = nodes_.empty() ? 0 : below(6) - 3; n > 0; --n) text += filtering_with();
+    if (!nodes_.empty() && below(6) == 0) {
+      text += " MATCH (" + node() + ")";
+      text += hop();
+      text += pattern_node();
+      text += where(unwound);
+    }
     if (below(6) == 0) {  // connected by a value at most
       text += " MATCH (v" + either_label() + " {x: " + std::to_string(below(4)) + "})" +
               (below(2) == 0 ? "" : hop() + "(w)");
@@ -166,7 +173,7 @@ class RandomQueries {
   std::string predicate(bool unwound) {
     const std::string a = node(), b = node();
     const std::string x = std::to_string(below(4)), y = std::to_string(below(3));
-    switch (below(unwound ? 27 : 26)) {
+    switch (below(unwound ? 29 : 28)) {
       case 0: return a + " <> " + b;
       case 1: return "NOT " + a + " = " + b;
       case 2: return "NOT (" + a + ")-[:" + type() + "]-(" + b + ")";
@@ -200,6 +207,8 @@ class RandomQueries {
                    ? "(id(" + a + ") = " + x + " OR id(" + a + ") = " + y + ")"
                    : "(" + pick(relationships_) + ".w = " + x + " OR " + pick(relationships_) + ".w > 2)";
       case 25: return a + ":A|C AND (" + a + ".x = " + x + " OR " + a + ".s = '" + word() + "')";
+      case 26: return "EXISTS { (" + a + ")-[:" + type() + "]-()-->(e" + labels(1) + ") WHERE e.x <= " + x + " }";
+      case 27: return "NOT (" + a + ")-[:" + type() + "]->(" + labels(1) + " {x: " + x + "})";
       default: return a + ".x = u";
     }
   }

@@ -122,6 +122,8 @@ class SemiApply final : public Operator {
 
   bool right_has_rows(Batch* batch, uint32_t row) {
     context().tick();
+    if (const auto& apply = static_cast<const PlanApply&>(plan_node_); apply.joined)
+      return right_has_node(apply.key, batch->column(apply.key).node(row));
     if (static_cast<const PlanApply&>(plan_node_).once) {
       if (!answered_) {
         hit();
@@ -135,6 +137,18 @@ class SemiApply final : public Operator {
     if (test_ != nullptr) return test_->holds(*batch, row);
     right().open({batch, row});
     return right().pull() != nullptr;
+  }
+
+  bool right_has_node(Slot key, graph::NodeId node) {
+    if (!std::exchange(built_, true)) {
+      right().open(argument());
+      while (const Batch* found = right().pull()) {
+        const Column& column = found->column(key);
+        for (uint32_t row : found->rows()) right_nodes_[column.node(row) / 64] |= uint64_t{1} << column.node(row) % 64;
+      }
+    }
+    const auto bits = right_nodes_.find(node / 64);
+    return bits != right_nodes_.end() && (bits->second >> node % 64 & 1) != 0;
   }
 
   Batch* next() override {
@@ -153,7 +167,9 @@ class SemiApply final : public Operator {
   }
 
   std::unique_ptr<PlainTest> test_;
-  bool answered_ = false, answer_ = false;  // once for all rows
+  bool answered_ = false, answer_ = false;               // once for all rows
+  bool built_ = false;                                   // of a semi-join, for all runs
+  absl::flat_hash_map<uint64_t, uint64_t> right_nodes_;  // a bit for each node, by id / 64
 };
 
 }  // namespace

@@ -146,8 +146,8 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kSetProperties:
     case PlanOp::kRemove: return set_operator(static_cast<const PlanSet&>(node));
     case PlanOp::kDelete: return static_cast<const PlanDelete&>(node).detach ? "DetachDelete" : "Delete";
-    case PlanOp::kSemiApply: return "SemiApply";
-    case PlanOp::kAntiSemiApply: return "AntiSemiApply";
+    case PlanOp::kSemiApply: return static_cast<const PlanApply&>(node).joined ? "SemiJoin" : "SemiApply";
+    case PlanOp::kAntiSemiApply: return static_cast<const PlanApply&>(node).joined ? "AntiSemiJoin" : "AntiSemiApply";
     case PlanOp::kForeach: return static_cast<const PlanForeach&>(node).list == nullptr ? "SubqueryForeach" : "Foreach";
     case PlanOp::kTransactionApply:
       return static_cast<const PlanTransactionApply&>(node).unit ? "TransactionForeach" : "TransactionApply";
@@ -348,6 +348,9 @@ std::string Describer::details(const PlanNode& node) const {
         text += (text.empty() ? "" : ", ") + column.first;
       return text;
     }
+    case PlanOp::kSemiApply:
+    case PlanOp::kAntiSemiApply:
+      return static_cast<const PlanApply&>(node).joined ? name(static_cast<const PlanApply&>(node).key) : "";
     case PlanOp::kMultiwayJoin: return multiway_details(static_cast<const PlanMultiwayJoin&>(node));
     case PlanOp::kValueHashJoin:
       return to_text(*static_cast<const PlanHashJoin&>(node).left_key) + " = " +

@@ -15,8 +15,8 @@ inline bool is_one_of(const Expr* e, std::initializer_list<ExprKind> kinds) {
 
 inline bool is_connective(const Expr* e) { return is_one_of(e, {ExprKind::kAnd, ExprKind::kOr, ExprKind::kNot}); }
 
-// True, false or null for operands of any type: it never fails itself.
-inline bool is_comparison(const Expr* e) {
+// A comparison or the like: true, false or null for operands of any type, so that it never fails itself.
+inline bool is_value_test(const Expr* e) {
   using enum ExprKind;
   return is_one_of(e, {kEqual, kNotEqual, kLess, kLessEqual, kGreater, kGreaterEqual, kStartsWith, kEndsWith, kContains,
                        kIsNull, kIsNotNull});

@@ -323,6 +323,13 @@ struct PlanMerge : PlanNode {
 struct PlanApply : PlanNode {  // kApply; kSemiApply, kAntiSemiApply: left rows with (without) a right row
   explicit PlanApply(PlanOp o) : PlanNode(o) {}
   bool once = false;  // kSemiApply, kAntiSemiApply: right does not depend on left, so one run answers for all rows
+  // kSemiApply, kAntiSemiApply as a semi-join: right reads nothing of the argument, and runs once for the statement,
+  // which changes nothing. A left row has a right row if one of those has the same node in `key`.
+  bool joined = false;
+  Slot key = kNoSlot;
+  // While planning: the right side for a semi-join, or null. Taken if it costs less than so many runs of `right`
+  PlanNode* instead = nullptr;
+  double runs = 0;
 };
 struct PlanForeach
     : PlanNode {  // runs right once for each element of list, with the element in slot; returns the left rows

@@ -34,6 +34,9 @@ class PlanDraft {
   // need not have them built. kNoSlot: there is none.
   void note_length(Slot of, Slot length) { lengths_[of] = length; }
   Slot length_of(Slot slot) const;
+  // Of a relationship in MATCH clauses that are planned as one: which of them it stood in. 0: the first.
+  void note_clause(Slot relationship, int clause) { clauses_[relationship] = clause; }
+  int clause_of(Slot relationship) const { return clauses_.contains(relationship) ? clauses_.at(relationship) : 0; }
   Token label_token(const std::string& name) const;
   std::vector<Token> type_tokens(const std::vector<std::string>& names) const;
 
@@ -67,6 +70,7 @@ class PlanDraft {
   std::shared_ptr<Plan> plan_;
   const graph::Catalog& catalog_;
   std::map<Slot, Slot> lengths_;
+  std::map<Slot, int> clauses_;
   std::vector<PlanNode*> made_;         // all operators, also those that a rewrite has dropped
   std::vector<int> subplan_depths_{0};  // for each plan that is being made: its deepest subplan, with those inside that
 };

@@ -160,6 +160,8 @@ void add_structure(const PlanNode& node, SlotSet* out) {
       return;
     }
     case PlanOp::kEagerAggregation: out->insert(as<PlanAggregation>(node).weight); return;
+    case PlanOp::kSemiApply:
+    case PlanOp::kAntiSemiApply: out->insert(as<PlanApply>(node).key); return;
     case PlanOp::kSort:
     case PlanOp::kTop:
       for (const SortKey& key : as<PlanSort>(node).keys) out->insert(key.slot);

@@ -1,6 +1,7 @@
 // Expressions: plans for the subqueries and patterns inside, and predicates as operators.
 
 #include <algorithm>
+#include <cmath>
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/describe.h"
@@ -174,8 +175,7 @@ void PlanBuilder::filter(std::vector<Expr*> predicates, PlanStream* s) {
     std::stable_sort(plain.begin(), plain.end(),
                      [](const Expr* a, const Expr* b) { return predicate_cost(a) < predicate_cost(b); });
     PlanFilter* filter = draft_.node<PlanFilter>();
-    double rows = s->rows;
-    for (const Expr* e : plain) rows *= estimates_.selectivity(e);
+    const double rows = s->rows * estimates_.selectivity(plain);
     filter->predicates = std::move(plain);
     draft_.push(s, filter, rows);
   }
@@ -184,7 +184,10 @@ void PlanBuilder::filter(std::vector<Expr*> predicates, PlanStream* s) {
     PlanApply* apply = draft_.node<PlanApply>(negated ? PlanOp::kAntiSemiApply : PlanOp::kSemiApply);
     apply->left = s->top;
     apply->right = e->plan;
-    draft_.place(s, apply, s->rows * 0.5);
+    if (!few_rows_wanted_) match_.offer_semi_join(*e, *s, apply);
+    // As if matches fell on rows at random. They seldom do, so neither answer is taken to be certain
+    const double some = std::clamp(1 - std::exp(-e->plan->estimated_rows), 0.001, 0.9);
+    draft_.place(s, apply, s->rows * (negated ? 1 - some : some));
   }
 }
 

@@ -30,11 +30,15 @@ class MatchBuilder {
   // The rows of a pattern inside an expression or a MERGE. unique: no relationship appears twice.
   PlanStream pattern_stream(const std::vector<PathPattern*>& patterns, Expr* where, const PlanStream& outer,
                             bool unique);
+  // Gives an EXISTS whose plan runs for each of the rows of `s` the alternative of a semi-join, if it can be one
+  // (semi_join.cc).
+  void offer_semi_join(const Expr& exists, const PlanStream& s, PlanApply* apply);
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s);
+  double cost_at_stake(const QueryGraph& g, const MatchState& chosen) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);

@@ -21,7 +21,7 @@ std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<b
   if (!e.unique) return out;
   for (size_t i = 0; i < g.edges.size(); ++i) {
     const GraphEdge& other = g.edges[i];
-    if (!done[i] || !other.unique || static_cast<int>(i) == edge) continue;
+    if (!done[i] || !other.unique || other.clause != e.clause || static_cast<int>(i) == edge) continue;
     WorkMeter::steps(1 + e.types.size() * other.types.size());
     const bool both_typed = !e.types.empty() && !other.types.empty();
     const bool disjoint = both_typed && std::none_of(e.types.begin(), e.types.end(), [&](const std::string& t) {
@@ -33,6 +33,7 @@ std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<b
 }
 
 void MatchBuilder::match(const MatchClause& c, PlanStream* s) {
+  if (c.patterns.empty()) return;  // see merge_matches()
   QueryGraph graph = make_query_graph(c.patterns, c.where, !c.repeatable_elements, s->bound, &draft_);
   match_clause(c, &graph, s);
   estimates_.note_labels(graph);
@@ -76,11 +77,28 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
   return s;
 }
 
+// How much a better knowledge of the data could save.
+double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen) const {
+  if (chosen.steps.empty() || planned_as_written(g)) return 0;
+  const LeafChoice& first = chosen.steps[0].leaf;
+  bool other_filter = false;
+  for (size_t p = 0; p < g.predicates.size(); ++p) {
+    other_filter |= g.predicates[p].expression->kind != ExprKind::kHasLabels &&
+                    std::ranges::count(first.solved, static_cast<int>(p)) == 0;
+  }
+  if (!other_filter && chosen.steps.size() == 1 && g.edges.empty()) return 0;
+  // One value may fill most of an index, and then the other filter may be the better start
+  const bool doubtful = other_filter && first.index != nullptr && !estimates_.is_key(*first.index);
+  const double entries = doubtful ? static_cast<double>(estimates_.statistics().index_entries(first.index->id)) : 0;
+  return std::max(chosen.cost * chosen.runs, entries);
+}
+
 void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s) {
   if (options_.optimise) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
     distribute_path_predicates(graph, &draft_);
   }
+  if (!planned_as_written(*graph)) estimates_.note_variables(*graph);
   MatchState start;
   start.bound = s->bound;
   start.rows = std::max(s->rows, 1.0);
@@ -89,6 +107,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   choose_known_ends(graph, start);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, std::move(start));
+  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen));
   note_missed_joins(hints, chosen.hints, &notifications_);
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
@@ -250,7 +269,10 @@ void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStr
     scan->directed = e.direction != graph::Direction::kBoth;
     scan->types = draft_.type_tokens(e.types);
     s->bound.insert({e.slot, e.from, e.to});
-    return draft_.push_leaf(s, scan, rows);
+    draft_.push_leaf(s, scan, rows);
+    double nodes = 0;  // the filter that follows leaves only ends with the right labels
+    s->rows *= estimates_.share_to(g, e, false, &nodes) * estimates_.share_to(g, e, true, &nodes);
+    return;
   }
   s->bound.insert(leaf.node);
   if (leaf.op == PlanOp::kNodeByIdSeek) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
 #include "cypher/procedures/registry.h"
 
@@ -104,6 +105,7 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
   const bool before = few_rows_wanted_;
   for (size_t i = 0; i < part.clauses.size(); ++i) {
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
+    if (estimates_.fixed_graph()) merge_matches(std::span(part.clauses).subspan(i), &draft_);
     if (options_.optimise) push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
     clause(*part.clauses[i], &s, fixed);
   }

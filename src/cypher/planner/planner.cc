@@ -10,9 +10,9 @@ namespace graft::cypher {
 
 PlannedStatement plan_statement(const Statement& statement, Analysis analysis, std::shared_ptr<Arena> arena,
                                 const ProcedureRegistry& procedures, const graph::GraphView& view,
-                                PlannerOptions options) {
+                                PlannerOptions options, const DataKnowledge& knowledge) {
   PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog());
-  CardinalityEstimator estimates(view, draft.catalog());
+  CardinalityEstimator estimates(view, draft.catalog(), knowledge);
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
   if (options.optimise) {
     add_key_lookups(&draft, estimates.statistics(), options);
@@ -22,6 +22,9 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   find_repairable_scan(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();
+  out.samples_used = estimates.take_samples_used();
+  out.proofs_used = estimates.take_proofs_used();
+  out.cost_at_stake = estimates.cost_at_stake();
   return out;
 }
 

@@ -23,7 +23,7 @@ bool has_operator(InProcessDatabase& database, const std::string& text, std::str
 }
 
 TEST(RandomPlans, GiveTheRowsOfThePlainPlan) {
-  int compared = 0, with_rows = 0, joins = 0;
+  int compared = 0, with_rows = 0, joins = 0, semi_joins = 0;
   for (uint32_t seed = 1; seed <= 60; ++seed) {
     RandomQueries random(seed);
     // shaken: any order of joins and any operator, at any cost
@@ -46,6 +46,7 @@ TEST(RandomPlans, GiveTheRowsOfThePlainPlan) {
           ASSERT_EQ(rows_of(*given, ordered), rows) << where;
         }
         joins += database == &shaken && has_operator(*database, text, "NodeHashJoin") ? 1 : 0;
+        semi_joins += database == &shaken && has_operator(*database, text, "SemiJoin") ? 1 : 0;
       }
       if (!wanted.ok()) continue;
       ++compared;
@@ -55,6 +56,7 @@ TEST(RandomPlans, GiveTheRowsOfThePlainPlan) {
   EXPECT_GT(compared, 2000);
   EXPECT_GT(with_rows, 1000);
   EXPECT_GT(joins, 200);
+  EXPECT_GT(semi_joins, 20);
 }
 
 }  // namespace

@@ -141,6 +141,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   std::shared_ptr<const ReadAccess> access() const;
   // This view without its restriction, for the parts of a statement that users do not see: planning and schema effects.
   const GraphView& everything() const;
+  // This view without its read set, for planning. It keeps the restriction.
+  GraphView unrecorded() const;
 
   const Catalog& catalog() const;
   // For planning, which affects how a query is answered but not its answer. Not recorded in the read set.
@@ -169,6 +171,9 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // for restricted views.
   uint64_t scan_from(EntityKind entity, uint32_t label_or_type, uint64_t from, uint64_t most,
                      std::vector<uint64_t>* out) const;
+  // About `wanted` of the entities with a label or type (kNoToken: of all), spread evenly over them, without the hidden
+  // ones. The same on the same graph. Reads few blocks, however many there are. Not recorded in the read set.
+  std::vector<uint64_t> sample(EntityKind entity, uint32_t label_or_type, size_t wanted) const;
   std::unique_ptr<RelationshipCursor> scan_relationships() const;
   std::unique_ptr<RelationshipCursor> scan_relationships(TypeId type) const;
   // The leading scan of a statement that is repaired at its commit (ADR 0017); kNoToken: all. The read set gets each

@@ -16,7 +16,11 @@ class AccessPaths {
  public:
   // arena: for the expressions of unions.
   AccessPaths(const CardinalityEstimator& estimates, const graph::Catalog& catalog, Arena* arena, bool use_indexes)
-      : statistics_(estimates.statistics()), catalog_(catalog), arena_(arena), use_indexes_(use_indexes) {}
+      : estimates_(estimates),
+        statistics_(estimates.statistics()),
+        catalog_(catalog),
+        arena_(arena),
+        use_indexes_(use_indexes) {}
   // All access paths to entities that are not bound yet.
   std::vector<LeafChoice> leaves(const QueryGraph& g, const MatchState& state);
   // Those to one node: the best scan first.
@@ -32,12 +36,14 @@ class AccessPaths {
                     std::vector<LeafChoice>* out) const;
   bool index_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index, const MatchState& state,
                   LeafChoice* leaf) const;
+  double sampled_rows(const QueryGraph& g, const LeafChoice& leaf) const;
 
   // ---- Unions (seek_unions.cc)
   void union_leaves(const QueryGraph& g, Slot entity, int edge, const MatchState& state, std::vector<LeafChoice>* out);
   bool union_leaf(const QueryGraph& g, const std::vector<QueryGraph>& branches, size_t predicate, Slot entity, int edge,
                   const MatchState& state, LeafChoice* out);
 
+  const CardinalityEstimator& estimates_;
   const Statistics& statistics_;
   const graph::Catalog& catalog_;
   Arena* arena_;

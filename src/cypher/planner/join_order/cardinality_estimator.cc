@@ -53,83 +53,82 @@ std::vector<std::string> CardinalityEstimator::labels_of(const QueryGraph& g, Sl
   return out;
 }
 
+void CardinalityEstimator::note_variables(const QueryGraph& g) {
+  for (Slot node : g.nodes) {
+    if (g.introduced.contains(node)) domains_.try_emplace(node, Domain{graph::EntityKind::kNode, labels_of(g, node)});
+  }
+  for (const GraphEdge& e : g.edges) {
+    if (e.kind == EdgeKind::kSimple && e.types.size() <= 1)
+      domains_.try_emplace(e.slot, Domain{graph::EntityKind::kRelationship, e.types});
+  }
+}
+
+const std::vector<std::string>& CardinalityEstimator::labels_of(Slot node) const {
+  static const std::vector<std::string> none;
+  const auto domain = domains_.find(node);
+  return domain == domains_.end() ? none : domain->second.names;
+}
+
+double CardinalityEstimator::nodes_with(const std::vector<std::string>& labels) const {
+  uint64_t out = labels.empty() ? statistics_.node_count() : ~uint64_t{0};
+  for (const std::string& label : labels) {
+    const auto id = catalog_.label(label);
+    out = std::min(out, id ? statistics_.node_count(*id) : 0);
+  }
+  return static_cast<double>(out);
+}
+
 double CardinalityEstimator::share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const {
-  const Slot to = reversed ? e.from : e.to;
-  const double all_nodes = std::max<double>(1, static_cast<double>(statistics_.node_count()));
-  const std::vector<std::string> labels = labels_of(g, to);
-  *nodes = all_nodes;
-  if (e.kind != EdgeKind::kSimple || labels.empty()) return 1;
-  *nodes = std::max(1.0, all_nodes * node_selectivity(g, to));
-  if (e.types.empty()) return *nodes / all_nodes;
-  graph::Direction back = e.direction;
-  if (!reversed) back = graph::reversed(back);
+  const std::vector<std::string> labels =
+      e.kind == EdgeKind::kSimple ? labels_of(g, reversed ? e.from : e.to) : std::vector<std::string>();
+  *nodes = std::max(1.0, nodes_with(labels));
+  return share_with(labels, e.types, reversed ? e.direction : graph::reversed(e.direction));
+}
+
+double CardinalityEstimator::share_with(const std::vector<std::string>& labels, const std::vector<std::string>& types,
+                                        graph::Direction direction) const {
+  if (labels.empty()) return 1;
+  if (types.empty()) return std::max(1.0, nodes_with(labels)) / std::max(1.0, nodes_with({}));
   double all = 0, share = 1;
-  for (const std::string& name : e.types) {
+  for (const std::string& name : types) {
     if (const auto type = catalog_.type(name))
-      all += static_cast<double>(statistics_.relationship_count(*type)) * (back == graph::Direction::kBoth ? 2 : 1);
+      all +=
+          static_cast<double>(statistics_.relationship_count(*type)) * (direction == graph::Direction::kBoth ? 2 : 1);
   }
   for (const std::string& name : labels) {
     const auto label = catalog_.label(name);
     double there = 0;
-    for (const std::string& type_name : e.types) {
+    for (const std::string& type_name : types) {
       const auto type = catalog_.type(type_name);
-      if (!type || !label) continue;
-      if (back != graph::Direction::kIncoming)
-        there += static_cast<double>(statistics_.relationship_count(*label, *type, graph::Direction::kOutgoing));
-      if (back != graph::Direction::kOutgoing)
-        there += static_cast<double>(statistics_.relationship_count(*label, *type, graph::Direction::kIncoming));
+      if (type && label) there += static_cast<double>(statistics_.relationship_count(*label, *type, direction));
     }
     share = std::min(share, all > 0 ? there / all : 0.0);
   }
   return share;
 }
 
-double CardinalityEstimator::node_selectivity(const QueryGraph& g, Slot node) const {
-  const double all = std::max<double>(1, static_cast<double>(statistics_.node_count()));
-  double out = 1;
-  for (const std::string& label : labels_of(g, node)) {
-    const auto id = catalog_.label(label);
-    out = std::min(out, id ? static_cast<double>(statistics_.node_count(*id)) / all : 0.0);
-  }
-  return out;
+bool CardinalityEstimator::is_key(const graph::IndexDefinition& index) const {
+  return index.unique || statistics_.index_distinct(index.id) * 10 >= statistics_.index_entries(index.id) * 9;
 }
 
-double CardinalityEstimator::selectivity(const Expr* e) const {
-  switch (e->kind) {
-    case ExprKind::kHasLabels: {
-      if (e->labels->kind != LabelExprKind::kName) return 0.5;
-      const auto id = catalog_.label(e->labels->name);
-      return id ? std::max(0.001, static_cast<double>(statistics_.node_count(*id)) /
-                                      std::max<double>(1, static_cast<double>(statistics_.node_count())))
-                : 0.001;
+// A restricted user's plan must not show whether there are hidden nodes without the label.
+bool CardinalityEstimator::proves_label(const std::string& label, const std::vector<Token>& types,
+                                        graph::Direction direction) const {
+  if (!fixed_graph() || restricted_ || types.empty()) return false;
+  const auto id = catalog_.label(label);
+  std::vector<LabelProof> proofs;
+  for (const Token& type : types) {
+    if (!id || type.id == graph::kNoToken) return false;
+    for (const graph::Direction end : {graph::Direction::kOutgoing, graph::Direction::kIncoming}) {
+      if (direction == end || direction == graph::Direction::kBoth) proofs.push_back({*id, type.id, end});
     }
-    case ExprKind::kEqual:
-    case ExprKind::kIn: return 0.1;
-    case ExprKind::kNotEqual:
-    case ExprKind::kIsNotNull:
-    case ExprKind::kUniqueRelationships: return 0.9;
-    case ExprKind::kStartsWith:
-    case ExprKind::kEndsWith:
-    case ExprKind::kContains:
-    case ExprKind::kIsNull: return 0.1;
-    case ExprKind::kLess:
-    case ExprKind::kLessEqual:
-    case ExprKind::kGreater:
-    case ExprKind::kGreaterEqual: return 0.3;
-    case ExprKind::kAnd: {
-      double out = 1;
-      for (const Expr* child : e->children) out *= selectivity(child);
-      return out;
-    }
-    case ExprKind::kOr: {
-      double none = 1;
-      for (const Expr* child : e->children) none *= 1 - selectivity(child);
-      return 1 - none;
-    }
-    case ExprKind::kNot: return 1 - selectivity(e->children[0]);
-    case ExprKind::kLiteral: return e->literal.type() == graph::ValueType::kBoolean && e->literal.as_boolean() ? 1 : 0;
-    default: return 0.5;
   }
+  if (!std::ranges::all_of(proofs, [&](const LabelProof& proof) { return proof.holds(statistics_.view()); }))
+    return false;
+  for (const LabelProof& proof : proofs) {
+    if (std::ranges::count(proofs_used_, proof) == 0) proofs_used_.push_back(proof);
+  }
+  return true;
 }
 
 double CardinalityEstimator::average_degree(const std::vector<std::string>& labels,

@@ -1,29 +1,65 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "cypher/planner/join_order/filter_sampler.h"
 #include "cypher/planner/join_order/query_graph.h"
 #include "cypher/planner/join_order/statistics.h"
 
 namespace graft::cypher {
 
-// Estimates how many rows the parts of a pattern have, from the counts of the graph.
+// A filter whose sample went into a plan.
+struct SampleUsed {
+  SampledFilter filter;
+  std::optional<double> share;  // then
+  double least = 0, most = 1;   // the shares for which the plan is taken to be good
+  bool each_call = false;       // another call may well be outside of them
+};
+
+// What the planner may learn about the data beyond its counts.
+struct DataKnowledge {
+  FilterSampler* sampler = nullptr;  // null: selectivities are guessed
+  bool fixed_graph = false;          // the statement reads one state of the graph, and changes nothing
+};
+
+// Estimates how many rows the parts of a pattern have, from the counts of the graph and from samples.
 class CardinalityEstimator {
  public:
-  CardinalityEstimator(const graph::GraphView& view, const graph::Catalog& catalog)
-      : statistics_(view), catalog_(catalog) {}
+  CardinalityEstimator(const graph::GraphView& view, const graph::Catalog& catalog, const DataKnowledge& knowledge)
+      : statistics_(view), catalog_(catalog), knowledge_(knowledge), restricted_(view.access() != nullptr) {}
   const Statistics& statistics() const { return statistics_; }
+  bool fixed_graph() const { return knowledge_.fixed_graph; }
   std::vector<CountUsed> take_counts_used() { return statistics_.take_used(); }
+  std::vector<SampleUsed> take_samples_used() { return std::move(samples_used_); }
+  std::vector<LabelProof> take_proofs_used() { return std::move(proofs_used_); }
 
+  // The cost of the patterns for which there is a choice: it tells whether samples are worth their time.
+  void add_cost_at_stake(double cost) { cost_at_stake_ += cost; }
+  double cost_at_stake() const { return cost_at_stake_; }
+
+  // Remembers which entities the variables of a pattern range over. Before any estimate about them.
+  void note_variables(const QueryGraph& g);
   // Remembers the labels of a pattern's nodes for later clauses.
   void note_labels(const QueryGraph& g);
   // Labels that the node is known to have: by predicates, earlier clauses, or the types of its relationships.
   std::vector<std::string> labels_of(const QueryGraph& g, Slot node) const;
-  // The share of rows that pass a predicate.
-  double selectivity(const Expr* e) const;
+  // The same for the node of a pattern that was planned before.
+  const std::vector<std::string>& labels_of(Slot node) const;
+  // How many nodes have these labels, at most.
+  double nodes_with(const std::vector<std::string>& labels) const;
+  // The share of rows that pass all of the predicates.
+  double selectivity(const std::vector<Expr*>& predicates) const;
+  // The same from a sample, if the predicates are about one variable and there is one.
+  std::optional<double> sampled_selectivity(const std::vector<Expr*>& predicates) const;
+  // Whether hardly any two entities have the same values in the index.
+  bool is_key(const graph::IndexDefinition& index) const;
+  // Whether the counts prove that a node with a relationship of these types, in this direction as seen from it, has the
+  // label. If so, the plan depends on that proof.
+  bool proves_label(const std::string& label, const std::vector<Token>& types, graph::Direction direction) const;
   // Relationships per node with these labels; no types: of any type.
   double average_degree(const std::vector<std::string>& labels, const std::vector<std::string>& types,
                         graph::Direction direction) const;
@@ -32,15 +68,33 @@ class CardinalityEstimator {
   // The share of the edge's relationships that lead to a node with the labels of the far end. *nodes: how many such
   // nodes there are.
   double share_to(const QueryGraph& g, const GraphEdge& e, bool reversed, double* nodes) const;
+  // The same by names. direction: as seen from the node with the labels.
+  double share_with(const std::vector<std::string>& labels, const std::vector<std::string>& types,
+                    graph::Direction direction) const;
   // Rows that an expansion makes of one. into: the far end is bound.
   double expand_rows(const QueryGraph& g, const GraphEdge& e, bool reversed, bool into) const;
 
  private:
+  struct Domain {
+    graph::EntityKind entity = graph::EntityKind::kNode;
+    std::vector<std::string> names;  // labels, or the type
+  };
+
+  double guess(const Expr* e) const;
+  // The variable if the predicate can be tried on a sample of it, else kNoSlot.
+  Slot sampled_variable(const Expr* e) const;
+  std::optional<double> sample(Slot variable, const std::vector<Expr*>& predicates) const;
+  const graph::IndexDefinition* index_for_equality(SampledFilter* filter) const;
   const std::string& label_at_end(const std::string& type, graph::Direction end) const;
-  double node_selectivity(const QueryGraph& g, Slot node) const;
 
   Statistics statistics_;
   const graph::Catalog& catalog_;
+  const DataKnowledge knowledge_;
+  const bool restricted_;
+  double cost_at_stake_ = 0;
+  std::map<Slot, Domain> domains_;
+  mutable std::vector<SampleUsed> samples_used_;
+  mutable std::vector<LabelProof> proofs_used_;
   std::map<Slot, std::vector<std::string>> labels_seen_;                        // by earlier clauses
   mutable std::map<std::pair<std::string, bool>, std::string> labels_at_ends_;  // by type, start or end
 };

@@ -93,10 +93,10 @@ void JoinOrder::apply_step(const QueryGraph& g, const MatchStep& step, MatchStat
   for (size_t i = 0; i < g.predicates.size(); ++i) {
     if (state->predicate_done[i] || !all_bound(g.predicates[i].needs, state->bound)) continue;
     state->predicate_done[i] = true;
-    const Expr* e = g.predicates[i].expression;
+    Expr* e = g.predicates[i].expression;
     // The estimate of an expansion already includes the labels of its end
     if (!(step.kind == MatchStep::kExpand && e->kind == ExprKind::kHasLabels))
-      state->rows *= inputs_.estimates.selectivity(e);
+      state->rows *= inputs_.estimates.selectivity({e});
   }
   state->rows = std::max(state->rows, 1e-6);
   state->steps.push_back(step);

@@ -152,6 +152,27 @@ bool value_known(const Expr* value, Slot entity, const QueryGraph& g, const Matc
   });
 }
 
+// The rows of a seek by a sample. leaf.rows: by the index's counts, which know only the average value.
+double AccessPaths::sampled_rows(const QueryGraph& g, const LeafChoice& leaf) const {
+  const graph::IndexDefinition& index = *leaf.index;
+  const SeekKind last = leaf.keys.back().kind;
+  const bool by_values = last == SeekKind::kEqual || last == SeekKind::kIn;
+  if (last == SeekKind::kExists && leaf.keys.size() == 1) return leaf.rows;
+  if (by_values && leaf.keys.size() == index.keys.size() && estimates_.is_key(index)) return leaf.rows;
+  std::vector<Expr*> solved;
+  solved.reserve(leaf.solved.size());
+  for (int p : leaf.solved) solved.push_back(g.predicates[static_cast<size_t>(p)].expression);
+  const std::optional<double> share = estimates_.sampled_selectivity(solved);
+  if (!share) return leaf.rows;
+  const uint32_t token = index.labels_or_types[0];
+  const bool nodes = index.entity == graph::EntityKind::kNode;
+  const double rows =
+      *share * static_cast<double>(nodes ? statistics_.node_count(token) : statistics_.relationship_count(token));
+  const bool counted = last == SeekKind::kEqual && index.keys.size() == 1;
+  const bool never_met = !counted && *share * kSampledEntities < 1;  // then the sample gives only an upper bound
+  return never_met ? std::min(rows, leaf.rows) : rows;
+}
+
 bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index,
                              const MatchState& state, LeafChoice* leaf) const {
   const double entries = static_cast<double>(statistics_.index_entries(index.id)),
@@ -186,7 +207,7 @@ bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::Inde
       return false;
   }
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
-  leaf->rows = std::min(leaf->rows, entries);
+  leaf->rows = std::min(sampled_rows(g, *leaf), entries);
   const bool scans = leaf->keys.back().kind == SeekKind::kContains || leaf->keys.back().kind == SeekKind::kEndsWith;
   leaf->cost = (scans ? entries : leaf->rows) + 0.5;
   return true;

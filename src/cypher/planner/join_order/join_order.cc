@@ -7,8 +7,6 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr size_t kExactEdges = 10;
-
 bool reaches(const GraphEdge& e, const SlotSet& reach) {
   if (!all_bound(e.needs, reach)) return false;
   if (e.needs_both_ends) return reach.contains(e.from) && reach.contains(e.to);

@@ -9,6 +9,8 @@
 
 namespace graft::cypher {
 
+inline constexpr size_t kExactEdges = 10;  // the largest part for JoinSearch
+
 // Made for one MATCH.
 class JoinOrder {
  public:

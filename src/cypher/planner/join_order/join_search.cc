@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <map>
 
 #include "base/check.h"
 #include "cypher/planner/join_order/hints.h"
@@ -82,24 +83,23 @@ void JoinSearch::estimate_nodes() {
     if ((bound_ >> i & 1) != 0) continue;
     std::vector<LeafChoice> leaves;
     inputs_.paths.node_leaves(g_, nodes_[i], start_, &leaves);
-    double fewest = -1;
-    for (const LeafChoice& leaf : leaves) {
-      double rows = leaf.rows;
-      for (size_t p = 0; p < g_.predicates.size(); ++p) {
-        const bool solved = start_.predicate_done[p] ||
-                            std::find(leaf.solved.begin(), leaf.solved.end(), static_cast<int>(p)) != leaf.solved.end();
-        SlotSet needs = g_.predicates[p].needs;
-        std::erase_if(needs, [&](Slot slot) { return start_.bound.contains(slot); });
-        if (!solved && needs == SlotSet{nodes_[i]} && !is_node_label(g_.predicates[p].expression))
-          rows *= inputs_.estimates.selectivity(g_.predicates[p].expression);
+    std::vector<int> own;  // predicates about this node alone
+    for (size_t p = 0; p < g_.predicates.size(); ++p) {
+      SlotSet needs = g_.predicates[p].needs;
+      std::erase_if(needs, [&](Slot slot) { return start_.bound.contains(slot); });
+      if (!start_.predicate_done[p] && needs == SlotSet{nodes_[i]} && !is_node_label(g_.predicates[p].expression))
+        own.push_back(static_cast<int>(p));
+    }
+    const auto share_without = [&](const std::vector<int>& solved) {
+      std::vector<Expr*> rest;
+      for (int p : own) {
+        if (std::ranges::count(solved, p) == 0) rest.push_back(g_.predicates[static_cast<size_t>(p)].expression);
       }
-      if (fewest < 0 || rows < fewest) fewest = rows;
-    }
-    for (const std::string& label :
-         inputs_.estimates.labels_of(g_, nodes_[i])) {  // also those implied by its relationships
-      const auto id = inputs_.catalog.label(label);
-      if (id) fewest = std::min(fewest, static_cast<double>(inputs_.estimates.statistics().node_count(*id)));
-    }
+      return inputs_.estimates.selectivity(rest);
+    };
+    // The labels include those implied by its relationships
+    double fewest = inputs_.estimates.nodes_with(inputs_.estimates.labels_of(g_, nodes_[i])) * share_without({});
+    for (const LeafChoice& leaf : leaves) fewest = std::min(fewest, leaf.rows * share_without(leaf.solved));
     node_rows_[i] = std::max(fewest, kFewest);
   }
   for (int edge : edges_) {  // a bound relationship determines its ends
@@ -120,6 +120,7 @@ void JoinSearch::estimate_edge(size_t i) {
 }
 
 void JoinSearch::take_predicates() {
+  std::map<std::pair<Set, Set>, std::vector<Expr*>> groups;  // by the nodes and edges that they read
   for (size_t p = 0; p < g_.predicates.size(); ++p) {
     if (start_.predicate_done[p]) continue;
     Predicate predicate;
@@ -137,9 +138,10 @@ void JoinSearch::take_predicates() {
       predicate.edges |= edges;
     }
     if (!here || (predicate.edges == 0 && std::popcount(predicate.nodes) < 2)) continue;
-    predicate.selectivity = inputs_.estimates.selectivity(g_.predicates[p].expression);
-    predicates_.push_back(predicate);
+    groups[{predicate.nodes, predicate.edges}].push_back(g_.predicates[p].expression);
   }
+  for (const auto& [reads, group] : groups)
+    predicates_.push_back({reads.first, reads.second, inputs_.estimates.selectivity(group)});
 }
 
 JoinSearch::Set JoinSearch::nodes_of(Set edges) const {
@@ -184,6 +186,14 @@ void JoinSearch::consider(Way* best, Way way, uint64_t salt) const {
   if (way.better_than(*best)) *best = way;
 }
 
+// Of equal costs the narrower scan wins. A relationship scan also looks up two ends, unless their labels can be proved.
+// It makes up for that if properties are read: it finds them in order, while an expansion jumps among them.
+double JoinSearch::leaf_cost(const LeafChoice& leaf) const {
+  if (leaf.op != PlanOp::kRelationshipScan) return leaf.cost + (leaf.op == PlanOp::kAllNodesScan ? 0.2 : 0);
+  const bool in_order = inputs_.estimates.fixed_graph() && g_.edges[static_cast<size_t>(leaf.edge)].read;
+  return in_order ? leaf.cost : 1.5 * leaf.cost;
+}
+
 void JoinSearch::fill(Table* table, bool joins) {
   table->sets.assign(size_t{1} << edges_.size(), Way());
   table->nodes.assign(nodes_.size(), Way());
@@ -204,10 +214,7 @@ void JoinSearch::fill(Table* table, bool joins) {
     way.kind = Way::kLeaf;
     way.leaf = static_cast<int>(i);
     way.hints = leaf.hints;
-    // Of equal costs the narrower scan wins. A relationship scan also looks up two ends
-    way.cost =
-        table->rows * (leaf.op == PlanOp::kRelationshipScan ? 1.5 * leaf.cost
-                                                            : leaf.cost + (leaf.op == PlanOp::kAllNodesScan ? 0.2 : 0));
+    way.cost = table->rows * leaf_cost(leaf);
     if (leaf.edge < 0) {
       const int node = position(leaf.node);
       if ((bound_ >> node & 1) != 0) continue;

@@ -76,6 +76,7 @@ class JoinSearch {
   int position(Slot node) const;
 
   void find_leaves(Table* table);
+  double leaf_cost(const LeafChoice& leaf) const;
   void fill(Table* table, bool joins);
   void expand(Table* table, Set set, size_t edge, const Way& before, Set before_set, int before_node);
   void join(Table* table, Set set);

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
 
@@ -205,6 +206,8 @@ class GraphBuilder {
     edge.direction = r->direction;
     edge.length = r->length;
     edge.unique = unique_;
+    edge.clause = draft_.clause_of(r->slot);
+    edge.read = !r->variable.empty() || r->properties != nullptr;
     if (r->var_length) edge.step = draft_.new_slot(SlotKind::kRelationship);
     if (r->var_length && !edge.bound) add_length(&edge);
     const Slot target = r->var_length ? edge.step : r->slot;
@@ -306,7 +309,36 @@ class GraphBuilder {
   std::vector<GraphEdge> selected_;
 };
 
+bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots) {
+  const auto is_entity = [&](const Expr* v) {
+    if (v->kind != ExprKind::kVariable) return false;
+    const SlotKind kind = slots[static_cast<size_t>(v->slot)].kind;
+    return kind == SlotKind::kNode || kind == SlotKind::kRelationship;
+  };
+  const auto is_plain = [&](const Expr* v) {
+    return is_one_of(v, {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}) ||
+           (v->kind == ExprKind::kProperty && is_entity(v->children[0]));
+  };
+  if (is_connective(e))
+    return std::ranges::all_of(e->children, [&](const Expr* child) { return never_fails(child, slots); });
+  if (is_value_test(e)) return std::ranges::all_of(e->children, is_plain);
+  if (e->kind != ExprKind::kIn)
+    return is_one_of(e, {ExprKind::kHasLabels, ExprKind::kHasType}) && has_static_names(e->labels) &&
+           is_entity(e->children[0]);
+  const Expr* list = e->children[1];  // a parameter that is no list fails on any entity
+  return is_plain(e->children[0]) && (list->kind == ExprKind::kParameter ||
+                                      (list->kind == ExprKind::kList && std::ranges::all_of(list->children, is_plain)));
+}
+
 }  // namespace
+
+bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slots) {
+  return g.last_edges.empty() && g.paths.empty() &&
+         std::ranges::all_of(g.edges, [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple && !e.bound; }) &&
+         std::ranges::all_of(g.nodes,
+                             [&](Slot node) { return slots[static_cast<size_t>(node)].kind == SlotKind::kNode; }) &&
+         std::ranges::all_of(g.predicates, [&](const GraphPredicate& p) { return never_fails(p.expression, slots); });
+}
 
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft) {

@@ -34,6 +34,8 @@ struct GraphEdge {
   SlotSet needs;                      // of other parts of the pattern: its steps read them, so those come first
   bool needs_both_ends = false;       // it is searched from both, so each is found by itself first
   bool unique = true;                 // takes part in relationship uniqueness
+  int clause = 0;                     // of MATCH clauses that are planned as one: uniqueness holds within each
+  bool read = false;                  // kSimple: it has a variable or properties, so these are probably read
 };
 
 struct GraphPredicate {
@@ -60,6 +62,10 @@ struct QueryGraph {
 
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft);
+
+// Whether the pattern has only single, unbound relationships, and predicates that fail on no entity. Then it may be
+// matched before the clauses that precede it, although it meets entities that those would have excluded.
+bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slots);
 
 // The slots that are read while the edge is searched: those that the patterns and predicates inside it mention.
 SlotSet read_by_steps(const GraphEdge& e);

@@ -23,6 +23,19 @@ struct CountUsed {
 bool changed_much(uint64_t then, uint64_t now);
 bool still_hold(const std::vector<CountUsed>& counts, const graph::GraphView& view);
 
+// Every relationship of the type has a node with the label at one of its ends, so the plan does not check that label.
+// Unlike a count that has changed, a proof that fails makes the plan wrong.
+struct LabelProof {
+  graph::LabelId label = graph::kNoToken;
+  graph::TypeId type = graph::kNoToken;
+  graph::Direction end = graph::Direction::kOutgoing;  // kOutgoing: the start
+
+  bool holds(const graph::GraphView& view) const {
+    return view.relationship_count(label, type, end) == view.relationship_count(type);
+  }
+  bool operator==(const LabelProof&) const = default;
+};
+
 // The counts of a view, including data hidden from the user: only unrestricted counts are free. Records each one used.
 class Statistics {
  public:

@@ -112,8 +112,10 @@ Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
 }
 
 Demand demand_on_right(const PlanNode& n, const Demand& above) {
-  if (n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply) return Demand::one_row();
-  return through_operator(n, above);
+  if (n.op != PlanOp::kSemiApply && n.op != PlanOp::kAntiSemiApply) return through_operator(n, above);
+  Demand demand = Demand::one_row();
+  if (const auto& apply = static_cast<const PlanApply&>(n); apply.joined) demand.observed = {apply.key};
+  return demand;
 }
 
 }  // namespace graft::cypher

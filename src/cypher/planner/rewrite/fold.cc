@@ -26,7 +26,7 @@ bool is_small(const graph::Value& v) {
 
 bool can_be_folded(const Expr* e) {
   if (e->kind != ExprKind::kFunction)
-    return is_connective(e) || is_comparison(e) || is_arithmetic(e) || is_one_of(e, {ExprKind::kXor, ExprKind::kCase});
+    return is_connective(e) || is_value_test(e) || is_arithmetic(e) || is_one_of(e, {ExprKind::kXor, ExprKind::kCase});
   constexpr TypeMask kSmall = kBooleanMask | kNumberMask | kDateMask | kLocalTimeMask | kTimeMask | kLocalDateTimeMask |
                               kDateTimeMask | kDurationMask | kPointMask;
   return e->function != nullptr && !e->function->aggregating && e->function->stability == Stability::kForever &&
@@ -35,7 +35,7 @@ bool can_be_folded(const Expr* e) {
 
 // Whether the value can only be true, false or null.
 bool is_truth(const Expr* e) {
-  return is_connective(e) || is_comparison(e) || is_one_of(e, {ExprKind::kIn, ExprKind::kHasLabels, ExprKind::kExists});
+  return is_connective(e) || is_value_test(e) || is_one_of(e, {ExprKind::kIn, ExprKind::kHasLabels, ExprKind::kExists});
 }
 
 bool is_boolean(const Expr* e, bool value) {

@@ -19,9 +19,14 @@ class Taker {
   bool take(PlanNode* top, bool with_scan) {
     PlanNode* n = top;
     for (; is_chain_operator(*n); n = n->left) chain_.push_back(n);
+    note_sure(*n);
+    // Filters below the first expansion belong to the input
+    while (!with_scan && !chain_.empty() && chain_.back()->op != PlanOp::kExpandAll) {
+      n = chain_.back();
+      chain_.pop_back();
+    }
     out_.bottom = n;
     out_.input = n->available;
-    note_sure(*n);
     if (with_scan && !take_scan(*n)) return false;
     std::reverse(chain_.begin(), chain_.end());
     for (PlanNode* op : chain_) {

@@ -1,6 +1,9 @@
 #include "cypher/planner/rewrite/multiway_rewriter.h"
 
 #include <algorithm>
+#include <tuple>
+
+#include "cypher/planner/rewrite/plan_cost.h"
 
 namespace graft::cypher {
 
@@ -21,41 +24,14 @@ const PlanHashJoin* hash_join_of(const PlanNode* top) {
 
 namespace {
 
-constexpr double kStepCost = 0.15;          // relative to passing a row on between operators
-constexpr double kWorthIntersecting = 500;  // rows; below this, Expand(Into) is cheap too
+constexpr double kStepCost = 0.15;   // relative to passing a row on between operators
+constexpr double kNegligible = 500;  // rows or steps: below this, any plan is cheap
 
 void mark_read(const SlotSet& needed, MultiwayPattern* p) {
   for (PatternEdge& e : p->edges) {
     e.read = needed.contains(e.slot);
     for (const PatternPredicate& predicate : p->predicates) e.read |= predicate.needs.contains(e.slot);
   }
-}
-
-// Orders all nodes from `start` on so that each has an edge to an earlier one. Nodes that close cycles come first, then
-// needed ones.
-std::vector<Slot> nodes_from(const MultiwayPattern& p, Slot start, const SlotSet& needed) {
-  std::vector<Slot> out;
-  if (start != kNoSlot) out.push_back(start);
-  const auto bound = [&](Slot node) {
-    return !p.binds_node(node) || std::find(out.begin(), out.end(), node) != out.end();
-  };
-  while (out.size() < p.nodes.size()) {
-    Slot best = kNoSlot;
-    int best_rank = -1;
-    for (Slot node : p.nodes) {
-      if (bound(node)) continue;
-      int edges = 0;
-      for (const PatternEdge& e : p.edges) edges += (e.from == node && bound(e.to)) || (e.to == node && bound(e.from));
-      const int rank = edges == 0 ? -1 : 2 * edges + (needed.contains(node) ? 1 : 0);
-      if (rank > best_rank) {
-        best = node;
-        best_rank = rank;
-      }
-    }
-    if (best == kNoSlot) return {};
-    out.push_back(best);
-  }
-  return out;
 }
 
 // Whether the join has no constraint to check at its first node.
@@ -68,140 +44,85 @@ bool starts_free(const MultiwayPattern& p, Slot start) {
          std::none_of(p.tests.begin(), p.tests.end(), [&](const PatternTest& t) { return both(t.from, t.to); });
 }
 
-std::vector<std::string> names_of(const std::vector<Token>& tokens) {
-  std::vector<std::string> out;
-  for (const Token& t : tokens) out.push_back(t.name);
+}  // namespace
+
+// Orders all nodes from `start` on so that each has an edge to an earlier one. Nodes that close cycles come first, then
+// needed ones, then those that leave the fewest rows.
+std::vector<Slot> MultiwayRewriter::nodes_from(const MultiwayPattern& p, Slot start, const SlotSet& needed) const {
+  std::vector<Slot> out;
+  if (start != kNoSlot) out.push_back(start);
+  const auto bound = [&](Slot node) { return !p.binds_node(node) || std::ranges::count(out, node) > 0; };
+  std::map<std::pair<Slot, const PatternEdge*>, double> growths;
+  while (out.size() < p.nodes.size()) {
+    Slot best = kNoSlot;
+    std::tuple<int, bool, double> best_rank = {0, true, 0};
+    for (Slot node : p.nodes) {
+      if (bound(node)) continue;
+      int edges = 0;
+      double growth = kAnyCost;
+      for (const PatternEdge& e : p.edges) {
+        if (!(e.from == node && bound(e.to)) && !(e.to == node && bound(e.from))) continue;
+        const auto [known, fresh] = growths.try_emplace({node, &e});
+        if (fresh) known->second = growth_to(p, e, node, estimates_);
+        growth = std::min(growth, known->second);
+        ++edges;
+      }
+      if (const std::tuple rank = {edges, needed.contains(node), -growth}; rank > best_rank) {
+        best = node;
+        best_rank = rank;
+      }
+    }
+    if (best == kNoSlot) return {};
+    out.push_back(best);
+  }
   return out;
 }
 
-}  // namespace
-
-// The cost of the join in steps of its loops: each neighbour that is visited or marked, and each branch that is
-// counted.
-double MultiwayRewriter::cost_of(const MultiwayPattern& p, const MultiwayOrder& order, double start_rows) const {
-  const double nodes = std::max<double>(1, static_cast<double>(estimates_.statistics().node_count()));
-  const auto degree_of = [&](Slot from, const std::vector<Token>& types, graph::Direction direction) {
-    const auto found = p.labels.find(from);
-    return estimates_.average_degree(found == p.labels.end() ? std::vector<std::string>{} : names_of(found->second),
-                                     names_of(types), direction);
-  };
-  const auto position = [&](Slot node) {
-    return std::find(order.nodes.begin(), order.nodes.end(), node) - order.nodes.begin();
-  };
-  std::vector<double> rows_at(order.nodes.size() + 1,
-                              start_rows);  // after each node has been bound; the last entry: of the input
-  double rows = start_rows, cost = start_rows;
-  for (size_t i = 0; i < order.nodes.size(); ++i) {
-    const Slot node = order.nodes[i];
-    double fan = 1, walked = 0;
-    ptrdiff_t last = -1;
-    bool hangs_on_branch = false, asks = false;
-    const auto from_bound = [&](Slot a, Slot b, const std::vector<Token>& types, graph::Direction direction,
-                                bool edge) {
-      const Slot other = b == node ? a : a == node ? b : kNoSlot;
-      const ptrdiff_t at = other == kNoSlot ? 0 : position(other);
-      const bool known = other != kNoSlot && (!p.binds_node(other) || at < static_cast<ptrdiff_t>(i));
-      if (!known) return;
-      if (p.binds_node(other) && !order.bound[static_cast<size_t>(at)]) hangs_on_branch = true;
-      if (b != node) direction = graph::reversed(direction);
-      const double degree = degree_of(other, types, direction);
-      const ptrdiff_t bound_at = p.binds_node(other) ? at : -1;
-      if (!edge || walked > 0) asks = true;
-      if (!edge) {
-        cost += rows_at[p.binds_node(other) ? static_cast<size_t>(at) : order.nodes.size()] *
-                degree;  // marked when that node is bound
-        return;
-      }
-      fan *= walked > 0 ? degree / nodes : degree;
-      // The join goes through the list of the node bound last and marks the others
-      const bool later = bound_at >= last;
-      cost += later ? walked > 0 ? rows_at[last < 0 ? order.nodes.size() : static_cast<size_t>(last)] * walked : 0
-                    : rows_at[bound_at < 0 ? order.nodes.size() : static_cast<size_t>(bound_at)] * degree;
-      if (later || walked == 0) {
-        walked = std::max(degree, 1e-3);
-        last = bound_at;
-      }
-    };
-    for (const PatternEdge& e : p.edges) from_bound(e.from, e.to, e.types, e.direction, true);
-    for (const PatternTest& t : p.tests) from_bound(t.from, t.to, t.types, t.direction, false);
-    const bool filtered = std::any_of(p.predicates.begin(), p.predicates.end(), [&](const PatternPredicate& predicate) {
-      return predicate.needs.contains(node);
-    });
-    if (!order.bound[i]) {
-      cost += rows * (hangs_on_branch ? 0.1
-                      : asks          ? 1 + walked
-                      : filtered      ? 2 + 3 * walked
-                                      : 2);  // counts are remembered
-    } else if (p.bottom || i > 0) {
-      cost += rows * (1 + walked * (filtered ? 3 : 1));
-      rows *= fan;
-    }
-    rows_at[i] = rows;
-  }
-  return cost;
-}
-
-// Compares the pattern as it is with the pattern including its scan, from each possible start.
-bool MultiwayRewriter::count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than) {
-  struct Choice {
-    MultiwayPattern pattern;
-    MultiwayOrder order;
-    double cost = 0, start_rows = 0;
-  } best;
-  bool found = false;
-  const auto consider = [&](const MultiwayPattern& p, Slot start, double rows) {
+// Compares the chain with joins that go on from its input, and with joins from a scan of each of its nodes.
+std::optional<double> MultiwayRewriter::count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than) {
+  const MultiwayPattern* best = nullptr;
+  MultiwayOrder best_order;
+  MultiwayCost best_cost{std::min(less_than / kStepCost, cost_of_pattern(**link) + kNegligible)};
+  const auto consider = [&](const MultiwayPattern& p, Slot start) {
     MultiwayOrder order = order_multiway(p, nodes_from(p, start, needed), needed);
-    const bool counts = std::any_of(order.bound.begin(), order.bound.end(), [](bool walked) { return !walked; });
-    if (order.nodes.empty() || !counts) return;
-    const double cost = cost_of(p, order, rows);
-    if (!found || cost < best.cost) best = {p, std::move(order), cost, rows};
-    found = true;
+    if (std::ranges::count(order.bound, false) == 0) return;
+    const MultiwayCost cost = cost_of_multiway(p, order, needed, estimates_);
+    if (cost.steps >= best_cost.steps) return;
+    best = &p;
+    best_order = std::move(order);
+    best_cost = cost;
   };
   MultiwayPattern as_it_is, with_scan;
   constexpr size_t kMaxNodes = 40;
   if (take_pattern_apart(*link, false, &as_it_is) && as_it_is.nodes.size() <= kMaxNodes) {
     mark_read(needed, &as_it_is);
-    consider(as_it_is, kNoSlot, as_it_is.bottom->estimated_rows);
+    consider(as_it_is, kNoSlot);
   }
   if (take_pattern_apart(*link, true, &with_scan) && with_scan.nodes.size() <= kMaxNodes) {
     mark_read(needed, &with_scan);
     for (Slot start : with_scan.nodes) {
-      if (starts_free(with_scan, start)) consider(with_scan, start, scan_rows(with_scan, start));
+      if (starts_free(with_scan, start)) consider(with_scan, start);
     }
   }
-  if (!found || best.cost * kStepCost >= less_than) return false;
+  if (best == nullptr) return std::nullopt;
   *weight = draft_.new_slot(SlotKind::kValue);
-  emit(link, best.pattern, best.order, needed, best.start_rows, *weight);
-  return true;
-}
-
-double MultiwayRewriter::scan_rows(const MultiwayPattern& p, Slot start) const {
-  double rows = static_cast<double>(estimates_.statistics().node_count());
-  const auto labels = p.labels.find(start);
-  if (labels == p.labels.end()) return rows;
-  for (const Token& t : labels->second) {
-    const auto id = draft_.catalog().label(t.name);
-    rows = std::min(rows, id ? static_cast<double>(estimates_.statistics().node_count(*id)) : 0.0);
-  }
-  return rows;
+  emit(link, *best, best_order, needed, best_cost.rows, *weight);
+  return best_cost.steps;
 }
 
 // The scan from which a join without a bottom starts, and the filters on its node.
 PlanNode* MultiwayRewriter::start_of(MultiwayPattern* p, Slot start) {
-  std::vector<Token> labels = p->labels[start];
+  std::vector<std::string> labels = scan_labels(*p, start, estimates_);
   PlanNodeScan* scan = draft_.node<PlanNodeScan>(labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan);
   scan->node = start;
   std::vector<Expr*> predicates;
   if (!labels.empty()) {
-    const auto count = [&](const Token& t) {
-      return draft_.catalog().label(t.name) ? estimates_.statistics().node_count(*draft_.catalog().label(t.name)) : 0;
-    };
-    std::stable_sort(labels.begin(), labels.end(), [&](const Token& a, const Token& b) { return count(a) < count(b); });
-    scan->labels = {draft_.label_token(labels[0].name)};
+    std::ranges::stable_sort(labels, {}, [&](const std::string& label) { return estimates_.nodes_with({label}); });
+    scan->labels = {draft_.label_token(labels[0])};
     for (size_t i = 1; i < labels.size(); ++i) {
       Expr* has = make_expr(ExprKind::kHasLabels, {variable_of(start, draft_.arena())}, draft_.arena());
       has->labels = draft_.arena()->make<LabelExpr>();
-      has->labels->name = labels[i].name;
+      has->labels->name = labels[i];
       predicates.push_back(has);
     }
   }
@@ -209,7 +130,7 @@ PlanNode* MultiwayRewriter::start_of(MultiwayPattern* p, Slot start) {
   available.push_back(start);
   std::sort(available.begin(), available.end());
   PlanNode* top = nullptr;
-  draft_.replace(&top, scan, nullptr, available, scan_rows(*p, start));
+  draft_.replace(&top, scan, nullptr, available, estimates_.nodes_with(labels));
   for (const PatternPredicate& predicate : p->predicates) {
     const bool here = std::none_of(predicate.needs.begin(), predicate.needs.end(),
                                    [&](Slot slot) { return slot != start && p->binds(slot); });
@@ -217,8 +138,7 @@ PlanNode* MultiwayRewriter::start_of(MultiwayPattern* p, Slot start) {
   }
   if (predicates.empty()) return top;
   PlanFilter* filter = draft_.node<PlanFilter>();
-  double rows = top->estimated_rows;
-  for (const Expr* e : predicates) rows *= estimates_.selectivity(e);
+  const double rows = top->estimated_rows * estimates_.selectivity(predicates);
   filter->predicates = std::move(predicates);
   PlanNode* left = top;
   draft_.replace(&top, filter, left, available, rows);
@@ -251,14 +171,14 @@ void MultiwayRewriter::intersect(PlanNode** link, const SlotSet& needed) {
 bool MultiwayRewriter::intersect_chain(PlanNode** link, const SlotSet& needed, double less_than) {
   MultiwayPattern p;
   if (!is_chain_operator(**link) || !take_pattern_apart(*link, false, &p) || p.edges.size() <= p.nodes.size() ||
-      p.nodes.size() > 40 || p.rows < kWorthIntersecting)
+      p.nodes.size() > 40 || p.rows < kNegligible)
     return false;
   // A row per match is needed: every node is bound and nothing is counted
   SlotSet all = needed;
   all.insert(p.nodes.begin(), p.nodes.end());
   mark_read(needed, &p);
   const MultiwayOrder order = order_multiway(p, nodes_from(p, kNoSlot, all), all);
-  if (order.nodes.empty() || cost_of(p, order, p.bottom->estimated_rows) * kStepCost >= less_than) return false;
+  if (order.nodes.empty() || cost_of_multiway(p, order, all, estimates_).steps * kStepCost >= less_than) return false;
   emit(link, p, order, needed, (*link)->estimated_rows, kNoSlot);
   return true;
 }

@@ -4,6 +4,7 @@
 // plan/multiway_join.h.
 
 #include <limits>
+#include <optional>
 
 #include "cypher/plan/plan_draft.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
@@ -17,15 +18,15 @@ class MultiwayRewriter {
  public:
   MultiwayRewriter(PlanDraft* draft, const CardinalityEstimator& estimates) : draft_(*draft), estimates_(estimates) {}
   // Binds only `needed` and counts the rest of the chain's pattern. *weight: the slot that says how many matches a row
-  // stands for. False, and nothing changed: nothing could be counted, or it would cost less_than or more.
-  bool count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than);
+  // stands for. Returns the cost, as in plan_cost.h. None, and nothing changed: nothing could be counted, the chain is
+  // cheaper, or so is a hash join that costs less_than by JoinSearch.
+  std::optional<double> count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than);
   // Finds the nodes that close a cycle by intersecting neighbour lists, if the chain has a cycle and that saves rows.
   void intersect(PlanNode** link, const SlotSet& needed);
 
  private:
   bool intersect_chain(PlanNode** link, const SlotSet& needed, double less_than);
-  double cost_of(const MultiwayPattern& p, const MultiwayOrder& order, double start_rows) const;
-  double scan_rows(const MultiwayPattern& p, Slot start) const;
+  std::vector<Slot> nodes_from(const MultiwayPattern& p, Slot start, const SlotSet& needed) const;
   PlanNode* start_of(MultiwayPattern* p, Slot start);
   void emit(PlanNode** link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed, double rows,
             Slot weight);

@@ -8,6 +8,7 @@
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/index_extremes.h"
+#include "cypher/planner/rewrite/proved_labels.h"
 
 namespace graft::cypher {
 namespace {
@@ -41,7 +42,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     while (unnest(n)) {
     }
   }
-  for (; *link; link = &(*link)->left) {
+  while (*link != nullptr) {
     WorkMeter::steps(needed.size() + (*link)->available.size());
     run_once(link);
     serve_order(link);
@@ -55,6 +56,14 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
       multiway_.intersect(link, needed);
     in_chain = is_chain_operator(**link);
     PlanNode* n = *link;
+    drop_proved_labels(n, estimates_);
+    if (n->op == PlanOp::kFilter && static_cast<const PlanFilter*>(n)->predicates.empty()) {
+      *link = n->left;
+      continue;
+    }
+    link = &n->left;
+    const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
+    if (semi) choose_semi_join(static_cast<PlanApply*>(n));
     rewrite_expressions(n);
     Demand on_right = n->right ? demand_on_right(*n, demand) : Demand();
     demand = demand_on_left(*n, std::move(demand), draft_.arena());
@@ -71,9 +80,10 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     if (n->op == PlanOp::kEagerAggregation || n->op == PlanOp::kUnion) needed.clear();
     add_reads(*n, &needed);
     if (!n->right) continue;
-    const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
     // A Merge takes the slots of its left side from there.
-    SlotSet right = semi ? SlotSet{} : n->op == PlanOp::kMerge ? created_slots(*static_cast<PlanMerge*>(n)) : needed;
+    SlotSet right = semi                      ? on_right.observed
+                    : n->op == PlanOp::kMerge ? created_slots(*static_cast<PlanMerge*>(n))
+                                              : needed;
     rewrite(&n->right, right, std::move(on_right));
     const bool applies = semi || n->op == PlanOp::kApply || n->op == PlanOp::kMerge;
     if (applies) add_reads_of_tree(n->right, &needed);
@@ -91,7 +101,7 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
       SlotSet nothing;
       Slot weight = kNoSlot;
       PlanNode** link = skip_projections(&e->plan, &nothing);
-      if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost)) {
+      if (is_chain_operator(**link) && multiway_.count(link, SlotSet{}, &weight, kAnyCost).has_value()) {
         e->plan = *link;  // the results of the projections are not read
         e->slot = weight;
         return rewrite(&e->plan, SlotSet{weight});
@@ -124,7 +134,7 @@ void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
   add_reads(**top, &reads);
   if (!aggregation) reads.insert(needed.begin(), needed.end());
   Slot weight = kNoSlot;
-  if (!multiway_.count(link, reads, &weight, cost)) return keep_join();
+  if (!multiway_.count(link, reads, &weight, cost).has_value()) return keep_join();
   if (aggregation) aggregation->weight = weight;
   for (PlanNode* n = (*top)->left; n != *link; n = n->left) n->available.push_back(weight);
 }
@@ -159,6 +169,14 @@ bool PlanRewriter::count_from_store(PlanNode** top, PlanNode* chain) {
     return false;
   size_t labels = 0;
   for (const auto& [node, list] : p.labels) labels += list.size();
+  for (auto& [node, list] : p.labels) {
+    const graph::Direction direction = node == e.from ? e.direction : graph::reversed(e.direction);
+    std::erase_if(list, [&](const Token& label) {
+      const bool proved = labels > 1 && estimates_.proves_label(label.name, e.types, direction);
+      labels -= proved ? 1 : 0;
+      return proved;
+    });
+  }
   if (labels > 1 || (labels == 1 && e.types.empty())) return false;
   PlanCountStore* count = draft_.node<PlanCountStore>(PlanOp::kRelationshipCountFromCountStore);
   count->count = aggregation->aggregations[0].slot;

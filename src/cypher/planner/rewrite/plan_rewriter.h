@@ -13,7 +13,8 @@ namespace graft::cypher {
 
 class PlanRewriter {
  public:
-  PlanRewriter(PlanDraft* draft, const CardinalityEstimator& estimates) : draft_(*draft), multiway_(draft, estimates) {}
+  PlanRewriter(PlanDraft* draft, const CardinalityEstimator& estimates)
+      : draft_(*draft), estimates_(estimates), multiway_(draft, estimates) {}
   // Once, before barriers are placed.
   void run();
 
@@ -32,8 +33,10 @@ class PlanRewriter {
   // ---- The Apply family (unnest.cc)
   static bool unnest(PlanNode** link);
   void run_once(PlanNode** link);
+  void choose_semi_join(PlanApply* apply);
 
   PlanDraft& draft_;
+  const CardinalityEstimator& estimates_;
   MultiwayRewriter multiway_;
   std::set<const Expr*> rewritten_;  // subqueries; an expression may be seen more than once
 };

@@ -208,7 +208,7 @@ class PredicatePushdown {
     const auto is_operand = [&](const Expr* operand) { return cannot_fail(operand) || is_early(operand); };
     if (is_connective(e))
       return std::ranges::all_of(e->children, [&](const Expr* child) { return may_move(child, about_match); });
-    if (is_comparison(e)) return std::ranges::all_of(e->children, is_operand);
+    if (is_value_test(e)) return std::ranges::all_of(e->children, is_operand);
     if (e->kind != ExprKind::kIn) return e->kind == ExprKind::kHasLabels && is_entity(e->children[0]);
     return is_operand(e->children[0]) &&
            (e->children[1]->kind == ExprKind::kList ? is_operand(e->children[1]) : is_early(e->children[1]));
@@ -228,7 +228,7 @@ class PredicatePushdown {
 }  // namespace
 
 void push_down_predicates(std::span<Clause* const> clauses, const SlotSet& bound, PlanDraft* draft) {
-  if (clauses[0]->kind != ClauseKind::kMatch) return;
+  if (clauses[0]->kind != ClauseKind::kMatch || static_cast<const MatchClause*>(clauses[0])->patterns.empty()) return;
   PredicatePushdown(static_cast<MatchClause*>(clauses[0]), bound, draft)
       .run(clauses.subspan(1, std::min(clauses.size() - 1, kMaxClausesPassed)));
 }

@@ -2,11 +2,14 @@
 // the left side; one that does not depend on the left side runs once.
 
 #include <algorithm>
+#include <utility>
 
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/planner/rewrite/plan_cost.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
+#include "cypher/planner/rewrite/proved_labels.h"
 
 namespace graft::cypher {
 
@@ -51,6 +54,23 @@ bool PlanRewriter::unnest(PlanNode** link) {
   *bottom = apply->left;
   *link = apply->right;
   return true;
+}
+
+void PlanRewriter::choose_semi_join(PlanApply* apply) {
+  PlanNode* joined = std::exchange(apply->instead, nullptr);
+  if (joined == nullptr) return;
+  if (apply->right->op == PlanOp::kFilter) {
+    drop_proved_labels(apply->right, estimates_);
+    if (static_cast<const PlanFilter*>(apply->right)->predicates.empty()) apply->right = apply->right->left;
+  }
+  // The node's degree answers this one
+  if (apply->right->op == PlanOp::kExpandAll && apply->right->left->op == PlanOp::kArgument) return;
+  double cost = cost_of_pattern(*joined);
+  Slot weight = kNoSlot;
+  if (is_chain_operator(*joined)) cost = multiway_.count(&joined, {apply->key}, &weight, kAnyCost).value_or(cost);
+  if (cost + apply->runs > apply->runs * cost_of_first_row(*apply->right)) return;
+  apply->right = joined;
+  apply->joined = true;
 }
 
 // Runs a right side that reads nothing of the left one once instead of once per row.

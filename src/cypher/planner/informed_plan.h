@@ -1,0 +1,25 @@
+#pragma once
+
+// Plans that know the data. A statement is first planned from the graph's counts alone. If that plan is expensive, the
+// statement is planned again with samples, which show the selectivity of its filters with this call's parameters, and
+// without the label checks that the counts prove. Such a plan has premises: the samples say for which calls it is good,
+// the proofs for which versions of the graph it is right.
+
+#include <functional>
+
+#include "cypher/planner/planner.h"
+
+namespace graft::cypher {
+
+// Whether a statement with this plan from counts repays a second planning.
+bool is_worth_sampling(const PlannedStatement& from_counts, const PlannerOptions& options);
+
+// plan: plans the statement anew. It is called several times, to see which parameters make a difference to the plan.
+PlannedStatement plan_with_samples(const std::function<PlannedStatement()>& plan, FilterSampler* sampler);
+
+// Whether the plan is good for the sampler's call. all: also tries the filters that only a change of the data affects.
+bool suits_call(const PlannedStatement& planned, FilterSampler* sampler, bool all);
+
+bool proofs_hold(const PlannedStatement& planned, const graph::GraphView& view);
+
+}  // namespace graft::cypher

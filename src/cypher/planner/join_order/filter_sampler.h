@@ -1,0 +1,61 @@
+#pragma once
+
+// The share of entities that pass a filter, found by trying it on a small sample. Nothing is stored or replicated. It
+// reads only what the user may see, and adds nothing to a transaction's read set.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cypher/plan/slots_of.h"
+#include "cypher/runtime/execution.h"
+
+namespace graft::cypher {
+
+inline constexpr size_t kSampledEntities = 1024;
+
+// Predicates about one variable, and the entities that it ranges over.
+struct SampledFilter {
+  Slot variable = kNoSlot;
+  graph::EntityKind entity = graph::EntityKind::kNode;
+  uint32_t label_or_type = graph::kNoToken;  // kNoToken: all
+  std::vector<Expr*> predicates;
+  // With an index for a predicate `variable.key = value`, a value that is too rare for a sample is counted there.
+  graph::IndexId index = graph::kNoToken;
+  const Expr* index_value = nullptr;
+  std::string text;  // tells the filters of a statement apart, also when it is planned again
+};
+
+// What an expression needs in order to be evaluated by itself.
+struct ExpressionInputs {
+  bool pure = true;  // no subqueries, dynamic names or random values
+  bool parameters = false;
+  SlotSet variables, locals;
+
+  void add(const Expr* e);
+};
+
+// Made for one call of a statement.
+class FilterSampler {
+ public:
+  // call: for the parameters and the clock; null: there are none.
+  FilterSampler(const graph::GraphView& view, const ExecutionOptions* call) : view_(view), call_(call) {}
+  // Above 0, since the data may change. None: a predicate failed or took too long, or there are too many filters.
+  std::optional<double> share(const SampledFilter& filter);
+  // Until further notice, this is the share of the variable's filters with parameters. kNoSlot: none is assumed.
+  void assume(Slot variable, double share) { assumed_ = {variable, share}; }
+
+ private:
+  double measure(const SampledFilter& filter, const ExpressionInputs& inputs);
+
+  const graph::GraphView& view_;
+  const ExecutionOptions* call_;
+  std::map<std::string, std::optional<double>> shares_;                              // by SampledFilter::text
+  std::map<std::pair<graph::EntityKind, uint32_t>, std::vector<uint64_t>> samples_;  // by label or type
+  std::pair<Slot, double> assumed_ = {kNoSlot, 0};
+  env::Duration spent_{0};
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,133 @@
+// The share of rows that pass predicates: from a sample where there is one, else a guess by the kind of predicate.
+
+#include <algorithm>
+
+#include "cypher/plan/describe.h"
+#include "cypher/plan/expression_traits.h"
+#include "cypher/planner/join_order/cardinality_estimator.h"
+
+namespace graft::cypher {
+
+double CardinalityEstimator::guess(const Expr* e) const {
+  switch (e->kind) {
+    case ExprKind::kHasLabels:
+      if (e->labels->kind != LabelExprKind::kName) return 0.5;
+      // The labels of a pattern are part of the estimates of its scans and expansions
+      if (is_label_test(e) && std::ranges::count(labels_of(e->children[0]->slot), e->labels->name) > 0) return 1;
+      return std::max(0.001, nodes_with({e->labels->name}) / std::max(1.0, nodes_with({})));
+    case ExprKind::kEqual:
+    case ExprKind::kIn:
+    case ExprKind::kStartsWith:
+    case ExprKind::kEndsWith:
+    case ExprKind::kContains:
+    case ExprKind::kIsNull: return 0.1;
+    case ExprKind::kNotEqual:
+    case ExprKind::kIsNotNull:
+    case ExprKind::kUniqueRelationships: return 0.9;
+    case ExprKind::kLess:
+    case ExprKind::kLessEqual:
+    case ExprKind::kGreater:
+    case ExprKind::kGreaterEqual: return 0.3;
+    case ExprKind::kAnd: {
+      double out = 1;
+      for (const Expr* child : e->children) out *= guess(child);
+      return out;
+    }
+    case ExprKind::kOr: {
+      double none = 1;
+      for (const Expr* child : e->children) none *= 1 - guess(child);
+      return 1 - none;
+    }
+    case ExprKind::kNot: return 1 - guess(e->children[0]);
+    case ExprKind::kLiteral: return e->literal.type() == graph::ValueType::kBoolean && e->literal.as_boolean() ? 1 : 0;
+    default: return 0.5;
+  }
+}
+
+Slot CardinalityEstimator::sampled_variable(const Expr* e) const {
+  if (knowledge_.sampler == nullptr) return kNoSlot;
+  ExpressionInputs inputs;
+  inputs.add(e);
+  if (!inputs.pure || inputs.variables.size() != 1) return kNoSlot;
+  const Slot variable = *inputs.variables.begin();
+  const bool in_domain = is_label_test(e) && std::ranges::count(labels_of(variable), e->labels->name) > 0;
+  return domains_.contains(variable) && !in_domain ? variable : kNoSlot;
+}
+
+// Predicates about one variable are tried together, since they are seldom independent.
+double CardinalityEstimator::selectivity(const std::vector<Expr*>& predicates) const {
+  double out = 1;
+  std::map<Slot, std::vector<Expr*>> by_variable;
+  for (Expr* e : predicates) by_variable[sampled_variable(e)].push_back(e);
+  for (const auto& [variable, group] : by_variable) {
+    double guessed = 1;
+    for (const Expr* e : group) guessed *= guess(e);
+    out *= variable == kNoSlot ? guessed : sample(variable, group).value_or(guessed);
+  }
+  return out;
+}
+
+std::optional<double> CardinalityEstimator::sampled_selectivity(const std::vector<Expr*>& predicates) const {
+  const Slot variable = predicates.empty() ? kNoSlot : sampled_variable(predicates[0]);
+  if (variable == kNoSlot ||
+      !std::ranges::all_of(predicates, [&](const Expr* e) { return sampled_variable(e) == variable; }))
+    return std::nullopt;
+  return sample(variable, predicates);
+}
+
+// Of the indexes that serve one of the filter's equalities, the one with the most values. Sets `index_value` for it.
+const graph::IndexDefinition* CardinalityEstimator::index_for_equality(SampledFilter* filter) const {
+  const graph::IndexDefinition* best = nullptr;
+  const auto consider = [&](const Expr* property, const Expr* value) {
+    if (property->kind != ExprKind::kProperty || property->children[0]->kind != ExprKind::kVariable ||
+        !slots_of(value, {filter->variable}).empty())
+      return;
+    const std::vector<graph::PropertyKeyId> key = {catalog_.property_key(property->name).value_or(graph::kNoToken)};
+    for (const graph::IndexDefinition& index : catalog_.indexes()) {
+      const bool serves = index.kind == graph::IndexKind::kRange && index.state == graph::IndexState::kOnline &&
+                          index.entity == filter->entity && index.keys == key &&
+                          index.labels_or_types == std::vector{filter->label_or_type};
+      if (!serves || (best != nullptr && statistics_.index_distinct(index.id) <= statistics_.index_distinct(best->id)))
+        continue;
+      best = &index;
+      filter->index_value = value;
+    }
+  };
+  for (const Expr* e : filter->predicates) {
+    if (e->kind != ExprKind::kEqual) continue;
+    consider(e->children[0], e->children[1]);
+    consider(e->children[1], e->children[0]);
+  }
+  return best;
+}
+
+std::optional<double> CardinalityEstimator::sample(Slot variable, const std::vector<Expr*>& predicates) const {
+  const Domain& domain = domains_.at(variable);
+  const bool nodes = domain.entity == graph::EntityKind::kNode;
+  SampledFilter filter{.variable = variable, .entity = domain.entity, .predicates = predicates};
+  if (!domain.names.empty()) {
+    const auto count = [&](const std::string& label) { return nodes_with({label}); };
+    const auto token =
+        nodes ? catalog_.label(std::ranges::min(domain.names, {}, count)) : catalog_.type(domain.names[0]);
+    if (!token) return std::nullopt;
+    filter.label_or_type = *token;
+  }
+  if (const graph::IndexDefinition* index = index_for_equality(&filter)) {
+    if (is_key(*index)) return 1 / std::max(1.0, static_cast<double>(statistics_.index_distinct(index->id)));
+    filter.index = index->id;
+  }
+  std::vector<std::string> texts;
+  texts.reserve(predicates.size());
+  for (const Expr* e : predicates) texts.push_back(to_text(*e));
+  std::ranges::sort(texts);
+  filter.text = std::to_string(variable);
+  for (const std::string& text : texts) filter.text += " " + text;
+  const auto known =
+      std::ranges::find_if(samples_used_, [&](const SampleUsed& s) { return s.filter.text == filter.text; });
+  if (known != samples_used_.end()) return known->share;
+  const std::optional<double> share = knowledge_.sampler->share(filter);
+  samples_used_.push_back({std::move(filter), share});
+  return share;
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,28 @@
+#pragma once
+
+// What the ways of matching one pattern cost, in steps: visiting a neighbour in a list is one.
+
+#include "cypher/planner/join_order/cardinality_estimator.h"
+#include "cypher/planner/rewrite/multiway_pattern.h"
+
+namespace graft::cypher {
+
+// The chain of operators from `top` down to its input, and the handling of its rows above.
+double cost_of_pattern(const PlanNode& top);
+// One run of such a chain, up to its first row.
+double cost_of_first_row(const PlanNode& top);
+
+struct MultiwayCost {
+  double steps = 0;  // comparable with cost_of_pattern()
+  double rows = 0;
+};
+// needed: the slots that are read above.
+MultiwayCost cost_of_multiway(const MultiwayPattern& pattern, const MultiwayOrder& order, const SlotSet& needed,
+                              const CardinalityEstimator& estimates);
+// The nodes that pass their own filters, for each node at the other end of the edge.
+double growth_to(const MultiwayPattern& pattern, const PatternEdge& edge, Slot node,
+                 const CardinalityEstimator& estimates);
+// The labels by which a scan can find this node of the pattern: its own, or else one that the counts prove.
+std::vector<std::string> scan_labels(const MultiwayPattern& pattern, Slot node, const CardinalityEstimator& estimates);
+
+}  // namespace graft::cypher
