@@ -113,6 +113,16 @@ graph::RelationshipRecord relationship_record(QueryContext& context, graph::Rela
   return context.view().relationship(id);
 }
 
+Value path_elements(const graph::Path& path) {
+  WorkMeter::room_for(2 * path.nodes.size() * sizeof(Value));
+  graph::List items{Value::node(path.nodes[0])};
+  for (size_t i = 0; i < path.relationships.size(); ++i) {
+    items.push_back(Value::relationship(path.relationships[i]));
+    items.push_back(Value::node(path.nodes[i + 1]));
+  }
+  return Value::list(std::move(items));
+}
+
 Value property_of(QueryContext& context, const Value& subject, std::string_view key) {
   switch (subject.type()) {
     case ValueType::kNull: return {};

@@ -37,6 +37,7 @@ graph::Value relationship_properties(QueryContext& context, graph::RelationshipI
 graph::Value label_names(QueryContext& context, graph::NodeId id);  // list of strings
 graph::Value relationship_type_name(QueryContext& context, graph::RelationshipId id);
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id);
+graph::Value path_elements(const graph::Path& path);  // a list of its nodes and relationships in turn
 void require_node(const QueryContext& context, graph::NodeId id);
 void require_relationship(const QueryContext& context, graph::RelationshipId id);
 

@@ -1,4 +1,4 @@
-// JSONPath (RFC 9535) without functions and with filters of one comparison.
+// JSONPath (RFC 9535) with filters of one comparison, and length() as its only function.
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 
@@ -20,7 +20,8 @@ using graph::ValueType;
 // Reads the path step by step, and applies each step to the values that the one before has selected.
 class JsonPathWalk {
  public:
-  JsonPathWalk(QueryContext& context, std::string_view path) : context_(context), path_(path), rest_(path) {}
+  JsonPathWalk(QueryContext& context, std::string_view path, JsonPathOptions options)
+      : context_(context), options_(options), several_(options.always_list), path_(path), rest_(path) {}
 
   Value select(const Value& root) {
     selected_ = {root};
@@ -33,6 +34,7 @@ class JsonPathWalk {
       if (take("[")) brackets();
       else if (!dot) fail();
       else if (take("*")) children();
+      else if (take("length()")) lengths();
       else members({name()});
     }
     if (several_) return Value::list(std::move(selected_));
@@ -106,7 +108,13 @@ class JsonPathWalk {
       }
       if (keys.size() > 1) selected_.push_back(Value::map(std::move(found)));
       else if (!found.empty()) selected_.push_back(found[0].second);
+      else if (options_.missing_as_null && (rest_.empty() || rest_ == "]")) selected_.emplace_back();
     }
+  }
+
+  void lengths() {
+    for (Value& v : selected_)
+      v = v.type() == ValueType::kList ? Value::integer(static_cast<int64_t>(v.list_size())) : Value();
   }
 
   void elements() {
@@ -204,16 +212,17 @@ class JsonPathWalk {
   }
 
   QueryContext& context_;
+  const JsonPathOptions options_;
+  bool several_;
   const std::string_view path_;
   std::string_view rest_;
   List selected_;
-  bool several_ = false;
 };
 
 }  // namespace
 
-Value json_path(QueryContext& context, const Value& root, std::string_view path) {
-  return JsonPathWalk(context, path).select(root);
+Value json_path(QueryContext& context, const Value& root, std::string_view path, JsonPathOptions options) {
+  return JsonPathWalk(context, path, options).select(root);
 }
 
 }  // namespace graft::cypher

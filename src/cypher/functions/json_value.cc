@@ -8,8 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "cypher/functions/apoc_helpers.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/spatial.h"
+#include "cypher/functions/unicode.h"
+#include "graph/value/calendar.h"
 #include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 
@@ -135,15 +138,23 @@ class JsonOfValue {
     context_.reads(text.size());
     if (out_.size() + text.size() > out_.capacity()) context_.room_for(2 * (out_.size() + text.size()));
     out_ += '"';
+    constexpr std::string_view kControls = "\t\r\b\f", kLetters = "trbf";  // APOC writes these in their short form
+    for (size_t at = 0; (at = text.find_first_of(kControls)) != std::string_view::npos; text.remove_prefix(at + 1)) {
+      context_.tick();
+      graph::append_json_escaped(text.substr(0, at), SIZE_MAX, &out_);
+      out_ += {'\\', kLetters[kControls.find(text[at])]};
+    }
     graph::append_json_escaped(text, SIZE_MAX, &out_);
     out_ += '"';
   }
 
   void open(Value container) {
     const bool is_map = container.type() == ValueType::kMap;
-    if (is_map && keys_ == JsonKeys::kSorted) {
+    if (is_map && keys_ != JsonKeys::kAsGiven) {
       graph::Map sorted = container.as_map();
-      std::ranges::sort(sorted, {}, &graph::Map::value_type::first);
+      apoc::sort_stably(context_, &sorted, [&](const auto& a, const auto& b) {
+        return keys_ == JsonKeys::kSorted ? a.first < b.first : to_lower(a.first) < to_lower(b.first);
+      });
       container = Value::map(std::move(sorted));
     }
     out_ += is_map ? '{' : '[';
@@ -164,9 +175,13 @@ class JsonOfValue {
       case ValueType::kMap: return open(value);
       case ValueType::kNode: return open(node(value.as_node()));
       case ValueType::kRelationship: return open(relationship(value.as_relationship()));
-      case ValueType::kPath: return open(path(value.as_path()));
+      case ValueType::kPath: return open(path_elements(value.as_path()));
       case ValueType::kPoint: return open(point(value.as_point()));
       case ValueType::kVector: return open(Value::list(value.as_vector().coordinates()));
+      case ValueType::kLocalTime: return quoted(graph::iso_text(value.as_local_time()));
+      case ValueType::kTime: return quoted(graph::iso_text(value.as_time()));
+      case ValueType::kLocalDateTime: return quoted(graph::iso_text(value.as_local_date_time()));
+      case ValueType::kDateTime: return quoted(graph::iso_text(value.as_date_time()));
       default: return quoted(graph::to_text(value));
     }
   }
@@ -178,7 +193,7 @@ class JsonOfValue {
     graph::List labels = label_names(context_, id).as_list();
     std::ranges::sort(labels, {}, &Value::as_string);
     if (!labels.empty()) map.emplace_back("labels", Value::list(std::move(labels)));
-    if (Value properties = node_properties(context_, id); !properties.as_map().empty())
+    if (Value properties = apoc::any_properties(context_, Value::node(id)); !properties.as_map().empty())
       map.emplace_back("properties", std::move(properties));
     return Value::map(std::move(map));
   }
@@ -190,18 +205,9 @@ class JsonOfValue {
                    {"label", relationship_type_name(context_, id)},
                    {"start", Value::node(record.start)},
                    {"end", Value::node(record.end)}};
-    if (Value properties = relationship_properties(context_, id); !properties.as_map().empty())
+    if (Value properties = apoc::any_properties(context_, Value::relationship(id)); !properties.as_map().empty())
       map.emplace_back("properties", std::move(properties));
     return Value::map(std::move(map));
-  }
-
-  static Value path(const graph::Path& path) {
-    graph::List items{Value::node(path.nodes[0])};
-    for (size_t i = 0; i < path.relationships.size(); ++i) {
-      items.push_back(Value::relationship(path.relationships[i]));
-      items.push_back(Value::node(path.nodes[i + 1]));
-    }
-    return Value::list(std::move(items));
   }
 
   static Value point(const graph::Point& p) {
@@ -226,7 +232,7 @@ graph::List values_of_json(QueryContext& context, std::string_view text, std::st
   graph::List values;
   LenientJson source(context, text);
   for (std::string one = source.next(); !one.empty(); one = source.next())
-    values.push_back(unwrap(graph::read_json(one, {.subject = subject, .round_long_integers = true})));
+    values.push_back(unwrap(graph::read_json(one, {.subject = subject})));
   return values;
 }
 

@@ -14,14 +14,20 @@ namespace graft::cypher {
 // comments, single quotes, keys without quotes and a byte order mark. subject: begins the error message (kArgument).
 graph::List values_of_json(QueryContext& context, std::string_view text, std::string_view subject = "The text");
 
-enum class JsonKeys : uint8_t { kAsGiven, kSorted };
+enum class JsonKeys : uint8_t { kAsGiven, kSorted, kSortedIgnoringCase };
 
 // Nodes and relationships become objects with id, type and properties, a path a list of them, temporal values text.
 std::string json_of_value(QueryContext& context, const graph::Value& value, JsonKeys keys = JsonKeys::kAsGiven);
 
+struct JsonPathOptions {
+  bool missing_as_null = true;  // a map that lacks the path's last key gives null instead of nothing
+  bool always_list = false;
+};
+
 // What a JSONPath selects: $, .key, ['key'], [1], [-1], [0, 2], [1:3], * and .. for all depths, and filters of one
 // comparison such as [?(@.price < 10)]. A path that can match several values gives a list; any other gives the value,
-// or null. An empty path gives the whole.
-graph::Value json_path(QueryContext& context, const graph::Value& root, std::string_view path);
+// or null. An empty path gives the whole; .length() at its end gives the size of a list.
+graph::Value json_path(QueryContext& context, const graph::Value& root, std::string_view path,
+                       JsonPathOptions options = {});
 
 }  // namespace graft::cypher

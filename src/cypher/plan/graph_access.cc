@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "cypher/functions/apoc_helpers.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
@@ -146,6 +147,7 @@ class AccessReader::Collector {
   void expression(const Expr* e);
   void index(const Expr* e);
   void function(const Expr* e);
+  void apoc_function(const Expr* e);
   void label_test(const LabelExpr* labels, NameSet* out);
   void dynamic_labels(const LabelExpr* labels);
   void tree(const PlanNode* plan);
@@ -184,7 +186,10 @@ void AccessReader::Collector::expression(const Expr* e) {
       if (e->all_properties) read_all(subject(e->children[0]));
       break;
     case ExprKind::kHasLabels: label_test(e->labels, &reads(subject(e->children[0]).slot).labels); break;
-    case ExprKind::kFunction: function(e); break;
+    case ExprKind::kFunction:
+      function(e);
+      apoc_function(e);
+      break;
     default: break;
   }
   for (const Expr* child : e->children) {
@@ -210,6 +215,20 @@ void AccessReader::Collector::function(const Expr* e) {
     reads(kNoSlot).labels.add_any();
   if (e->function->name == "getMemberProp") read_all({kNoSlot, true, true});
   if (e->function->name == "properties" || e->function->name == "keys") read_all(of);
+}
+
+// These may go into lists, maps and paths, and from a relationship to its nodes.
+void AccessReader::Collector::apoc_function(const Expr* e) {
+  const FunctionInfo* f = e->function;
+  if (f == nullptr || !f->name.starts_with("apoc.") || f->stability == Stability::kForever || f->aggregating ||
+      reader_.is_value(e))
+    return;
+  GraphReads& all = reads(kNoSlot);
+  read_all({});
+  all.labels.add_any();
+  if (f->category != apoc::kGraphCategory) return;
+  all.types.add_any();
+  if (f->name == "apoc.map.fromNodes") all.found.add_any();
 }
 
 void AccessReader::Collector::label_test(const LabelExpr* labels, NameSet* out) {
@@ -456,6 +475,8 @@ void AccessReader::note_values(const PlanNode& op) {
 bool AccessReader::is_value(const Expr* e) const {
   if (e->plan != nullptr) return e->kind == ExprKind::kCountSubquery || e->kind == ExprKind::kExists;
   if (e->kind == ExprKind::kVariable) return values_.contains(e->slot);
+  if (e->kind == ExprKind::kFunction && e->function != nullptr && e->function->category == apoc::kGraphCategory)
+    return false;
   if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable) {
     const SlotKind kind = slots_[static_cast<size_t>(e->children[0]->slot)].kind;
     if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) return true;  // stored values contain no entities

@@ -22,6 +22,8 @@ void add_apoc_schema_procedures(ProcedureRegistry& registry);    // apoc.schema.
 void add_apoc_merge_procedures(ProcedureRegistry& registry);     // apoc.merge.node, relationship
 void add_apoc_create_procedures(ProcedureRegistry& registry);    // apoc.create.addLabels
 void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refactor.mergeNodes
+void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
+void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
 void add_security_procedures(ProcedureRegistry& registry);       // TuGraph's: dbms.security.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes);

@@ -195,6 +195,8 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_security_procedures(*registry);
   add_algorithm_procedures(*registry);
   add_overview_procedures(*registry);
+  add_apoc_value_procedures(*registry);
+  add_apoc_tree_procedures(*registry);
   add_apoc_meta_procedures(*registry);
   add_apoc_schema_procedures(*registry);
   add_apoc_merge_procedures(*registry);

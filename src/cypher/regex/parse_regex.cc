@@ -18,9 +18,10 @@ class RegexParser {
  public:
   RegexParser(QueryContext& context, std::string_view pattern) : in_(context, pattern) {}
 
-  RegexNode parse() {
+  RegexNode parse(RegexGroups* groups) {
     RegexNode tree = alternation();
     if (in_.peek() != RegexScanner::kEnd) in_.refuse("unmatched closing )");
+    if (groups != nullptr) *groups = {groups_, names_};
     return tree;
   }
 
@@ -318,10 +319,10 @@ class RegexParser {
 
 }  // namespace
 
-RegexNode parse_regex(QueryContext& context, std::string_view pattern) {
+RegexNode parse_regex(QueryContext& context, std::string_view pattern, RegexGroups* groups) {
   if (pattern.size() > kMaxPatternBytes) throw RegexRefusal{"the pattern is longer than 1 MiB"};
   if (pattern.size() > kMaxPatternBytesBriefly) context.refuse_briefly();
-  return RegexParser(context, pattern).parse();
+  return RegexParser(context, pattern).parse(groups);
 }
 
 }  // namespace graft::cypher

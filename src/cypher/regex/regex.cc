@@ -6,8 +6,12 @@
 #include <algorithm>
 #include <cstring>
 #include <exception>
+#include <functional>
+#include <list>
 #include <utility>
 
+#include "base/utf8.h"
+#include "cypher/regex/regex_search.h"
 #include "cypher/regex/regex_study.h"
 #include "cypher/regex/regex_tree.h"
 #include "cypher/regex/write_regex.h"
@@ -84,23 +88,53 @@ class BacktrackingMatcher {
   }
 
   bool matches(QueryContext& context, std::string_view text) {
+    bool matched = false;
+    run(context, text, [&](UErrorCode& status) { matched = matcher_->matches(status) != 0; });
+    return matched;
+  }
+
+  // As RegexMatches::bounds.
+  std::vector<int32_t> find_all(QueryContext& context, std::string_view text, int32_t groups) {
+    std::vector<int32_t> bounds;
+    run(context, text, [&](UErrorCode& status) {
+      while (matcher_->find(status) != 0) {
+        for (int32_t group = 0; group < groups; ++group) {
+          context.tick();
+          bounds.insert(bounds.end(), {matcher_->start(group, status), matcher_->end(group, status)});
+        }
+      }
+    });
+    if (static_cast<size_t>(text_.length()) == text.size()) return bounds;
+    context.room_for(text.size() * sizeof(int32_t));
+    std::vector<int32_t> bytes;  // by UTF-16 unit
+    for (size_t at = 0; at < text.size(); ++at) {
+      context.tick();
+      const bool is_pair = static_cast<unsigned char>(text[at]) >= 0xF0;
+      if (!is_utf8_continuation(text[at])) bytes.insert(bytes.end(), is_pair ? 2 : 1, static_cast<int32_t>(at));
+    }
+    bytes.resize(static_cast<size_t>(text_.length()) + 1, static_cast<int32_t>(text.size()));
+    for (int32_t& bound : bounds)
+      if (bound >= 0) bound = bytes[static_cast<size_t>(bound)];
+    return bounds;
+  }
+
+ private:
+  void run(QueryContext& context, std::string_view text, const std::function<void(UErrorCode&)>& work) {
     context.room_for(text.size() * sizeof(char16_t));
     if (text.size() > kMaxStackBytes) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
     text_ = icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
     if (text_.isBogus()) throw std::bad_alloc();
     context_ = &context;
     UErrorCode status = U_ZERO_ERROR;
-    bool matched = false;
-    const auto match = [&] { matched = matcher_->reset(text_).matches(status) != 0; };
+    matcher_->reset(text_);
+    const auto match = [&] { work(status); };
     if (text_.length() <= kMaxUnitsAtOnce) match();
     else context.run_stoppable(match, [this] { spoil_text(); });
     if (ended_) std::rethrow_exception(std::exchange(ended_, nullptr));
     context.check();
     if (U_FAILURE(status)) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
-    return matched;
   }
 
- private:
   static constexpr uint64_t kMaxStackBytes = uint64_t{1} << 30;
   static constexpr int32_t kMaxUnitsAtOnce = 1024;
   static constexpr const char* kTooMuchMemory =
@@ -132,6 +166,12 @@ class BacktrackingMatcher {
   mutable std::exception_ptr ended_;
 };
 
+void require_answerable(const RegexStudy& study, std::string_view text, std::string_view pattern) {
+  if (const uint8_t traits = traits_of(text, study.unanswerable); traits != 0)
+    throw_error(
+        invalid_regex("this pattern is not supported for a text with " + std::string(describe_trait(traits)), pattern));
+}
+
 class JavaRegex final : public Regex {
  public:
   // Throws RegexRefusal.
@@ -146,9 +186,7 @@ class JavaRegex final : public Regex {
   bool matches(QueryContext& context, std::string_view text) override {
     context.reads(text.size());
     if (linear_ != nullptr && traits_of(text, study_.needs_icu) == 0) return linear_->matches(context, text);
-    if (const uint8_t traits = traits_of(text, study_.unanswerable); traits != 0)
-      throw_error(invalid_regex("this pattern is not supported for a text with " + std::string(describe_trait(traits)),
-                                pattern_));
+    require_answerable(study_, text, pattern_);
     try {
       if (backtracking_ == nullptr) backtracking_ = std::make_unique<BacktrackingMatcher>(context, tree_);
     } catch (const RegexRefusal& refusal) {
@@ -166,6 +204,45 @@ class JavaRegex final : public Regex {
 };
 
 }  // namespace
+
+struct CompiledSearches {
+  struct Search {
+    std::string pattern;
+    RegexGroups groups{};
+    RegexStudy study{};
+    std::function<std::vector<int32_t>(QueryContext&, std::string_view, int32_t)> find_all{};
+  };
+
+  const Search& of(QueryContext& context, std::string_view pattern) {
+    constexpr size_t kKept = 16;
+    if (const auto known = std::ranges::find(recent, pattern, &Search::pattern); known != recent.end()) {
+      recent.splice(recent.begin(), recent, known);
+      return recent.front();
+    }
+    Search search{std::string(pattern)};
+    try {
+      RegexNode tree = parse_regex(context, pattern, &search.groups);
+      search.study = study_regex(&tree, false);
+      search.find_all =
+          std::bind_front(&BacktrackingMatcher::find_all, std::make_shared<BacktrackingMatcher>(context, tree));
+    } catch (const RegexRefusal& refusal) {
+      throw_error(invalid_regex(refusal.why, pattern));
+    }
+    if (recent.size() == kKept) recent.pop_back();
+    return recent.emplace_front(std::move(search));
+  }
+
+  std::list<Search> recent;  // the last used first
+};
+
+RegexMatches find_matches(QueryContext& context, std::string_view text, std::string_view pattern) {
+  std::shared_ptr<CompiledSearches>& searches = context.compiled_searches();
+  if (searches == nullptr) searches = std::make_shared<CompiledSearches>();
+  const CompiledSearches::Search& search = searches->of(context, pattern);
+  require_answerable(search.study, text, pattern);
+  const uint32_t groups = search.groups.count + 1;
+  return {text, groups, search.groups.names, search.find_all(context, text, static_cast<int32_t>(groups))};
+}
 
 Result<std::unique_ptr<Regex>> Regex::compile(QueryContext& context, std::string_view pattern) {
   try {

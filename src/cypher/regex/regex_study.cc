@@ -34,8 +34,8 @@ void drop_final_anchors(RegexNode* node) {
 
 class RegexStudent {
  public:
-  RegexStudy run(RegexNode* tree) {
-    drop_final_anchors(tree);
+  RegexStudy run(RegexNode* tree, bool whole) {
+    if (whole) drop_final_anchors(tree);
     study(tree);
     for (const Reference& reference : references_) check(reference);
     return result_;
@@ -276,6 +276,6 @@ std::string_view describe_trait(uint8_t traits) {
   return "a line break at its end";
 }
 
-RegexStudy study_regex(RegexNode* tree) { return RegexStudent().run(tree); }
+RegexStudy study_regex(RegexNode* tree, bool whole) { return RegexStudent().run(tree, whole); }
 
 }  // namespace graft::cypher

@@ -34,6 +34,7 @@ struct RegexStudy {
 };
 
 // Also spells out in the tree what Java does implicitly. Throws RegexRefusal if no text can be answered for sure.
-RegexStudy study_regex(RegexNode* tree);
+// whole: the pattern has to match the whole text, and is not searched for in it.
+RegexStudy study_regex(RegexNode* tree, bool whole = true);
 
 }  // namespace graft::cypher

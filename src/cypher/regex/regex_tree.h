@@ -3,6 +3,7 @@
 // A parsed regular expression. Flags are resolved: each character is a set of code points, each anchor of one kind.
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,7 +65,12 @@ struct RegexRefusal {
   std::string why;
 };
 
+struct RegexGroups {
+  uint32_t count = 0;
+  std::map<std::string, uint32_t> names;
+};
+
 // Throws RegexRefusal, or QueryError at the statement's limits.
-RegexNode parse_regex(QueryContext& context, std::string_view pattern);
+RegexNode parse_regex(QueryContext& context, std::string_view pattern, RegexGroups* groups = nullptr);
 
 }  // namespace graft::cypher

@@ -26,6 +26,8 @@
 
 namespace graft::cypher {
 
+struct CompiledSearches;  // regex/regex.cc
+
 // Over 40 methods, mostly accessors: it is the one object that every operator and function receives.
 class QueryContext {
  public:
@@ -57,6 +59,7 @@ class QueryContext {
 
   TextPositions& text_positions() { return text_positions_; }
   PropertyCache& property_cache() { return property_cache_; }
+  std::shared_ptr<CompiledSearches>& compiled_searches() { return compiled_searches_; }  // null at first
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
   // called for every element of a list; check() always checks.
@@ -164,6 +167,7 @@ class QueryContext {
   std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
+  std::shared_ptr<CompiledSearches> compiled_searches_;
   uint64_t ground_changes_ = 0;
   PropertyCache property_cache_{*this};
   const std::shared_ptr<Stoppable> stoppable_;

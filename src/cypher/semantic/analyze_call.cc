@@ -5,6 +5,7 @@
 #include "cypher/parser/access_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/missing_apoc.h"
 #include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {
@@ -57,9 +58,10 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
   const ProcedureInfo* info = procedures_.find(c->name);
   if (!info) {
     const std::string near = nearest_name(c->name, procedures_.names());
+    const std::string apoc = missing_apoc_text(c->name, CalledAs::kProcedure, near, procedures_);
     throw QueryError{ErrorCode::kProcedureNotFound,
                      "There is no procedure with the name `" + c->name + "` registered for this database instance" +
-                         (near.empty() ? "" : ": did you mean `" + near + "`?"),
+                         (near.empty() || !apoc.empty() ? apoc : ": did you mean `" + near + "`?"),
                      c->position};
   }
   if (info->server_side && !standalone)

@@ -6,6 +6,7 @@
 #include "cypher/functions/functions_tugraph.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/missing_apoc.h"
 
 namespace graft::cypher {
 
@@ -65,7 +66,9 @@ std::string lower_case(std::string_view s) {
 
 bool non_deterministic(const Expr* e) {
   if (!e) return false;
-  if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever) return true;
+  if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever &&
+      !e->function->name.starts_with("apoc."))  // Neo4j applies the rule to its own functions only
+    return true;
   return std::any_of(e->children.begin(), e->children.end(), non_deterministic);
 }
 
@@ -431,6 +434,8 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     std::vector<std::string> known;
     for (std::string_view name : function_names()) known.emplace_back(name);
     const std::string near = nearest_name(e->name, known);
+    if (const std::string apoc = missing_apoc_text(e->name, CalledAs::kFunction, near, procedures_); !apoc.empty())
+      fail("Unknown function '" + e->name + "'" + apoc, e->position);
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
   }
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();

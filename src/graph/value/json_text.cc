@@ -44,12 +44,11 @@ class JsonValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
   bool boolean(bool value) override { return add(Value::boolean(value)); }
   bool number_integer(int64_t value) override { return add(Value::integer(value)); }
   bool number_unsigned(uint64_t value) override {
-    if (value > static_cast<uint64_t>(std::numeric_limits<int64_t>::max()))
-      return too_large(static_cast<double>(value), std::to_string(value));
+    if (value > static_cast<uint64_t>(std::numeric_limits<int64_t>::max())) return too_large(std::to_string(value));
     return add(Value::integer(static_cast<int64_t>(value)));
   }
   bool number_float(double value, const std::string& text) override {
-    return text.find_first_of(".eE") == std::string::npos ? too_large(value, text) : add(Value::floating(value));
+    return text.find_first_of(".eE") == std::string::npos ? too_large(text) : add(Value::floating(value));
   }
   bool string(std::string& value) override { return add(Value::string(value)); }
   bool binary(nlohmann::json::binary_t&) override { return false; }  // JSON text has none
@@ -81,8 +80,7 @@ class JsonValueBuilder final : public nlohmann::json_sax<nlohmann::json> {
     error_ = Error{options_.error, std::move(message)};
     return false;
   }
-  bool too_large(double rounded, const std::string& number) {
-    if (options_.round_long_integers) return add(Value::floating(rounded));
+  bool too_large(const std::string& number) {
     return fail(fmt::format("The number {} does not fit into 64 bits.", number));
   }
   bool begin(bool is_map) {

@@ -15,7 +15,6 @@ struct JsonOptions {
   std::string_view subject = "The text";  // begins the error messages
   ErrorCode error = ErrorCode::kArgument;
   size_t max_values = SIZE_MAX;
-  bool round_long_integers = false;  // an integer beyond 64 bits becomes a float instead of an error
 };
 
 // Objects become maps; of a key that is repeated the last value counts. The error gives the position, or the limit that

@@ -1,0 +1,145 @@
+#pragma once
+
+// What APOC's functions share. All throw QueryError.
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <functional>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cypher/functions/function_helpers.h"
+#include "cypher/functions/operators.h"
+
+namespace graft::cypher::apoc {
+
+using graph::List;
+using graph::Map;
+using graph::Value;
+using graph::ValueType;
+
+enum Trait : uint8_t {
+  kSeesNull = 1,     // without it the result for a null argument is null
+  kReadsEntity = 2,  // the labels or properties of nodes and relationships in its arguments
+  kChanges = 4,      // the result differs from call to call
+  kReadsClock = 8,
+};
+// The category of those that also read relationships or nodes that are not in their arguments.
+inline constexpr std::string_view kGraphCategory = "Graph";
+
+struct Function {
+  std::string_view signature;  // without "apoc."
+  ScalarFunction call;
+  std::string_view description;
+  int traits = 0;
+};
+void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions);
+
+void add_coll_functions(FunctionTable& table);
+void add_coll_set_functions(FunctionTable& table);
+void add_coll_order_functions(FunctionTable& table);
+void add_map_functions(FunctionTable& table);
+void add_map_tree_functions(FunctionTable& table);
+void add_text_functions(FunctionTable& table);
+void add_text_case_functions(FunctionTable& table);
+void add_text_distance_functions(FunctionTable& table);
+void add_text_format_functions(FunctionTable& table);
+void add_text_regex_functions(FunctionTable& table);  // in regex/
+void add_encoding_functions(FunctionTable& table);
+void add_convert_functions(FunctionTable& table);
+void add_date_functions(FunctionTable& table);
+void add_entity_functions(FunctionTable& table);
+void add_graph_functions(FunctionTable& table);
+void add_math_functions(FunctionTable& table);
+void add_aggregations(FunctionTable& table);
+
+// Optional arguments. An integer or boolean that is given may not be null.
+inline Value value_at(Arguments args, size_t i) { return i < args.size() ? args[i] : Value(); }
+inline int64_t integer_at(Arguments args, size_t i, int64_t otherwise) {
+  return i < args.size() ? integer_argument(args[i]) : otherwise;
+}
+inline bool boolean_at(Arguments args, size_t i, bool otherwise) {
+  if (i < args.size() && args[i].type() != ValueType::kBoolean) throw_type("Boolean", args[i]);
+  return i < args.size() ? args[i].as_boolean() : otherwise;
+}
+inline std::string_view string_at(Arguments args, size_t i, std::string_view otherwise) {
+  return i < args.size() && !args[i].is_null() ? string_argument(args[i]) : otherwise;
+}
+// The items of a list; none for null.
+inline Arguments items_of(const Value& list) {
+  if (list.is_null()) return {};
+  if (list.type() != ValueType::kList) throw_type("List", list);
+  return list.items();
+}
+inline Arguments items_at(Arguments args, size_t i) { return i < args.size() ? items_of(args[i]) : Arguments(); }
+// A map itself, the properties of a node or relationship, an empty map for null.
+Value map_of(QueryContext& context, const Value& value);
+// An entry of a map of options; null if there is none.
+Value option_of(const Value& options, std::string_view key);
+
+inline Value count_value(size_t count) { return Value::integer(static_cast<int64_t>(count)); }
+inline void push(QueryContext& context, Value item, List* out) {
+  context.tick();
+  if (out->size() == out->capacity()) context.room_for(2 * out->size() * sizeof(Value));
+  out->push_back(std::move(item));
+}
+inline void append(QueryContext& context, std::string_view text, std::string* out) {
+  context.tick();
+  if (out->size() + text.size() > out->capacity()) context.room_for(2 * (out->size() + text.size()));
+  *out += text;
+}
+// Throws if so many things of this size do not fit into the statement's memory.
+void room_for_many(QueryContext& context, uint64_t count, size_t bytes_each);
+
+template <class T, class Less>
+void sort_stably(QueryContext& context, std::vector<T>* items, const Less& less) {
+  std::stable_sort(items->begin(), items->end(), [&](const T& a, const T& b) {
+    context.tick();
+    return less(a, b);
+  });
+}
+
+// A map that finds its keys in constant time.
+class MapBuilder {
+ public:
+  explicit MapBuilder(QueryContext& context) : context_(context) {}
+  MapBuilder(QueryContext& context, const Value& first) : context_(context) { set_all(first); }
+  void set(std::string_view key, Value value) { entry(key) = std::move(value); }
+  void set_all(const Value& map);      // anything that map_of takes
+  Value& entry(std::string_view key);  // null if it is new
+  const Value* find(std::string_view key) const;
+  Value build() { return make_map(std::move(entries_)); }
+
+ private:
+  QueryContext& context_;
+  Map entries_;
+  absl::flat_hash_map<std::string, size_t> places_;
+};
+
+// A text as code points, and back.
+std::vector<uint32_t> characters_of(QueryContext& context, std::string_view text);
+std::string text_of(QueryContext& context, std::span<const uint32_t> characters);
+
+// Lists as [a, b] and maps as {k, v}, with the given punctuation. A key is written with what follows it.
+struct NestedStyle {
+  std::string_view comma;
+  std::function<std::string(const std::string&)> key;
+  std::function<Value(const Value&)> item;  // a string to write, or a list or map to go into
+};
+std::string nested_text(QueryContext& context, const Value& value, const NestedStyle& style);
+// As Java prints it: text without quotes, [1, a], {k=1}.
+std::string java_text(QueryContext& context, const Value& value);
+
+// Shared with the procedures of the same names.
+Value zip_lists(QueryContext& context, Arguments args);
+Value partition_list(QueryContext& context, Arguments args);
+Value pair_with_offset(QueryContext& context, Arguments args);
+std::string soundex(QueryContext& context, std::string_view text);
+
+// The properties of a node or relationship, also of a virtual one, or a map itself; null for anything else.
+Value any_properties(QueryContext& context, const Value& thing);
+
+}  // namespace graft::cypher::apoc

@@ -1,0 +1,32 @@
+#pragma once
+
+// Instants as text, in the patterns of Java's older SimpleDateFormat, which apoc.date uses. Its letters differ from
+// those of date_pattern.h (S counts milliseconds, u is the day of the week), and it reads leniently: 32 January is
+// 1 February, missing fields are those of 1970-01-01 00:00, and text after the last field is ignored. Names and weeks
+// are those of the United States; the calendar is Gregorian throughout. All throw kArgument.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cypher/functions/temporal_zone.h"
+
+namespace graft::cypher {
+
+struct FormatLetters {
+  char letter = 0;  // 0: text
+  size_t width = 0;
+  std::string text{};
+};
+// Runs of one letter, and the text between them, which may be in single quotes.
+std::vector<FormatLetters> split_date_format(std::string_view pattern, std::string_view letters);
+
+// Also takes abbreviations such as PST. Empty: UTC. As in Java, an unknown name stands for GMT.
+Zone lenient_zone(std::string_view id);
+
+std::string format_instant(int64_t millis, std::string_view pattern, const Zone& zone);
+// Milliseconds since 1970. zone: for a text that names none.
+int64_t parse_instant(std::string_view text, std::string_view pattern, const Zone& zone, int64_t current_year);
+
+}  // namespace graft::cypher
