@@ -10,7 +10,7 @@ graft_crate(graft_raft_core src/raft/core ${CMAKE_BINARY_DIR}/libgraft_raft_core
 graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a dl m)
 
 graft_layer(base LIBS xxhash fmt::fmt)
-graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl)
+graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl z zstd)
 target_link_libraries(graft_env PRIVATE absl::symbolize absl::civil_time)
 # By itself, so that libcurl's macros reach no other file.
 set_source_files_properties(env/posix/aws_client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -36,7 +36,7 @@ file(READ ${openapi} OPENAPI)
 configure_file(server/http/openapi.cc.in ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc @ONLY)
 target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
 include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
-graft_layer(tools DEPS server cypher replication graph raft storage env base LIBS graft_parquet z zstd)
+graft_layer(tools DEPS server cypher replication graph raft storage env base LIBS graft_parquet z zstd re2)
 graft_layer(sim DEPS replication graph raft storage env base)
 if(TARGET sim_test)
   target_compile_definitions(sim_test PRIVATE GRAFT_SIM_SEEDS="${CMAKE_SOURCE_DIR}/tests/sim_seeds.txt")

@@ -9,6 +9,7 @@
 
 #include "backup/schedule.h"
 #include "backup/sessions.h"
+#include "base/user_text.h"
 #include "base/version.h"
 #include "cypher/query.h"
 #include "env/file_loader.h"
@@ -63,7 +64,7 @@ uint64_t descriptors_of_clients(uint64_t limit) { return limit - limit / 8; }
 uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
 
 int complain(const std::string& message) {
-  std::fprintf(stderr, "lgraph_server: %s\n", message.c_str());
+  std::fprintf(stderr, "lgraph_server: %s\n", escape_controls_in_lines(message).c_str());
   return 1;
 }
 

@@ -1,8 +1,9 @@
 #include "cypher/executor/csv_reader.h"
 
-#include <algorithm>
+#include <map>
 
-#include "cypher/functions/unicode.h"
+#include "base/user_text.h"
+#include "base/utf8.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -11,42 +12,43 @@ namespace {
 constexpr size_t kChunkBytes = size_t{256} << 10;
 constexpr size_t kMaxFields = 1'000'000;
 
-graph::Value text_value(std::string text) {
-  const bool ascii = std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-  if (ascii) return graph::Value::string(text);
-  std::string valid;
-  for (uint32_t c : decode_utf8(text)) append_utf8(c, &valid);
-  return graph::Value::string(valid);
+template <class T>
+T csv_result(Result<T> result) {
+  if (!result.ok()) throw_error(ErrorCode::kExternalResource, "LOAD CSV: " + result.error().message);
+  return std::move(result).value();
 }
 
 }  // namespace
 
-CsvReader::CsvReader(std::unique_ptr<env::File> file, std::string name, char delimiter)
-    : file_(std::move(file)), name_(std::move(name)), delimiter_(delimiter), size_(unwrap(file_->size())) {
-  fill();
-  if (buffer_.starts_with("\xEF\xBB\xBF")) position_ = 3;
-  if (buffer_.starts_with("\xFE\xFF") || buffer_.starts_with("\xFF\xFE"))
-    fail("the file is in UTF-16: convert it to UTF-8", 1);
+CsvReader::CsvReader(std::unique_ptr<env::File> file, std::string name, std::string delimiter)
+    : file_(csv_result(env::InputFile::open(std::move(file), std::move(name)))), delimiter_(std::move(delimiter)) {
+  more_ = csv_result(file_->read_start_of_text(kChunkBytes, &buffer_));
+  WorkMeter::steps(buffer_.size());
 }
 
 void CsvReader::fail(const std::string& what, uint64_t line) const {
-  throw_error(ErrorCode::kExternalResource, "LOAD CSV: " + name_ + ", line " + std::to_string(line) + ": " + what);
+  throw_error(ErrorCode::kExternalResource,
+              "LOAD CSV: " + file_->name() + ", line " + std::to_string(line) + ": " + what);
 }
 
 void CsvReader::fill() {
-  const size_t n = std::min<uint64_t>(kChunkBytes, size_ - offset_);
-  WorkMeter::steps(n);
-  buffer_.resize(n);
+  WorkMeter::steps(kChunkBytes);
+  buffer_.erase(0, position_);
   position_ = 0;
-  if (n == 0) return;
-  if (Status read = file_->read_at(offset_, buffer_.data(), n); !read.ok())
-    throw_error(ErrorCode::kExternalResource, "LOAD CSV: " + read.error().message);
-  offset_ += n;
+  more_ = csv_result(file_->read(kChunkBytes, &buffer_));
 }
 
 int CsvReader::peek() {
-  if (position_ == buffer_.size() && offset_ < size_) fill();
+  if (position_ == buffer_.size() && more_) fill();
   return position_ < buffer_.size() ? static_cast<unsigned char>(buffer_[position_]) : kEnd;
+}
+
+bool CsvReader::take_delimiter() {
+  if (peek() != static_cast<unsigned char>(delimiter_[0])) return false;
+  if (buffer_.size() - position_ < delimiter_.size() && more_) fill();
+  if (buffer_.compare(position_, delimiter_.size(), delimiter_) != 0) return false;
+  for (size_t i = 0; i < delimiter_.size(); ++i) take();
+  return true;
 }
 
 int CsvReader::take() {
@@ -87,28 +89,53 @@ bool CsvReader::next_row(std::vector<graph::Value>* fields) {
   return true;
 }
 
+void CsvReader::read_header() {
+  if (!next_row(&fields_)) return;
+  std::map<std::string_view, size_t> places;
+  for (size_t i = 0; i < fields_.size(); ++i) {
+    const std::string_view name = fields_[i].is_null() ? std::string_view() : fields_[i].as_string();
+    const auto [place, is_new] = places.try_emplace(name, header_.size());
+    if (is_new) header_.emplace_back(name, i);
+    else header_[place->second].second = i;
+  }
+}
+
+bool CsvReader::next_record(graph::Value* record) {
+  if (header_.empty()) read_header();
+  if (!next_row(&fields_)) return false;
+  graph::Map map;
+  map.reserve(header_.size());
+  for (const auto& [name, field] : header_)
+    map.emplace_back(name, field < fields_.size() ? std::move(fields_[field]) : graph::Value());
+  *record = graph::Value::map(std::move(map));
+  return true;
+}
+
 bool CsvReader::read_field(graph::Value* field) {
+  const uint64_t begun = line_;
   std::string text;
   const bool quoted = peek() == '"';
   if (quoted) {
     take();
     read_quoted(&text);
-    const int next = peek();
-    if (next != kEnd && next != '\n' && next != '\r' && next != static_cast<unsigned char>(delimiter_)) {
+  }
+  bool more = false;
+  while (true) {
+    more = take_delimiter();
+    const int c = more ? kEnd : take();
+    if (c == kEnd || c == '\n' || c == '\r') break;
+    if (quoted) {
       fail(
           "there are characters behind the closing quote of a field: quote the whole field, and double the quotes "
           "inside it",
           line_);
     }
-  }
-  while (true) {
-    const int c = take();
-    if (c == static_cast<unsigned char>(delimiter_) || c == kEnd || c == '\n' || c == '\r') {
-      if (quoted || !text.empty()) *field = text_value(std::move(text));
-      return c == static_cast<unsigned char>(delimiter_);
-    }
     add(&text, c);
   }
+  if (valid_utf8_bytes(text) != text.size())
+    fail("'" + escape_controls(abbreviated(text, 80)) + "' is not UTF-8: save the file as UTF-8", begun);
+  if (quoted || !text.empty()) *field = graph::Value::string(text);
+  return more;
 }
 
 void CsvReader::read_quoted(std::string* text) {

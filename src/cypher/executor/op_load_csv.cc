@@ -10,7 +10,6 @@
 
 namespace graft::cypher {
 
-using graph::Map;
 using graph::Value;
 
 namespace {
@@ -66,31 +65,19 @@ class LoadCsv final : public Operator {
     require_load(url.as_string());
     ImportFile file = open_import(context().options().imports, std::string(url.as_string()));
     path_ = Value::string(file.path);
-    reader_.emplace(std::move(file.file), std::string(url.as_string()), load_.field_terminator[0]);
-    headers_.clear();
-    if (load_.with_headers && reader_->next_row(&fields_)) {
-      for (const Value& name : fields_) headers_.push_back(name.is_null() ? "" : std::string(name.as_string()));
-    }
+    reader_.emplace(std::move(file.file), std::string(url.as_string()), load_.field_terminator);
     return true;
   }
 
   bool read_row(uint32_t at) {
     context().tick();
-    if (!reader_->next_row(&fields_)) return false;
-    out_.column(load_.slot).set(at, load_.with_headers ? row_map() : Value::list(fields_));
+    Value record;
+    if (!(load_.with_headers ? reader_->next_record(&record) : reader_->next_row(&fields_))) return false;
+    out_.column(load_.slot).set(at, load_.with_headers ? std::move(record) : Value::list(fields_));
     if (load_.line_slot != kNoSlot)
       out_.column(load_.line_slot).set(at, Value::integer(static_cast<int64_t>(reader_->line())));
     if (load_.file_slot != kNoSlot) out_.column(load_.file_slot).set(at, path_);
     return true;
-  }
-
-  // Missing fields are null; fields beyond the headers are ignored.
-  Value row_map() {
-    Map map;
-    map.reserve(headers_.size());
-    for (size_t i = 0; i < headers_.size(); ++i)
-      map.emplace_back(headers_[i], i < fields_.size() ? std::move(fields_[i]) : Value());
-    return Value::map(std::move(map));
   }
 
   const PlanLoadCsv& load_;
@@ -102,7 +89,6 @@ class LoadCsv final : public Operator {
   BatchGrowth growth_;
   std::optional<CsvReader> reader_;
   Value path_;
-  std::vector<std::string> headers_;
   std::vector<Value> fields_;
 };
 

@@ -1,5 +1,9 @@
 // Statements and clauses.
 
+#include <algorithm>
+#include <functional>
+
+#include "base/utf8.h"
 #include "cypher/parser/parser_impl.h"
 
 namespace graft::cypher {
@@ -512,7 +516,8 @@ LoadCsvClause* Parser::load_csv_clause() {
   if (word("FIELDTERMINATOR")) {
     const Position position = here();
     load->field_terminator = expect_string("a string of one character");
-    if (load->field_terminator.size() != 1) fail("FIELDTERMINATOR must be a string of one character", position);
+    if (std::ranges::count_if(load->field_terminator, std::not_fn(is_utf8_continuation)) != 1)
+      fail("FIELDTERMINATOR must be a string of one character", position);
   }
   return load;
 }

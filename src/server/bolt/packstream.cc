@@ -2,7 +2,7 @@
 
 #include <cstring>
 
-#include "base/utf8.h"
+#include "base/user_text.h"
 
 namespace graft::server {
 
@@ -163,37 +163,8 @@ PackItem PackReader::next() {
   }
 }
 
-namespace {
+namespace {}  // namespace
 
-// Bytes of the sequence that begins with `lead`; 0: no sequence does.
-size_t sequence_length(uint8_t lead) {
-  if (lead < 0x80) return 1;
-  if (lead >= 0xC2 && lead <= 0xDF) return 2;
-  if (lead >= 0xE0 && lead <= 0xEF) return 3;
-  if (lead >= 0xF0 && lead <= 0xF4) return 4;
-  return 0;
-}
-
-}  // namespace
-
-bool is_valid_utf8(std::string_view text) {
-  for (size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<uint8_t>(text[i]);
-    const size_t length = sequence_length(lead);
-    if (length == 0 || length > text.size() - i) return false;
-    for (size_t k = 1; k < length; ++k) {
-      if (!is_utf8_continuation(text[i + k])) return false;
-    }
-    if (length > 2) {
-      const auto second = static_cast<uint8_t>(text[i + 1]);
-      if (lead == 0xE0 && second < 0xA0) return false;  // overlong
-      if (lead == 0xED && second > 0x9F) return false;  // surrogates
-      if (lead == 0xF0 && second < 0x90) return false;  // overlong
-      if (lead == 0xF4 && second > 0x8F) return false;  // past U+10FFFF
-    }
-    i += length;
-  }
-  return true;
-}
+bool is_valid_utf8(std::string_view text) { return valid_utf8_bytes(text) == text.size(); }
 
 }  // namespace graft::server

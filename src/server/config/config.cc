@@ -1,5 +1,7 @@
 #include "server/config/config.h"
 
+#include "base/user_text.h"
+#include "base/utf8.h"
 #include "env/host.h"
 #include "server/config/advertised.h"
 
@@ -17,6 +19,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kMinSecretBytes = 16;
+constexpr int kDeepestConfig = 32;  // copying and printing a value recurse
+constexpr size_t kLongestShown = 200;
 
 // TuGraph keys that have no effect here. Source: TuGraph's documentation of its configuration.
 constexpr std::string_view kTuGraphKeys[] = {"durable",
@@ -69,7 +73,7 @@ constexpr std::string_view kTuGraphKeys[] = {"durable",
                                              "max_open_graphs",
                                              "db_size"};
 
-Error bad_value(std::string message) { return Error{ErrorCode::kInvalidArgument, std::move(message)}; }
+Error bad_value(const std::string& message) { return Error{ErrorCode::kInvalidArgument, escape_controls(message)}; }
 
 const ConfigKey* find_key(std::string_view name) {
   for (const ConfigKey& key : config_keys()) {
@@ -127,7 +131,9 @@ Error unknown_key(std::string_view name) {
   return bad_value(fmt::format("'{}' is not a known key; the nearest known one is '{}'.", name, nearest_key(name)));
 }
 
-std::string shown(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
+std::string shown(const Json& value) {
+  return abbreviated(value.dump(-1, ' ', false, Json::error_handler_t::replace), kLongestShown);
+}
 
 std::optional<int64_t> integer_of(const Json& value) {
   if (value.is_number_unsigned() && value.get<uint64_t>() > INT64_MAX) return std::nullopt;
@@ -199,7 +205,8 @@ Result<replication::Member> parse_peer(const Json& peer, size_t at) {
 // A list, or text that holds one (a flag, or a file in TuGraph's older form).
 Status set_peers(const Json& value, Config* config) {
   Json list = value;
-  if (value.is_string()) list = Json::parse(value.get_ref<const std::string&>(), nullptr, false);
+  const auto shallow = [](int depth, Json::parse_event_t, Json&) { return depth <= kDeepestConfig; };
+  if (value.is_string()) list = Json::parse(value.get_ref<const std::string&>(), shallow, false);
   if (!list.is_array()) {
     return bad_value(
         fmt::format("'bolt_raft_init_peers' is {}: give a list of {{\"bolt_raft_node_id\", \"ip\", \"bolt_raft_port\", "
@@ -331,7 +338,21 @@ Status check_tls(const Config& c) {
   return {};
 }
 
+Status check_paths(const Config& c) {
+  for (const ConfigKey& key : config_keys()) {
+    for (const auto path :
+         {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
+          &Config::client_ca, &Config::web, &Config::import_directory, &Config::backup_to}) {
+      if (key.text != path) continue;
+      if (const std::string problem = unexpanded_path_problem(c.*path); !problem.empty())
+        return bad_value(fmt::format("'{}' is \"{}\", but {}.", key.name, c.*path, problem));
+    }
+  }
+  return {};
+}
+
 Status check_config(const Config& c) {
+  GRAFT_TRY(check_paths(c));
   if (c.directory.empty()) return bad_value("'directory' is empty: name the folder for this node's data.");
   if (c.host.empty()) return bad_value("'host' is empty: give an address to listen on, or 0.0.0.0 for all.");
   if (c.host != "*" && !env::is_host(c.host))
@@ -361,15 +382,6 @@ Status check_config(const Config& c) {
   return check_own_peer(c);
 }
 
-// Converts an offset to a 1-based line and column.
-std::string line_and_column(std::string_view text, size_t byte) {
-  const std::string_view before = text.substr(0, std::min(byte > 0 ? byte - 1 : 0, text.size()));
-  const size_t line = 1 + static_cast<size_t>(std::count(before.begin(), before.end(), '\n'));
-  const size_t start = before.rfind('\n');
-  const size_t column = start == std::string_view::npos ? before.size() + 1 : before.size() - start;
-  return fmt::format("line {}, column {}", line, column);
-}
-
 // nlohmann's text without its own prefix ("[json.exception...] ", "parse error at line 1, column 2: ").
 std::string plain_reason(const std::string& what) {
   const size_t column = what.find("column");
@@ -379,9 +391,13 @@ std::string plain_reason(const std::string& what) {
 }
 
 Result<Json> parse_file(std::string_view text, std::string_view file) {
+  if (is_utf16(text)) return bad_value(fmt::format("{} is in UTF-16: save it as UTF-8.", file));
   std::vector<std::set<std::string>> seen;  // keys of each open object
   std::string repeated;
-  auto watch = [&](int, Json::parse_event_t event, Json& parsed) {
+  bool too_deep = false;
+  auto watch = [&](int depth, Json::parse_event_t event, Json& parsed) {
+    too_deep = too_deep || depth > kDeepestConfig;
+    if (too_deep) return false;
     if (event == Json::parse_event_t::object_start) seen.emplace_back();
     if (event == Json::parse_event_t::object_end && !seen.empty()) seen.pop_back();
     if (event == Json::parse_event_t::key && !seen.empty() && !seen.back().insert(parsed.get<std::string>()).second &&
@@ -395,10 +411,11 @@ Result<Json> parse_file(std::string_view text, std::string_view file) {
     json = Json::parse(text, watch, true, true);
   } catch (const Json::parse_error& error) {
     return bad_value(fmt::format("{}: not valid JSON at {}: {}", file, line_and_column(text, error.byte),
-                                 plain_reason(error.what())));
+                                 abbreviated(plain_reason(error.what()), kLongestShown)));
   } catch (const Json::out_of_range& error) {  // 1e999
     return bad_value(fmt::format("{}: {}", file, plain_reason(error.what())));
   }
+  if (too_deep) return bad_value(fmt::format("{}: a value is nested more than {} levels deep.", file, kDeepestConfig));
   if (!json.is_object())
     return bad_value(fmt::format("{}: the file must hold one JSON object, {{ \"key\": value, ... }}.", file));
   if (!repeated.empty()) return bad_value(fmt::format("{}: '{}' is given twice: remove one.", file, repeated));
