@@ -3,6 +3,7 @@
 mod bolt;
 mod options;
 mod print;
+mod script;
 mod shell;
 mod statement;
 mod style;
@@ -35,7 +36,7 @@ fn print(text: &str) -> ExitCode {
 }
 
 fn wrong_use(reason: &str) -> ExitCode {
-    style::say(&format!("lgraph_cli: {reason}\nSee lgraph_cli --help."));
+    style::say(&format!("lgraph_cli: {}\nSee lgraph_cli --help.", print::text::printable(reason)));
     ExitCode::from(2)
 }
 
@@ -81,8 +82,8 @@ fn run(options: Options) -> ExitCode {
 
 fn script(session: &mut Session, text: Option<String>) -> Result<(), Failure> {
     match text {
-        Some(text) => session.run_script(text.as_bytes())?,
-        None => session.run_script(io::stdin().lock())?,
+        Some(text) => session.run_script(text.as_bytes(), "the argument")?,
+        None => session.run_script(io::stdin().lock(), "the script")?,
     }
     session.finish()
 }

@@ -24,6 +24,7 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
   --client-key FILE    its private key, if that is not in the same file (default: GRAFT_CLIENT_KEY)
   -f, --format FORMAT  table: fits the terminal
                        csv: RFC 4180, with a header
+                       spreadsheet: CSV in which =1+1 stays text; also --spreadsheet
                        json: one document per row
                        plain: tab-separated, no header
                        (default: table on a terminal, otherwise plain)
@@ -93,6 +94,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
     let (mut ip, mut port, mut password) = (None, None, None);
+    let mut spreadsheet = false;
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
@@ -106,6 +108,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
                 let known = Format::parse(&name);
                 format = Some(known.ok_or(format!("--format must be one of {}", Format::NAMES.join(", ")))?);
             }
+            Long("spreadsheet") => spreadsheet = true,
             Short('h') | Long("help") => return Ok(Wish::Help),
             Short('V') | Long("version") => return Ok(Wish::Version),
             // TuGraph's
@@ -120,6 +123,9 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             Value(_) => return Err("more than one argument: put the statement in quotes".to_owned()),
             other => return Err(other.unexpected().to_string()),
         }
+    }
+    if spreadsheet && !matches!(format.replace(Format::Spreadsheet), None | Some(Format::Csv | Format::Spreadsheet)) {
+        return Err("--spreadsheet prints CSV: leave out --format".to_owned());
     }
     if ip.is_some() || port.is_some() {
         uri = tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687"));

@@ -79,11 +79,22 @@ fn silence(text: &str) -> usize {
     tokens(text).take_while(is_silent).map(|token| token.text.len()).sum()
 }
 
+/// A statement without its `;`, or a command.
+pub struct Piece {
+    pub text: String,
+    /// Where it begins, from 1.
+    pub line: usize,
+}
+
 /// Splits text into statements, which end with `;`, and shell commands, which begin with `:` and take one line.
+/// `:param` goes on while a bracket or a quote is open.
 #[derive(Default)]
 pub struct Splitter {
     text: String,
-    scanned: usize, // no statement ends before this offset
+    begin: usize,    // what comes before it has been handed over, or is silent
+    lines: usize,    // that end before `begin`
+    scanned: usize,  // no piece ends before this offset
+    brackets: usize, // open at `scanned`
     /// What ends the literal or comment that is open there; without it there is nothing to scan.
     awaited: Option<&'static str>,
 }
@@ -100,58 +111,87 @@ fn end_of(token: &Token) -> &'static str {
 impl Splitter {
     /// Appends text: complete lines, except at the end of the input.
     pub fn push(&mut self, text: &str) {
+        self.text.drain(..self.begin);
+        (self.scanned, self.begin) = (self.scanned - self.begin, 0);
         self.text.push_str(text);
         self.awaited = self.awaited.filter(|end| !text.contains(end));
     }
 
-    fn take(&mut self, begin: usize, end: usize, next: usize) -> String {
-        let piece = self.text[begin..end].trim_end().to_owned();
-        self.text.drain(..next);
-        (self.scanned, self.awaited) = (0, None);
+    /// Whether the text so far ends inside quotes or a comment. Valid once next() has returned None.
+    pub fn in_literal(&self) -> bool {
+        self.awaited.is_some()
+    }
+
+    pub fn in_name(&self) -> bool {
+        self.awaited == Some("`")
+    }
+
+    /// Replaces the last line's LF.
+    pub fn end_line_with(&mut self, end: &str) {
+        self.text.pop();
+        self.text.push_str(end);
+    }
+
+    fn skip_to(&mut self, next: usize) {
+        let skipped = &self.text[self.begin..next];
+        self.lines += skipped.matches(['\n', '\r']).count() - skipped.matches("\r\n").count();
+        (self.begin, self.scanned, self.brackets, self.awaited) = (next, next, 0, None);
+    }
+
+    fn take(&mut self, end: usize, next: usize) -> Piece {
+        let text = self.text[self.begin..end].trim_end();
+        let text = if text.starts_with(':') { text.trim_end_matches(';').trim_end() } else { text };
+        let piece = Piece { text: text.to_owned(), line: self.lines + 1 };
+        self.skip_to(next);
         piece
     }
 
     /// The unterminated statement at the end, if any.
-    pub fn rest(&mut self) -> Option<String> {
-        let begin = silence(&self.text);
-        let piece = self.take(begin, self.text.len(), self.text.len());
-        let piece = if piece.starts_with(':') { piece.trim_end_matches(';').trim_end().to_owned() } else { piece };
-        Some(piece).filter(|piece| !piece.is_empty())
+    pub fn rest(&mut self) -> Option<Piece> {
+        self.skip_to(self.begin + silence(&self.text[self.begin..]));
+        Some(self.take(self.text.len(), self.text.len())).filter(|piece| !piece.text.is_empty())
+    }
+
+    /// The offset of the `;` that ends the piece; for `:param` also of a line feed outside brackets.
+    fn find_end(&mut self, is_param: bool) -> Option<usize> {
+        for token in tokens(&self.text[self.scanned..]) {
+            if !token.whole {
+                self.awaited = Some(end_of(&token));
+                return None;
+            }
+            match (token.kind, token.text) {
+                (Kind::Semicolon, _) => return Some(self.scanned),
+                (Kind::Other, "(" | "[" | "{") => self.brackets += 1,
+                (Kind::Other, ")" | "]" | "}") => self.brackets = self.brackets.saturating_sub(1),
+                (Kind::Blank, blank) if is_param && self.brackets == 0 && blank.contains('\n') => {
+                    return blank.find('\n').map(|at| self.scanned + at)
+                }
+                _ => {}
+            }
+            self.scanned += token.text.len();
+        }
+        None
     }
 }
 
 impl Iterator for Splitter {
-    type Item = String;
+    type Item = Piece;
 
-    fn next(&mut self) -> Option<String> {
+    fn next(&mut self) -> Option<Piece> {
         while self.awaited.is_none() {
-            let begin = silence(&self.text);
-            if self.text[begin..].starts_with(':') {
-                let end = begin + self.text[begin..].find('\n')?;
-                let command = self.take(begin, end, end + 1);
-                return Some(command.trim_end_matches(';').trim_end().to_owned());
+            if self.scanned == self.begin {
+                self.skip_to(self.begin + silence(&self.text[self.begin..]));
             }
-            let mut at = self.scanned;
-            let mut end = None;
-            for token in tokens(&self.text[at..]) {
-                if !token.whole {
-                    self.awaited = Some(end_of(&token));
-                    break;
-                }
-                at += token.text.len();
-                if token.kind == Kind::Semicolon {
-                    end = Some(at - 1);
-                    break;
-                }
-            }
-            let Some(end) = end else {
-                self.scanned = at;
-                return None;
+            let rest = &self.text[self.begin..];
+            let is_param = rest.starts_with(":param");
+            let end = match rest.starts_with(':') && !is_param {
+                true => self.begin + rest.find('\n')?,
+                false => self.find_end(is_param)?,
             };
-            if begin < end {
-                return Some(self.take(begin, end, end + 1));
+            let piece = self.take(end, end + 1);
+            if !piece.text.is_empty() {
+                return Some(piece);
             }
-            self.take(end, end, end + 1); // an empty statement
         }
         None
     }
@@ -161,6 +201,11 @@ impl Iterator for Splitter {
 pub fn is_complete(text: &str) -> bool {
     let begin = silence(text);
     let trimmed = text[begin..].trim();
+    if trimmed.starts_with(":param") {
+        let mut splitter = Splitter::default();
+        splitter.push(&format!("{trimmed}\n"));
+        return splitter.next().is_some();
+    }
     if trimmed.is_empty() || trimmed.starts_with(':') || is_plain_command(trimmed) {
         return true;
     }
@@ -193,7 +238,7 @@ mod tests {
             pieces.extend(splitter.by_ref());
         }
         pieces.extend(splitter.rest());
-        pieces
+        pieces.into_iter().map(|piece| piece.text).collect()
     }
 
     #[test]
@@ -212,10 +257,10 @@ mod tests {
 
     #[test]
     fn enter_ends_what_is_complete() {
-        for text in ["", "  ", ":help", "exit", "RETURN 1;", "RETURN 1; // done", "RETURN ';';"] {
+        for text in ["", "  ", ":help", ":param a => [1]", "exit", "RETURN 1;", "RETURN 1; // done", "RETURN ';';"] {
             assert!(is_complete(text), "{text}");
         }
-        for text in ["RETURN 1", "RETURN ';", "RETURN 1 /* ;", "RETURN 1; RETURN 2", "RETURN 1 // ;"] {
+        for text in ["RETURN 1", ":param {a: 1,", "RETURN ';", "RETURN 1 /* ;", "RETURN 1; RETURN 2", "RETURN 1 // ;"] {
             assert!(!is_complete(text), "{text}");
         }
     }

@@ -6,13 +6,17 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::bolt::failure::{Failure, Position};
 use crate::bolt::value::Value;
+use crate::statement::Piece;
 use crate::style::{Look, BOLD, DIM, RED, YELLOW};
+
+use super::text::printable;
 
 const USUAL_WIDTH: usize = 80;
 
-/// Wraps text at word boundaries to the terminal's width. `used`: columns already taken in the first line.
+/// Escapes text and wraps it between words to the terminal's width. `used`: columns already taken in the first line.
 fn wrap(text: &str, mut used: usize, look: Look) -> String {
-    let Some(width) = look.width else { return text.to_owned() };
+    let text = printable(text);
+    let Some(width) = look.width else { return text };
     let mut out = String::new();
     for word in text.split_inclusive(' ') {
         if used + word.trim_end().width() > width && used > 2 {
@@ -75,7 +79,7 @@ fn hint(failure: &Failure) -> Option<String> {
         "Neo.TransientError.General.DatabaseUnavailable" => ":cluster shows which members answer",
         "Neo.DatabaseError.Transaction.TransactionCommitFailed" => "check whether the change is in the graph",
         _ if server.message.starts_with("Unknown function") => "SHOW FUNCTIONS lists them",
-        _ => return meant(&server.message).map(|word| format!("did you mean {word}?")),
+        _ => return meant(&server.message).map(|word| format!("did you mean {}?", printable(word))),
     };
     Some(text.to_owned())
 }
@@ -92,6 +96,20 @@ pub fn failure(failure: &Failure, statement: &str, look: Look) -> String {
         text += &format!("\n  {} {hint}", look.paint(BOLD, "hint:"));
     }
     text
+}
+
+/// The line of the error's position, or else that on which the statement begins.
+pub fn place_in_script(failure: &Failure, piece: &Piece, name: &str) -> String {
+    let within = match failure {
+        Failure::Server(server) => server.position.map_or(0, |position| position.line - 1),
+        _ => 0,
+    };
+    format!("  at line {} of {}", piece.line + within, printable(name))
+}
+
+pub fn formula(cell: &str, look: Look) -> String {
+    let words = format!("a spreadsheet would run formulas such as {cell}; for one, use --spreadsheet");
+    look.paint(YELLOW, "warning: ") + &wrap(&words, "warning: ".len(), look)
 }
 
 /// Texts of the notifications. Newer servers send them as GQL statuses, among which are also plain successes.

@@ -1,6 +1,7 @@
-//! Prints rows in one of four formats.
+//! Prints rows in one of several formats.
 
 use std::io::{self, BufWriter, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::bolt::client::Rows;
 use crate::bolt::value::Value;
@@ -14,15 +15,17 @@ use super::text;
 pub enum Format {
     Table,
     Csv,
+    /// CSV with a byte order mark, and an apostrophe before what would be a formula.
+    Spreadsheet,
     Json,
     Plain,
 }
 
 impl Format {
-    pub const NAMES: [&'static str; 4] = ["table", "csv", "json", "plain"];
+    pub const NAMES: [&'static str; 5] = ["table", "csv", "spreadsheet", "json", "plain"];
 
     pub fn parse(name: &str) -> Option<Format> {
-        let formats = [Format::Table, Format::Csv, Format::Json, Format::Plain];
+        let formats = [Format::Table, Format::Csv, Format::Spreadsheet, Format::Json, Format::Plain];
         Self::NAMES.iter().position(|n| *n == name).map(|at| formats[at])
     }
 }
@@ -35,22 +38,50 @@ pub struct Printer<W: Write> {
     begun: bool,
     table: Option<Table>,
     pub rows: usize,
+    /// The beginning of the first cell of CSV that a spreadsheet would run.
+    pub formula: Option<String>,
 }
 
 impl<W: Write> Printer<W> {
     pub fn new(format: Format, look: Look, out: W) -> Printer<W> {
-        Printer { format, look, out: BufWriter::new(out), begun: false, table: None, rows: 0 }
+        Printer { format, look, out: BufWriter::new(out), begun: false, table: None, rows: 0, formula: None }
     }
 
     pub fn shortened(&self) -> bool {
         self.table.as_ref().is_some_and(|table| table.shortened)
     }
 
+    /// By RFC 4180. Null is empty, and an empty string is quoted.
+    fn csv_line(&mut self, cells: impl Iterator<Item = Option<String>>) -> io::Result<()> {
+        let cells: Vec<String> = cells.map(|cell| cell.map_or(String::new(), |cell| self.csv_field(cell))).collect();
+        writeln!(self.out, "{}", cells.join(","))
+    }
+
+    fn csv_field(&mut self, mut cell: String) -> String {
+        if is_formula(&cell) {
+            if self.format == Format::Spreadsheet {
+                cell.insert(0, '\'');
+            } else {
+                self.formula.get_or_insert_with(|| cell.chars().take(40).collect());
+            }
+        }
+        if self.look.width.is_some() {
+            cell = text::printable(&cell); // a terminal shows it
+        }
+        match cell.is_empty() || cell.contains(['"', ',', '\n', '\r']) {
+            true => format!("\"{}\"", cell.replace('"', "\"\"")),
+            false => cell,
+        }
+    }
+
     fn begin(&mut self, columns: &[String], rows: &[Vec<Value>]) -> io::Result<()> {
         match self.format {
-            Format::Csv => {
-                let names: Vec<String> = columns.iter().map(|name| quoted(name)).collect();
-                writeln!(self.out, "{}", names.join(","))
+            Format::Csv | Format::Spreadsheet => {
+                static MARKED: AtomicBool = AtomicBool::new(false);
+                if self.format == Format::Spreadsheet && !MARKED.swap(true, Ordering::Relaxed) {
+                    write!(self.out, "\u{feff}")?;
+                }
+                self.csv_line(columns.iter().map(|name| Some(name.clone())))
             }
             Format::Table if !rows.is_empty() => {
                 let mut table = Table::new(columns, rows, self.look);
@@ -76,8 +107,8 @@ impl<W: Write> Rows for Printer<W> {
             match (self.format, &mut self.table) {
                 (Format::Table, Some(table)) => table.row(columns, row, &mut self.out)?,
                 (Format::Json, _) => writeln!(self.out, "{}", json::row(columns, row))?,
-                (Format::Csv, _) => writeln!(self.out, "{}", join(row, ",", csv))?,
-                _ => writeln!(self.out, "{}", join(row, "\t", text::cell))?,
+                (Format::Csv | Format::Spreadsheet, _) => self.csv_line(row.iter().map(csv))?,
+                _ => writeln!(self.out, "{}", row.iter().map(text::cell).collect::<Vec<_>>().join("\t"))?,
             }
         }
         self.rows += rows.len();
@@ -85,26 +116,23 @@ impl<W: Write> Rows for Printer<W> {
     }
 }
 
-fn join(row: &[Value], separator: &str, cell: fn(&Value) -> String) -> String {
-    row.iter().map(cell).collect::<Vec<_>>().join(separator)
+/// Composite values are JSON.
+fn csv(value: &Value) -> Option<String> {
+    Some(match value {
+        Value::Null => return None,
+        Value::Text(text) => text.clone(),
+        Value::List(_) | Value::Map(_) | Value::Bytes(_) => json::value(value),
+        Value::Structure(b'N' | b'R' | b'r' | b'P' | b'X' | b'Y', _) => json::value(value),
+        _ => text::literal(value),
+    })
 }
 
-/// A cell by RFC 4180. Null is empty, an empty string is quoted, composite values are JSON.
-fn csv(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
-        Value::Text(text) => quoted(text),
-        Value::List(_) | Value::Map(_) | Value::Bytes(_) => quoted(&json::value(value)),
-        Value::Structure(b'N' | b'R' | b'r' | b'P' | b'X' | b'Y', _) => quoted(&json::value(value)),
-        _ => quoted(&text::literal(value)),
-    }
-}
-
-fn quoted(text: &str) -> String {
-    match text.contains(['"', ',', '\n', '\r']) {
-        true => format!("\"{}\"", text.replace('"', "\"\"")),
-        false => text.to_owned(),
+/// Source: OWASP, "CSV Injection". A number with a sign is harmless.
+fn is_formula(cell: &str) -> bool {
+    match cell.trim_start_matches([' ', '\t', '\r', '\n']).split_at_checked(1) {
+        Some((_, "")) | None => false,
+        Some(("+" | "-", rest)) => !rest.starts_with(|c: char| c.is_ascii_digit()) || rest.parse::<f64>().is_err(),
+        Some((first, _)) => matches!(first, "=" | "@"),
     }
 }
 
@@ -124,6 +152,12 @@ mod tests {
         assert_eq!(print(Format::Csv, rows()), "a,\"b,c\"\n\"x\t\"\"y\"\"\n\",\n\"\",[]\n");
         assert_eq!(print(Format::Plain, rows()), "x\\t\"y\"\\n\tnull\n\t[]\n");
         assert_eq!(print(Format::Json, rows()).lines().next(), Some(r#"{"a":"x\t\"y\"\n","b,c":null}"#));
+    }
+
+    #[test]
+    fn a_signed_number_is_no_formula() {
+        assert!(["=1+1", "@SUM(A1)", "+49 30", "-1+2", "\t=x", "-inf"].into_iter().all(is_formula));
+        assert!(!["-1", "+1.5e-7", "-", "a=b", ""].into_iter().any(is_formula));
     }
 
     #[test]

@@ -10,13 +10,16 @@ const SYSTEMS: [(i64, &str); 4] = [(7203, "cartesian"), (9157, "cartesian-3d"), 
 /// A table cell: like literal(), but top-level text has no quotes.
 pub fn cell(value: &Value) -> String {
     match value {
-        Value::Text(text) => {
-            let mut out = String::with_capacity(text.len());
-            escape(text, None, &mut out);
-            out
-        }
+        Value::Text(text) => printable(text),
         other => literal(other),
     }
+}
+
+/// The text with escapes for its control characters.
+pub fn printable(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    escape(text, None, &mut out);
+    out
 }
 
 pub fn literal(value: &Value) -> String {
@@ -31,7 +34,7 @@ pub fn identifier(name: &str) -> String {
     if plain && !name.is_empty() {
         name.to_owned()
     } else {
-        format!("`{}`", name.replace('`', "``"))
+        format!("`{}`", printable(name).replace('`', "``"))
     }
 }
 

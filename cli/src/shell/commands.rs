@@ -25,7 +25,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :param  :param clear          lists or deletes all parameters
   :source FILE                  runs a script
   :use DATABASE                 changes the database
-  :format table|csv|json|plain  changes the output format
+  :format FORMAT                table, csv, spreadsheet, json or plain
   :cluster                      shows the members: roles, log positions, lag
   :exit
 ";
@@ -85,7 +85,7 @@ fn source(session: &mut Session, path: &str) -> Result<(), Failure> {
         return usage(":source is nested too deeply");
     }
     session.depth += 1;
-    let result = session.run_script(BufReader::new(file));
+    let result = session.run_script(BufReader::new(file), path);
     session.depth -= 1;
     result.map_err(|_| Failure::Usage(format!("{path} was stopped at this statement")))
 }
@@ -129,7 +129,7 @@ fn set(session: &mut Session, name: String, value: Value) {
 fn evaluate(session: &mut Session, expression: &str) -> Result<Value, Failure> {
     let mut rows: Vec<Vec<Value>> = Vec::new();
     let parameters = Value::Map(session.parameters.clone());
-    let statement = format!("RETURN {expression} AS value");
+    let statement = format!("RETURN {expression}\nAS value");
     // An error would roll back the user's transaction: use another connection.
     let mut other = session.client.in_transaction().then(|| session.client.another());
     other.as_mut().unwrap_or(&mut session.client).run(&statement, &parameters, &mut rows).map_err(|failure| {

@@ -14,7 +14,7 @@ use rustyline::error::ReadlineError;
 use rustyline::history::{History as _, MemHistory};
 use rustyline::{CompletionType, Config, Editor};
 
-use crate::statement::{is_plain_command, Splitter};
+use crate::statement::{is_plain_command, Piece, Splitter};
 use crate::style::{say, Look, BOLD};
 use crate::terminal::Interruptible;
 
@@ -62,7 +62,7 @@ pub fn run(mut session: Session) {
                     history.add(text);
                 }
                 let _interruptible = Interruptible::new();
-                let failed = session.run_all(pieces(text)).is_err(); // run_all() has reported the error
+                let failed = pieces(text).iter().any(|piece| session.run_piece(piece, None).is_err()); // it has reported the error
                 if failed || !(text.is_empty() || text.starts_with(':') || session.over) {
                     println!();
                 }
@@ -77,14 +77,14 @@ pub fn run(mut session: Session) {
     }
 }
 
-fn pieces(text: &str) -> Vec<String> {
+fn pieces(text: &str) -> Vec<Piece> {
     if is_plain_command(text) {
         let word = text.trim_end_matches(';');
-        return vec![if matches!(word, "help" | "?") { ":help" } else { ":exit" }.to_owned()];
+        return vec![Piece { text: if matches!(word, "help" | "?") { ":help" } else { ":exit" }.to_owned(), line: 1 }];
     }
     let mut splitter = Splitter::default();
     splitter.push(text);
-    let mut pieces: Vec<String> = splitter.by_ref().collect();
+    let mut pieces: Vec<Piece> = splitter.by_ref().collect();
     pieces.extend(splitter.rest());
     pieces
 }

@@ -7,8 +7,9 @@ use crate::bolt::client::{Client, Rows};
 use crate::bolt::failure::Failure;
 use crate::bolt::value::Value;
 use crate::print::output::{Format, Printer};
-use crate::print::{message, plan};
-use crate::statement::{tokens, Splitter};
+use crate::print::{message, plan, text};
+use crate::script::Script;
+use crate::statement::{tokens, Piece};
 use crate::style::{say, Look, DIM};
 
 use super::commands;
@@ -24,8 +25,8 @@ pub struct Session {
     pub over: bool,
 }
 
-pub fn remark(text: &str) {
-    say(&Look::of(&io::stderr()).paint(DIM, text));
+pub fn remark(words: &str) {
+    say(&Look::of(&io::stderr()).paint(DIM, &text::printable(words)));
 }
 
 pub fn report(failure: &Failure, statement: &str) {
@@ -47,37 +48,39 @@ impl Session {
         Printer::new(self.format, Look::of(&io::stdout()), io::stdout())
     }
 
-    /// Runs each statement as soon as it has been read, as run_all().
-    pub fn run_script(&mut self, input: impl BufRead) -> Result<(), Failure> {
-        let mut splitter = Splitter::default();
-        for line in input.lines() {
-            let line = line.map_err(|error| Failure::Usage(format!("the script cannot be read: {error}")));
-            splitter.push(&(line.inspect_err(|failure| report(failure, ""))? + "\n"));
-            self.run_all(&mut splitter)?;
-        }
-        self.run_all(splitter.rest())
-    }
-
-    /// Runs statements and commands until one fails, and reports its error.
-    pub fn run_all(&mut self, pieces: impl IntoIterator<Item = String>) -> Result<(), Failure> {
-        for piece in pieces {
+    /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.
+    pub fn run_script(&mut self, input: impl BufRead, name: &str) -> Result<(), Failure> {
+        for piece in Script::new(input) {
+            let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
+            self.run_piece(&piece.inspect_err(|failure| report(failure, ""))?, Some(name))?;
             if self.over {
                 break;
             }
-            let within = self.client.in_transaction();
-            let result = match piece.strip_prefix(':') {
-                Some(command) => commands::run(self, command),
-                None => self.run(&piece),
-            };
-            if let Err(failure) = result {
-                report(&failure, &piece);
-                if within && !self.client.in_transaction() {
-                    say("  The transaction was rolled back.");
-                }
-                return Err(failure);
-            }
         }
         Ok(())
+    }
+
+    /// Runs a statement or command, and reports its error.
+    pub fn run_piece(&mut self, piece: &Piece, script: Option<&str>) -> Result<(), Failure> {
+        if self.over {
+            return Ok(());
+        }
+        let within = self.client.in_transaction();
+        let result = match piece.text.strip_prefix(':') {
+            Some(command) => commands::run(self, command),
+            None => self.run(&piece.text),
+        };
+        let Err(failure) = &result else { return result };
+        report(failure, &piece.text);
+        if let (Some(name), Failure::Server(_) | Failure::Usage(_) | Failure::Connection(_) | Failure::Unknown(_)) =
+            (script, failure)
+        {
+            say(&message::place_in_script(failure, piece, name));
+        }
+        if within && !self.client.in_transaction() {
+            say("  The transaction was rolled back.");
+        }
+        result
     }
 
     fn run(&mut self, statement: &str) -> Result<(), Failure> {
@@ -95,6 +98,9 @@ impl Session {
         }
         for text in message::notifications(&summary, statement, look) {
             say(&text);
+        }
+        if let Some(cell) = &printer.formula {
+            say(&message::formula(cell, look));
         }
         if self.format == Format::Table && !explains {
             let outcome = message::outcome(&summary, has_columns.then_some(printer.rows), took);

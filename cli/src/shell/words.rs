@@ -182,7 +182,7 @@ pub fn complete(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec
     let begin = begin + dotted.rfind('.').map_or(0, |at| at + 1);
     let typed = &line[begin..];
     let plain = |candidates: &[String]| -> Vec<String> {
-        candidates.iter().filter(|name| starts_with(name, typed)).map(|name| identifier(name)).collect()
+        candidates.iter().filter(|name| starts_with(name, typed) && !name.contains(char::is_control)).map(|name| identifier(name)).collect()
     };
     let words = match wanted(&line[..begin]) {
         Wanted::Label => plain(&names.labels),
