@@ -116,23 +116,16 @@ Status BulkLoader::add_relationship(RelationshipId id, TypeId type, NodeId start
 }
 
 void BulkLoader::add_properties(EntityKind kind, uint64_t id, Properties properties, OpenPages* open) {
-  const bool same_keys = std::ranges::equal(properties.keys, open->columns,
-                                            [](PropertyKeyId key, const auto& column) { return key == column.first; });
-  if (!same_keys || column_page(id) != column_page(open->last_id)) write_columns(kind, open);
-  if (!same_keys) {
-    open->columns.clear();
-    for (PropertyKeyId key : properties.keys) open->columns.emplace_back(key, ColumnValues());
-  }
+  if (column_page(id) != column_page(open->last_id)) write_columns(kind, open);
   for (size_t i = 0; i < properties.keys.size(); ++i)
-    if (!properties.values[i].is_null()) open->columns[i].second.emplace_back(id, std::move(properties.values[i]));
+    if (!properties.values[i].is_null())
+      open->columns[properties.keys[i]].emplace_back(id, std::move(properties.values[i]));
   open->last_id = id;
 }
 
 void BulkLoader::write_columns(EntityKind kind, OpenPages* open) {
-  for (auto& [key, values] : open->columns) {
-    if (!values.empty()) writer_->insert_properties(kind, key, values);
-    values.clear();
-  }
+  for (auto& [key, values] : open->columns) writer_->insert_properties(kind, key, values);
+  open->columns.clear();
 }
 
 void BulkLoader::write_block(const OpenPages& open) {

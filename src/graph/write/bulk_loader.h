@@ -6,6 +6,7 @@
 // Of the catalog's rules only uniqueness is checked. The caller sees to the others, and that values are storable.
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -54,7 +55,7 @@ class BulkLoader {
   // The pages that the entities of one label set or type are filling.
   struct OpenPages {
     uint64_t last_id = kNoId;
-    std::vector<std::pair<PropertyKeyId, ColumnValues>> columns;  // as in the last Properties
+    std::map<PropertyKeyId, ColumnValues> columns;  // those with values on last_id's page
     RelationshipBlock block;
     std::vector<uint32_t> ends;
   };

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/user_text.h"
 #include "base/version.h"
 #include "tools/backup/commands.h"
 #include "tools/backup/recover.h"
@@ -49,10 +50,14 @@ CLI::App* add_commits(CLI::App& app, Arguments& given) {
   return commits;
 }
 
+std::string refuse_unexpanded(const std::string& path) { return unexpanded_path_problem(path); }
+
 void add_subcommands(CLI::App& app, Arguments& given) {
   constexpr const char* kSource = "A directory, s3://BUCKET/PREFIX, or - for standard input";
   CLI::App* create = app.add_subcommand("create", "Back up a running member; after the first time, only what changed");
-  create->add_option("--to", given.location, "A directory, s3://BUCKET/PREFIX, or - for standard output")->required();
+  create->add_option("--to", given.location, "A directory, s3://BUCKET/PREFIX, or - for standard output")
+      ->required()
+      ->check(refuse_unexpanded);
   create->add_flag("--archive", given.create.archive, "Also store the log since the last backup, for restore --at");
   create->add_flag("--full", given.create.full, "Copy all pages, also those that the repository has");
   create->add_option("--keep", given.create.keep, "Then remove all but this many backups of the cluster")
@@ -70,7 +75,7 @@ void add_subcommands(CLI::App& app, Arguments& given) {
 
   CLI::App* restore = app.add_subcommand("restore", "Make a data directory for a new server or cluster");
   restore->add_option("repository", given.location, kSource)->required();
-  restore->add_option("--to", given.directory, "A new or empty data directory")->required();
+  restore->add_option("--to", given.directory, "A new or empty data directory")->required()->check(refuse_unexpanded);
   restore->add_option("--at", given.at, "The moment to restore; by default the latest")
       ->type_name("TIME|BOOKMARK")
       ->check(refuse_empty);
@@ -114,7 +119,8 @@ int main(int argc, char** argv) try {
   add_subcommands(app, given);
   CLI11_PARSE(app, argc, argv);
   const graft::Status done = run(app, given);
-  if (!done.ok()) std::fprintf(stderr, "lgraph_backup: %s\n", done.error().message.c_str());
+  if (!done.ok())
+    std::fprintf(stderr, "lgraph_backup: %s\n", graft::escape_controls_in_lines(done.error().message).c_str());
   return done.ok() ? 0 : 1;
 } catch (const std::exception& error) {
   std::fprintf(stderr, "lgraph_backup: %s\n", error.what());

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/user_text.h"
 #include "env/duration_text.h"
 #include "env/posix/terminal.h"
 
@@ -33,7 +34,7 @@ void Progress::advance(uint64_t amount) {
   done_ += amount;
   if (elapsed() - shown_ < std::chrono::milliseconds(on_terminal ? 100 : 10'000)) return;
   shown_ = elapsed();
-  const std::string text = line(shown_);
+  const std::string text = escape_controls(line(shown_));
   if (on_terminal) std::fprintf(stderr, "\r%s\x1b[K", text.substr(0, env::terminal_columns() - 1).c_str());
   else std::fprintf(stderr, "%s\n", text.c_str());
 }

@@ -21,6 +21,9 @@ Result<bool> may_export_schema(Client& client) {
 Result<ExportCounts> export_database(env::FileSystem& files, const Target& target, const ExportOptions& options) {
   if (options.format == "parquet" && !options.compression.empty())
     return bad_input("Parquet files are compressed already: leave out --compress");
+  if (options.spreadsheet && options.format != "csv") return bad_input("--spreadsheet writes CSV: leave out --format");
+  if (const std::string problem = unexpanded_path_problem(options.directory); !problem.empty())
+    return bad_input("--to: {}", problem);
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kRead));
   GRAFT_TRY_ASSIGN(const bool with_schema, may_export_schema(client));
   GRAFT_TRY(files.create_directories(options.directory));

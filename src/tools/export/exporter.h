@@ -8,6 +8,7 @@ struct ExportOptions {
   std::string directory;
   std::string format = "csv";  // or jsonl, parquet, cypher
   std::string compression;     // or gz, zst
+  bool spreadsheet = false;    // CSV in which no cell is a formula, without a manifest
 
   std::string extension() const { return format + (compression.empty() ? "" : ".") + compression; }
 };

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/user_text.h"
 #include "base/version.h"
 #include "env/duration_text.h"
 #include "env/posix/file_system.h"
@@ -31,6 +32,7 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"csv", "jsonl", "parquet", "cypher"}))
       ->capture_default_str();
   app.add_option("--compress", options.compression)->check(CLI::IsMember({"gz", "zst"}));
+  app.add_flag("--spreadsheet", options.spreadsheet, "CSV for spreadsheets, not for lgraph_import: =1+1 stays text");
   target.add_options(app);
   CLI11_PARSE(app, argc, argv);
 
@@ -40,7 +42,7 @@ int main(int argc, char** argv) {
   const env::Duration begun = clock.monotonic();
   const Result<tools::ExportCounts> counts = tools::export_database(files, target, options);
   if (!counts.ok()) {
-    fmt::print(stderr, "lgraph_export: {}\n", counts.error().message);
+    fmt::print(stderr, "lgraph_export: {}\n", escape_controls_in_lines(counts.error().message));
     return 1;
   }
   fmt::print("Exported {} and {} to {} in {}.\n", tools::counted(counts->nodes, "node"),

@@ -8,6 +8,8 @@
 #include <map>
 #include <set>
 
+#include "base/user_text.h"
+#include "tools/client/progress.h"
 #include "tools/export/exporter.h"
 #include "tools/formats/table.h"
 
@@ -36,7 +38,7 @@ class ExportedTable {
     }
   }
 
-  Status open(OutputFile file, const std::vector<std::string>& names) {
+  Status open(OutputFile file, const std::vector<std::string>& names, Formulas* formulas) {
     std::vector<TableColumn> columns;
     const auto add = [&](std::string_view name, ValueType type) {
       columns.push_back({std::string(name), {type}, true});
@@ -54,10 +56,9 @@ class ExportedTable {
       }
     }
     width_ = columns.size();
-    const auto write = format_ == TableFormat::kCsv       ? write_csv
-                       : format_ == TableFormat::kParquet ? write_parquet
-                                                          : write_json_lines;
-    GRAFT_TRY_ASSIGN(writer_, write(std::move(file), std::move(columns)));
+    const auto write = format_ == TableFormat::kParquet ? write_parquet : write_json_lines;
+    GRAFT_TRY_ASSIGN(writer_, format_ == TableFormat::kCsv ? write_csv(std::move(file), std::move(columns), formulas)
+                                                           : write(std::move(file), std::move(columns)));
     return {};
   }
 
@@ -112,7 +113,8 @@ std::string exported_file_stem(std::string stem, const std::vector<std::string>&
 }
 
 Result<uint64_t> export_entities(env::FileSystem& files, Client& client, const ExportOptions& options,
-                                 graph::EntityKind kind, std::vector<ExportManifest::Table>* listed) {
+                                 graph::EntityKind kind, std::vector<ExportManifest::Table>* listed,
+                                 Formulas* formulas) {
   const bool nodes = kind == graph::EntityKind::kNode;
   const std::string what = nodes ? "nodes" : "relationships";
   const TableFormat format = options.format == "csv"     ? TableFormat::kCsv
@@ -127,7 +129,7 @@ Result<uint64_t> export_entities(env::FileSystem& files, Client& client, const E
   for (auto& [names, table] : tables) {
     listed->push_back({exported_file_stem(what, names, &stems) + "." + options.extension(), names});
     GRAFT_TRY_ASSIGN(OutputFile file, OutputFile::create(files, options.directory + "/" + listed->back().file));
-    GRAFT_TRY(table.open(std::move(file), names));
+    GRAFT_TRY(table.open(std::move(file), names, formulas));
   }
   const auto write = [&](const ExportedEntity& entity) {
     const auto table = tables.find(entity.names);
@@ -143,10 +145,16 @@ Result<uint64_t> export_entities(env::FileSystem& files, Client& client, const E
 Result<ExportCounts> export_tables(env::FileSystem& files, Client& client, const ExportOptions& options,
                                    ExportManifest manifest) {
   ExportCounts counts;
-  GRAFT_TRY_ASSIGN(counts.nodes, export_entities(files, client, options, graph::EntityKind::kNode, &manifest.nodes));
-  GRAFT_TRY_ASSIGN(counts.relationships,
-                   export_entities(files, client, options, graph::EntityKind::kRelationship, &manifest.relationships));
+  Formulas formulas{.escape = options.spreadsheet};
+  GRAFT_TRY_ASSIGN(counts.nodes,
+                   export_entities(files, client, options, graph::EntityKind::kNode, &manifest.nodes, &formulas));
+  GRAFT_TRY_ASSIGN(counts.relationships, export_entities(files, client, options, graph::EntityKind::kRelationship,
+                                                         &manifest.relationships, &formulas));
+  if (options.spreadsheet) return counts;  // its cells are not the graph's values, so it must not pass for a copy
   GRAFT_TRY(manifest.write(files, options.directory));
+  if (formulas.count != 0)
+    fmt::print(stderr, "Warning: a spreadsheet would run {} such as '{}'. For one, export with --spreadsheet.\n",
+               counted(formulas.count, "formula"), escape_controls(formulas.first));
   return counts;
 }
 

@@ -3,13 +3,18 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/user_text.h"
+#include "base/utf8.h"
 
 namespace graft::tools {
 
-// The error for a file, row or option that is not acceptable.
+// The error for a file, row or option that is not acceptable: one line, without control characters.
 template <class... A>
 Error bad_input(fmt::format_string<A...> format, A&&... arguments) {
-  return {ErrorCode::kInvalidArgument, fmt::format(format, std::forward<A>(arguments)...)};
+  return {ErrorCode::kInvalidArgument, escape_controls(fmt::format(format, std::forward<A>(arguments)...))};
 }
+
+// The beginning of a field, for a message.
+inline std::string excerpt(std::string_view text) { return abbreviated(text, 80); }
 
 }  // namespace graft::tools

@@ -6,13 +6,11 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
-#include <bit>
 #include <charconv>
 #include <cmath>
 #include <map>
 
 #include "cypher/query.h"
-#include "env/printable.h"
 #include "server/http/json_values.h"
 #include "tools/formats/bad_input.h"
 
@@ -71,7 +69,7 @@ Value parse_point_field(std::string_view text) {
   size_t used = 0;
   const auto part = [&](const char* name) -> std::string {
     used += parts.count(name);
-    return parts.contains(name) ? parts.at(name) : "";
+    return parts.contains(name) && parts.at(name) != "null" ? parts.at(name) : "";
   };
   const bool degrees = parts.contains("latitude");
   const auto x = parse_field_number<double>(part(degrees ? "longitude" : "x"));
@@ -110,54 +108,49 @@ Value parse_single_field(std::string_view text, ValueType type) {
 
 Error wrong_field_type(std::string_view shown, ColumnType type) {
   const bool temporal = type.element >= ValueType::kDate && type.element <= ValueType::kDuration;
-  return bad_input("{} is not of type {}{}", env::printable(shown, 80), column_type_name(type),
-                   temporal ? " (in ISO 8601)" : "");
+  return bad_input("{} is not of type {}{}", excerpt(shown), column_type_name(type), temporal ? " (in ISO 8601)" : "");
 }
 
 bool has_elements(ColumnType type) {
   return type.form == ColumnType::Form::kList || type.element == ValueType::kVector;
 }
 
-Result<Value> convert_list_field(const graph::List& items, ColumnType type) {
-  if (type.element == ValueType::kVector) {
-    if (type.dimensions != 0 && items.size() != type.dimensions)
-      return bad_input("the vector has {} dimensions instead of {}", items.size(), type.dimensions);
-    const bool whole = type.coordinates < graph::CoordinateType::kFloat32;
-    GRAFT_TRY_ASSIGN(const Value numbers, convert_list_field(items, {whole ? ValueType::kInteger : ValueType::kFloat}));
-    return graph::make_vector(numbers.as_list(), type.coordinates);
-  }
+// next_item(type) converts the next of `count` items.
+template <class NextItem>
+Result<Value> collect_list_field(size_t count, ColumnType type, NextItem next_item) {
+  const bool vector = type.element == ValueType::kVector;
+  if (vector && type.dimensions != 0 && count != type.dimensions)
+    return bad_input("the vector has {} dimensions instead of {}", count, type.dimensions);
+  const bool whole = vector ? type.coordinates < graph::CoordinateType::kFloat32 : type == kByteArrayType;
+  const ColumnType element{whole ? ValueType::kInteger : vector ? ValueType::kFloat : type.element};
   graph::List list;
   std::string bytes;
-  const ColumnType element{type == kByteArrayType ? ValueType::kInteger : type.element};
-  for (const Value& item : items) {
-    GRAFT_TRY_ASSIGN(Value value, convert_field(item, element, kArrayDelimiter));
+  if (type != kByteArrayType) list.reserve(count);
+  for (size_t i = 0; i < count; ++i) {
+    GRAFT_TRY_ASSIGN(Value value, next_item(element));
     if (value.is_null()) return bad_input("a list cannot have an empty element");
     if (type != kByteArrayType) list.push_back(std::move(value));
     else if (value.as_integer() < INT8_MIN || value.as_integer() > UINT8_MAX)
       return wrong_field_type(to_text(value), type);
     else bytes.push_back(static_cast<char>(value.as_integer()));
   }
+  if (vector) return graph::make_vector(list, type.coordinates);
   return type == kByteArrayType ? Value::bytes(bytes) : Value::list(std::move(list));
 }
 
-constexpr ValueType kInferredTypes[] = {ValueType::kInteger, ValueType::kFloat,         ValueType::kBoolean,
-                                        ValueType::kDate,    ValueType::kLocalDateTime, ValueType::kDateTime};
+Result<Value> convert_list_field(const graph::List& items, ColumnType type) {
+  auto item = items.begin();
+  return collect_list_field(items.size(), type,
+                            [&](ColumnType element) { return convert_field(*item++, element, kArrayDelimiter); });
+}
 
-// Stricter than parsing, which takes "2020" for a date and "n" for false. Not for canonical integers.
-bool suggests_type(std::string_view text, ValueType type) {
-  const bool dated = text.size() >= 10 && text[4] == '-' && text[7] == '-';
-  const bool zoned = text.find_first_of("Z+-[", 10) != std::string_view::npos;
-  const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
-  const bool padded = digits.size() > 1 && digits[0] == '0' && digits[1] != '.';
-  switch (type) {
-    case ValueType::kFloat:
-      return !padded && (digits.find('.') != digits.npos || digits.find_first_of("+-", 1) != digits.npos);
-    case ValueType::kBoolean: return text.size() >= 4;
-    case ValueType::kDate: return dated && text.size() == 10;
-    case ValueType::kLocalDateTime: return dated && !zoned;
-    case ValueType::kDateTime: return dated && zoned;
-    default: return false;
-  }
+Result<Value> parse_list_field(std::string_view text, ColumnType type, char delimiter) {
+  const size_t count = text.empty() ? 0 : static_cast<size_t>(std::ranges::count(text, delimiter)) + 1;
+  return collect_list_field(count, type, [&](ColumnType element) {
+    const std::string_view item = text.substr(0, text.find(delimiter));
+    text.remove_prefix(std::min(item.size() + 1, text.size()));
+    return parse_field(item, element, delimiter);
+  });
 }
 
 }  // namespace
@@ -212,16 +205,9 @@ Result<Value> parse_field(std::string_view text, ColumnType type, char array_del
     const Result<Value> value = server::parse_json(text);
     return value.ok() ? convert_field(*value, {}, array_delimiter) : wrong_field_type(text, type);
   }
-  if (has_elements(type)) {
-    graph::List items;
-    if (!text.empty())
-      for (absl::string_view item : absl::StrSplit(for_absl(text), array_delimiter))
-        items.push_back(Value::string({item.data(), item.size()}));
-    return convert_list_field(items, type);
-  }
+  if (has_elements(type)) return parse_list_field(text, type, array_delimiter);
   if (type.element == ValueType::kString || type.element == ValueType::kNull) {
-    if (!server::is_valid_utf8(text))
-      return bad_input("'{}' is not UTF-8: save the file as UTF-8", env::printable(text, 80));
+    if (!server::is_valid_utf8(text)) return bad_input("'{}' is not UTF-8: save the file as UTF-8", excerpt(text));
     return Value::string(text);
   }
   text = without_blanks(text);
@@ -240,7 +226,7 @@ Result<Value> convert_field(const Value& value, ColumnType type, char array_deli
     if (list && std::ranges::all_of(value.as_list(), &Value::is_number))
       return convert_list_field(value.as_list(), {ValueType::kFloat});
     return bad_input("{} cannot be a property, which is a simple value or a list of one type without nulls",
-                     env::printable(to_text(value), 80));
+                     excerpt(to_text(value)));
   }
   if (list && has_elements(type)) return convert_list_field(value.as_list(), type);
   if (column_type_of(value) == type || (value.type() == ValueType::kBytes && type.element == value.type()))
@@ -278,25 +264,6 @@ std::string_view without_blanks(std::string_view text) {
   while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
   while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
   return text;
-}
-
-void TypeInference::see(std::string_view text) {
-  text = without_blanks(text);
-  if (text.empty() || candidates_ == 0) return;
-  if (const auto integer = canonical_integer(text)) {
-    constexpr int64_t kExactInFloat = int64_t{1} << 53;
-    candidates_ &= *integer >= -kExactInFloat && *integer <= kExactInFloat ? 0b11 : 0b01;
-    return;
-  }
-  for (uint32_t i = 0; i < std::size(kInferredTypes); ++i) {
-    if ((candidates_ >> i & 1) == 0) continue;
-    if (!suggests_type(text, kInferredTypes[i]) || parse_single_field(text, kInferredTypes[i]).is_null())
-      candidates_ &= ~(1u << i);
-  }
-}
-
-ColumnType TypeInference::type() const {
-  return {candidates_ == 0 || candidates_ == kAll ? ValueType::kString : kInferredTypes[std::countr_zero(candidates_)]};
 }
 
 }  // namespace graft::tools

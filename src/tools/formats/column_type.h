@@ -46,16 +46,4 @@ std::string field_text(const graph::Value& storable);
 std::optional<int64_t> canonical_integer(std::string_view text);
 std::string_view without_blanks(std::string_view text);
 
-// Finds the narrowest type that represents all fields of a column without loss: "007" stays a string.
-class TypeInference {
- public:
-  void see(std::string_view text);
-  void merge(const TypeInference& other) { candidates_ &= other.candidates_; }
-  ColumnType type() const;
-
- private:
-  static constexpr uint32_t kAll = 63;
-  uint32_t candidates_ = kAll;  // a bit for each type that is still possible
-};
-
 }  // namespace graft::tools

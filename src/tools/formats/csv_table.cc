@@ -1,9 +1,12 @@
 // LOAD CSV has a reader of its own: it follows Neo4j's escapes, reads serially and stops at the first error.
 
 #include <algorithm>
+#include <charconv>
 #include <deque>
+#include <tuple>
 #include <utility>
 
+#include "tools/formats/bad_input.h"
 #include "tools/formats/table.h"
 #include "tools/formats/text_blocks.h"
 
@@ -17,6 +20,8 @@ class CsvBlock final : public TableBlock {
         line_(block.first_line),
         delimiter_(options.delimiter),
         trim_(options.trim),
+        quotes_(options.quotes),
+        nulls_(options.nulls),
         line_end_(line_end) {}
 
   // Also false before a row whose quote is not closed in this block.
@@ -24,10 +29,11 @@ class CsvBlock final : public TableBlock {
     while (used_ < text_.size()) {
       row->texts.clear();
       row->problem.clear();
-      row->line = line_++;
+      row->line = line_;
       const char *const begin = text_.data() + used_, *at = read_field(begin, row);
-      while (at != nullptr && *at != line_end_) at = read_field(at + delimiter_.size(), row);
+      while (at != nullptr && !ends_line(*at)) at = read_field(at + delimiter_.size(), row);
       if (at == nullptr) return false;
+      if (*at == line_end_) ++line_;
       row->source = {begin, at};
       used_ += row->source.size() + 1;
       for (std::string_view text : row->texts)
@@ -39,13 +45,14 @@ class CsvBlock final : public TableBlock {
 
  private:
   const char* end() const { return text_.data() + text_.size(); }
+  bool ends_line(char c) const { return c == line_end_ || c == '\n'; }
 
   // Reads up to the next delimiter or line end, and advances *at to it.
   std::string_view read_unquoted(const char** at) const {
     const char *const begin = *at, *p = begin;
     for (const char first = delimiter_[0];; ++p) {
-      while (*p != first && *p != line_end_) ++p;
-      if (delimiter_.size() == 1 || *p == line_end_ || std::string_view(p, end()).starts_with(delimiter_)) break;
+      while (*p != first && !ends_line(*p)) ++p;
+      if (delimiter_.size() == 1 || ends_line(*p) || std::string_view(p, end()).starts_with(delimiter_)) break;
     }
     *at = p;
     while (**at == line_end_ && p != begin && p[-1] == '\r') --p;
@@ -55,9 +62,10 @@ class CsvBlock final : public TableBlock {
   // Returns the delimiter or line end after the field; null if its quote is not closed.
   const char* read_field(const char* at, TableRow* row) {
     while (trim_ && *at == ' ' && delimiter_[0] != ' ') ++at;
-    if (*at == '"') return read_quoted(at + 1, row);
+    if (*at == '"' && quotes_) return read_quoted(at + 1, row);
     std::string_view text = read_unquoted(&at);
     if (trim_) text = without_blanks(text);
+    if (!nulls_.empty() && std::ranges::find(nulls_, text) != nulls_.end()) text = {};
     row->texts.emplace_back(text.empty() ? nullptr : text.data(), text.size());
     return at;
   }
@@ -76,46 +84,76 @@ class CsvBlock final : public TableBlock {
     }
     ++at;
     if (!without_blanks(read_unquoted(&at)).empty())
-      row->problem = "text follows a closing quote; inside quotes, write a quote twice";
+      row->problem = "text follows a closing quote; inside quotes, write a quote twice, or give --no-quotes";
     return at;
   }
 
   const std::string text_;
   uint64_t line_;
   const std::string delimiter_;
-  const bool trim_;
+  const bool trim_, quotes_;
+  const std::vector<std::string> nulls_;
   const char line_end_;
   size_t used_ = 0;
   std::deque<std::string> unescaped_;
 };
 
+// How well a delimiter divides the first rows.
+struct DelimiterFit {
+  std::string delimiter;
+  size_t columns = 0, fitting_rows = 0;
+  bool punctuation = false;  // in the header a space always follows it, as in "Price, net"
+
+  auto rank() const { return std::tuple(columns > 1, fitting_rows, delimiter == "\t", !punctuation); }
+};
+
+DelimiterFit fit_of_delimiter(const TextBlocks::Block& text, const TextOptions& options, char line_end) {
+  constexpr size_t kSampledRows = 100;
+  DelimiterFit fit{options.delimiter};
+  CsvBlock block(text, options, line_end);
+  TableRow row;
+  if (!block.next(&row) || !row.problem.empty()) return fit;
+  fit.columns = row.texts.size();
+  fit.punctuation =
+      std::all_of(row.texts.begin() + 1, row.texts.end(), [](auto name) { return name.starts_with(' '); });
+  for (size_t i = 0; i < kSampledRows && block.next(&row); ++i) {
+    while (row.texts.size() > fit.columns && row.texts.back().empty()) row.texts.pop_back();
+    if (row.problem.empty() && row.texts.size() == fit.columns) ++fit.fitting_rows;
+  }
+  return fit;
+}
+
 class CsvTableReader final : public TableReader {
  public:
   CsvTableReader(TextBlocks blocks, TextOptions options) : blocks_(std::move(blocks)), options_(std::move(options)) {}
 
-  Status read_header() {
-    GRAFT_TRY_ASSIGN(TextBlocks::Block start, blocks_.next());
+  Status read_header(const std::string& path) {
+    GRAFT_TRY_ASSIGN(TextBlocks::Block start, blocks_.next_lines());
     const size_t first_line_bytes = start.text.find(blocks_.line_end()) + 1;
-    const bool announced = start.text.starts_with("sep=") && first_line_bytes > 5 && first_line_bytes <= 7;  // Excel
-    if (options_.delimiter.empty())
-      options_.delimiter = announced ? start.text.substr(4, 1) : likeliest_delimiter(start);
+    const bool announced = start.text.starts_with("sep=") && first_line_bytes > 5 && first_line_bytes <= 7 &&
+                           start.text[4] != '\n' && start.text[4] != '\r';  // Excel
+    if (options_.delimiter.empty() && announced) options_.delimiter = start.text.substr(4, 1);
+    if (options_.delimiter.empty()) {
+      GRAFT_TRY_ASSIGN(options_.delimiter, likeliest_delimiter(start, path));
+    }
     blocks_.put_back(std::move(start), announced ? first_line_bytes : 0);
     while (header_.empty()) {
       GRAFT_TRY_ASSIGN(first_, next_text());
       if (first_.text.empty()) return {};
-      header_ = first_row(first_, options_);
+      header_ = first_row(first_, options_.trim);
     }
     // "id, name": the rows will be spaced as the header is.
     const auto spaced = [](const std::string& name) { return name.starts_with(' '); };
     if (header_.size() > 1 && std::all_of(header_.begin() + 1, header_.end(), spaced)) options_.trim = true;
-    header_ = first_row(first_, {.delimiter = options_.delimiter, .trim = true});
+    header_ = first_row(first_, true);
     return {};
   }
 
   const TextOptions& options() const { return options_; }
   const std::vector<std::string>& header() const override { return header_; }
   void skip_header() override {
-    CsvBlock block(first_, options_, blocks_.line_end());
+    CsvBlock block(first_, {.delimiter = options_.delimiter, .trim = options_.trim, .quotes = options_.quotes},
+                   blocks_.line_end());
     TableRow row;
     block.next(&row);
     blocks_.put_back(std::exchange(first_, {}), block.used_bytes());
@@ -128,26 +166,38 @@ class CsvTableReader final : public TableReader {
   uint64_t position() const override { return blocks_.position(); }
 
  private:
-  std::vector<std::string> first_row(const TextBlocks::Block& text, const TextOptions& options) const {
-    CsvBlock block(text, options, blocks_.line_end());
+  std::vector<std::string> first_row(const TextBlocks::Block& text, bool trim) const {
+    CsvBlock block(text, {.delimiter = options_.delimiter, .trim = trim, .quotes = options_.quotes},
+                   blocks_.line_end());
     TableRow row;
     if (!block.next(&row)) return {};
     return {row.texts.begin(), row.texts.end()};
   }
 
-  std::string likeliest_delimiter(const TextBlocks::Block& text) const {
-    const auto fields = [&](const char* delimiter) { return first_row(text, {.delimiter = delimiter}).size(); };
-    return std::ranges::max({",", "\t", "|", ";"}, {}, fields);
+  Result<std::string> likeliest_delimiter(const TextBlocks::Block& text, const std::string& path) const {
+    std::vector<DelimiterFit> fits;
+    for (const char* delimiter : {",", "\t", "|", ";"})
+      fits.push_back(fit_of_delimiter(text, {.delimiter = delimiter, .trim = false, .quotes = options_.quotes},
+                                      blocks_.line_end()));
+    std::ranges::stable_sort(fits, std::greater(), [](const auto& fit) { return std::pair(fit.rank(), fit.columns); });
+    const DelimiterFit &best = fits[0], &second = fits[1];
+    if (best.columns <= 1) return std::string(",");
+    if (best.rank() == second.rank() && best.fitting_rows > 0 && best.columns < 2 * second.columns)
+      return bad_input("{}: both '{}' and '{}' divide all rows alike: choose one with --delimiter", path,
+                       best.delimiter, second.delimiter);
+    return best.delimiter;
   }
 
   Result<TextBlocks::Block> next_text() {
-    return blocks_.next([this](std::string_view lines) {
+    const auto whole_rows = [this](std::string_view text) {
+      const std::string_view lines = text.substr(0, blocks_.whole_lines(text));
       if (lines.find('"') == lines.npos) return lines.size();
       CsvBlock block({std::string(lines)}, options_, blocks_.line_end());
       for (TableRow row; block.next(&row);) {
       }
       return block.used_bytes();
-    });
+    };
+    return blocks_.next(whole_rows, "a quote is never closed; inside quotes, write a quote twice, or give --no-quotes");
   }
 
   TextBlocks blocks_;
@@ -156,10 +206,29 @@ class CsvTableReader final : public TableReader {
   std::vector<std::string> header_;
 };
 
+// Source: OWASP, "CSV Injection". A number with a sign is harmless.
+bool is_spreadsheet_formula(std::string_view cell) {
+  const size_t first = cell.find_first_not_of(" \t\r\n");
+  if (first == cell.npos || first + 1 == cell.size()) return false;
+  if (cell[first] != '+' && cell[first] != '-') return cell[first] == '=' || cell[first] == '@';
+  const std::string_view digits = cell.substr(first + 1);
+  double number = 0;
+  return digits[0] < '0' || digits[0] > '9' ||
+         std::from_chars(digits.data(), digits.data() + digits.size(), number).ptr != digits.data() + digits.size();
+}
+
+void append_csv_cell(std::string text, Formulas* formulas, std::string* out) {
+  if (is_spreadsheet_formula(text)) {
+    if (formulas->count++ == 0) formulas->first = excerpt(text);
+    if (formulas->escape) text.insert(0, 1, '\'');
+  }
+  append_csv_field(text, out);
+}
+
 class CsvTableWriter final : public TableWriter {
  public:
-  CsvTableWriter(OutputFile file, std::vector<TableColumn> columns)
-      : file_(std::move(file)), columns_(std::move(columns)) {}
+  CsvTableWriter(OutputFile file, std::vector<TableColumn> columns, Formulas* formulas)
+      : file_(std::move(file)), columns_(std::move(columns)), formulas_(formulas) {}
 
   Status write(std::span<const graph::Value> row) override {
     line_.clear();
@@ -168,7 +237,7 @@ class CsvTableWriter final : public TableWriter {
         std::string text;
         if (columns_[i].type.form == ColumnType::Form::kJson) append_json_value(row[i], &text);
         else text = field_text(row[i]);
-        append_csv_field(text, &line_);
+        append_csv_cell(std::move(text), formulas_, &line_);
       }
       line_ += i + 1 < row.size() ? ',' : '\n';
     }
@@ -179,6 +248,7 @@ class CsvTableWriter final : public TableWriter {
  private:
   OutputFile file_;
   const std::vector<TableColumn> columns_;
+  Formulas* const formulas_;
   std::string line_;
 };
 
@@ -187,19 +257,19 @@ class CsvTableWriter final : public TableWriter {
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options) {
   GRAFT_TRY_ASSIGN(TextBlocks blocks, TextBlocks::open(files, path, options->skip_lines));
   auto reader = std::make_unique<CsvTableReader>(std::move(blocks), *options);
-  GRAFT_TRY(reader->read_header());
+  GRAFT_TRY(reader->read_header(path));
   *options = reader->options();
   return {std::move(reader)};
 }
 
-Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns) {
-  std::string header;
+Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns, Formulas* formulas) {
+  std::string header(formulas->escape ? kByteOrderMark : "");
   for (const TableColumn& column : columns) {
-    append_csv_field(column.name, &header);
+    append_csv_cell(column.name, formulas, &header);
     header += &column == &columns.back() ? '\n' : ',';
   }
   GRAFT_TRY(file.write(header));
-  return {std::make_unique<CsvTableWriter>(std::move(file), std::move(columns))};
+  return {std::make_unique<CsvTableWriter>(std::move(file), std::move(columns), formulas)};
 }
 
 void append_csv_field(std::string_view text, std::string* out) {

@@ -1,11 +1,9 @@
 #include "tools/formats/json_object.h"
 
-#include <absl/strings/str_replace.h>
-
 #include <algorithm>
 
-#include "server/http/json_values.h"
 #include "tools/formats/bad_input.h"
+#include "tools/formats/json_text.h"
 
 namespace graft::tools {
 
@@ -13,8 +11,9 @@ using graph::Value;
 
 Result<JsonObject> JsonObject::read(env::FileSystem& files, const std::string& path) {
   GRAFT_TRY_ASSIGN(const std::string content, files.read_file(path));
-  const Result<Value> parsed = server::parse_json(content);
-  if (!parsed.ok()) return bad_input("{}: {}", path, absl::StrReplaceAll(parsed.error().message, {{"body", "file"}}));
+  if (is_utf16(content)) return bad_input("{} is in UTF-16: save it as UTF-8", path);
+  const Result<Value> parsed = parse_json_text(content);
+  if (!parsed.ok()) return bad_input("{}: {}", path, parsed.error().message);
   if (parsed->type() != graph::ValueType::kMap) return bad_input("{} must hold a JSON object", path);
   JsonObject object;
   object.value_ = *parsed;

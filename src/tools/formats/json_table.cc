@@ -1,8 +1,12 @@
 #include <algorithm>
 #include <cmath>
+#include <optional>
 #include <unordered_map>
+#include <utility>
 
 #include "server/http/json_values.h"
+#include "tools/formats/bad_input.h"
+#include "tools/formats/json_text.h"
 #include "tools/formats/table.h"
 #include "tools/formats/text_blocks.h"
 
@@ -17,81 +21,138 @@ using JsonColumns = std::unordered_multimap<std::string, size_t>;  // a configur
 
 class JsonBlock final : public TableBlock {
  public:
-  JsonBlock(TextBlocks::Block block, char line_end, const JsonColumns& columns)
-      : text_(std::move(block.text)), line_(block.first_line), line_end_(line_end), columns_(columns) {}
+  // splitter: as it was before this text; none if each line is a row.
+  JsonBlock(TextBlocks::Block block, std::optional<JsonSplitter> splitter, char line_end, const JsonColumns& columns)
+      : text_(std::move(block.text)), line_(block.first_line), line_end_(line_end), columns_(columns) {
+    if (splitter) splitter->split(text_, &sources_);
+    else split_lines();
+  }
 
-  // *value is null if the line is malformed.
+  // *value is null if the row is malformed.
   bool next_value(TableRow* row, Value* value) {
-    do {
-      if (rest_.empty()) return false;
-      row->line = line_++;
-      row->source = rest_.substr(0, rest_.find(line_end_));
-      rest_.remove_prefix(row->source.size() + 1);
-    } while (row->source.find_first_not_of(" \t\r") == std::string_view::npos);
-    const Result<Value> parsed = server::parse_json(row->source);
+    if (used_ == sources_.size()) return false;
+    row->source = sources_[used_++];
+    line_ +=
+        static_cast<uint64_t>(std::count(std::exchange(counted_, row->source.data()), row->source.data(), line_end_));
+    row->line = line_;
+    const Result<Value> parsed = parse_json_text(row->source);
     *value = parsed.ok() ? *parsed : Value();
+    row->problem = parsed.ok() ? "" : parsed.error().message;
+    if (parsed.ok() && value->type() != ValueType::kMap && value->type() != ValueType::kList)
+      row->problem = "the row is not a JSON object or array";
     return true;
   }
 
   bool next(TableRow* row) override {
     Value value;
     if (!next_value(row, &value)) return false;
-    row->problem.clear();
-    if (value.type() == ValueType::kList) {
-      row->values = value.as_list();
-    } else if (value.type() == ValueType::kMap) {
-      row->values.assign(columns_.size(), Value());
-      for (const auto& [key, item] : value.as_map()) {
-        if (const auto column = columns_.find(key); column != columns_.end()) row->values[column->second] = item;
-        else row->problem = "there is no column for the key " + key;
-      }
-    } else {
-      row->problem = "the line is not one JSON object or array in UTF-8, with integers of 64 bits";
-    }
+    row->sparse = value.type() == ValueType::kMap;
+    if (row->sparse) take_members(value.as_map(), row);
+    else if (value.type() == ValueType::kList) row->values = value.as_list();
     return true;
   }
 
  private:
+  void split_lines() {
+    for (std::string_view rest = text_; !rest.empty();) {
+      const std::string_view line = rest.substr(0, line_end_ == '\n' ? rest.find('\n') : rest.find_first_of("\r\n"));
+      if (line.find_first_not_of(" \t\r") != std::string_view::npos) sources_.push_back(line);
+      rest.remove_prefix(line.size() + 1);
+    }
+  }
+
+  // Of two members with one key the last counts.
+  void take_members(const graph::Map& members, TableRow* row) {
+    found_.clear();
+    for (const auto& [key, item] : members) {
+      if (const auto column = columns_.find(key); column != columns_.end()) found_.emplace_back(column->second, &item);
+      else row->problem = "there is no column for the key " + key;
+    }
+    std::ranges::sort(found_);
+    row->columns.clear();
+    row->values.clear();
+    for (size_t i = 0; i < found_.size(); ++i) {
+      if (i + 1 < found_.size() && found_[i + 1].first == found_[i].first) continue;
+      row->columns.push_back(found_[i].first);
+      row->values.push_back(*found_[i].second);
+    }
+  }
+
   const std::string text_;
-  std::string_view rest_ = text_;
+  std::vector<std::string_view> sources_;  // of the rows
+  size_t used_ = 0;
+  const char* counted_ = text_.data();  // it is on line_
   uint64_t line_;
   const char line_end_;
   const JsonColumns& columns_;
+  std::vector<std::pair<size_t, const Value*>> found_;
 };
 
 class JsonTableReader final : public TableReader {
  public:
-  JsonTableReader(TextBlocks blocks, std::vector<std::string> keys)
-      : blocks_(std::move(blocks)), header_(std::move(keys)) {
+  JsonTableReader(std::string path, uint64_t skip_lines, std::vector<std::string> keys)
+      : path_(std::move(path)), skip_lines_(skip_lines), header_(std::move(keys)) {
     for (size_t i = 0; i < header_.size(); ++i) columns_.emplace(header_[i], i);
   }
 
-  Status find_columns(TextBlocks all) {
+  Status rewind(env::FileSystem& files) {
+    GRAFT_TRY_ASSIGN(blocks_, TextBlocks::open(files, path_, skip_lines_));
+    GRAFT_TRY_ASSIGN(const std::string_view start, blocks_.peek());
+    if (json_layout(start) == JsonLayout::kFree) splitter_.emplace();
+    return {};
+  }
+
+  // Reads the whole file.
+  Status find_columns() {
+    Status first_problem;
     for (;;) {
-      GRAFT_TRY_ASSIGN(TextBlocks::Block text, all.next());
-      if (text.text.empty()) return {};
-      JsonBlock block(std::move(text), all.line_end(), columns_);
+      GRAFT_TRY_ASSIGN(const auto block, next_block());
+      if (block == nullptr) return header_.empty() ? first_problem : Status();
       TableRow row;
-      for (Value value; block.next_value(&row, &value);) {
-        if (value.type() != ValueType::kMap) continue;
-        for (const auto& entry : value.as_map())
-          if (!columns_.contains(entry.first)) header_.push_back(columns_.emplace(entry.first, header_.size())->first);
+      for (Value value; block->next_value(&row, &value);) {
+        if (value.type() == ValueType::kMap) add_columns(value.as_map(), row);
+        else if (first_problem.ok() && !row.problem.empty())
+          first_problem = bad_input("{}:{}: {}", path_, row.line, row.problem);
       }
     }
   }
 
   const std::vector<std::string>& header() const override { return header_; }
   Result<std::unique_ptr<TableBlock>> next() override {
-    GRAFT_TRY_ASSIGN(TextBlocks::Block block, blocks_.next());
-    if (block.text.empty()) return std::unique_ptr<TableBlock>();
-    return {std::make_unique<JsonBlock>(std::move(block), blocks_.line_end(), columns_)};
+    GRAFT_TRY_ASSIGN(auto block, next_block());
+    return {std::move(block)};
   }
   uint64_t position() const override { return blocks_.position(); }
+  std::string warning() const override { return warning_; }
 
  private:
+  void add_columns(const graph::Map& members, const TableRow& row) {
+    for (const auto& entry : members)
+      if (!columns_.contains(entry.first)) header_.push_back(columns_.emplace(entry.first, header_.size())->first);
+    if (const auto number = warning_.empty() ? first_rounded_number(row.source) : ""; !number.empty())
+      warning_ = fmt::format("{}:{}: {} is rounded to a float; to keep every digit, put such numbers in quotes", path_,
+                             row.line, excerpt(number));
+  }
+
+  Result<std::unique_ptr<JsonBlock>> next_block() {
+    const std::optional<JsonSplitter> before = splitter_;
+    const auto whole_rows = [&](std::string_view text) {
+      std::vector<std::string_view> elements;
+      return splitter_ ? splitter_->split(text, &elements) : blocks_.whole_lines(text);
+    };
+    GRAFT_TRY_ASSIGN(TextBlocks::Block block, blocks_.next(whole_rows, "a JSON object is never closed"));
+    if (!block.text.empty()) return std::make_unique<JsonBlock>(std::move(block), before, blocks_.line_end(), columns_);
+    if (splitter_ && splitter_->in_array()) return bad_input("{} is cut off: its JSON array is never closed", path_);
+    return std::unique_ptr<JsonBlock>();
+  }
+
+  const std::string path_;
+  const uint64_t skip_lines_;
   TextBlocks blocks_;
+  std::optional<JsonSplitter> splitter_;  // none: each line is a row
   std::vector<std::string> header_;
   JsonColumns columns_;  // positions in header_
+  std::string warning_;
 };
 
 class JsonTableWriter final : public TableWriter {
@@ -122,12 +183,12 @@ class JsonTableWriter final : public TableWriter {
 
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
                                                      uint64_t skip_lines, const std::vector<std::string>& keys) {
-  GRAFT_TRY_ASSIGN(TextBlocks for_rows, TextBlocks::open(files, path, skip_lines));
-  auto reader = std::make_unique<JsonTableReader>(std::move(for_rows), keys);
+  auto reader = std::make_unique<JsonTableReader>(path, skip_lines, keys);
   if (keys.empty()) {
-    GRAFT_TRY_ASSIGN(TextBlocks for_keys, TextBlocks::open(files, path, skip_lines));
-    GRAFT_TRY(reader->find_columns(std::move(for_keys)));
+    GRAFT_TRY(reader->rewind(files));
+    GRAFT_TRY(reader->find_columns());
   }
+  GRAFT_TRY(reader->rewind(files));
   return {std::move(reader)};
 }
 

@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <bit>
+#include <charconv>
 
 #include "graph/value/calendar.h"
 #include "tools/formats/bad_input.h"
+#include "tools/formats/column_survey.h"
 #include "tools/formats/parquet/graft_parquet.h"
 #include "tools/formats/table.h"
 
@@ -27,6 +29,12 @@ Value parquet_value(const ParquetCell& cell) {
           {graph::floor_mod(cell.integer, graph::kSecondsPerDay) * graph::kNanosPerSecond + cell.nanos});
     case kLocalTimestamp: return Value::local_date_time({cell.integer, cell.nanos});
     case kUtcTimestamp: return Value::date_time({cell.integer, cell.nanos, 0, ""});
+    case kDuration: return Value::duration({0, 0, cell.integer, cell.nanos});
+    case kDecimal: {
+      double number = 0;
+      std::from_chars(cell.bytes, cell.bytes + cell.integer, number);
+      return Value::floating(number);
+    }
     default: return {};
   }
 }
@@ -73,6 +81,10 @@ class ParquetBlock final : public TableBlock {
   ParquetBlock(size_t columns, uint64_t rows_before) : columns_(columns), rows_before_(rows_before) {}
 
   void add(size_t column, const ParquetCell& cell) {
+    if (cell.kind == ParquetKind::kDecimal && rounded_.second.empty()) {
+      const std::string_view text(cell.bytes, static_cast<size_t>(cell.integer));
+      if (!float_keeps_digits(text)) rounded_ = {column, std::string(text)};
+    }
     if (cell.kind != ParquetKind::kList && list_size_ == 0) return columns_[column].push_back(parquet_value(cell));
     if (cell.kind == ParquetKind::kList) list_size_ = cell.integer;
     else list_.push_back(parquet_value(cell));
@@ -80,6 +92,8 @@ class ParquetBlock final : public TableBlock {
     columns_[column].push_back(Value::list(std::exchange(list_, {})));
     list_size_ = 0;
   }
+  // The column and text of the first decimal that has lost digits, if any.
+  const std::pair<size_t, std::string>& rounded() const { return rounded_; }
   size_t rows() const { return columns_.empty() ? 0 : columns_.front().size(); }
   bool is_whole() const {
     return std::ranges::all_of(columns_, [&](const graph::List& column) { return column.size() == rows(); });
@@ -99,6 +113,7 @@ class ParquetBlock final : public TableBlock {
   size_t used_ = 0;
   graph::List list_;  // the one that is being added
   int64_t list_size_ = 0;
+  std::pair<size_t, std::string> rounded_;
 };
 
 class ParquetTableReader final : public TableReader {
@@ -127,6 +142,10 @@ class ParquetTableReader final : public TableReader {
     };
     if (!graft_parquet_read(reader_, block.get(), add)) return bad_input("{}: {}", path_, graft_parquet_error());
     if (!block->is_whole()) return bad_input("{} is damaged: its columns differ in length", path_);
+    if (const auto& [column, text] = block->rounded(); warning_.empty() && !text.empty())
+      warning_ =
+          fmt::format("{}: {} in column '{}' is rounded to a float; to keep every digit, cast the column to strings",
+                      path_, text, header_[column]);
     rows_read_ += block->rows();
     if (block->rows() == 0) block = nullptr;
     return {std::move(block)};
@@ -134,6 +153,7 @@ class ParquetTableReader final : public TableReader {
   uint64_t position() const override {
     return rows_read_ >= rows_ ? size_ : static_cast<uint64_t>(static_cast<double>(rows_read_) / rows_ * size_);
   }
+  std::string warning() const override { return warning_; }
 
  private:
   const std::string path_;
@@ -141,6 +161,7 @@ class ParquetTableReader final : public TableReader {
   ParquetReader* reader_ = nullptr;
   std::vector<std::string> header_;
   uint64_t size_ = 0, rows_ = 0, rows_read_ = 0;
+  std::string warning_;
 };
 
 class ParquetTableWriter final : public TableWriter {

@@ -18,6 +18,9 @@ enum class TableFormat : uint8_t { kCsv, kJsonLines, kParquet };
 struct TableRow {
   std::vector<std::string_view> texts;  // null: data() is nullptr
   std::vector<graph::Value> values;
+  // A JSON object has only the values of its keys: these are their columns, in ascending order.
+  bool sparse = false;
+  std::vector<size_t> columns;
   uint64_t line = 0;        // where it begins, from 1; in Parquet the number of the row
   std::string_view source;  // the row's raw text
   std::string problem;      // not empty: the row is malformed
@@ -39,12 +42,22 @@ class TableReader {
   virtual void skip_header() {}
   virtual Result<std::unique_ptr<TableBlock>> next() = 0;  // null at the end; blocks must not outlive the reader
   virtual uint64_t position() const = 0;                   // bytes of the file that have been read
+  virtual std::string warning() const { return ""; }       // about what has been read; it names the place
 };
 
 struct TextOptions {
-  std::string delimiter;  // empty: detected from the first row
+  std::string delimiter;  // empty: detected from the first rows
   uint64_t skip_lines = 0;
-  bool trim = false;  // strip blanks around unquoted fields
+  bool trim = false;               // strip blanks around unquoted fields
+  bool quotes = true;              // otherwise a quote is a character like any other
+  std::vector<std::string> nulls;  // unquoted fields that count as empty
+};
+
+// What the writers of CSV files do about cells that a spreadsheet would take for formulas.
+struct Formulas {
+  bool escape = false;  // with a leading apostrophe; the file also gets a byte order mark
+  uint64_t count = 0;
+  std::string first;
 };
 
 struct TableColumn {
@@ -60,13 +73,16 @@ class TableWriter {
   virtual Status close() = 0;
 };
 
-// RFC 4180 in UTF-8, with any delimiter and line ending. Updates *options with settings detected from the first row.
+// By the first bytes if they tell, otherwise by the name.
+Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path);
+
+// RFC 4180 in UTF-8, with any delimiter and line ending. Updates *options with settings detected from the first rows.
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options);
-Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns);
+Result<std::unique_ptr<TableWriter>> write_csv(OutputFile file, std::vector<TableColumn> columns, Formulas* formulas);
 void append_csv_field(std::string_view text, std::string* out);
 
-// A line is an object, whose keys name the columns, or an array. Without `keys`, opening reads the whole file to find
-// them.
+// A line is an object, whose keys name the columns, or an array. Objects may also span lines, and stand in one array.
+// Without `keys`, opening reads the whole file to find them.
 Result<std::unique_ptr<TableReader>> read_json_lines(env::FileSystem& files, const std::string& path,
                                                      uint64_t skip_lines, const std::vector<std::string>& keys);
 Result<std::unique_ptr<TableWriter>> write_json_lines(OutputFile file, std::vector<TableColumn> columns);

@@ -11,44 +11,63 @@ namespace {
 constexpr size_t kTextBlockBytes = 64 << 10;  // its parsed rows fit into a processor's cache
 constexpr size_t kMaxRowBytes = 512 << 20;
 
+// A line break inside quotes says nothing: spreadsheets write LF there, whatever ends their rows.
+char first_line_end(std::string_view start) {
+  bool quoted = false;
+  const auto ends_row = [&](char c) {
+    quoted = quoted != (c == '"');
+    return !quoted && (c == '\n' || c == '\r');
+  };
+  const auto first = static_cast<size_t>(std::ranges::find_if(start, ends_row) - start.begin());
+  if (first == start.size()) return start.find('\n') == start.npos && start.find('\r') != start.npos ? '\r' : '\n';
+  const size_t next = start.find_first_not_of('\r', first);
+  return next != start.npos && start[next] == '\n' ? '\n' : '\r';
+}
+
 }  // namespace
 
 Result<TextBlocks> TextBlocks::open(env::FileSystem& files, const std::string& path, uint64_t skip_lines) {
   TextBlocks blocks;
-  std::string& start = blocks.rest_;
-  GRAFT_TRY_ASSIGN(blocks.file_, InputFile::open(files, path));
-  GRAFT_TRY(blocks.file_->read(kTextBlockBytes, &start));
-  if (start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff") || start.find('\0') < 2)
-    return bad_input("{} is in UTF-16: save it as UTF-8, or convert it with iconv -f UTF-16 -t UTF-8", path);
-  if (start.starts_with("PK\x03\x04"))
-    return bad_input("{} is a workbook or a ZIP archive: save it as CSV in UTF-8, or unpack it", path);
-  if (start.starts_with("\xef\xbb\xbf")) start.erase(0, 3);
-  if (start.find('\n') == start.npos && start.find('\r') != start.npos) blocks.line_end_ = '\r';
-  for (; skip_lines > 0; --skip_lines) {
-    GRAFT_TRY_ASSIGN(Block block, blocks.next());
+  GRAFT_TRY_ASSIGN(blocks.file_, env::InputFile::open(files, path));
+  GRAFT_TRY(blocks.file_->read_start_of_text(kTextBlockBytes, &blocks.rest_));
+  blocks.line_end_ = first_line_end(blocks.rest_);
+  while (skip_lines > 0) {
+    GRAFT_TRY_ASSIGN(Block block, blocks.next_lines());
     if (block.text.empty()) break;
-    const size_t first_line_bytes = block.text.find(blocks.line_end_) + 1;
-    blocks.put_back(std::move(block), first_line_bytes);
+    size_t bytes = 0;
+    for (; bytes < block.text.size() && skip_lines > 0; ++bytes)
+      if (block.text[bytes] == blocks.line_end_) --skip_lines;
+    blocks.put_back(std::move(block), bytes);
   }
   return blocks;
 }
 
-Result<TextBlocks::Block> TextBlocks::next(const WholeRows& whole_rows) {
+Result<TextBlocks::Block> TextBlocks::next(const WholeRows& whole_rows, std::string_view unfinished) {
   for (size_t wanted = kTextBlockBytes; wanted <= kMaxRowBytes; wanted *= 2) {
     GRAFT_TRY_ASSIGN(const bool more, file_->read(wanted - std::min(wanted, rest_.size()), &rest_));
     if (!more && !rest_.empty() && rest_.back() != line_end_) rest_.push_back(line_end_);
-    size_t bytes = rest_.rfind(line_end_) + 1;
-    if (whole_rows) bytes = whole_rows(std::string_view(rest_).substr(0, bytes));
+    const size_t bytes = whole_rows(rest_);
     if (bytes == 0 && more) continue;
-    if (bytes == 0 && !rest_.empty())
-      return bad_input("{}:{}: a quote is never closed; inside quotes, write a quote twice", file_->path(), line_);
+    if (bytes == 0 && !rest_.empty()) return bad_input("{}:{}: {}", file_->name(), line_, unfinished);
     Block block{std::exchange(rest_, rest_.substr(bytes)), line_};
     block.text.resize(bytes);
     line_ += count_lines(block.text);
     return block;
   }
-  return bad_input("{}:{}: a row is longer than {} MiB: is a quote not closed?", file_->path(), line_,
-                   kMaxRowBytes >> 20);
+  return bad_input("{}:{}: a row is longer than {} MiB, or {}", file_->name(), line_, kMaxRowBytes >> 20, unfinished);
+}
+
+Result<TextBlocks::Block> TextBlocks::next_lines() {
+  return next([this](std::string_view text) { return whole_lines(text); }, "a line never ends");
+}
+
+Result<std::string_view> TextBlocks::peek() {
+  GRAFT_TRY(file_->read(kTextBlockBytes - std::min(kTextBlockBytes, rest_.size()), &rest_));
+  return std::string_view(rest_);
+}
+
+size_t TextBlocks::whole_lines(std::string_view text) const {
+  return (line_end_ == '\n' ? text.rfind('\n') : text.find_last_of("\r\n")) + 1;
 }
 
 void TextBlocks::put_back(Block block, size_t used_bytes) {

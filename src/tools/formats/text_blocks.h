@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "tools/formats/compressed_file.h"
+#include "env/input_file.h"
 
 namespace graft::tools {
 
@@ -12,24 +12,29 @@ namespace graft::tools {
 class TextBlocks {
  public:
   struct Block {
-    std::string text;  // ends with a line end; empty at the end of the file
+    std::string text;  // empty at the end of the file
     uint64_t first_line = 0;
   };
-  // Given whole lines, returns how many of their bytes are whole rows.
-  using WholeRows = std::function<size_t(std::string_view lines)>;
+  // Returns how many of the text's bytes are whole rows. The file's last text ends with a line end.
+  using WholeRows = std::function<size_t(std::string_view text)>;
 
   // Skips a byte order mark and that many lines. Refuses what is plainly not UTF-8 text.
   static Result<TextBlocks> open(env::FileSystem& files, const std::string& path, uint64_t skip_lines);
 
-  Result<Block> next(const WholeRows& whole_rows = {});  // by default a line is a row
-  void put_back(Block block, size_t used_bytes);         // the rest of the last block is read again
+  // unfinished: says what is wrong if a row does not end.
+  Result<Block> next(const WholeRows& whole_rows, std::string_view unfinished);
+  Result<Block> next_lines();
+  void put_back(Block block, size_t used_bytes);    // the rest of the last block is read again
+  Result<std::string_view> peek();                  // the beginning of what follows, until the next call
+  size_t whole_lines(std::string_view text) const;  // in bytes
+  // That of the first line. A line feed ends a line in any file.
   char line_end() const { return line_end_; }
   uint64_t position() const { return file_->position(); }
 
  private:
   uint64_t count_lines(std::string_view text) const;
 
-  std::unique_ptr<InputFile> file_;
+  std::unique_ptr<env::InputFile> file_;
   std::string rest_;
   uint64_t line_ = 1;  // where rest_ begins
   char line_end_ = '\n';

@@ -1,17 +1,18 @@
 #include "tools/import/columns.h"
 
-#include <absl/strings/match.h>
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
-#include "env/printable.h"
 #include "graph/catalog/schema_check.h"
-#include "server/bolt/packstream.h"
 #include "tools/formats/bad_input.h"
 #include "tools/formats/export_manifest.h"
+#include "tools/import/header_field.h"
+#include "tools/import/role_guess.h"
 
 namespace graft::tools {
 
@@ -21,20 +22,25 @@ namespace {
 
 using ColumnRole = SourceColumn::Role;
 
-constexpr std::pair<const char*, ColumnRole> kColumnRoles[] = {
-    {"ID", ColumnRole::kId},       {"START_ID", ColumnRole::kStart}, {"END_ID", ColumnRole::kEnd},
-    {"LABEL", ColumnRole::kLabel}, {"TYPE", ColumnRole::kType},      {"IGNORE", ColumnRole::kIgnore}};
-constexpr std::pair<const char*, const char*> kEndColumnNames[] = {
-    {"from", "to"},       {"source", "target"},  {"src", "dst"}, {"from_id", "to_id"}, {"source_id", "target_id"},
-    {"src_id", "dst_id"}, {"start_id", "end_id"}};
+// Prefixes of the vocabularies whose names, such as dc:date, are common as columns.
+constexpr std::string_view kVocabularies[] = {"rdf",  "rdfs", "owl", "xsd", "xml",     "dc",  "dct",  "dcterms", "skos",
+                                              "foaf", "prov", "og",  "dbo", "twitter", "wdt", "addr", "schema"};
+constexpr size_t kMostDescribedColumns = 200;
 
-// Removes "(...)" or "{...}" from the end of *text and returns what it encloses.
-std::string take_enclosed(std::string* text, char open, char close) {
-  const size_t at = text->rfind(open);
-  if (!text->ends_with(close) || at == std::string::npos) return "";
-  std::string inner = text->substr(at + 1, text->size() - at - 2);
-  text->erase(at);
-  return inner;
+bool is_identifying(std::optional<ColumnRole> role) {
+  return role == ColumnRole::kId || role == ColumnRole::kStart || role == ColumnRole::kEnd;
+}
+
+// Whether the colon is part of a property's name, as in rdfs:label.
+bool is_qualified_name(const HeaderField& field, const ImportSource& source) {
+  if (field.name.empty() || source.header_kind == ImportSource::Header::kExported) return false;
+  const bool csv = source.format == TableFormat::kCsv;
+  const bool vocabulary = std::ranges::count(kVocabularies, field.name) != 0;
+  const bool capitals = field.word == absl::AsciiStrToUpper(field.word);
+  if (is_identifying(field.role)) return !capitals && field.space.empty() && (vocabulary || !csv);
+  if (field.role) return source.plain && !capitals;
+  if (!parse_column_type(field.word)) return !csv || vocabulary || field.word.starts_with("//");
+  return source.plain && vocabulary && (field.word == "date" || field.word == "time" || field.word == "duration");
 }
 
 Status apply_column_options(const std::string& text, SourceColumn* column, ImportSource* source) {
@@ -50,38 +56,24 @@ Status apply_column_options(const std::string& text, SourceColumn* column, Impor
 }
 
 // name, name:type, or name:ROLE(space){options}
-Result<SourceColumn> parse_header_field(const std::string& field, ImportSource* source) {
-  if (!server::is_valid_utf8(field))
-    return bad_input("the column name '{}' is not UTF-8: save the file as UTF-8", env::printable(field, 80));
-  if (field.empty()) return SourceColumn{ColumnRole::kIgnore};
-  std::string rest = field;
-  const std::string options = take_enclosed(&rest, '{', '}'), space = take_enclosed(&rest, '(', ')');
-  const size_t colon = rest.rfind(':');
-  if (colon == std::string::npos) return SourceColumn{.name = field};
-  SourceColumn column{.name = rest.substr(0, colon), .space = space};
-  const std::string word = rest.substr(colon + 1);
-  for (const auto& [name, role] : kColumnRoles)
-    if (absl::EqualsIgnoreCase(word, name)) column.role = role;
-  if (column.role == ColumnRole::kProperty) {
-    const std::optional<ColumnType> type = parse_column_type(word);
-    if (!type && source->format != TableFormat::kCsv) return SourceColumn{.name = field};
+Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* source) {
+  if (valid_utf8_bytes(text) != text.size())
+    return bad_input("the column name '{}' is not UTF-8: save the file as UTF-8", excerpt(text));
+  if (text.empty()) return SourceColumn{ColumnRole::kIgnore};
+  const HeaderField field = split_header_field(text, source->header_kind == ImportSource::Header::kExported);
+  if (!field.has_colon || is_qualified_name(field, *source)) return SourceColumn{.name = text};
+  SourceColumn column{field.role.value_or(ColumnRole::kProperty), field.name, field.space};
+  if (!field.role) {
+    const std::optional<ColumnType> type = parse_column_type(field.word);
     if (!type)
-      return bad_input("column '{0}' has the unknown type '{1}': see docs/import.md, or write '{0}:string'", field,
-                       word);
+      return bad_input("column '{0}' has the unknown type '{1}': see docs/import.md, or write '{0}:string'",
+                       excerpt(text), excerpt(field.word));
     column.type = *type;
   }
   if (column.is_end()) column.name.clear();
   if (source->integer_ids && (column.role == ColumnRole::kId || column.is_end())) column.type = {ValueType::kInteger};
-  GRAFT_TRY(apply_column_options(options, &column, source));
+  GRAFT_TRY(apply_column_options(field.options, &column, source));
   return column;
-}
-
-// The first property, or the first of that name.
-SourceColumn* find_plain_column(ImportSource* source, const char* name = nullptr) {
-  for (SourceColumn& column : source->columns)
-    if (column.role == ColumnRole::kProperty && (name == nullptr || absl::EqualsIgnoreCase(column.name, name)))
-      return &column;
-  return nullptr;
 }
 
 // LABEL or LABEL.PROPERTY
@@ -91,25 +83,22 @@ void set_end_space(const std::string& where, SourceColumn* end) {
   end->name = dot == std::string::npos ? "" : where.substr(dot + 1);
 }
 
-void infer_id_column(ImportSource* source, bool needs_ids) {
-  SourceColumn* id = find_plain_column(source, "id");
-  if (id == nullptr && needs_ids) id = find_plain_column(source);
-  if (id == nullptr) return;
-  id->role = ColumnRole::kId;
-  if (!source->names.empty()) id->space = source->names.front();
+void infer_roles(ImportSource* source, bool needs_ids) {
+  if (!source->nodes()) {
+    guess_end_columns(source);
+    for (SourceColumn& column : source->columns)
+      if (column.is_end())
+        set_end_space(column.name.find('.') == std::string::npos ? "" : std::string(column.name), &column);
+  } else if (SourceColumn* id = guess_id_column(source, needs_ids)) {
+    id->role = ColumnRole::kId;
+    if (!source->names.empty()) id->space = source->names.front();
+  }
 }
 
-void infer_end_columns(ImportSource* source) {
-  std::pair<const char*, const char*> names{};
-  for (const auto& known : kEndColumnNames)
-    if (find_plain_column(source, known.first) != nullptr && find_plain_column(source, known.second) != nullptr)
-      names = known;
-  for (const auto& [role, name] : {std::pair(ColumnRole::kStart, names.first), {ColumnRole::kEnd, names.second}}) {
-    SourceColumn* end = find_plain_column(source, name);
-    if (end == nullptr) return;
-    end->role = role;
-    set_end_space(end->name.find('.') == std::string::npos ? "" : end->name, end);
-  }
+// Nodes and relationships share one table there.
+bool is_whole_graph_of_apoc(const std::vector<std::string>& header) {
+  return std::ranges::all_of(std::array{"_id", "_labels", "_start", "_end", "_type"},
+                             [&](const char* name) { return std::ranges::count(header, name) != 0; });
 }
 
 Status check_source_columns(const ImportSource& source) {
@@ -123,7 +112,8 @@ Status check_source_columns(const ImportSource& source) {
       return bad_input("these are the columns of nodes: give the file with --nodes");
     if (count(ColumnRole::kStart) != 1 || count(ColumnRole::kEnd) != 1)
       return bad_input(
-          "relationships need one column for the start and one for the end: check the header and --delimiter");
+          "relationships need one column for the start and one for the end: check the header, --ends, --delimiter and "
+          "--skip-lines");
     if (count(ColumnRole::kType) == 0 && source.names.empty())
       return bad_input("the relationships have no type: write --relationships TYPE=FILE, or add a column :TYPE");
   }
@@ -165,18 +155,20 @@ Result<SourceColumn> schema_field_column(const graph::LabelSchema& schema, const
 }  // namespace
 
 Status columns_from_header(ImportSource* source, bool needs_ids) {
-  if (source->header_kind == ImportSource::Header::kNone && source->format == TableFormat::kCsv)
-    for (size_t i = 0; i < source->header.size(); ++i)
-      source->header[i] = i == 0 ? "id" : fmt::format("column{}", i + 1);
-  if (canonical_integer(source->header.front()) && source->format == TableFormat::kCsv)
-    return bad_input("the first row begins with a number, not a name: add a header, or give --no-header");
+  if (is_whole_graph_of_apoc(source->header))
+    return bad_input(
+        "this is APOC's one table of nodes and relationships: export again with {{bulkImport: true}}, "
+        "and give its files with --nodes and --relationships");
+  source->plain = std::ranges::none_of(source->header, [&](const std::string& text) {
+    const HeaderField field = split_header_field(text);
+    return is_identifying(field.role) && !is_qualified_name(field, *source);
+  });
+  source->columns.clear();
   for (const std::string& field : source->header) {
     GRAFT_TRY_ASSIGN(source->columns.emplace_back(), parse_header_field(field, source));
   }
-  source->plain =
-      std::ranges::none_of(source->columns, [](const auto& c) { return c.role == ColumnRole::kId || c.is_end(); });
-  if (source->plain && source->nodes()) infer_id_column(source, needs_ids);
-  if (source->plain && !source->nodes()) infer_end_columns(source);
+  keep_unnamed_column(source);
+  if (source->plain) infer_roles(source, needs_ids);
   GRAFT_TRY(check_source_columns(*source));
   for (size_t i = 0; i < source->columns.size(); ++i) {
     SourceColumn& column = source->columns[i];
@@ -215,15 +207,18 @@ Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog) 
 
 std::string describe_columns(const ImportSource& source) {
   std::string text;
-  for (const SourceColumn& column : source.columns) {
-    text.append(text.empty() ? "" : ", ").append(column.stored() ? column.name : "");
-    for (const auto& [name, role] : kColumnRoles)
-      if (column.role == role) text.append(":").append(name);
+  for (size_t i = 0; i < source.columns.size(); ++i) {
+    if (i == kMostDescribedColumns) return fmt::format("{} and {} more", text, source.columns.size() - i);
+    const SourceColumn& column = source.columns[i];
+    text.append(i == 0 ? "" : ", ").append(column.is_end() ? source.header[i] : column.name);
+    if (column.role != ColumnRole::kProperty) text.append(":").append(role_word(column.role));
     if (!column.space.empty()) text += fmt::format("({})", column.space);
     if (!column.stored() || !column.type.declared()) continue;
     const std::string type = column_type_name(column.type);
     text += column.role == ColumnRole::kId ? fmt::format("{{id-type:{}}}", type) : fmt::format(":{}", type);
   }
+  if (source.format == TableFormat::kCsv && source.text.delimiter != ",")
+    text += fmt::format(", with the delimiter '{}'", source.text.delimiter);
   return text;
 }
 

@@ -6,7 +6,7 @@
 
 namespace graft::tools {
 
-// Neo4j's forms, or plain names. needs_ids: relationships will refer to nodes.
+// Neo4j's forms, or plain names; it needs the sample. needs_ids: relationships will refer to nodes.
 Status columns_from_header(ImportSource* source, bool needs_ids);
 // TuGraph's column names, by the typed schemas of the catalog.
 Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog);

@@ -24,6 +24,17 @@ graph::NodeId IdSpace::find(const Value& key) const {
   return found == sparse_.end() ? graph::kNoId : found->second;
 }
 
+graph::NodeId IdSpace::find_end(const Value& key) const {
+  constexpr int64_t kExactInFloat = int64_t{1} << 53;
+  const graph::NodeId node = find(key);
+  if (node != graph::kNoId || key.type() != graph::ValueType::kString) return node;
+  const std::string_view text = without_blanks(key.as_string());
+  const size_t point = text.find_last_not_of('0');
+  if (point == std::string_view::npos || text[point] != '.') return node;
+  const auto integer = canonical_integer(text.substr(0, point));
+  return integer && *integer > -kExactInFloat && *integer < kExactInFloat ? find(Value::integer(*integer)) : node;
+}
+
 void IdSpace::set(const Value& key, graph::NodeId node) {
   constexpr uint64_t kAlwaysDense = 1 << 20;
   if (key.type() == graph::ValueType::kString) {

@@ -16,6 +16,8 @@ graph::Value id_key(const graph::Value& storable);
 class IdSpace {
  public:
   graph::NodeId find(const graph::Value& key) const;  // kNoId: none
+  // Also finds 2 by "2.0", which pandas writes once a column has had a gap.
+  graph::NodeId find_end(const graph::Value& key) const;
   void set(const graph::Value& key, graph::NodeId node);
 
  private:

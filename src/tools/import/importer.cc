@@ -9,13 +9,21 @@
 #include "tools/formats/bad_input.h"
 #include "tools/formats/cypher_text.h"
 #include "tools/import/columns.h"
+#include "tools/import/role_guess.h"
+#include "tools/import/type_guess.h"
 
 namespace graft::tools {
 namespace {
 
+constexpr size_t kLongestReason = 1000;
+
+void print_line(std::FILE* stream, const std::string& text) {
+  if (stream != nullptr) fmt::print(stream, "{}\n", escape_controls(text));
+}
+
 Status with_place(const std::string& place, Status status) {
   if (status.ok()) return status;
-  return Error{status.error().code, place + ": " + status.error().message};
+  return Error{status.error().code, escape_controls(place) + ": " + status.error().message};
 }
 
 // The ids of the other rows are reserved until the sink has made their nodes.
@@ -65,19 +73,31 @@ Result<std::unique_ptr<TableReader>> Importer::open(ImportSource& source, const 
   return read_parquet(files_, path);
 }
 
+Result<std::unique_ptr<TableReader>> Importer::open_after_header(ImportSource& source, const std::string& path) {
+  using enum HeaderNames::Likeness;
+  GRAFT_TRY_ASSIGN(auto reader, open(source, path));
+  if (source.header_kind == ImportSource::Header::kConfigured) return reader;
+  const std::vector<std::string_view> first_row(reader->header().begin(), reader->header().end());
+  HeaderNames::Likeness likeness = HeaderNames(source.header).likeness(first_row);
+  if (source.header_kind == ImportSource::Header::kNone && reader->header() != source.header) likeness = kNone;
+  if (likeness == kSame) reader->skip_header();
+  if (likeness == kReordered)
+    return bad_input("{} has its columns in another order than {}: give it an option of its own", path,
+                     source.paths.front());
+  if (likeness == kPartly && source.doubts_header())
+    return bad_input(
+        "{} has another header than {}: give it an option of its own. If its first row is data, give "
+        "--trust-header",
+        path, source.paths.front());
+  return reader;
+}
+
 // parse(block) runs on the pool; use(its result) runs here, in the order of the file.
 template <class Parse, class Use>
 Status Importer::read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use) {
   GRAFT_TRY_ASSIGN(const auto file, files_.open(path, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const uint64_t size, file->size());
-  GRAFT_TRY_ASSIGN(const auto reader, open(source, path));
-  const bool may_have_header = source.header_kind != ImportSource::Header::kConfigured;
-  if (may_have_header && reader->header() == source.header) {
-    reader->skip_header();
-  } else if (may_have_header && std::ranges::is_permutation(reader->header(), source.header)) {
-    return bad_input("{} has its columns in another order than {}: give it an option of its own", path,
-                     source.paths.front());
-  }
+  GRAFT_TRY_ASSIGN(const auto reader, open_after_header(source, path));
   Progress progress(title, Progress::Unit::kBytes, size);
   env::OrderedTasks<decltype(parse(nullptr))> tasks(pool_);
   for (uint64_t position = 0;; position = reader->position()) {
@@ -85,9 +105,12 @@ Status Importer::read(ImportSource& source, const std::string& path, const std::
     const bool more = block.ok() && *block != nullptr;
     if (more) tasks.add([&parse, own = std::move(*block)]() mutable { return parse(std::move(own)); });
     while (more ? tasks.full() : !tasks.empty()) GRAFT_TRY(use(tasks.take()));
-    if (!more) return block.ok() ? Status() : block.error();
+    if (!block.ok()) return block.error();
+    if (!more) break;
     progress.advance(reader->position() - position);
   }
+  if (const std::string warning = reader->warning(); !warning.empty()) warn(warning);
+  return {};
 }
 
 Status Importer::find_columns(ImportSource& source, bool needs_ids) {
@@ -96,39 +119,46 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
     GRAFT_TRY_ASSIGN(const auto catalog, sink_.catalog());
     return with_place(path, columns_from_schema(&source, *catalog));
   }
+  const bool delimiter_given = !source.text.delimiter.empty(), csv = source.format == TableFormat::kCsv;
   GRAFT_TRY_ASSIGN(const auto reader, open(source, path));
+  if (const std::string warning = reader->warning(); !warning.empty()) warn(warning);
   source.header = reader->header();
   if (source.header.empty())
     return bad_input("{} {}", path,
-                     source.format == TableFormat::kJsonLines ? "must have one JSON object on each line" : "is empty");
+                     source.format == TableFormat::kJsonLines ? "has no JSON object with a key" : "is empty");
+  if (csv && source.header_kind == ImportSource::Header::kNone)
+    for (size_t i = 0; i < source.header.size(); ++i) source.header[i] = i == 0 ? "id" : fmt::format("column{}", i + 1);
+  GRAFT_TRY(take_sample(source));
+  if (source.doubts_header()) GRAFT_TRY(with_place(path, check_header(source)));
+  if (csv && !source.trust_header)
+    GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
   return with_place(path, columns_from_header(&source, needs_ids));
 }
 
-// Scans all rows: a sample would let a late row fail the import.
-Status Importer::infer_types(ImportSource& source) {
-  std::vector<size_t> open;
-  for (size_t i = 0; i < source.columns.size(); ++i)
-    if (source.columns[i].stored() && !source.columns[i].type.declared()) open.push_back(i);
-  if (open.empty()) return {};
-  std::vector<TypeInference> all(source.columns.size());
-  const auto look = [&](std::unique_ptr<TableBlock> block) {
-    std::vector<TypeInference> seen(source.columns.size());
-    for (TableRow row; block->next(&row);)
-      if (RowParser::check_shape(row, seen.size()).ok())
-        for (size_t i : open) seen[i].see(row.texts[i]);
-    return seen;
-  };
-  const auto merge = [&](const std::vector<TypeInference>& seen) {
-    for (size_t i : open) all[i].merge(seen[i]);
-    return Status();
-  };
-  for (const std::string& path : source.paths) GRAFT_TRY(read(source, path, "types of " + path, look, merge));
-  for (size_t i : open) {
-    SourceColumn& column = source.columns[i];
-    column.type = all[i].type();
-    if (column.role == SourceColumn::Role::kId && column.type.element != graph::ValueType::kInteger)
-      column.type = {graph::ValueType::kString};  // the ids 1.1 and 1.10 differ
+Status Importer::take_sample(ImportSource& source) {
+  source.sample.columns.resize(source.header.size());
+  for (const std::string& path : source.paths) {
+    GRAFT_TRY_ASSIGN(const auto reader, open_after_header(source, path));
+    GRAFT_TRY_ASSIGN(const auto block, reader->next());
+    if (block != nullptr) add_to_sample(*block, source.header.size(), &source.sample);
+    if (source.sample.rows != 0) break;
   }
+  return {};
+}
+
+Status Importer::infer_types(ImportSource& source) {
+  TypeGuess guess(source);
+  if (!guess.needed()) return {};
+  for (size_t file = 0; file < source.paths.size(); ++file) {
+    const auto look = [&](std::unique_ptr<TableBlock> block) { return guess.look(*block, file); };
+    const auto add = [&](const TypeGuess::Seen& seen) {
+      guess.add(seen);
+      return Status();
+    };
+    GRAFT_TRY(read(source, source.paths[file], "types of " + source.paths[file], look, add));
+  }
+  GRAFT_TRY_ASSIGN(const auto warnings, guess.finish());
+  for (const std::string& warning : warnings) warn(warning);
   return {};
 }
 
@@ -180,18 +210,33 @@ Result<const IdSpace*> Importer::end_space(const ImportSource& source, SourceCol
   return &existing->second;
 }
 
+Status Importer::settle_guesses(ImportSource& source) {
+  const std::string& path = source.paths.front();
+  if (!source.nodes()) {
+    GRAFT_TRY_ASSIGN(const IdSpace* starts, end_space(source, SourceColumn::Role::kStart));
+    GRAFT_TRY_ASSIGN(const IdSpace* ends, end_space(source, SourceColumn::Role::kEnd));
+    const Result<bool> changed = review_end_columns(&source, *starts, *ends);
+    if (!changed.ok()) return with_place(path, changed.error());
+    if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, true)));
+  }
+  if (source.format == TableFormat::kCsv) GRAFT_TRY(infer_types(source));
+  print_line(options_.reports, fmt::format("{}: read as {}", path, describe_columns(source)));
+  return {};
+}
+
 Status Importer::load(ImportSource& source) {
-  if (source.plain && source.format == TableFormat::kCsv) GRAFT_TRY(infer_types(source));
-  if (source.plain) fmt::print("{}: read as {}\n", source.paths.front(), describe_columns(source));
+  if (source.plain) GRAFT_TRY(settle_guesses(source));
+  source.sample = {};
   GRAFT_TRY_ASSIGN(const IdSpace* starts, end_space(source, SourceColumn::Role::kStart));
   GRAFT_TRY_ASSIGN(const IdSpace* ends, end_space(source, SourceColumn::Role::kEnd));
-  const RowParser parser(source, starts, ends);
-  const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
   const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
   for (const std::string& path : source.paths) {
+    const RowParser parser(source, path, starts, ends);
+    const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
     const uint64_t before = count;
     GRAFT_TRY(read(source, path, path, parse, [&](ImportBatch batch) { return add(source, path, std::move(batch)); }));
-    fmt::print("{}: {}\n", path, counted(count - before, source.nodes() ? "node" : "relationship"));
+    print_line(options_.reports,
+               fmt::format("{}: {}", path, counted(count - before, source.nodes() ? "node" : "relationship")));
   }
   return {};
 }
@@ -201,7 +246,7 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   IdSpace* space = id != nullptr ? &spaces_.at(id->space).ids : nullptr;
   if (space != nullptr) reject_duplicate_ids(*id, space, &batch);
   if (!options_.continue_on_error && !batch.bad.empty())
-    std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.line > batch.bad.begin()->first; });
+    std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   const size_t all = batch.rows.size() + batch.bad.size();
   if (!batch.rows.empty()) GRAFT_TRY(with_place(path, sink_.add(source.entity, &batch, options_.continue_on_error)));
   if (space != nullptr)
@@ -211,11 +256,13 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
 }
 
 Status Importer::report_bad_rows(const std::string& path, const ImportBatch& batch) {
-  for (const auto& [line, row] : batch.bad) {
-    if (!options_.continue_on_error)
-      return bad_input("{}:{}: {}\n{} Correct the row, or skip such rows with --continue-on-error.", path, line,
-                       row.reason,
-                       sink_.online() ? "The rows before it are in the database." : "Nothing was imported.");
+  for (const auto& [place, row] : batch.bad) {
+    if (!options_.continue_on_error) {
+      Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
+      error.message += sink_.online() ? "\nThe rows before it are in the database." : "\nNothing was imported.";
+      error.message += " Correct the row, or skip such rows with --continue-on-error.";
+      return error;
+    }
     if (!bad_rows_) {
       if (files_.open(options_.bad_rows, env::OpenMode::kRead).ok()) GRAFT_TRY(files_.remove(options_.bad_rows));
       GRAFT_TRY_ASSIGN(bad_rows_, OutputFile::create(files_, options_.bad_rows));
@@ -223,7 +270,7 @@ Status Importer::report_bad_rows(const std::string& path, const ImportBatch& bat
     }
     std::string text;
     append_csv_field(path, &text);
-    text += fmt::format(",{},", line);
+    text += fmt::format(",{},", row.line);
     append_csv_field(row.reason, &text);
     text += ',';
     append_csv_field(row.source, &text);
@@ -232,5 +279,7 @@ Status Importer::report_bad_rows(const std::string& path, const ImportBatch& bat
   }
   return {};
 }
+
+void Importer::warn(const std::string& text) const { print_line(options_.warnings, "Warning: " + text); }
 
 }  // namespace graft::tools

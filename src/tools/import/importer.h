@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdio>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,12 +10,13 @@
 namespace graft::tools {
 
 // Carries out a plan: the schema, the headers of all files, nodes, relationships. Files are read here, parsed on the
-// pool and given to the sink in order, so the same input always gives the same graph. Reports on standard output.
+// pool and given to the sink in order, so the same input always gives the same graph.
 class Importer {
  public:
   struct Options {
     bool continue_on_error = false;
-    std::string bad_rows = "bad-rows.csv";  // written if rows are skipped
+    std::string bad_rows = "bad-rows.csv";            // written if rows are skipped
+    std::FILE *reports = stdout, *warnings = stderr;  // null: none
   };
   struct Counts {
     uint64_t nodes = 0, relationships = 0, skipped = 0;
@@ -34,16 +36,20 @@ class Importer {
 
   Status run_steps(ImportPlan& plan);
   Result<std::unique_ptr<TableReader>> open(ImportSource& source, const std::string& path);
+  Result<std::unique_ptr<TableReader>> open_after_header(ImportSource& source, const std::string& path);
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);
   Status find_columns(ImportSource& source, bool needs_ids);
+  Status take_sample(ImportSource& source);
   Status infer_types(ImportSource& source);
   Status prepare_ids(const ImportSource& source);
   Result<const IdSpace*> imported_space(const ImportSource& source, const SourceColumn& end) const;
   Result<const IdSpace*> end_space(const ImportSource& source, SourceColumn::Role role);
+  Status settle_guesses(ImportSource& source);
   Status load(ImportSource& source);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
   Status report_bad_rows(const std::string& path, const ImportBatch& batch);
+  void warn(const std::string& text) const;
 
   env::FileSystem& files_;
   env::TaskRunner& pool_;

@@ -1,7 +1,5 @@
 // lgraph_import: loads files into a new data directory, or into a running database. docs/import.md
 
-#include <absl/strings/escaping.h>
-
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 
@@ -20,7 +18,7 @@ namespace graft::tools {
 namespace {
 
 constexpr const char* kExamples =
-    R"(Files are CSV, JSON lines (.jsonl) or Parquet (.parquet); text may be compressed with gzip or zstd.
+    R"(Files are CSV, JSON or Parquet; text may be compressed with gzip, zstd or ZIP.
 
 Examples:
   lgraph_import --to data --nodes person=person.csv --relationships KNOWS=knows.csv
@@ -60,6 +58,14 @@ void add_options(CLI::App& app, Arguments& a) {
   app.add_option("--array-delimiter", a.defaults.array_delimiter, "Between a list's elements")->option_text("CHAR [;]");
   app.add_option("--skip-lines", a.defaults.text.skip_lines, "Lines above the header of each file")->option_text("N");
   app.add_flag("--no-header", a.no_header, "CSV files have none; the id or the ends come first");
+  app.add_flag("--trust-header", a.defaults.trust_header, "Go on where the rows speak against a header");
+  app.add_flag("!--no-quotes", a.defaults.text.quotes, "In CSV a quote is a character like any other");
+  app.add_option("--null", a.defaults.text.nulls, "A CSV field that means no value; may be repeated")
+      ->option_text("TEXT");
+  app.add_option("--ends", a.defaults.end_columns, "The columns of the start and the end, in plain headers")
+      ->delimiter(',')
+      ->expected(2)
+      ->option_text("START,END");
   app.add_option("--id-type", a.id_type, "How :ID columns are stored")
       ->transform(CLI::IsMember({"string", "integer"}, CLI::ignore_case))
       ->option_text("string|integer");
@@ -83,10 +89,9 @@ void add_tugraph_options(CLI::App& app, Arguments& a) {
 }
 
 Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
-  std::string& delimiter = a.defaults.text.delimiter;
-  if (!absl::CUnescape(a.delimiter == "TAB" ? "\t" : a.delimiter, &delimiter) ||
-      delimiter.find_first_of("\r\n\"") != std::string::npos)
-    return bad_input("--delimiter takes characters and escapes such as \\t or \\001, but no quote or line end");
+  GRAFT_TRY_ASSIGN(a.defaults.text.delimiter, parse_delimiter(a.delimiter));
+  if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
+    return bad_input("--to: {}", problem);
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
   if (!a.from.empty()) return plan_export(files, a.from);
@@ -132,7 +137,7 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   const graft::Status done = run(arguments);
-  if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", done.error().message);
+  if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(done.error().message));
   if (!done.ok() && arguments.overwrite && done.error().message.find("is not empty") != std::string::npos)
     std::fputs(kOverwriteAdvice, stderr);
   return done.ok() ? 0 : 1;

@@ -40,10 +40,16 @@ class OfflineSink final : public ImportSink {
   Status add(graph::EntityKind entity, ImportBatch* batch, bool) override {
     const bool nodes = entity == graph::EntityKind::kNode;
     BulkLoader& graph = loader();
-    std::vector<graph::PropertyKeyId> keys;
-    for (const std::string& key : batch->keys) {
-      GRAFT_TRY_ASSIGN(keys.emplace_back(), graph.property_key(key));
+    if (batch->keys != key_names_) {
+      key_names_ = batch->keys;
+      key_tokens_.clear();
+      for (const std::string& key : *key_names_) {
+        GRAFT_TRY_ASSIGN(key_tokens_.emplace_back(), graph.property_key(key));
+      }
     }
+    std::vector<graph::PropertyKeyId> all_keys;
+    all_keys.reserve(batch->value_keys.size());
+    for (const uint32_t key : batch->value_keys) all_keys.push_back(key_tokens_[key]);
     std::vector<uint32_t> tokens(batch->names.size(), graph::kNoToken);
     for (ImportBatch::Row& row : batch->rows) {
       uint32_t& token = tokens[row.names];
@@ -53,6 +59,7 @@ class OfflineSink final : public ImportSink {
       }
       const bool keeps_id = exported_catalog_ != nullptr && row.key.type() == graph::ValueType::kInteger;
       const uint64_t id = keeps_id ? static_cast<uint64_t>(row.key.as_integer()) : graph::kNoId;
+      const auto keys = std::span(all_keys).subspan(row.first_value, row.value_count);
       if (nodes) {
         GRAFT_TRY_ASSIGN(row.node, graph.add_node(id, token, {keys, batch->properties(row)}));
       } else {
@@ -127,7 +134,9 @@ class OfflineSink final : public ImportSink {
   const std::string exported_sums_;
   env::TaskRunner& pool_;
   const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
-  std::optional<BulkLoader> loader_;  // once the schema is complete
+  std::optional<BulkLoader> loader_;                           // once the schema is complete
+  std::shared_ptr<const std::vector<std::string>> key_names_;  // of the last batch
+  std::vector<graph::PropertyKeyId> key_tokens_;
 };
 
 }  // namespace

@@ -65,6 +65,8 @@ class OnlineSink final : public ImportSink {
 
  private:
   using Rows = std::span<ImportBatch::Row>;
+  // A row of a request holds its position, its ends, a map of its rare properties, and then the common ones.
+  static constexpr size_t kFirstPropertyField = 4;
 
   static bool is_about_rows(ErrorCode code) {
     return code == ErrorCode::kConstraintViolation || code == ErrorCode::kEntityNotFound ||
@@ -79,27 +81,50 @@ class OnlineSink final : public ImportSink {
     return error;
   }
 
-  // Each row holds its position, endpoints and properties.
-  static std::string statement_for(graph::EntityKind entity, const ImportBatch& batch, uint32_t names) {
+  // Keys that at least half of the rows have get a field in each row, which is the faster way; the others go into a
+  // map. So a request grows with its values, not with rows times keys. Returns the fields by the keys' places.
+  static std::map<uint32_t, size_t> common_keys(const ImportBatch& batch, Rows rows) {
+    std::map<uint32_t, size_t> counts, fields;
+    for (const ImportBatch::Row& row : rows)
+      for (size_t i = 0; i < row.value_count; ++i) ++counts[batch.value_keys[row.first_value + i]];
+    for (const auto& [key, count] : counts)
+      if (2 * count >= rows.size()) fields.emplace(key, kFirstPropertyField + fields.size());
+    return fields;
+  }
+
+  static std::string statement_for(graph::EntityKind entity, const ImportBatch& batch, uint32_t names,
+                                   const std::map<uint32_t, size_t>& common, bool has_rare_keys) {
     std::string pattern = cypher_labels(batch.names[names]) + " {";
-    for (size_t i = 0; i < batch.keys.size(); ++i)
-      pattern += fmt::format("{}{}: row[{}]", i == 0 ? "" : ", ", cypher_name(batch.keys[i]), i + 3);
+    for (const auto& [key, field] : common)
+      pattern += fmt::format("{}{}: row[{}]", field == kFirstPropertyField ? "" : ", ", cypher_name((*batch.keys)[key]),
+                             field);
     pattern += '}';
+    const char* rare = has_rare_keys ? "SET n += row[3] " : "";
     if (entity == graph::EntityKind::kNode)
-      return fmt::format("UNWIND $rows AS row CREATE (n{}) RETURN row[0], id(n)", pattern);
+      return fmt::format("UNWIND $rows AS row CREATE (n{}) {}RETURN row[0], id(n)", pattern, rare);
     return fmt::format(
         "UNWIND $rows AS row MATCH (a) WHERE id(a) = row[1] MATCH (b) WHERE id(b) = row[2] "
-        "CREATE (a)-[{}]->(b) RETURN count(*)",
-        pattern);
+        "CREATE (a)-[n{}]->(b) {}RETURN count(*)",
+        pattern, rare);
   }
 
   Status send(graph::EntityKind entity, ImportBatch* batch, Rows rows) {
+    const std::map<uint32_t, size_t> common = common_keys(*batch, rows);
+    bool has_rare_keys = false;
     std::map<uint32_t, graph::List> by_names;
     for (size_t i = 0; i < rows.size(); ++i) {
       graph::List fields;
       for (uint64_t number : {i, rows[i].start, rows[i].end})
         fields.push_back(Value::integer(static_cast<int64_t>(number)));
-      for (const Value& value : batch->properties(rows[i])) fields.push_back(value);
+      fields.resize(kFirstPropertyField + common.size());
+      graph::Map rare;
+      for (size_t at = rows[i].first_value; at < rows[i].first_value + rows[i].value_count; ++at) {
+        if (const auto field = common.find(batch->value_keys[at]); field != common.end())
+          fields[field->second] = batch->values[at];
+        else rare.emplace_back((*batch->keys)[batch->value_keys[at]], batch->values[at]);
+      }
+      has_rare_keys = has_rare_keys || !rare.empty();
+      fields[kFirstPropertyField - 1] = Value::map(std::move(rare));
       by_names[rows[i].names].push_back(Value::list(std::move(fields)));
     }
     for (auto& [names, list] : by_names) {
@@ -111,7 +136,8 @@ class OnlineSink final : public ImportSink {
         rows[number].node = static_cast<graph::NodeId>(answer[1].as_integer());
         return {};
       };
-      GRAFT_TRY(client_.run(statement_for(entity, *batch, names), {{"rows", Value::list(std::move(list))}}, on_row));
+      GRAFT_TRY(client_.run(statement_for(entity, *batch, names, common, has_rare_keys),
+                            {{"rows", Value::list(std::move(list))}}, on_row));
     }
     return {};
   }

@@ -1,12 +1,15 @@
 #include "tools/import/plan.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "server/bolt/packstream.h"
 #include "tools/formats/bad_input.h"
+#include "tools/formats/column_survey.h"
 #include "tools/formats/cypher_text.h"
 #include "tools/formats/export_manifest.h"
 #include "tools/formats/json_object.h"
@@ -17,26 +20,63 @@ using graph::EntityKind;
 
 namespace {
 
-TableFormat table_format_of(const std::string& path) {
-  std::string name = absl::AsciiStrToLower(path);
-  if (name.ends_with(".gz") || name.ends_with(".zst")) name.erase(name.rfind('.'));
-  if (name.ends_with(".jsonl") || name.ends_with(".ndjson") || name.ends_with(".json")) return TableFormat::kJsonLines;
-  return name.ends_with(".parquet") ? TableFormat::kParquet : TableFormat::kCsv;
+std::string percent_unescaped(std::string_view text) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    uint8_t byte = 0;
+    const char* digits = text.data() + i + 1;
+    const bool escape =
+        text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+    out += escape ? static_cast<char>(byte) : text[i];
+    if (escape) i += 2;
+  }
+  return out;
 }
 
-// A directory expands to its files, except hidden ones and Spark's _SUCCESS.
-Status add_source_path(env::FileSystem& files, const std::string& path, ImportSource* source) {
+// A directory expands to its files, except hidden ones and Spark's _SUCCESS, and to those of its folders KEY=VALUE.
+// Source: Apache Hive, "Partitioned Tables".
+Status add_source_path(env::FileSystem& files, const std::string& path, ImportSource* source,
+                       const graph::Map& partition = {}) {
   GRAFT_TRY_ASSIGN(const bool exists, files.exists(path));
   if (!exists) return bad_input("there is no file '{}'", path);
   const Result<std::vector<std::string>> names = files.list(path);
   if (!names.ok()) {
     source->paths.push_back(path);
+    if (!partition.empty()) source->partitions[path] = partition;
     return {};
   }
   const size_t before = source->paths.size();
-  for (const std::string& name : *names)
-    if (!name.starts_with('.') && !name.starts_with('_')) source->paths.push_back(path + "/" + name);
-  if (source->paths.size() == before) return bad_input("the directory {} has no files", path);
+  for (const std::string& name : *names) {
+    const std::string inner = fmt::format("{}/{}", path, name);
+    const size_t equals = name.find('=');
+    if (name.starts_with('.') || (name.starts_with('_') && equals == std::string::npos)) continue;
+    graph::Map properties = partition;
+    if (files.list(inner).ok()) {
+      if (equals == std::string::npos)
+        return bad_input("{} is a folder, and no partition KEY=VALUE: name the files or folders to import", inner);
+      const std::string key = percent_unescaped(name.substr(0, equals)),
+                        value = percent_unescaped(name.substr(equals + 1));
+      if (!server::is_valid_utf8(key) || !server::is_valid_utf8(value))
+        return bad_input("the name of {} is not UTF-8", inner);
+      if (value != "__HIVE_DEFAULT_PARTITION__") properties.emplace_back(key, graph::Value::string(value));
+    }
+    GRAFT_TRY(add_source_path(files, inner, source, properties));
+  }
+  if (source->paths.size() == before && partition.empty()) return bad_input("the directory {} has no files", path);
+  return {};
+}
+
+// A partition key gets the type that all of its values have, as a column of CSV does.
+Status type_partitions(ImportSource* source) {
+  std::map<std::string, ColumnSurvey> surveys;
+  for (const auto& [path, properties] : source->partitions)
+    for (const auto& [key, value] : properties) surveys[key].see(value.as_string(), 0, 0);
+  for (auto& [path, properties] : source->partitions) {
+    for (auto& [key, value] : properties) {
+      GRAFT_TRY_ASSIGN(value, convert_field(value, surveys[key].type(), kArrayDelimiter));
+    }
+    std::erase_if(properties, [](const auto& property) { return property.second.is_null(); });
+  }
   return {};
 }
 
@@ -53,15 +93,17 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
     return bad_input("'{}' must be {}", argument, source.nodes() ? "LABEL=FILE" : "TYPE=FILE or TYPE:LABEL:LABEL=FILE");
   const std::vector<std::string> paths = absl::StrSplit(argument.substr(equals + 1), ',');
   for (const std::string& path : paths) GRAFT_TRY(add_source_path(files, path, &source));
+  GRAFT_TRY(type_partitions(&source));
+  auto partitions = std::exchange(source.partitions, {});
+  const std::vector<std::string> found = std::exchange(source.paths, {});
+  const ImportSource without_files = source;
   // Only CSV files share a header.
-  for (const std::string& path : std::exchange(source.paths, {})) {
-    if (table_format_of(path) == TableFormat::kCsv) {
-      source.paths.push_back(path);
-    } else {
-      plan->sources.push_back(source);
-      plan->sources.back().paths = {path};
-      plan->sources.back().format = table_format_of(path);
-    }
+  for (const std::string& path : found) {
+    GRAFT_TRY_ASSIGN(const TableFormat format, detect_table_format(files, path));
+    ImportSource& own = format == TableFormat::kCsv ? source : plan->sources.emplace_back(without_files);
+    own.format = format;
+    own.paths.push_back(path);
+    own.partitions.insert(partitions.extract(path));
   }
   if (!source.paths.empty()) plan->sources.push_back(std::move(source));
   return {};
@@ -96,6 +138,18 @@ ImportSource configured_source(const JsonObject& file, ImportSource source) {
 
 }  // namespace
 
+Result<std::string> parse_delimiter(const std::string& option) {
+  const std::string name = absl::AsciiStrToLower(option);
+  for (const auto& [known, character] :
+       {std::pair("tab", "\t"), {"comma", ","}, {"semicolon", ";"}, {"pipe", "|"}, {"space", " "}})
+    if (name == known) return std::string(character);
+  const std::string escaped = name.size() == 6 && name.starts_with("u+") ? "\\u" + name.substr(2) : option;
+  std::string delimiter;
+  if (absl::CUnescape(escaped, &delimiter) && delimiter.find_first_of("\r\n\"") == std::string::npos) return delimiter;
+  return bad_input(
+      "--delimiter takes characters, tab, or escapes such as \\t, \\001 and U+00A7, but no quote or line end");
+}
+
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
                                   const std::vector<std::string>& relationships, const ImportSource& defaults) {
   ImportPlan plan;
@@ -118,6 +172,7 @@ Result<ImportPlan> plan_configuration(env::FileSystem& files, const std::string&
       GRAFT_TRY(json.status());
       GRAFT_TRY_ASSIGN(const bool here, files.exists(name));
       GRAFT_TRY(add_source_path(files, here || name.starts_with('/') ? name : beside, &source));
+      source.partitions.clear();  // "columns" names all properties
     }
   }
   GRAFT_TRY(json.status());
@@ -131,11 +186,13 @@ Result<ImportPlan> plan_export(env::FileSystem& files, const std::string& direct
     for (const auto& [file, names] : entity == EntityKind::kNode ? manifest.nodes : manifest.relationships) {
       plan.sources.push_back({.entity = entity,
                               .names = names,
-                              .format = table_format_of(file),
                               .text = {.delimiter = ","},
                               .integer_ids = true,
-                              .header_kind = ImportSource::Header::kExported});
-      GRAFT_TRY(add_source_path(files, directory + "/" + file, &plan.sources.back()));
+                              .header_kind = ImportSource::Header::kExported,
+                              .trust_header = true});
+      ImportSource& source = plan.sources.back();
+      GRAFT_TRY(add_source_path(files, directory + "/" + file, &source));
+      GRAFT_TRY_ASSIGN(source.format, detect_table_format(files, source.paths.front()));
     }
   }
   return plan;

@@ -6,6 +6,9 @@
 
 namespace graft::tools {
 
+// The value of --delimiter.
+Result<std::string> parse_delimiter(const std::string& option);
+
 // nodes: [LABEL[:LABEL]...=]FILE[,FILE]...; relationships: [TYPE[:START:END]=]FILE[,FILE]...
 Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std::string>& nodes,
                                   const std::vector<std::string>& relationships, const ImportSource& defaults);

@@ -1,6 +1,7 @@
 #include "tools/import/row_parser.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "graph/catalog/schema_check.h"
 #include "tools/formats/bad_input.h"
@@ -10,106 +11,182 @@ namespace graft::tools {
 using graph::Value;
 using graph::ValueType;
 
-RowParser::RowParser(const ImportSource& source, const IdSpace* starts, const IdSpace* ends)
-    : source_(source), starts_(starts), ends_(ends) {
-  for (const SourceColumn& column : source.columns) {
-    key_of_column_.push_back(std::ranges::find(keys_, column.name) - keys_.begin());
-    if (column.stored() && key_of_column_.back() == keys_.size()) keys_.push_back(column.name);
+namespace {
+
+// As point() does: latitudes end at the poles, and longitudes wrap around.
+Status fit_points_to_globe(Value* value) {
+  constexpr uint32_t kWgs84 = 4326, kWgs84WithHeight = 4979;
+  if (value->type() == ValueType::kList) {
+    graph::List points = value->as_list();
+    for (Value& point : points) GRAFT_TRY(fit_points_to_globe(&point));
+    *value = Value::list(std::move(points));
+    return {};
   }
+  if (value->type() != ValueType::kPoint) return {};  // EWKB, still as text
+  graph::Point point = value->as_point();
+  if (!std::isfinite(point.x) || !std::isfinite(point.y) || !std::isfinite(point.z))
+    return bad_input("the coordinates of a point must be finite");
+  if (point.srid != kWgs84 && point.srid != kWgs84WithHeight) return {};
+  if (std::fabs(point.y) > 90) return bad_input("the latitude {} is not between -90 and 90", point.y);
+  if (std::fabs(point.x) > 180) point.x = std::remainder(point.x, 360.0);
+  *value = Value::point(point);
+  return {};
+}
+
+// pandas and R number the rows in a first column without a name. Anything else in such a column would be lost.
+Status check_unnamed_field(size_t column, std::string_view text) {
+  text = without_blanks(text);
+  if (text.empty() || (column == 0 && canonical_integer(text))) return {};
+  return bad_input(
+      "field {} has a value but no name: name its column; if the file begins with a title, give --skip-lines",
+      column + 1);
+}
+
+}  // namespace
+
+RowParser::RowParser(const ImportSource& source, const std::string& path, const IdSpace* starts, const IdSpace* ends)
+    : source_(source), starts_(starts), ends_(ends), names_(source.header), key_of_column_(source.columns.size()) {
+  std::vector<std::string> keys;
+  std::map<std::string_view, uint32_t> places;
+  const auto add_key = [&](const std::string& name) {
+    const auto [place, is_new] = places.try_emplace(name, static_cast<uint32_t>(keys.size()));
+    if (is_new) keys.push_back(name);
+    key_is_shared_.resize(keys.size());
+    key_is_shared_[place->second] = !is_new;
+    return place->second;
+  };
+  for (size_t i = 0; i < source.columns.size(); ++i) {
+    const SourceColumn& column = source.columns[i];
+    if (column.stored()) key_of_column_[i] = add_key(column.name);
+    if (column.role != SourceColumn::Role::kProperty || column.field) required_.push_back(i);
+  }
+  if (const auto partition = source.partitions.find(path); partition != source.partitions.end())
+    for (const auto& [key, value] : partition->second)
+      if (!places.contains(key)) partition_.emplace_back(add_key(key), value);
+  keys_ = std::make_shared<const std::vector<std::string>>(std::move(keys));
 }
 
 Status RowParser::check_shape(const TableRow& row, size_t columns) {
   if (!row.problem.empty()) return bad_input("{}", row.problem);
   size_t fields = row.texts.size() + row.values.size();
   while (fields > columns && !row.texts.empty() && row.texts[fields - 1].empty()) --fields;
+  if (row.sparse || (fields == columns && columns > 1)) return {};
+  const bool mixed = !row.texts.empty() && row.source.find('"') == std::string_view::npos &&
+                     row.source.substr(0, row.source.find_last_not_of('\r')).find('\r') != std::string_view::npos;
+  if (mixed) return bad_input("the line ends are mixed: the first is LF, but CR divides this row");
   if (fields == columns) return {};
   return bad_input("the row has {} fields instead of {}{}", fields, columns,
                    columns == 1 ? "; if the file begins with a title, give --skip-lines" : "");
 }
 
-Result<Value> RowParser::field(const TableRow& in, size_t i, ColumnType type) const {
+Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
   // TuGraph's export writes null as "NUL", and points as hexadecimal EWKB.
-  if (const auto& declared = source_.columns[i].field; declared && declared->type != "STRING") {
-    const bool is_text = !in.texts.empty() || in.values[i].type() == ValueType::kString;
-    const std::string_view text = !is_text ? "" : in.texts.empty() ? in.values[i].as_string() : in.texts[i];
+  if (const auto& declared = source_.columns[field.column].field; declared && declared->type != "STRING") {
+    const bool is_string = field.value != nullptr && field.value->type() == ValueType::kString;
+    const std::string_view text = is_string ? field.value->as_string() : field.text;
     if (text == "NUL") return Value();
     if (declared->type == "POINT" && text.starts_with("01")) return Value::string(text);  // fit_field reads it
   }
-  if (in.texts.empty()) return convert_field(in.values[i], type, source_.array_delimiter);
-  if (in.texts[i].data() != nullptr) return parse_field(in.texts[i], type, source_.array_delimiter);
-  const SourceColumn& column = source_.columns[i];
+  if (field.value != nullptr) return convert_field(*field.value, type, source_.array_delimiter);
+  if (field.text.data() != nullptr) return parse_field(field.text, type, source_.array_delimiter);
+  const SourceColumn& column = source_.columns[field.column];
   const bool required = column.role == SourceColumn::Role::kProperty && column.field && !column.field->optional;
   return required && type.element == ValueType::kString ? Value::string("") : Value();
 }
 
-Status RowParser::parse_column(const TableRow& in, size_t i, ImportBatch* batch, Parts* parts) const {
-  using enum SourceColumn::Role;
-  const SourceColumn& column = source_.columns[i];
-  if (column.role == kIgnore) {
-    // pandas and R number the rows in a first column without a name. In another one, data would be lost.
-    if (i == 0 || !source_.header[i].empty() || in.texts.empty() || in.texts[i].empty()) return {};
-    return bad_input("field {} has a value but no name; if the file begins with a title, give --skip-lines", i + 1);
-  }
-  if (column.role == kLabel) {
-    GRAFT_TRY_ASSIGN(const Value labels, field(in, i, {ValueType::kString, ColumnType::Form::kList}));
+Status RowParser::parse_names(const Field& field, Parts* parts) const {
+  if (source_.columns[field.column].role == SourceColumn::Role::kLabel) {
+    GRAFT_TRY_ASSIGN(const Value labels, convert(field, {ValueType::kString, ColumnType::Form::kList}));
     if (labels.is_null()) return {};
     for (const Value& label : labels.as_list())
       if (const auto name = without_blanks(label.as_string()); !name.empty()) parts->names.emplace_back(name);
     return {};
   }
-  if (column.role == kType) {
-    GRAFT_TRY_ASSIGN(const Value type, field(in, i, {ValueType::kString}));
-    if (!type.is_null() && !type.as_string().empty()) parts->names.assign(1, std::string(type.as_string()));
-    return parts->names.empty() && source_.names.empty() ? bad_input("it is empty") : Status();
+  GRAFT_TRY_ASSIGN(const Value type, convert(field, {ValueType::kString}));
+  const std::string_view name = type.is_null() ? "" : without_blanks(type.as_string());
+  if (!name.empty()) parts->names.assign(1, std::string(name));
+  return parts->names.empty() && source_.names.empty() ? bad_input("it is empty") : Status();
+}
+
+Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* parts) const {
+  using enum SourceColumn::Role;
+  const SourceColumn& column = source_.columns[field.column];
+  if (column.role == kIgnore) {
+    if (!source_.header[field.column].empty()) return {};
+    if (field.value == nullptr || field.value->is_null()) return check_unnamed_field(field.column, field.text);
+    return check_unnamed_field(field.column, to_text(*field.value));
   }
-  GRAFT_TRY_ASSIGN(Value value, field(in, i, column.type));
+  if (column.role == kLabel || column.role == kType) return parse_names(field, parts);
+  GRAFT_TRY_ASSIGN(Value value, convert(field, column.type));
   if (value.is_null())
     return column.role != kProperty || (column.field && !column.field->optional) ? bad_input("it is empty") : Status();
+  if (column.type.element == ValueType::kPoint && source_.header_kind != ImportSource::Header::kExported)
+    GRAFT_TRY(fit_points_to_globe(&value));
   if (column.field) GRAFT_TRY(graph::fit_field(*column.field, &value));
   if (column.role == kId) batch->rows.back().key = id_key(value);
   if (column.is_end()) (column.role == kStart ? parts->start : parts->end) = id_key(value);
   if (!column.stored()) return {};
-  Value& property = batch->properties(batch->rows.back())[key_of_column_[i]];
-  if (!property.is_null()) return bad_input("another column has a value for this property too");
-  property = std::move(value);
+  const uint32_t key = key_of_column_[field.column];
+  if (key_is_shared_[key] &&
+      std::ranges::count(std::span(batch->value_keys).subspan(batch->rows.back().first_value), key) != 0)
+    return bad_input("another column has a value for this property too");
+  batch->values.push_back(std::move(value));
+  batch->value_keys.push_back(key);
   return {};
 }
 
 Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const {
   GRAFT_TRY(check_shape(in, source_.columns.size()));
-  for (size_t i = 0; i < source_.columns.size(); ++i) {
+  if (source_.doubts_header() && names_.repeated_by(in.texts))
+    return bad_input("the row repeats the header (if it is data, give --trust-header)");
+  const auto parse = [&](const Field& field) {
+    const Status parsed = parse_column(field, batch, parts);
+    return parsed.ok() ? parsed : bad_input("column '{}': {}", source_.header[field.column], parsed.error().message);
+  };
+  for (size_t i = 0; i < in.values.size(); ++i) GRAFT_TRY(parse({in.sparse ? in.columns[i] : i, {}, &in.values[i]}));
+  if (in.sparse) {
+    const Value missing;
+    for (const size_t column : required_)
+      if (!std::ranges::binary_search(in.columns, column)) GRAFT_TRY(parse({column, {}, &missing}));
+  }
+  for (size_t i = 0; i < std::min(in.texts.size(), source_.columns.size()); ++i) {
     // Fast path for the most common fields of a large input.
-    if (const SourceColumn& column = source_.columns[i];
-        column.is_end() && !in.texts.empty() && column.type.element != ValueType::kFloat) {
+    if (const SourceColumn& column = source_.columns[i]; column.is_end() && column.type.element != ValueType::kFloat) {
       if (const auto number = canonical_integer(in.texts[i])) {
         (column.role == SourceColumn::Role::kStart ? parts->start : parts->end) = Value::integer(*number);
         continue;
       }
     }
-    if (const Status parsed = parse_column(in, i, batch, parts); !parsed.ok())
-      return bad_input("column '{}': {}", source_.header[i], parsed.error().message);
+    GRAFT_TRY(parse({i, in.texts[i]}));
+  }
+  for (const auto& [key, value] : partition_) {
+    batch->values.push_back(value);
+    batch->value_keys.push_back(key);
   }
   return {};
 }
 
 ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
   ImportBatch batch{.block = std::move(block), .keys = keys_, .names = {source_.names}};
+  std::map<std::vector<std::string>, uint32_t> name_places{{source_.names, 0}};
   std::vector<Value> end_keys;
+  uint32_t place = 0;
   for (TableRow in; batch.block->next(&in);) {
     ImportBatch::Row& row = batch.rows.emplace_back();
+    row.place = place++;
     row.line = in.line;
     row.source = in.source;
     row.first_value = static_cast<uint32_t>(batch.values.size());
-    batch.values.resize(batch.values.size() + keys_.size());
     Parts parts;
     if (const Status parsed = parse_row(in, &batch, &parts); !parsed.ok()) {
       batch.reject(row, parsed.error().message);
       batch.rows.pop_back();
       continue;
     }
+    row.value_count = static_cast<uint32_t>(batch.values.size()) - row.first_value;
     if (!parts.names.empty()) {
       if (source_.nodes()) parts.names.insert(parts.names.end(), source_.names.begin(), source_.names.end());
-      row.names = static_cast<uint32_t>(std::ranges::find(batch.names, parts.names) - batch.names.begin());
+      row.names = name_places.try_emplace(parts.names, static_cast<uint32_t>(batch.names.size())).first->second;
       if (row.names == batch.names.size()) batch.names.push_back(std::move(parts.names));
     }
     if (source_.nodes()) continue;
@@ -124,12 +201,12 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
 void RowParser::find_ends(const std::vector<Value>& keys, ImportBatch* batch) const {
   for (size_t i = 0; i < batch->rows.size(); ++i) {
     ImportBatch::Row& row = batch->rows[i];
-    row.start = starts_->find(keys[2 * i]);
-    row.end = ends_->find(keys[2 * i + 1]);
+    row.start = starts_->find_end(keys[2 * i]);
+    row.end = ends_->find_end(keys[2 * i + 1]);
     if (row.start == graph::kNoId) batch->reject(row, "there is no start node with the id " + to_text(keys[2 * i]));
     if (row.end == graph::kNoId) batch->reject(row, "there is no end node with the id " + to_text(keys[2 * i + 1]));
   }
-  if (!batch->bad.empty()) std::erase_if(batch->rows, [&](const auto& row) { return batch->bad.contains(row.line); });
+  if (!batch->bad.empty()) std::erase_if(batch->rows, [&](const auto& row) { return batch->bad.contains(row.place); });
 }
 
 }  // namespace graft::tools

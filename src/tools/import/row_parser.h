@@ -3,6 +3,7 @@
 #include <map>
 #include <span>
 
+#include "tools/import/header_check.h"
 #include "tools/import/id_space.h"
 #include "tools/import/source.h"
 
@@ -12,33 +13,40 @@ namespace graft::tools {
 struct ImportBatch {
   struct Row {
     uint64_t line = 0;
+    uint32_t place = 0;  // in the block: rows may share a line
     std::string_view source;
-    uint32_t names = 0, first_value = 0;  // offsets into the batch
-    graph::Value key;                     // its id in the input, if any
-    graph::NodeId node = graph::kNoId;    // the sink sets it
+    uint32_t names = 0, first_value = 0, value_count = 0;  // offsets into the batch
+    graph::Value key;                                      // its id in the input, if any
+    graph::NodeId node = graph::kNoId;                     // the sink sets it
     graph::NodeId start = graph::kNoId, end = graph::kNoId;
   };
   struct BadRow {
+    uint64_t line;
     std::string_view source;
     std::string reason;
   };
 
-  std::unique_ptr<TableBlock> block;            // owns the rows' sources
-  std::vector<std::string> keys;                // of the properties
-  std::vector<std::vector<std::string>> names;  // distinct lists of labels, or types
+  std::unique_ptr<TableBlock> block;                     // owns the rows' sources
+  std::shared_ptr<const std::vector<std::string>> keys;  // of the properties; the batches of a file share them
+  std::vector<std::vector<std::string>> names;           // distinct lists of labels, or types
   std::vector<Row> rows;
-  std::vector<graph::Value> values;
-  std::map<uint64_t, BadRow> bad;  // by line
+  std::vector<graph::Value> values;  // none is null
+  std::vector<uint32_t> value_keys;  // for each value its place in `keys`
+  std::map<uint32_t, BadRow> bad;    // by place
 
-  std::span<graph::Value> properties(const Row& row) { return std::span(values).subspan(row.first_value, keys.size()); }
-  void reject(const Row& row, std::string reason) { bad.emplace(row.line, BadRow{row.source, std::move(reason)}); }
+  std::span<graph::Value> properties(const Row& row) {
+    return std::span(values).subspan(row.first_value, row.value_count);
+  }
+  void reject(const Row& row, std::string reason) {
+    bad.emplace(row.place, BadRow{row.line, row.source, std::move(reason)});
+  }
 };
 
-// Converts and checks the rows of one source. Any thread.
+// Converts and checks the rows of one file. Any thread.
 class RowParser {
  public:
   // starts, ends: null for nodes.
-  RowParser(const ImportSource& source, const IdSpace* starts, const IdSpace* ends);
+  RowParser(const ImportSource& source, const std::string& path, const IdSpace* starts, const IdSpace* ends);
   // Bad rows are in `bad` only.
   ImportBatch parse(std::unique_ptr<TableBlock> block) const;
 
@@ -50,15 +58,25 @@ class RowParser {
     graph::Value start, end;
     std::vector<std::string> names;
   };
-  Result<graph::Value> field(const TableRow& in, size_t i, ColumnType type) const;
-  Status parse_column(const TableRow& in, size_t i, ImportBatch* batch, Parts* parts) const;
+  struct Field {
+    size_t column;
+    std::string_view text;                // of CSV; null: data() is nullptr
+    const graph::Value* value = nullptr;  // of other formats
+  };
+  Result<graph::Value> convert(const Field& field, ColumnType type) const;
+  Status parse_names(const Field& field, Parts* parts) const;
+  Status parse_column(const Field& field, ImportBatch* batch, Parts* parts) const;
   Status parse_row(const TableRow& in, ImportBatch* batch, Parts* parts) const;
   void find_ends(const std::vector<graph::Value>& keys, ImportBatch* batch) const;
 
   const ImportSource& source_;
   const IdSpace *const starts_, *const ends_;
-  std::vector<std::string> keys_;
-  std::vector<size_t> key_of_column_;  // a property may have a column for each of its types
+  const HeaderNames names_;
+  std::shared_ptr<const std::vector<std::string>> keys_;
+  std::vector<uint32_t> key_of_column_;
+  std::vector<bool> key_is_shared_;                           // a property may have a column for each of its types
+  std::vector<size_t> required_;                              // columns that must not be empty
+  std::vector<std::pair<uint32_t, graph::Value>> partition_;  // properties of all rows
 };
 
 }  // namespace graft::tools

@@ -2,6 +2,7 @@
 
 // Describes the input of an import.
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,20 @@ struct SourceColumn {
   bool is_end() const { return role == Role::kStart || role == Role::kEnd; }
 };
 
+// The first rows of data, by which guesses are checked.
+struct RowSample {
+  std::vector<std::string> first_row;             // of a CSV file, however many fields it has
+  size_t rows = 0;                                // well-formed ones
+  std::vector<std::vector<std::string>> columns;  // their fields that are not empty
+};
+
+// What is uncertain about the ends of a plain header. Columns are given by their places.
+struct EndGuess {
+  bool by_position = false;
+  std::vector<size_t> rivals;  // none, or another start and end that the names suggest
+  std::vector<size_t> others;  // if the names speak against the ends and suggest no better: the remaining columns
+};
+
 // Files with the same columns.
 struct ImportSource {
   enum class Header : uint8_t {
@@ -34,21 +49,27 @@ struct ImportSource {
     kExported,    // as lgraph_export writes it
   };
   graph::EntityKind entity = graph::EntityKind::kNode;
-  std::vector<std::string> names;  // labels, or the type
-  std::string start, end;          // the endpoints: LABEL or LABEL.PROPERTY; empty: taken from the header
+  std::vector<std::string> names;        // labels, or the type
+  std::string start, end;                // the endpoints: LABEL or LABEL.PROPERTY; empty: taken from the header
+  std::vector<std::string> end_columns;  // none, or the names of the start and the end, for headers that have them
   std::vector<std::string> paths;
+  std::map<std::string, graph::Map> partitions;  // by path: the properties that folders KEY=VALUE give its rows
   TableFormat format = TableFormat::kCsv;
   TextOptions text;
   char array_delimiter = kArrayDelimiter;
   bool integer_ids = false;  // for :ID columns
   Header header_kind = Header::kInFile;
+  bool trust_header = false;  // whatever the rows say against it
 
   // Determined before the rows are read.
   std::vector<std::string> header;
+  RowSample sample;
+  EndGuess guess;
   std::vector<SourceColumn> columns;
   bool plain = false;  // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
 
   bool nodes() const { return entity == graph::EntityKind::kNode; }
+  bool doubts_header() const { return format == TableFormat::kCsv && header_kind == Header::kInFile && !trust_header; }
   const SourceColumn* column(SourceColumn::Role role) const {
     for (const SourceColumn& column : columns)
       if (column.role == role) return &column;

@@ -25,6 +25,9 @@ enum class ParquetKind : uint8_t {
   kTime,
   kLocalTimestamp,
   kUtcTimestamp,
+  // These are only read.
+  kDuration,  // seconds and nanos
+  kDecimal,   // as text, if it has more digits than every float keeps
 };
 
 struct ParquetCell {

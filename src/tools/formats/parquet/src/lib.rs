@@ -1,5 +1,6 @@
 //! Reads and writes Parquet for lgraph_import and lgraph_export. ../graft_parquet.h describes the interface.
 
+mod arrow_schema;
 mod read;
 mod write;
 
@@ -29,6 +30,8 @@ enum Kind {
     Time,
     LocalTimestamp,
     UtcTimestamp,
+    Duration,
+    Decimal,
 }
 
 #[repr(C)]

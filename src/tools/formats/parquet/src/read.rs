@@ -9,6 +9,7 @@ use parquet::data_type::{DataType, Int96};
 use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReader};
 use parquet::schema::types::ColumnDescriptor;
 
+use crate::arrow_schema::duration_units;
 use crate::{Cell, Kind, Result};
 
 const BATCH_ROWS: usize = 2048;
@@ -60,6 +61,7 @@ pub struct Reader {
     file: SerializedFileReader<Input>,
     next_group: usize,
     columns: Vec<ColumnReader>, // of the current row group
+    duration_units: Vec<Option<i64>>,
 }
 
 impl Reader {
@@ -80,7 +82,11 @@ impl Reader {
             }
             visit(i, Cell::text(Kind::String, path[0].as_bytes()));
         }
-        Ok(Reader { file, next_group: 0, columns: Vec::new() })
+        let metadata = file.metadata().file_metadata().key_value_metadata();
+        let arrow = metadata.into_iter().flatten().find(|entry| entry.key == "ARROW:schema");
+        let duration_units =
+            duration_units(arrow.and_then(|entry| entry.value.as_deref()).unwrap_or(""), schema.num_columns());
+        Ok(Reader { file, next_group: 0, columns: Vec::new(), duration_units })
     }
 
     pub fn rows(&self) -> u64 {
@@ -92,7 +98,11 @@ impl Reader {
         loop {
             let mut rows = 0;
             for (i, reader) in self.columns.iter_mut().enumerate() {
-                rows += read_column(reader, &schema.column(i), &|cell| visit(i, cell))?;
+                let emit = |cell: Cell| match self.duration_units[i] {
+                    Some(unit) if cell.kind == Kind::Integer => visit(i, seconds(Kind::Duration, cell.integer, unit)),
+                    _ => visit(i, cell),
+                };
+                rows += read_column(reader, &schema.column(i), &emit)?;
             }
             if rows > 0 || self.next_group == self.file.num_row_groups() {
                 return Ok(());
@@ -156,6 +166,10 @@ fn time(kind: Kind, ticks: i64, unit: &TimeUnit) -> Cell {
         TimeUnit::MICROS => 1_000_000,
         TimeUnit::NANOS => NANOS,
     };
+    seconds(kind, ticks, per_second)
+}
+
+fn seconds(kind: Kind, ticks: i64, per_second: i64) -> Cell {
     let nanos = (ticks.rem_euclid(per_second) * (NANOS / per_second)) as i32;
     Cell { nanos, ..Cell::number(kind, ticks.div_euclid(per_second)) }
 }
@@ -171,6 +185,11 @@ fn spark_timestamp(value: &Int96) -> Cell {
 /// A whole number beyond 64 bits keeps its digits as a string.
 fn decimal(unscaled: i128, scale: i32, emit: Emit) {
     match i64::try_from(unscaled) {
+        _ if scale > 0 && unscaled.unsigned_abs() >= 10u128.pow(f64::DIGITS) => {
+            let mut text = format!("{:01$}", unscaled, scale.min(38) as usize + 2);
+            text.insert(text.len() - scale as usize, '.');
+            emit(Cell::text(Kind::Decimal, text.as_bytes()))
+        }
         _ if scale != 0 => emit(Cell::float(format!("{unscaled}e{}", -scale).parse().unwrap())),
         Ok(number) => emit(Cell::number(Kind::Integer, number)),
         Err(_) => emit(Cell::text(Kind::String, unscaled.to_string().as_bytes())),

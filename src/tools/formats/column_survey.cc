@@ -1,0 +1,177 @@
+#include "tools/formats/column_survey.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <bit>
+#include <charconv>
+#include <limits>
+
+#include "tools/formats/bad_input.h"
+
+namespace graft::tools {
+
+using graph::ValueType;
+
+namespace {
+
+constexpr size_t kLongestSpelling = 40;  // of a number or date in a form that is not read
+
+bool is_decimal_digit(char c) { return c >= '0' && c <= '9'; }
+bool is_all_digits(std::string_view text) { return !text.empty() && std::ranges::all_of(text, is_decimal_digit); }
+
+bool is_word_among(std::string_view text, std::initializer_list<absl::string_view> words) {
+  return std::ranges::any_of(words, [&](absl::string_view word) {
+    return word.size() == text.size() && absl::EqualsIgnoreCase({text.data(), text.size()}, word);
+  });
+}
+
+// Without sign, point, exponent, and the zeros at both ends.
+std::string significant_digits(std::string_view decimal) {
+  std::string digits(decimal.substr(0, decimal.find_first_of("eE")));
+  std::erase_if(digits, [](char c) { return !is_decimal_digit(c); });
+  digits.erase(0, digits.find_first_not_of('0'));
+  digits.erase(digits.find_last_not_of('0') + 1);
+  return digits;
+}
+
+bool parses_as(std::string_view text, ValueType type) { return parse_field(text, {type}, kArrayDelimiter).ok(); }
+
+// kText: no number as programs write them.
+FieldShape number_shape(std::string_view text) {
+  const std::string_view digits = text.substr(text.starts_with('-') || text.starts_with('+') ? 1 : 0);
+  if (is_all_digits(digits)) return FieldShape::kCode;
+  if (digits.empty() || (!is_decimal_digit(digits[0]) && digits[0] != '.')) return FieldShape::kText;
+  double number = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  if (error != std::errc() || end != digits.data() + digits.size()) return FieldShape::kText;
+  const size_t point = digits.find('.');
+  const bool padded = digits[0] == '0' && point != 1, pointed = point != std::string_view::npos;
+  if (text[0] == '+' || padded || (!pointed && digits.find_first_of("+-") == std::string_view::npos))
+    return FieldShape::kCode;
+  if (!float_keeps_digits(digits)) return FieldShape::kLongDecimal;
+  const bool grouped = point >= 1 && point <= 3 && digits[0] != '0' && digits.size() == point + 4;
+  return grouped ? FieldShape::kFloatOrThousands : FieldShape::kFloat;
+}
+
+FieldShape date_shape(std::string_view text) {
+  if (text.size() < 10 || text[4] != '-' || text[7] != '-') return FieldShape::kText;
+  if (text.size() == 10) return parses_as(text, ValueType::kDate) ? FieldShape::kDate : FieldShape::kText;
+  if (text.find_first_of("Z+-[", 10) != std::string_view::npos)
+    return parses_as(text, ValueType::kDateTime) ? FieldShape::kDateTime : FieldShape::kText;
+  return parses_as(text, ValueType::kLocalDateTime) ? FieldShape::kLocalDateTime : FieldShape::kText;
+}
+
+FieldShape other_spelling_shape(std::string_view text) {
+  static const RE2 kNumber(
+      R"([-+\x{2212}(]?(?:\p{Sc}\pZ?)?-?(?:\d{1,3}(?:[.,'\x{2019}\pZ]\d{2,3})*[.,'\x{2019}\pZ]\d{3}|\d+))"
+      R"((?:[.,]\d+)?(?:[eE][-+]?\d+)?\pZ?[\p{Sc}%]?[-)]?)");
+  static const RE2 kDate(
+      R"((?i)(?:\d{1,2}[./-] ?\d{1,2}[./-] ?(?:\d\d|\d{4})|\d{4}[./\x{5E74}-]\d{1,2}[./\x{6708}-]\d{1,2}\x{65E5}?|)"
+      R"((?:\d{1,2}\.?[ -])?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL*\.?[ -](?:\d{1,2},? )?\d{2,4}))"
+      R"((?:,?[ T]\d{1,2}:\d\d.*)?)");
+  if (text.size() > kLongestSpelling || std::ranges::none_of(text, is_decimal_digit)) return FieldShape::kText;
+  // Most ids and codes begin with a letter, and are spared the patterns.
+  if (absl::ascii_isalpha(static_cast<unsigned char>(text[0])) && text.find_first_of(" -") == std::string_view::npos)
+    return FieldShape::kText;
+  const re2::StringPiece piece(text.data(), text.size());
+  if (RE2::FullMatch(piece, kDate)) return FieldShape::kOtherDate;
+  return RE2::FullMatch(piece, kNumber) ? FieldShape::kOtherNumber : FieldShape::kText;
+}
+
+// The types that can hold a field of a shape, as bits in the order of kSurveyedTypes.
+constexpr ValueType kSurveyedTypes[] = {ValueType::kInteger, ValueType::kFloat,         ValueType::kBoolean,
+                                        ValueType::kDate,    ValueType::kLocalDateTime, ValueType::kDateTime};
+uint32_t types_for_shape(FieldShape shape) {
+  switch (shape) {
+    case FieldShape::kInteger: return 0b11;
+    case FieldShape::kLongInteger: return 0b1;
+    case FieldShape::kFloat:
+    case FieldShape::kFloatOrThousands: return 0b10;
+    case FieldShape::kBoolean: return 0b100;
+    case FieldShape::kDate: return 0b11000;
+    case FieldShape::kLocalDateTime: return 0b10000;
+    case FieldShape::kDateTime: return 0b100000;
+    default: return 0;
+  }
+}
+
+}  // namespace
+
+FieldShape shape_of(std::string_view field) {
+  field = without_blanks(field);
+  if (field.empty()) return FieldShape::kEmpty;
+  if (const auto integer = canonical_integer(field)) {
+    constexpr int64_t kExactInFloat = int64_t{1} << 53;
+    return *integer >= -kExactInFloat && *integer <= kExactInFloat ? FieldShape::kInteger : FieldShape::kLongInteger;
+  }
+  for (const auto shape_by : {number_shape, date_shape})
+    if (const FieldShape shape = shape_by(field); shape != FieldShape::kText) return shape;
+  if (is_word_among(field, {"true", "false"})) return FieldShape::kBoolean;
+  if (is_word_among(field, {"na",   "n/a", "n.a.", "#n/a", "<na>",   "nan",    "nat", "null", "(null)",  "\\n",
+                            "none", "nil", "-",    "--",   "\u2013", "\u2014", ".",   "?",    "unknown", "missing"}))
+    return FieldShape::kMissing;
+  return other_spelling_shape(field);
+}
+
+bool float_keeps_digits(std::string_view decimal) {
+  constexpr size_t kAlwaysKept = std::numeric_limits<double>::digits10;
+  if (decimal.size() <= kAlwaysKept) return true;
+  const std::string digits = significant_digits(decimal);
+  if (digits.size() <= kAlwaysKept) return true;
+  double number = 0;
+  std::from_chars(decimal.data(), decimal.data() + decimal.size(), number);
+  // Programs write a float with the fewest digits, or with a fixed number of them.
+  constexpr size_t kMostDigits = 767;  // of any float
+  return significant_digits(fmt::format("{}", number)) == digits ||
+         significant_digits(fmt::format("{:.{}e}", number, std::min(digits.size(), kMostDigits) - 1)) == digits;
+}
+
+void ColumnSurvey::see(std::string_view field, size_t file, uint64_t line) {
+  const FieldShape shape = shape_of(field);
+  if (shape == FieldShape::kEmpty) return;
+  const auto known = std::ranges::find(examples_, shape, &Example::shape);
+  if (known != examples_.end()) ++known->count;
+  else examples_.push_back({shape, 1, file, line, excerpt(without_blanks(field))});
+}
+
+void ColumnSurvey::merge(const ColumnSurvey& later) {
+  for (const Example& example : later.examples_) {
+    const auto known = std::ranges::find(examples_, example.shape, &Example::shape);
+    if (known != examples_.end()) known->count += example.count;
+    else examples_.push_back(example);
+  }
+}
+
+ColumnType ColumnSurvey::type() const {
+  uint32_t types = examples_.empty() ? 0 : UINT32_MAX;
+  for (const Example& example : examples_) types &= types_for_shape(example.shape);
+  return {types == 0 ? ValueType::kString : kSurveyedTypes[std::countr_zero(types)]};
+}
+
+const ColumnSurvey::Example* ColumnSurvey::obstacle() const {
+  using enum FieldShape;
+  if (type().element != ValueType::kString) return nullptr;
+  const uint64_t numbers = count({kInteger, kLongInteger, kFloat, kFloatOrThousands, kLongDecimal, kOtherNumber});
+  const uint64_t dates = count({kDate, kLocalDateTime, kDateTime, kOtherDate}), booleans = count({kBoolean});
+  const uint64_t most = std::max({numbers, dates, booleans});
+  if (most == 0 || most < count({kText}) + numbers + dates + booleans - most) return nullptr;
+  uint32_t types = most == numbers ? 0b11 : most == dates ? 0b111000 : 0b100;
+  return &*std::ranges::find_if(examples_, [&](const Example& e) { return (types &= types_for_shape(e.shape)) == 0; });
+}
+
+const ColumnSurvey::Example* ColumnSurvey::find(FieldShape shape) const {
+  const auto found = std::ranges::find(examples_, shape, &Example::shape);
+  return found == examples_.end() ? nullptr : &*found;
+}
+
+uint64_t ColumnSurvey::count(std::initializer_list<FieldShape> shapes) const {
+  uint64_t sum = 0;
+  for (const FieldShape shape : shapes)
+    if (const Example* example = find(shape)) sum += example->count;
+  return sum;
+}
+
+}  // namespace graft::tools

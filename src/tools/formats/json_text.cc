@@ -1,0 +1,116 @@
+#include "tools/formats/json_text.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "graph/value/json_text.h"
+#include "tools/formats/bad_input.h"
+#include "tools/formats/column_survey.h"
+
+namespace graft::tools {
+namespace {
+
+constexpr size_t kNoPlace = std::string_view::npos;
+
+std::string_view after_json_blanks(std::string_view text) {
+  return text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+}
+
+// The place of the closing quote. A line feed ends the string too, so that one lost quote spoils one line.
+size_t json_string_end(std::string_view text, size_t quote) {
+  for (size_t at = quote + 1; at < text.size(); at += text[at] == '\\' ? 2 : 1)
+    if (text[at] == '"' || text[at] == '\n') return at;
+  return text.size();
+}
+
+// kNoPlace: it goes on beyond the text.
+size_t json_element_bytes(std::string_view text) {
+  size_t depth = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (depth == 0 && at > 0 && (c == ',' || c == ']' || c == '\n' || c == '\r')) return at;
+    if (c == '"') at = json_string_end(text, at);
+    else if (c == '{' || c == '[') ++depth;
+    else if ((c == '}' || c == ']') && depth-- <= 1) return at + 1;
+  }
+  return kNoPlace;
+}
+
+std::string json_place(std::string_view text, size_t byte) {
+  return text.find_first_of("\r\n") >= text.size() - 1 ? fmt::format("column {}", byte) : line_and_column(text, byte);
+}
+
+// Empty if the syntax is right.
+std::string json_syntax_problem(std::string_view text) {
+  if (const size_t valid = valid_utf8_bytes(text); valid != text.size())
+    return fmt::format("not UTF-8 at {}: save the file as UTF-8", json_place(text, valid + 1));
+  try {
+    const auto discard = [](int, nlohmann::json::parse_event_t, nlohmann::json&) { return false; };
+    [[maybe_unused]] const nlohmann::json nothing = nlohmann::json::parse(text, discard);
+    return "";
+  } catch (const nlohmann::json::parse_error& error) {
+    const std::string_view rest = text.substr(std::min(text.size(), error.byte - 1)), what = error.what();
+    const std::string place = "not valid JSON at " + json_place(text, error.byte);
+    for (const char* word : {"NaN", "Infinity"})
+      if (rest.starts_with(word)) return fmt::format("{}: JSON has no {}; write null", place, word);
+    return fmt::format("{}: {}", place, abbreviated(what.substr(what.find(": ") + 2), 200));
+  } catch (const nlohmann::json::out_of_range&) {
+    return "a number is too large for a float";
+  }
+}
+
+}  // namespace
+
+Result<graph::Value> parse_json_text(std::string_view text) {
+  Result<graph::Value> parsed = graph::read_json(text, {.subject = "The JSON"});
+  if (parsed.ok()) return parsed;
+  const std::string problem = json_syntax_problem(text);
+  if (!problem.empty()) return bad_input("{}", problem);
+  return bad_input("{}", abbreviated(parsed.error().message, 200));
+}
+
+std::string_view first_rounded_number(std::string_view json) {
+  for (size_t at = 0; at < json.size(); ++at) {
+    if (json[at] == '"') {
+      at = json_string_end(json, at);
+    } else if (json[at] >= '0' && json[at] <= '9') {
+      const std::string_view number = json.substr(at, json.find_first_not_of("0123456789.eE+-", at) - at);
+      if (number.find('.') != kNoPlace && !float_keeps_digits(number)) return number;
+      at += number.size() - 1;
+    }
+  }
+  return {};
+}
+
+size_t JsonSplitter::split(std::string_view text, std::vector<std::string_view>* elements) {
+  std::string_view rest = after_json_blanks(text);
+  while (!rest.empty()) {
+    size_t bytes = 1;
+    if (rest[0] == (in_array_ ? ']' : '[')) {
+      in_array_ = !in_array_;
+    } else if (rest[0] != ',') {
+      bytes = json_element_bytes(rest);
+      if (bytes == kNoPlace) break;
+      elements->push_back(rest.substr(0, bytes));
+    }
+    rest = after_json_blanks(rest.substr(bytes));
+  }
+  return text.size() - rest.size();
+}
+
+JsonLayout json_layout(std::string_view start) {
+  start = after_json_blanks(start);
+  if (start.empty()) return JsonLayout::kNone;
+  const std::string_view second = after_json_blanks(start.substr(1));
+  if (start[0] == '[') return second.starts_with('{') ? JsonLayout::kFree : JsonLayout::kNone;
+  if (start[0] != '{' || !(second.starts_with('"') || second.starts_with('}'))) return JsonLayout::kNone;
+  // Lines are preferred, since a malformed one cannot spoil the next.
+  const std::string_view line = start.substr(0, start.find_first_of("\r\n"));
+  const size_t bytes = json_element_bytes(line);
+  const bool alone = bytes != kNoPlace && after_json_blanks(line.substr(bytes)).empty();
+  const std::string_view next = start.substr(line.size());
+  const bool broken = bytes == kNoPlace && (next.starts_with("\n{") || next.starts_with("\r\n{"));
+  return alone || broken ? JsonLayout::kLines : JsonLayout::kFree;
+}
+
+}  // namespace graft::tools

@@ -1,0 +1,35 @@
+#pragma once
+
+// JSON as it stands in users' files. Any thread.
+
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "graph/value/value.h"
+
+namespace graft::tools {
+
+// The error names the cause and its place in the text.
+Result<graph::Value> parse_json_text(std::string_view text);
+
+// The first number of valid JSON whose digits a float does not keep; empty if there is none.
+std::string_view first_rounded_number(std::string_view json);
+
+// Finds the objects of a file that is an array of them, or a sequence, however it is laid out.
+class JsonSplitter {
+ public:
+  // Appends the whole elements in `text`, which continues the file, and returns the bytes up to the first that is not
+  // whole. What is malformed becomes an element too.
+  size_t split(std::string_view text, std::vector<std::string_view>* elements);
+  bool in_array() const { return in_array_; }
+
+ private:
+  bool in_array_ = false;
+};
+
+enum class JsonLayout : uint8_t { kNone, kLines, kFree };
+// By the beginning of a file. kNone: no object begins there.
+JsonLayout json_layout(std::string_view start);
+
+}  // namespace graft::tools

@@ -1,0 +1,19 @@
+#pragma once
+
+// The parts of a column's name in Neo4j's form: name:word(space){options}, where the word is a type or a role.
+
+#include "tools/import/source.h"
+
+namespace graft::tools {
+
+struct HeaderField {
+  std::string name, word, space, options;  // without a colon all are empty
+  bool has_colon = false;
+  std::optional<SourceColumn::Role> role;
+};
+
+// exact: blanks around the name belong to it.
+HeaderField split_header_field(std::string_view field, bool exact = false);
+const char* role_word(SourceColumn::Role role);  // "START_ID"; empty for a property
+
+}  // namespace graft::tools

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "tools/formats/column_survey.h"
+#include "tools/import/header_check.h"
+
+namespace graft::tools {
+
+// Finds the types that a plain CSV header does not declare. It sees all rows: a sample would let a late row fail the
+// import.
+class TypeGuess {
+ public:
+  struct Row {
+    size_t file = 0;  // in ImportSource::paths
+    uint64_t line = 0;
+    std::vector<std::string> fields;  // of the open columns
+  };
+  struct Seen {  // in one block
+    std::optional<Row> first;
+    std::vector<ColumnSurvey> others;
+  };
+
+  explicit TypeGuess(ImportSource& source);
+  bool needed() const { return !open_.empty(); }
+
+  Seen look(TableBlock& block, size_t file) const;  // any thread
+  void add(const Seen& seen);                       // in the order of the input
+  // Sets the types, and returns warnings about them. Fails if a file's first row of data looks like a header.
+  Result<std::vector<std::string>> finish();
+
+ private:
+  Status check_first_row(const Row& row) const;
+  std::string warning(size_t i, bool decimal_commas) const;
+
+  ImportSource& source_;
+  const HeaderNames names_;
+  std::vector<size_t> open_;
+  std::vector<Row> first_rows_;
+  std::vector<ColumnSurvey> all_, without_first_rows_;  // by place in open_
+};
+
+}  // namespace graft::tools

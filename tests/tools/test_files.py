@@ -1,0 +1,342 @@
+"""Files as people and their programs save them give the graph of a clean file, or a message that names the cause."""
+
+import bz2
+import datetime
+import decimal
+import gzip
+import io
+import json
+import lzma
+import os
+import subprocess
+import zipfile
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+from neo4j.exceptions import Neo4jError
+from transfer import AUTH, BUILD, Server, load, rows, run, serving
+
+N, R = "--nodes P=p.csv", "--nodes P=p.csv --relationships R=r.csv"
+TWO = "--nodes P=p.csv,q.csv"
+PEOPLE = "id,name,age\n1,Ada,36\n2,Bob,41\n3,Cy,29\n"
+HEAD, TAIL = "id,name,age\n1,Ada,36\n", "2,Bob,41\n3,Cy,29\n"
+OBJECTS = [{"id": 1, "name": "Ada", "age": 36}, {"id": 2, "name": "Bob", "age": 41}, {"id": 3, "name": "Cy", "age": 29}]
+
+
+def parquet(**columns):
+    out = pa.BufferOutputStream()
+    pq.write_table(pa.table(columns), out)
+    return out.getvalue().to_pybytes()
+
+
+def zipped(files, method=zipfile.ZIP_DEFLATED):
+    out = io.BytesIO()
+    with zipfile.ZipFile(out, "w", method) as archive:
+        for name, text in files.items():
+            archive.writestr(name, text)
+    return out.getvalue()
+
+
+def files_of(p=PEOPLE, **others):
+    return {f"{name}.csv": text for name, text in dict(p=p, **others).items()}
+
+
+def ends(text, clean, said="", arguments=R):
+    return arguments, files_of(r=text), R, files_of(r=clean), said
+
+
+def nodes(text, clean=PEOPLE, said="", arguments=N, **others):
+    return arguments, files_of(text, **others), N, files_of(clean), said
+
+
+SAME = {  # arguments and files; those of a clean import; what the output says
+    "own id first": ends("id,start,end\n1,2,3\n2,3,1\n", "from,to,id\n2,3,1\n3,1,2\n", "start:START_ID, end:END_ID"),
+    "gremlin": ends("~id,~from,~to\n1,2,3\n", "from,to,~id\n2,3,1\n"),
+    "weight first": ends("weight,Source Id,Target Id\n1,2,3\n", "from,to,weight\n2,3,1\n"),
+    "end first": ends("toUser,fromUser\n3,2\n", "from,to\n2,3\n"),
+    "glued names": ends("n,tonodeid,fromnodeid\n1,3,2\n", "from,to,n\n2,3,1\n"),
+    "arango": ends('{"_key": 3, "_from": 1, "_to": 2}\n', "from,to,_key\n1,2,3\n"),
+    "first two": ends("follower,followed,since\n1,2,3\n", "from,to,since\n1,2,3\n", "follower:START_ID"),
+    "a span of time": ends("a,b,start,end\n1,2,1990,1995\n", ":START_ID,:END_ID,start:int,end:int\n1,2,1990,1995\n"),
+    "years": ends("a_id,b_id,from,to\n1,2,1990,1995\n", ":START_ID,:END_ID,from:int,to:int\n1,2,1990,1995\n"),
+    "only later ids": ends("x,y,start,end\nu,v,2,3\n", "from,to,x,y\n2,3,u,v\n"),
+    "id is the start": ends("id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n"),
+    "named ends": ends("id,a_id,b_id\n1,2,3\n", "from,to,id\n3,2,1\n", arguments=R + " --ends b_id,a_id"),
+    "float ends": ends("from,to\n1,2.0\n2,3.0\n", "from,to\n1,2\n2,3\n"),
+    "padded type": ends(":START_ID,:END_ID,:TYPE\n1,2,A \n2, 1, A\n", ":START_ID,:END_ID,:TYPE\n1,2,A\n2,1,A\n"),
+    "capitals in a part": nodes(HEAD, arguments=TWO, q="\ufeffID,Name,Age\n" + TAIL),
+    "typed header file": nodes("id:int,name,age:int\n", arguments=TWO, q=PEOPLE),
+    "joined, skipped": nodes(HEAD + "\ufeffid,name,age\n" + TAIL, said="1 bad row", arguments=N + " -i"),
+    "years as names": nodes("id,2023,2024\n1,5,6\n", "id,2023:int,2024:int\n1,5,6\n"),
+    "years without id": nodes("land,2023\nNO,5\n", "land,2023:int\nNO,5\n"),
+    "trusted": nodes("k,n\na,old\nb,3\n", "k,n:string\na,old\nb,3\n", arguments=N + " --trust-header"),
+    "row names": nodes('"","people"\n"Oslo",709000\n', "id,people\nOslo,709000\n"),
+    "row names beside id": nodes(",id\nada,1\n", "index,id\nada,1\n"),
+    "row numbers": nodes(",id\n0,1\n1,2\n", "id\n1\n2\n"),
+    "comma in a name": nodes("a;b, net\nA1;1,50\n", 'a,"b, net"\nA1,"1,50"\n', "delimiter ';'"),
+    "tab before comma": nodes("id\tName,first\n1\tL,Ada\n", 'id,"Name,first"\n1,"L,Ada"\n'),
+    "tab by name": nodes(PEOPLE.replace(",", "\t"), arguments=N + " --delimiter tab"),
+    "code point": nodes(PEOPLE.replace(",", "§"), arguments=N + " --delimiter U+00A7"),
+    "CR with LF inside": nodes('id,note\r1,"a\nb"\r2,c\n', 'id,note\n1,"a\nb"\n2,c\n'),
+    "no quotes": nodes('id\tt\n1\t"H" (live)\n', 'id,t\n1,"""H"" (live)"\n', arguments=N + " --no-quotes"),
+    "JSON by content": nodes("\n".join(map(json.dumps, OBJECTS))),
+    "JSON array": nodes(json.dumps(OBJECTS)),
+    "indented array": nodes(json.dumps(OBJECTS, indent=2)),
+    "indented objects": nodes("\n".join(json.dumps(one, indent=2) for one in OBJECTS)),
+    "Parquet by content": nodes(parquet(id=[1]), "id\n1\n"),
+    "ZIP": nodes(zipped({"a/": "", "a/p.csv": PEOPLE, "__MACOSX/._p.csv": "x"})),
+    "stored ZIP": nodes(zipped({"p.csv": PEOPLE}, zipfile.ZIP_STORED)),
+    "long decimal": nodes("x\n12345678901234567.89\n", "x:string\n12345678901234567.89\n", "because of '1234"),
+    "phone": nodes("x\n+1.4155550100\n", "x:string\n+1.4155550100\n"),
+    "floats": nodes(*(x + "\n14.00\n0.30000000000000004\n1.000000000000000056e-01\n" for x in ("x", "x:double"))),
+    "null word": nodes("id,age\n1,36\n2,NA\n", "id,age\n1,36\n2,\n", arguments=N + " --null NA"),
+    "rdfs:label": nodes("id,rdfs:label\n1,Ada\n", "id,rdfs:label:string\n1,Ada\n"),
+    "JSON colons": nodes(
+        '{"x:label": "A", "og:type": "b", "x:id": "c"}', "x:label:string,og:type:string,x:id:string\nA,b,c"
+    ),
+    "dc:date": nodes("dc:date\nspring\n", "dc:date:string\nspring\n"),
+    "blanks in names": nodes("id :ID,age : int\n1,36\n", "id:ID,age:int\n1,36\n"),
+    "APOC's point": nodes('p:point\n"{""crs"":""cartesian"",""x"":2,""y"":4,""z"":null}"', 'p:point\n"{x:2,y:4}"'),
+    "longitude": nodes('p:point\n"{latitude:1,longitude:200}"', 'p:point\n"{latitude:1,longitude:-160}"'),
+    "durations": nodes(
+        parquet(
+            **{unit: pa.array([datetime.timedelta(minutes=90)], pa.duration(unit)) for unit in ("s", "ms", "us", "ns")},
+            back=pa.array([[-1500]], pa.list_(pa.duration("ms"))),
+            n=[7],
+        ),
+        "s:duration,ms:duration,us:duration,ns:duration,back:duration[],n\n" + "PT90M," * 4 + "PT-1.5S,7\n",
+    ),
+    "partitions": (
+        "--nodes P=all",
+        {
+            "all/land=C%C3%B4te/year=2023/0.parquet": parquet(id=[1]),
+            "all/land=__HIVE_DEFAULT_PARTITION__/year=2024/0.parquet": parquet(id=[2]),
+            "all/_SUCCESS": "",
+        },
+        N,
+        files_of("id,land,year\n1,Côte,2023\n2,,2024\n"),
+        "",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", SAME)
+def test_the_graph_is_that_of_a_clean_file(tmp_path, case):
+    arguments, files, clean_arguments, clean_files, said = SAME[case]
+    assert said in load(tmp_path / "a", "--to data " + arguments, files)
+    load(tmp_path / "b", "--to data " + clean_arguments, clean_files)
+    assert (tmp_path / "a/data/seed").read_text() == (tmp_path / "b/data/seed").read_text()
+
+
+WARNED = [
+    ("id,age\n1,36\n2,NA\n3,41\n", "p.csv:3: column 'age' is read as strings because of 'NA'. If that means no value"),
+    ("id,day\n1,NULL\n2,1996-07-16\n", "p.csv:2: column 'day' is read as strings because of 'NULL'"),
+    ("id,pay\n1,10\n2,20\nTotal,30\n", "p.csv:4: column 'id' is read as strings because of 'Total'"),
+    ("id;price\n1;1,5\n2;2,25\n", "'1,5'. For numbers"),
+    ('id,price\n1,"$1,200.50"\n', "For numbers"),
+    ("id,born\n1,31.01.1990\n", "'31.01.1990'. For dates"),
+    ("id,born\n1,1990-01-31\n2,3 Feb 1991\n", "'3 Feb 1991'. For dates"),
+    ("id;people\n1;1.234\n2;980\n", "'1.234' in column 'people' is read as a fraction"),
+    ('{"x": 12345678901234567.89}', "12345678901234567.89 is rounded"),
+    (parquet(x=[decimal.Decimal("-12345678901234567.89")]), "-12345678901234567.89 in column 'x' is rounded"),
+]
+
+
+@pytest.mark.parametrize("text, warning", WARNED, ids=[warning for _, warning in WARNED])
+def test_a_warning_names_the_value(tmp_path, text, warning):
+    assert warning in load(tmp_path, "--to data " + N, files_of(text))
+
+
+def test_a_clean_file_brings_no_warning(tmp_path):
+    text = "id,name,zip,score,street\n1,Ada,01234,1.234,1 Main St\n2,NA,00501,2.5,2 Elm St\n"
+    assert "Warning" not in load(tmp_path, "--to data " + N, files_of(text))
+
+
+REFUSED = [
+    (R, files_of(r="id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
+    (R, files_of(r="knows_id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
+    (R, files_of(r="a,b,start,end\n1,2,2,3\n"), "--ends START,END"),
+    (R, files_of("id\nada\nbob\ncy\n", r="ada,bob\nbob,cy\n"), "are ids of nodes: add a header, or give --no-header"),
+    (R, files_of(r="# Directed graph\n# From\tTo\n1\t2\n"), "comment: give --skip-lines"),
+    (N, files_of("ada,36\nbob,41\n"), "'36' in the first row looks like a value"),
+    (N, files_of("Staff list, March 2024\nid,age\n1,36\n"), "looks like a title"),
+    (N, files_of("Staff list, March 2024\nwho,age\nAda,36\n"), "give --skip-lines"),
+    (N + " --no-header", files_of(), "leave out --no-header"),
+    (TWO, files_of(HEAD, q="id,age,full_name\n2,41,Bob\n"), "q.csv has another header"),
+    (TWO, files_of(HEAD, q="nr,wer,alter\n" + TAIL), "q.csv:1: the row looks like a header"),
+    (N, files_of(HEAD + "id,name,age\n" + TAIL), "p.csv:3: the row repeats the header"),
+    (N, files_of(",n\n" + "".join(f"{i},1\n" for i in range(200)) + "ada,1\n"), "field 1 has a value but no name"),
+    (N + " --delimiter ;", files_of(), "gives one column, but the rows have ','"),
+    (N, files_of(PEOPLE.replace(",", "^")), "the rows have '^'"),
+    (N, files_of("a,b;c\n1,2;3\n"), "choose one with --delimiter"),
+    (N, files_of("id\n1\r2\r"), "line ends are mixed"),
+    (N, files_of('id\tt\n1\t"H" (live)\n'), "--no-quotes"),
+    (N, files_of("_id,_labels,name,_start,_end,_type\n0,:User,Ada,,,\n,,,0,0,KNOWS\n"), "bulkImport"),
+    (N, files_of('{"x": NaN}\n'), "p.csv:1: not valid JSON at column 7: JSON has no NaN"),
+    (N, files_of(b'{"x": 1}\n{"x": "Zo\xeb"}\n'), "p.csv:2: not UTF-8"),
+    (N, files_of('[{"x": 1},\n{"x": 2}'), "is cut off"),
+    (N, files_of('[{"id": 1},\n{"id": 2}, {"id": 2}]'), "p.csv:2: another node has the id 2"),
+    (N, files_of(lzma.compress(PEOPLE.encode())), "compressed with xz"),
+    (N, files_of(bz2.compress(PEOPLE.encode())), "compressed with bzip2"),
+    (N, files_of(zipped({"a.csv": PEOPLE, "b.csv": PEOPLE})), "of 2 files"),
+    (N, files_of(zipped({"[Content_Types].xml": ""})), "is a workbook"),
+    (N, files_of(zipped({"p": PEOPLE}, zipfile.ZIP_STORED).replace(b"Ada", b"Eve")), "checksum"),
+    (N, files_of("<?xml version='1.0'?>\n<graphml/>\n"), "is XML"),
+    (N, files_of("id:ID,n:int\n1,十二\n"), "'十二' is not of type long"),
+    (N, files_of('at:point\n"{latitude: 120, longitude: 45}"\n'), "the latitude 120"),
+    (N, files_of('id,\x1b[1mn\n"\x1b\n\x9b",a\n"\x1b\n\x9b",b\n'), r"\u001B[1mn:string"),
+    ("-c c.json", {"c.json": '{\n  "schema": [],\n  "files": [],\n}\n'}, "line 4, column 1"),
+    ("-c c.json", {"c.json": "{}".encode("utf-16")}, "UTF-16"),
+]
+
+
+@pytest.mark.parametrize("arguments, files, message", REFUSED, ids=[case[2] for case in REFUSED])
+def test_the_message_names_the_cause(tmp_path, arguments, files, message):
+    output = load(tmp_path, f"--to data {arguments}", files, code=1)
+    assert message in output and output.replace("\n", "").isprintable()
+    assert not list(tmp_path.glob("data/*"))
+
+
+def test_a_path_with_a_tilde_is_refused(tmp_path):
+    assert "only a shell expands ~" in load(tmp_path, "--to ~/data " + N, files_of(), code=1)
+    assert "only a shell expands ~" in run("lgraph_export", tmp_path, "--to ~/out", code=1)
+    assert not (tmp_path / "~").exists()
+
+
+@pytest.mark.parametrize(
+    "text, message",
+    [
+        (b'{"directory": "~/graft"}', "'directory' is \"~/graft\", but only a shell expands ~"),
+        (b'{"log_dir": "$HOME/log"}', "only a shell expands $HOME"),
+        ("{}".encode("utf-16"), "UTF-16"),
+        (b'{"\\u001b[1m": 1}', r"\u001B[1m"),
+        (b'{"port": ' + b"[" * 100_000 + b"]" * 100_000 + b"}", "nested"),
+        (b'{"bolt_raft_init_peers": "' + b"[" * 100_000 + b"]" * 100_000 + b'"}', "give an object"),
+    ],
+    ids=["tilde", "variable", "UTF-16", "control", "deep", "deep in text"],
+)
+def test_a_configuration_is_refused_in_a_few_words(tmp_path, text, message):
+    (tmp_path / "c.json").write_bytes(text)
+    output = run("lgraph_server", tmp_path, "--check -c c.json", code=1)
+    assert message in output and len(output) < 500
+
+
+def peak_bytes(directory, text):
+    """Of the memory of an import."""
+    directory.mkdir()
+    (directory / "p.csv").write_text(text)
+    child = subprocess.Popen([BUILD / "bin/lgraph_import", "--to", "data", *N.split()], cwd=directory)
+    _, status, usage = os.wait4(child.pid, 0)
+    child.returncode = os.waitstatus_to_exitcode(status)
+    assert child.returncode == 0
+    return usage.ru_maxrss * 1024
+
+
+def test_memory_follows_the_values_and_not_rows_times_keys(tmp_path):
+    few, many = ("".join(f'{{"id": {i}, "tag_{i % keys}": 1}}\n' for i in range(20_000)) for keys in (2, 10_000))
+    assert peak_bytes(tmp_path / "many", many) < peak_bytes(tmp_path / "few", few) + 400e6
+
+
+# ---- with a server ----
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("server")
+    (directory / "in").mkdir()
+    with Server.standalone(directory, import_directory=str(directory / "in")) as one:
+        one.imports = directory / "in"
+        yield one.wait_serving(60)
+
+
+def test_rare_keys_load_online(server, tmp_path):
+    objects = [{"id": i, f"tag_{i}": i} for i in range(5)]
+    links = [{"from": 0, "to": i, f"w_{i}": i} for i in range(3)]
+    online = f"--online --uri {server.bolt_uri} --nodes Rare=p.json --relationships R=r.json"
+    load(tmp_path, online, {"p.json": json.dumps(objects), "r.json": json.dumps(links)})
+    assert rows(server, "MATCH (n:Rare) RETURN n ORDER BY n.id") == [(one,) for one in objects]
+    found = rows(server, "MATCH (:Rare)-[r]->(b) RETURN properties(r) ORDER BY b.id")
+    assert found == [({f"w_{i}": i},) for i in range(3)]
+
+
+def load_csv(server, content, clause=""):
+    (server.imports / "a").write_bytes(content)
+    return [row for (row,) in rows(server, f"LOAD CSV WITH HEADERS FROM 'file:///a' AS r {clause} RETURN r")]
+
+
+def test_load_csv_reads_packed_files_and_any_terminator(server):
+    text, expected = "id,name\n1,Zoë\n".encode(), [{"id": "1", "name": "Zoë"}]
+    for packed in (gzip.compress(text), zipped({"a.csv": text}), pa.compress(text, "zstd", asbytes=True)):
+        assert load_csv(server, packed) == expected
+    assert load_csv(server, text.replace(b",", "§".encode()), "FIELDTERMINATOR '§'") == expected
+    assert load_csv(server, b"a,a\nx,y\n", "WITH [r.a, keys(r)] AS r") == [["y", ["a"]]]
+
+
+def test_load_csv_names_what_it_cannot_read(server):
+    for content, message in [
+        ("name\nZoë\n".encode("cp1252"), r"line 2: 'Zo\\xEB' is not UTF-8"),
+        ("name\n张三\n".encode("gbk"), "line 2: .* is not UTF-8"),
+        ("name\n".encode("utf-16-le"), "UTF-16"),
+        (gzip.compress(b"name\nAda\n")[:-5], "cut off"),
+        (lzma.compress(b"name\n"), "xz"),
+    ]:
+        with pytest.raises(Neo4jError, match=message):
+            load_csv(server, content)
+
+
+def shell(server, script, *arguments):
+    """Returns the exit code, the output and the messages."""
+    done = subprocess.run(
+        [BUILD / "bin/lgraph_cli", "--uri", server.bolt_uri, *arguments],
+        input=script,
+        check=False,
+        capture_output=True,
+        timeout=50,
+        env={**os.environ, "GRAFT_PASSWORD": AUTH[1]},
+    )
+    return done.returncode, done.stdout.decode(), done.stderr.decode()
+
+
+@pytest.mark.parametrize(
+    "script, code, output, message",
+    [
+        (b"// note\rRETURN 1;\r", 0, "1\n", ""),
+        (b"\xef\xbb\xbf:begin\r\nRETURN 1;\r\n:commit\r\n", 0, "1\n", ""),
+        (b":param {\n  a: 1, // one\n  b: 2\n};\nRETURN $a + $b;\n", 0, "3\n", ""),
+        ("RETURN 1;".encode("utf-16"), 1, "", "UTF-16"),
+        (b"RETURN 1;\nRETURN 'Zo\xeb';\n", 1, "1\n", "line 2 is not UTF-8"),
+        (b"RETURN 1;\r\n\r\n// why\r\nRETURN 3 / 0;\r\n", 1, "1\n", "at line 4 of the script"),
+        (b"\nMATCH (n)\nRETURN m;", 1, "", "at line 3 of the script"),
+        (rb"CREATE (n:$('a\u001b\nb')) SET n['k\u001b'] = 1 RETURN n", 0, "(:`a\\u001B\\nb` {`k\\u001B`: 1})\n", ""),
+        (rb"RETURN date('\u001b[31mx')", 1, "", r"\u001B[31mx"),
+    ],
+)
+def test_scripts(server, script, code, output, message):
+    done = shell(server, script)
+    assert done[:2] == (code, output) and message in done[2] and "\x1b" not in done[2]
+
+
+def test_the_shell_warns_of_formulas_or_escapes_them(server):
+    statement = b"RETURN '=1+1' AS a, -1 AS b"
+    code, output, message = shell(server, statement, "--format", "csv")
+    assert (code, output) == (0, "a,b\n=1+1,-1\n") and "=1+1; for one, use --spreadsheet" in message
+    assert shell(server, statement, "--spreadsheet") == (0, "\ufeffa,b\n'=1+1,-1\n", "")
+
+
+def test_an_export_warns_of_formulas_or_escapes_them(server, tmp_path):
+    server.write("CREATE (:Cell {a: '=1+1', b: -1.5})")
+    assert "1 formula such as '=1+1'" in run("lgraph_export", tmp_path, f"--uri {server.bolt_uri} --to exact")
+    assert "Warning" not in run("lgraph_export", tmp_path, f"--uri {server.bolt_uri} --to sheet --spreadsheet")
+    assert (tmp_path / "exact/nodes-Cell.csv").read_text().endswith(",Cell,=1+1,-1.5\n")
+    sheet = (tmp_path / "sheet/nodes-Cell.csv").read_text()
+    assert sheet.startswith("\ufeff") and sheet.endswith(",Cell,'=1+1,-1.5\n")
+    assert not (tmp_path / "sheet/export.json").exists()
+
+
+def test_an_exported_script_gives_the_same_names(server, tmp_path):
+    server.write(r"CREATE (n:Lines) SET n['a\r\nb\rc\u001b'] = 'd\r\n'")
+    run("lgraph_export", tmp_path, f"--uri {server.bolt_uri} --to out --format cypher")
+    with serving(tmp_path) as copy:
+        assert shell(copy, (tmp_path / "out/graph.cypher").read_bytes())[0] == 0
+        assert rows(copy, "MATCH (n:Lines) RETURN n") == [({"a\r\nb\rc\x1b": "d\r\n"},)]
