@@ -12,8 +12,9 @@ graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a 
 graft_layer(base LIBS xxhash fmt::fmt)
 graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl z zstd)
 target_link_libraries(graft_env PRIVATE absl::symbolize absl::civil_time)
-# By itself, so that libcurl's macros reach no other file.
-set_source_files_properties(env/posix/aws_client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# By themselves, so that libcurl's macros reach no other file.
+set_source_files_properties(env/posix/aws_client.cc env/posix/curl_downloader.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(testing DEPS env base LIBS gtest)  # all tests link it
 graft_layer(storage DEPS env base)
 graft_layer(graph DEPS storage env base

@@ -50,6 +50,13 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
   while (entries_.size() > kMaxPlans || bytes_ > kMaxBytes) remove(std::prev(entries_.end()), &removed);
 }
 
+size_t PlanCache::clear() {
+  std::list<Entry> removed;
+  MutexLock lock(mutex_);
+  while (!entries_.empty()) remove(entries_.begin(), &removed);
+  return removed.size();
+}
+
 void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
   by_key_.erase(Key(entry->text, entry->basis.access));
   bytes_ -= entry->bytes;

@@ -41,6 +41,7 @@ class PlanCache {
   // Replaces the statement's plans by `query` and as many of the others as fit.
   void put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query,
            const Variants& others = {});
+  size_t clear();  // returns the number of plans removed
 
  private:
   using Key = std::pair<std::string_view, uint64_t>;  // the text, PlanBasis::access

@@ -1,5 +1,6 @@
 #include "cypher/query.h"
 
+#include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/expression/constant.h"
 #include "cypher/functions/functions_tugraph.h"
@@ -7,6 +8,7 @@
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
+#include "cypher/plan/plan_writes.h"
 #include "cypher/plan_cache.h"
 #include "cypher/planner/informed_plan.h"
 #include "cypher/planner/planner.h"
@@ -88,6 +90,7 @@ class Prepared final : public PreparedQuery {
         bytes_(bytes),
         restricted_(restricted),
         in_batches_(has_transaction_apply(planned_.plan->root)),
+        begins_with_batches_(begins_with_batches(*planned_.plan->root)),
         asks_server_(asks_server_only(*planned_.plan)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
         administration_(administration_of(planned_.plan->root)) {
@@ -104,7 +107,8 @@ class Prepared final : public PreparedQuery {
   PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }
   uint64_t memory_bytes() const override { return bytes_; }
 
-  bool commits_in_batches() const override { return in_batches_; }
+  bool commits_in_batches() const override { return in_batches_ || begins_with_batches_; }
+  bool needs_autocommit() const override { return in_batches_; }
   bool asks_server() const override { return asks_server_; }
   bool administers() const override { return administration_ != Administration::kNone; }
   bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
@@ -146,7 +150,7 @@ class Prepared final : public PreparedQuery {
   LanguageVersion language_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
   uint64_t bytes_;
-  bool restricted_, in_batches_, asks_server_, depends_on_call_;
+  bool restricted_, in_batches_, begins_with_batches_, asks_server_, depends_on_call_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Administration administration_;
   std::vector<std::string> columns_;
@@ -163,7 +167,29 @@ const PlanProcedureCall* find_server_side(const PlanNode* node) {
   return left != nullptr ? left : find_server_side(node->right);
 }
 
-class Engine final : public QueryEngine {
+// What the server has to do, or to record, for a statement cannot be hidden in a text that a procedure runs.
+void check_may_be_nested(const PreparedQuery& query, QueryType allowed) {
+  if (query.needs_autocommit()) {
+    throw_error(ErrorCode::kTransactionStartFailed,
+                "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, not by a "
+                "procedure or function.");
+  }
+  if (query.administers() || query.is_server_call()) {
+    throw_error(ErrorCode::kForbidden,
+                "A statement about users, roles or the cluster, or one that waits for the cluster, cannot be run by a "
+                "procedure or function: run it on its own.");
+  }
+  if (query.mode() == QueryMode::kExplain || query.type() == QueryType::kRead || allowed == QueryType::kSchema) return;
+  if (query.type() == QueryType::kSchema)
+    throw_error(ErrorCode::kForbidden, "Schema operations are not allowed here: use apoc.cypher.runSchema.");
+  if (allowed == QueryType::kRead) {
+    throw_error(ErrorCode::kForbidden,
+                "Writing is not allowed in a statement that may only read: use apoc.cypher.doIt, apoc.do.when or "
+                "apoc.do.case, or write in the second statement of apoc.periodic.iterate.");
+  }
+}
+
+class Engine final : public QueryEngine, public NestedStatements {
  public:
   Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options)
       : procedures_(std::move(procedures)), options_(options) {}
@@ -205,12 +231,31 @@ class Engine final : public QueryEngine {
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     options.procedures = procedures_.get();
+    options.nested = this;
     options.language = prepared.language();
     if (procedures_->dialect() == Dialect::kTuGraph)
       for (auto& [name, value] : options.parameters) value = without_zones(value);
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_for(view));  // keeps the text alive too
     return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }
+
+  std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
+                                                QueryType allowed) override {
+    std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
+    if (query == nullptr) {
+      context.refuse_briefly();
+      auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
+      context.check();
+      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);
+      query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
+    }
+    check_may_be_nested(*query, allowed);
+    const auto& prepared = static_cast<const Prepared&>(*query);
+    return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
+                                  context, std::move(parameters));
+  }
+
+  size_t clear_plans() override { return cache_.clear(); }
 
   std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                    const ExecutionOptions& options) override {

@@ -18,6 +18,7 @@
 #include "cypher/planning.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/runtime/execution.h"
+#include "cypher/runtime/import_hosts.h"
 #include "cypher/search/vector_index.h"
 #include "cypher/secret_text.h"
 
@@ -59,7 +60,8 @@ class PreparedQuery {
   virtual QueryType type() const = 0;            // kRead: never writes
   virtual bool is_server_call() const = 0;       // a standalone CALL of a server_side procedure: see server_call
   virtual bool expects_large_write() const = 0;  // the planner's guess: run it beside the lane
-  virtual bool commits_in_batches() const { return false; }  // has CALL { } IN TRANSACTIONS: see BatchTransactions
+  virtual bool commits_in_batches() const { return false; }  // in an auto-commit transaction: see BatchTransactions
+  virtual bool needs_autocommit() const { return false; }    // has CALL { } IN TRANSACTIONS
   virtual bool asks_server() const { return false; }         // SHOW TRANSACTIONS and the like: see ServerInformation
   virtual bool administers() const { return false; }         // about users, roles and privileges
   virtual bool changes_own_password() const { return false; }

@@ -260,7 +260,7 @@ class InProcessDatabase {
     Batches batches(*this, rights);
     bool in_batches = alone && query->commits_in_batches() && !reads;
     if (in_batches) options.batches = &batches;
-    graph::GraphTransaction* writer = reads || query->commits_in_batches() ? nullptr : &work;
+    graph::GraphTransaction* writer = reads || in_batches || query->needs_autocommit() ? nullptr : &work;
     std::optional<graph::GraphView> version;
     if (alone && reads && access_ != nullptr) version = view().restricted(access_);
     const graph::GraphView& seen = version ? *version : work.view();

@@ -1,5 +1,10 @@
 #include "env/fiber.h"
 
+#include <pthread.h>
+
+#include <cstdint>
+#include <utility>
+
 #include <boost/context/fiber.hpp>
 #include <boost/context/protected_fixedsize_stack.hpp>
 
@@ -18,10 +23,33 @@ struct Unwind {};  // thrown by suspend() when a fiber is destroyed before its e
 
 }  // namespace
 
+namespace {
+
+thread_local const void* stack_top = nullptr;  // null: the thread's own stack, not yet looked up
+
+// Not inlined: a fiber may change threads, so the address of a thread-local variable must not be kept.
+[[gnu::noinline]] const void* exchange_stack_top(const void* top) { return std::exchange(stack_top, top); }
+
+}  // namespace
+
+[[gnu::noinline]] size_t stack_bytes_used() {
+  if (stack_top == nullptr) {
+    pthread_attr_t attributes;
+    if (pthread_getattr_np(pthread_self(), &attributes) != 0) return 0;
+    void* lowest = nullptr;
+    size_t bytes = 0;
+    pthread_attr_getstack(&attributes, &lowest, &bytes);
+    pthread_attr_destroy(&attributes);
+    stack_top = static_cast<const char*>(lowest) + bytes;
+  }
+  return reinterpret_cast<uintptr_t>(stack_top) - reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
+}
+
 struct Fiber::State {
   std::function<void(Fiber&)> body;
   boost::context::fiber inside;   // while it is suspended
   boost::context::fiber outside;  // while it runs
+  const void* top = nullptr;      // of its stack
   bool begun = false, ended = false;
   bool unwinding = false;
 #if defined(__SANITIZE_ADDRESS__)
@@ -68,6 +96,7 @@ Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std:
   state_->body = std::move(body);
   boost::context::protected_fixedsize_stack stacks(stack_bytes);
   boost::context::stack_context stack = stacks.allocate();
+  state_->top = stack.sp;
 #if defined(__SANITIZE_ADDRESS__)
   state_->stack = static_cast<const char*>(stack.sp) - stack.size;
   state_->stack_bytes = stack.size;
@@ -100,9 +129,11 @@ Fiber::~Fiber() {
 void Fiber::resume() {
   GRAFT_CHECK(!state_->ended && state_->inside);
   state_->begun = true;
+  const void* const outer = exchange_stack_top(state_->top);
   state_->entering();
   state_->inside = std::move(state_->inside).resume();
   state_->left();
+  exchange_stack_top(outer);
 }
 
 bool Fiber::ended() const { return state_->ended; }

@@ -32,4 +32,7 @@ class Fiber {
   std::unique_ptr<State> state_;
 };
 
+// How much of its stack the caller has used: the fiber's, or else the thread's.
+size_t stack_bytes_used();
+
 }  // namespace graft::env

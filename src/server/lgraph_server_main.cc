@@ -17,6 +17,7 @@
 #include "env/memory_shortage.h"
 #include "env/posix/asio_transport.h"
 #include "env/posix/clock.h"
+#include "env/posix/curl_downloader.h"
 #include "env/posix/file_system.h"
 #include "env/posix/key_memory.h"
 #include "env/posix/machine.h"
@@ -31,6 +32,7 @@
 #include "graph/access/password.h"
 #include "replication/recovery/page_file_in_use.h"
 #include "server/admin/certificate_watch.h"
+#include "server/admin/dbms_procedures.h"
 #include "server/admin/information.h"
 #include "server/admin/jmx_metrics.h"
 #include "server/admin/procedures.h"
@@ -161,7 +163,7 @@ class Server {
     add_server_procedures(*registry, *replica_, config_, clock_);
     add_jmx_procedure(*registry, *replica_, files_, config_.directory);
     if (config_.test_procedures) cypher::add_test_procedures(registry);
-    engine_ = cypher::QueryEngine::create(std::move(registry));
+    engine_ = cypher::QueryEngine::create(registry);
     if (config_.enable_audit_log) GRAFT_TRY(start_audit_log());
     authenticator_.emplace(clock_, random_, bolt_transport_.runner(), login_, login_threads(), audit_log());
     SessionServices services{{clock_, random_, bolt_transport_.runner(), worker_, *replica_, *engine_},
@@ -186,9 +188,12 @@ class Server {
     services.io_watch = &*io_watch_;
     information_.emplace(config_, clock_, services.transactions);
     services.information = &*information_;
+    add_dbms_procedures(*registry, config_, services.transactions, services.connections);
     GRAFT_TRY(start_backups(options.metrics->registry));
     services.backups = backup_sessions_.get();
     if (!config_.import_directory.empty()) services.imports = &imports_;
+    GRAFT_TRY_ASSIGN(import_hosts_.allowed, env::AllowedHosts::parse(config_.import_hosts));
+    if (!import_hosts_.allowed.empty()) services.import_hosts = &import_hosts_;
     const env::TlsFiles files = tls_files();
     const env::TlsFiles* tls = offers_tls() ? &files : nullptr;
     const MetricSources metrics{*replica_,
@@ -411,6 +416,11 @@ class Server {
   env::WebSocketTransport web_sockets_{bolt_transport_, advertised_http(config_).port, origin_check()};
   cypher::MemoryPool query_memory_{uint64_t{config_.total_query_memory_mb} << 20};
   const cypher::ImportDirectory imports_{&files_, config_.import_directory};
+  env::CurlDownloader downloader_;
+  cypher::ImportHosts import_hosts_{&downloader_,
+                                    {},
+                                    uint64_t{config_.import_download_mb} << 20,
+                                    std::chrono::seconds(config_.import_download_timeout_s)};
   CertificateWatch certificates_{config_, clock_};
   std::optional<Information> information_;
   std::unique_ptr<replication::Replica> replica_;

@@ -177,7 +177,7 @@ ARGUMENTS = {
 def procedure_calls(server):
     """Each procedure with one large argument at a time, except those that are meant to wait or to change members."""
     for row in server.query("SHOW PROCEDURES YIELD name, signature"):
-        if row["name"].startswith(("db.bolt.", "db.await")):
+        if row["name"].startswith(("db.bolt.", "db.await", "apoc.util.sleep")):
             continue
         inputs, _, outputs = row["signature"].partition(") :: (")
         choices = [

@@ -9,10 +9,11 @@ namespace graft::cypher {
 namespace {
 
 // Whether a clause outside the batches writes.
-bool writes_beside_batches(const PlanNode* node) {
+bool writes_beside_batches(const PlanNode* node, bool main_line = true) {
   if (node == nullptr) return false;
-  if (node->op == PlanOp::kTransactionApply) return writes_beside_batches(node->left);
-  return writes_itself(*node) || writes_beside_batches(node->left) || writes_beside_batches(node->right);
+  if (node->op == PlanOp::kTransactionApply) return writes_beside_batches(node->left, main_line);
+  if (writes_itself(*node) && !(main_line && calls_batches(*node))) return true;
+  return writes_beside_batches(node->left, main_line) || writes_beside_batches(node->right, false);
 }
 
 // Plans and operators refer to tokens and indexes by number, so none of these may have been dropped.
@@ -31,6 +32,25 @@ bool still_there(const graph::Catalog& then, const graph::Catalog& now) {
 }
 
 }  // namespace
+
+bool ends_statement(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kCancelled:
+    case ErrorCode::kTimeout:
+    case ErrorCode::kClientTimeout:
+    case ErrorCode::kOutOfMemory:
+    case ErrorCode::kTransactionTerminated:
+    case ErrorCode::kTransactionStartFailed:
+    case ErrorCode::kNotLeader:
+    case ErrorCode::kLeadershipLost:
+    case ErrorCode::kUnavailable:
+    case ErrorCode::kUnknownOutcome:
+    case ErrorCode::kCorruption:
+    case ErrorCode::kIo:
+    case ErrorCode::kInternal: return true;
+    default: return false;
+  }
+}
 
 BatchRunner::BatchRunner(QueryContext& context, const PlanNode& root)
     : context_(context),

@@ -14,6 +14,10 @@
 
 namespace graft::cypher {
 
+// Whether a batch's error ends the statement regardless of ON ERROR: later batches would fail too, or the fate of this
+// one is unknown.
+bool ends_statement(ErrorCode code);
+
 class BatchRunner {
  public:
   BatchRunner(QueryContext& context, const PlanNode& root);
@@ -30,6 +34,7 @@ class BatchRunner {
   // Lets the clauses behind the batches read and write the newest version.
   void go_on_outside();
   const QueryContext::Ground& pinned() const { return pinned_; }
+  const std::shared_ptr<const graph::GraphView>& newest() const { return newest_; }
   uint64_t commits() const { return commits_; }
 
   // For the execution.

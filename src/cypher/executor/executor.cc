@@ -8,7 +8,7 @@ Executor::Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph
                    graph::GraphTransaction* transaction, ExecutionOptions options)
     : plan_(std::move(plan)),
       profiling_(mode == QueryMode::kProfile),
-      context_(view, transaction, std::move(options)),
+      context_(own_context_.emplace(view, transaction, std::move(options))),
       locals_(plan_->slots.size()),
       batches_(context_, *plan_->root),
       argument_(plan_->slots.size()) {
@@ -16,7 +16,18 @@ Executor::Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph
   argument_.size = 1;
 }
 
+Executor::Executor(std::shared_ptr<const Plan> plan, QueryContext& context)
+    : plan_(std::move(plan)),
+      profiling_(false),
+      context_(context),
+      locals_(plan_->slots.size()),
+      batches_(context_, *plan_->root),
+      argument_(plan_->slots.size()) {
+  argument_.size = 1;
+}
+
 Repair* Executor::repair_of(const PlanNode* scan) const {
+  if (!has_own_context()) return nullptr;
   return scan != nullptr && scan == plan_->repairable_scan && !profiling_ ? context_.options().repair : nullptr;
 }
 

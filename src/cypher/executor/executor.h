@@ -3,6 +3,7 @@
 // A running plan: owns the context that its operators share, their counters, and the root operator.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,8 +24,11 @@ class Executor final : public SubqueryFactory {
  public:
   Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph::GraphView* view,
            graph::GraphTransaction* transaction, ExecutionOptions options);
+  // For a nested statement, which runs in its caller's context.
+  Executor(std::shared_ptr<const Plan> plan, QueryContext& context);
 
   QueryContext& context() { return context_; }
+  bool has_own_context() const { return own_context_.has_value(); }
   const Plan& plan() const { return *plan_; }
   bool profiling() const { return profiling_; }
   OperatorCounters& counters(const PlanNode& node) { return counters_[static_cast<size_t>(node.id)]; }
@@ -39,7 +43,8 @@ class Executor final : public SubqueryFactory {
  private:
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
-  QueryContext context_;
+  std::optional<QueryContext> own_context_;
+  QueryContext& context_;
   std::vector<graph::Value> locals_;
   std::vector<OperatorCounters> counters_;  // empty unless profiling
   BatchRunner batches_;

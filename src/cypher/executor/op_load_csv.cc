@@ -1,12 +1,11 @@
-// LOAD CSV: for each input row, the rows of a file in the import directory.
+// LOAD CSV: for each input row, the rows of a file in the import directory or on an allowed host.
 
 #include <optional>
 
 #include "cypher/executor/csv_reader.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/import_file.h"
 #include "cypher/executor/operators.h"
-#include "graph/access/access_rights.h"
+#include "cypher/runtime/import_file.h"
 
 namespace graft::cypher {
 
@@ -45,13 +44,6 @@ class LoadCsv final : public Operator {
     }
   }
 
-  void require_load(std::string_view url) {
-    const graph::AccessRights* rights = context().options().procedure_context.rights;
-    if (rights == nullptr || rights->allows(graph::PrivilegeAction::kLoad)) return;
-    throw_error(ErrorCode::kForbidden,
-                "LOAD on URL '" + std::string(url) + "' is not allowed for " + rights->description() + ".");
-  }
-
   // Opens the next input row's file. False: there is none.
   bool open_next() {
     while (in_ == nullptr || position_ == in_->count()) {
@@ -62,8 +54,7 @@ class LoadCsv final : public Operator {
     const uint32_t row = in_->rows()[position_++];
     const Value url = url_->eval(frame(*in_, row));
     if (url.type() != graph::ValueType::kString) throw_type("String", url);
-    require_load(url.as_string());
-    ImportFile file = open_import(context().options().imports, std::string(url.as_string()));
+    ImportFile file = open_import(context(), "LOAD CSV", std::string(url.as_string()));
     path_ = Value::string(file.path);
     reader_.emplace(std::move(file.file), std::string(url.as_string()), load_.field_terminator);
     return true;

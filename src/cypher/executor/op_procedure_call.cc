@@ -1,5 +1,7 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/procedure_batches.h"
+#include "cypher/functions/entities.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -11,7 +13,10 @@ namespace {
 class ProcedureCallOperator final : public Operator {
  public:
   ProcedureCallOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), call_(static_cast<const PlanProcedureCall&>(plan)), out_(make_batch()) {
+      : Operator(executor, plan),
+        call_(static_cast<const PlanProcedureCall&>(plan)),
+        out_(make_batch()),
+        commits_(commits_batches(executor, plan)) {
     for (const Expr* e : call_.arguments) arguments_.push_back(compile_expression(e));
     std::vector<Slot> own;
     for (const auto& item : call_.yields) own.push_back(item.second);
@@ -21,8 +26,6 @@ class ProcedureCallOperator final : public Operator {
  private:
   void start() override {
     caller_ = context().options().procedure_context;
-    caller_.view = &context().view();
-    caller_.transaction = context().transaction();
     left().open(argument());
     in_ = nullptr;
     rows_ = nullptr;
@@ -34,6 +37,7 @@ class ProcedureCallOperator final : public Operator {
     while (true) {
       if (in_ == nullptr) {
         in_ = left().pull();
+        if (commits_) executor_.batches().go_on_outside();  // also if there was no call
         if (in_ == nullptr) return nullptr;
         position_ = 0;
       }
@@ -85,11 +89,29 @@ class ProcedureCallOperator final : public Operator {
     context().check();
     for (const Value& value : values) context().reads(value.heap_bytes());
     hit();
-    return procedure.call(ProcedureCall{caller_, context(), check_arguments(procedure, std::move(values))});
+    entities_to_maps(&values);
+    values = check_arguments(procedure, std::move(values));
+    const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;
+    caller_.view = &context().view();
+    caller_.transaction = context().transaction();
+    auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get()});
+    if (commits_) executor_.batches().go_on_outside();
+    return rows;
+  }
+
+  // Where a map is expected, a node or relationship stands for its properties.
+  void entities_to_maps(std::vector<Value>* values) {
+    const std::vector<ProcedureInput>& inputs = call_.procedure->inputs;
+    for (size_t i = 0; i < std::min(values->size(), inputs.size()); ++i) {
+      Value& value = (*values)[i];
+      const bool entity = value.type() == graph::ValueType::kNode || value.type() == graph::ValueType::kRelationship;
+      if (entity && inputs[i].type == "MAP") value = properties_of(context(), value);
+    }
   }
 
   const PlanProcedureCall& call_;
   Batch out_;
+  const bool commits_;
   std::vector<Slot> keep_;
   std::vector<EvaluatorPtr> arguments_;
   ProcedureContext caller_;

@@ -121,27 +121,6 @@ class TransactionApply final : public Operator {
     if (transaction != nullptr) unwrap(transaction->check_constraints());
   }
 
-  // Errors that end the statement regardless of ON ERROR: later batches would fail too, or the fate of this one is
-  // unknown.
-  static bool ends_statement(ErrorCode code) {
-    switch (code) {
-      case ErrorCode::kCancelled:
-      case ErrorCode::kTimeout:
-      case ErrorCode::kClientTimeout:
-      case ErrorCode::kOutOfMemory:
-      case ErrorCode::kTransactionTerminated:
-      case ErrorCode::kTransactionStartFailed:
-      case ErrorCode::kNotLeader:
-      case ErrorCode::kLeadershipLost:
-      case ErrorCode::kUnavailable:
-      case ErrorCode::kUnknownOutcome:
-      case ErrorCode::kCorruption:
-      case ErrorCode::kIo:
-      case ErrorCode::kInternal: return true;
-      default: return false;
-    }
-  }
-
   void take_input() {
     input_.clear();
     while (input_.size() < size_) {

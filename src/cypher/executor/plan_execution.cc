@@ -130,6 +130,7 @@ class PlanExecution final : public Execution {
         }
       }
       take(wanted - out.rows(), &out, &bytes);
+      out.made_entities = executor_.context().made_entities().get();
       if (repair_ != nullptr && executor_.plan().returns_counts) add_earlier_counts(&out.values);
     }
     return out;

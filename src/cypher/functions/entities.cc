@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/functions/made_entities.h"
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/temporal.h"
 
@@ -94,6 +95,7 @@ Value relationship_properties(QueryContext& context, graph::RelationshipId id) {
 }
 
 Value label_names(QueryContext& context, graph::NodeId id) {
+  if (const graph::MadeEntity* made = find_made(context, id)) return made->labels;
   require_node(context, id);
   graph::List names;
   for (graph::LabelId label : context.view().labels(id)) {
@@ -103,12 +105,14 @@ Value label_names(QueryContext& context, graph::NodeId id) {
 }
 
 Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
+  if (const graph::MadeEntity* made = find_made(context, id)) return made->type;
   graph::TypeId type = context.deleted_relationship_type(id);
   if (type == graph::kNoToken) type = context.view().relationship(id).type;
   return type == graph::kNoToken ? Value() : Value::string(context.view().catalog().type_name(type));
 }
 
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id) {
+  if (const graph::MadeEntity* made = find_made(context, id)) return {graph::kNoToken, made->start, made->end};
   require_relationship(context, id);
   return context.view().relationship(id);
 }

@@ -61,6 +61,8 @@ void add_conversion_functions(FunctionTable& table);
 void add_aggregation_functions(FunctionTable& table);
 void add_temporal_functions(FunctionTable& table);
 void add_spatial_functions(FunctionTable& table);
+void add_apoc_cypher_functions(FunctionTable& table);
+void add_made_entity_functions(FunctionTable& table);
 void add_vector_functions(FunctionTable& table);
 void add_apoc_functions(FunctionTable& table);
 

@@ -8,6 +8,7 @@
 #include "base/work_meter.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/made_entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/value_string.h"
 #include "graph/value/element_id.h"
@@ -35,8 +36,9 @@ Value entity_id(QueryContext&, Arguments args) {
   throw_type("Node or Relationship", args[0]);
 }
 
-Value element_id(QueryContext&, Arguments args) {
+Value element_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
+  if (const graph::MadeEntity* made = find_made(context, args[0])) return Value::string(made->element_id());
   if (args[0].type() == ValueType::kNode) return Value::string(graph::node_element_id(args[0].as_node()));
   if (args[0].type() == ValueType::kRelationship)
     return Value::string(graph::relationship_element_id(args[0].as_relationship()));

@@ -88,6 +88,8 @@ const FunctionTable& table() {
     add_temporal_functions(*t);
     add_tugraph_functions(*t);
     add_spatial_functions(*t);
+    add_apoc_cypher_functions(*t);
+    add_made_entity_functions(*t);
     add_vector_functions(*t);
     add_apoc_functions(*t);
     return t;

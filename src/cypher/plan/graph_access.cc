@@ -161,6 +161,7 @@ class AccessReader::Collector {
   void counts(const PlanCountStore& count);
   void step(const MultiwayStep& step);
   void branch(const CountedBranch& branch);
+  void read_anything();
   void procedure(const PlanProcedureCall& call);
   void results(const PlanResults& results);
   void created(const std::vector<CreateNodeItem>& nodes, const std::vector<CreateRelationshipItem>& relationships);
@@ -208,6 +209,7 @@ void AccessReader::Collector::index(const Expr* e) {
 
 void AccessReader::Collector::function(const Expr* e) {
   if (e->function == nullptr || e->children.empty() || e->children[0] == nullptr) return;
+  if (e->function->name.starts_with("apoc.cypher.")) return read_anything();
   const Subject of = subject(e->children[0]);
   if (e->function->name == "labels" || e->function->name == "label") reads(of.slot).labels.add_any();
   // In Cypher 25 the text of a node has its labels, also inside a list, map or path.
@@ -353,13 +355,17 @@ void AccessReader::Collector::branch(const CountedBranch& branch) {
   for (const CountedBranch& child : branch.children) this->branch(child);
 }
 
-// A procedure may touch any labels and keys.
-void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
+void AccessReader::Collector::read_anything() {
   GraphReads& reads = out_.other.reads;
   reads.all_nodes = true;
   for (NameSet* names :
        {&reads.found, &reads.labels, &reads.types, &reads.node_properties, &reads.relationship_properties})
     names->add_any();
+}
+
+// A procedure may touch any labels and keys.
+void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
+  read_anything();
   if (call.procedure->mode == ProcedureMode::kRead || call.procedure->mode == ProcedureMode::kDbms) return;
   GraphWrites& writes = out_.other.writes;
   writes.creates_nodes = writes.deletes_nodes = writes.deletes_relationships = true;

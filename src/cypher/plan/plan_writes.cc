@@ -15,4 +15,16 @@ bool may_write(const PlanNode& plan) {
   return (plan.left != nullptr && may_write(*plan.left)) || (plan.right != nullptr && may_write(*plan.right));
 }
 
+bool calls_batches(const PlanNode& node) {
+  return node.op == PlanOp::kProcedureCall && static_cast<const PlanProcedureCall&>(node).procedure->runs_batches;
+}
+
+bool begins_with_batches(const PlanNode& plan) {
+  const PlanNode* first = nullptr;
+  for (const PlanNode* node = &plan; node != nullptr; node = node->left) {
+    if (calls_batches(*node)) first = node;
+  }
+  return first != nullptr && (first->left == nullptr || !may_write(*first->left));
+}
+
 }  // namespace graft::cypher

@@ -139,7 +139,7 @@ void EagerAnalysis::put_on(PlanNode* op, const Stream* right, Stream* s) {
 void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& access, const Stream* right, Stream* s) {
   const bool from_one_row = s->one_row;
   s->one_row = keeps_one_row(op, from_one_row, right != nullptr && right->one_row);
-  s->in_batches |= op.op == PlanOp::kTransactionApply;
+  s->in_batches |= op.op == PlanOp::kTransactionApply || calls_batches(op);
   if (has_trait(op, OperatorTraits::kDrains)) {
     s->running = s->running_on_entity = {};
     s->in_batches = false;
@@ -223,6 +223,8 @@ void EagerAnalysis::keep_apart(PlanNode* op, const OperatorAccess& access, Strea
       add_barrier(op, s->in_batches ? "batches must follow one another" : kUpdatesBefore, s);
     return;
   }
+  // What runs between two calls reads a version that the second one lets go.
+  if (calls_batches(*op) && s->in_batches) return add_barrier(op, "batches must follow one another", s);
   const char* reason = why_apart(s->running, access.other);
   if (reason == nullptr) reason = why_apart(s->running, access.own);
   if (reason == nullptr) reason = why_apart(s->running_on_entity, access.other);

@@ -134,7 +134,7 @@ class NodeMerger {
       require_wholly_visible(view(), graph::EntityKind::kNode, other);
       merge_into(config_, true, node_properties(call_.query, other), &properties);
       for (graph::LabelId label : view().labels(other)) labels.push_back(label);
-      for (RelationshipId id : relationships_of(other)) move(id, other);
+      for (RelationshipId id : relationships_at(view(), other)) move(id, other);
       unwrap(transaction_.delete_node(other));
       call_.query.mark_deleted_node(other);
     }
@@ -157,24 +157,8 @@ class NodeMerger {
     }
   }
 
-  std::vector<RelationshipId> relationships_of(NodeId node) const {
-    std::vector<RelationshipId> ids;
-    graph::NeighbourCursor cursor;
-    graph::NeighbourRun run;
-    view().expand(node, graph::Direction::kBoth, {}, &cursor);
-    while (cursor.next(&run)) {
-      for (uint32_t i = 0; i < run.count; ++i) {
-        call_.query.tick();
-        ids.push_back(run.relationship(i));
-      }
-    }
-    std::sort(ids.begin(), ids.end());
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());  // a self-loop appears twice
-    return ids;
-  }
-
   void delete_loops() {
-    for (RelationshipId id : relationships_of(target_)) {
+    for (RelationshipId id : relationships_at(view(), target_)) {
       const graph::RelationshipRecord r = view().relationship(id);
       if (r.start == r.end) delete_relationship(call_, id);
     }
@@ -194,7 +178,7 @@ class NodeMerger {
   // Keeps the first of those with the same type and endpoints.
   void merge_parallel() {
     std::map<std::tuple<graph::TypeId, NodeId, NodeId>, std::vector<RelationshipId>> groups;
-    for (RelationshipId id : relationships_of(target_)) {
+    for (RelationshipId id : relationships_at(view(), target_)) {
       const graph::RelationshipRecord r = view().relationship(id);
       groups[{r.type, r.start, r.end}].push_back(id);
     }

@@ -20,6 +20,30 @@ namespace {
                                          " that are hidden from its user; run it as a user who may read them.");
 }
 
+uint64_t entity_id_in(const ProcedureCall& call, const Value& value, ValueType type) {
+  const bool node = type == ValueType::kNode;
+  const std::string what = node ? "node" : "relationship";
+  std::optional<uint64_t> id;
+  if (value.type() == type) id = node ? value.as_node() : value.as_relationship();
+  else if (value.type() == ValueType::kInteger) id = static_cast<uint64_t>(value.as_integer());
+  else if (value.type() == ValueType::kString) id = graph::parse_element_id(value.as_string(), !node);
+  else throw_type(node ? "Node or List<Node>" : "Relationship or List<Relationship>", value);
+  if (!id) throw_error(ErrorCode::kArgument, graph::to_text(value) + " is not the element id of a " + what);
+  node ? require_node(call.query, *id) : require_relationship(call.query, *id);
+  if (!(node ? call.caller.view->node_exists(*id) : call.caller.view->relationship_exists(*id)))
+    throw_error(ErrorCode::kEntityNotFound, "There is no " + what + " with the id " + std::to_string(*id));
+  return *id;
+}
+
+std::vector<uint64_t> entities_in(const ProcedureCall& call, const Value& argument, ValueType type) {
+  std::vector<uint64_t> ids;
+  for (const Value& item : argument.type() == ValueType::kList ? argument.items() : std::span(&argument, 1)) {
+    call.query.tick();
+    if (!item.is_null()) ids.push_back(entity_id_in(call, item, type));
+  }
+  return ids;
+}
+
 }  // namespace
 
 void require_wholly_visible(const graph::GraphView& view, graph::EntityKind kind, uint64_t id) {
@@ -68,31 +92,24 @@ std::vector<graph::LabelId> make_labels(const ProcedureCall& call, const Value& 
 }
 
 std::vector<graph::NodeId> nodes_in(const ProcedureCall& call, const Value& argument) {
-  std::vector<graph::NodeId> nodes;
-  auto add = [&](graph::NodeId id) {
-    require_node(call.query, id);
-    if (!call.caller.view->node_exists(id))
-      throw_error(ErrorCode::kEntityNotFound, "There is no node with the id " + std::to_string(id));
-    nodes.push_back(id);
-  };
-  switch (argument.type()) {
-    case ValueType::kNull: break;
-    case ValueType::kNode: add(argument.as_node()); break;
-    case ValueType::kInteger: add(static_cast<graph::NodeId>(argument.as_integer())); break;
-    case ValueType::kString:
-      if (auto id = graph::parse_element_id(argument.as_string(), false)) add(*id);
-      else throw_error(ErrorCode::kArgument, graph::to_text(argument) + " is not the element id of a node");
-      break;
-    case ValueType::kList:
-      for (const Value& item : argument.as_list()) {
-        call.query.tick();
-        if (item.type() == ValueType::kList) throw_type("Node", item);
-        for (graph::NodeId id : nodes_in(call, item)) nodes.push_back(id);
-      }
-      break;
-    default: throw_type("Node or List<Node>", argument);
+  return entities_in(call, argument, ValueType::kNode);
+}
+
+std::vector<graph::RelationshipId> relationships_in(const ProcedureCall& call, const Value& argument) {
+  return entities_in(call, argument, ValueType::kRelationship);
+}
+
+std::vector<graph::RelationshipId> relationships_at(const graph::GraphView& view, graph::NodeId node) {
+  std::vector<graph::RelationshipId> ids;
+  graph::NeighbourCursor cursor;
+  view.expand(node, graph::Direction::kBoth, {}, &cursor);
+  for (graph::NeighbourRun run; cursor.next(&run);) {
+    WorkMeter::steps(run.count);
+    for (uint32_t i = 0; i < run.count; ++i) ids.push_back(run.relationship(i));
   }
-  return nodes;
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());  // a self-loop appears twice
+  return ids;
 }
 
 void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector<graph::LabelId>& labels) {

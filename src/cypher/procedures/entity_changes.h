@@ -12,6 +12,9 @@ namespace graft::cypher {
 std::vector<graph::LabelId> make_labels(const ProcedureCall& call, const graph::Value& names);
 // The nodes in an argument: a node, an id, an element id, a list of them, or null for none.
 std::vector<graph::NodeId> nodes_in(const ProcedureCall& call, const graph::Value& argument);
+std::vector<graph::RelationshipId> relationships_in(const ProcedureCall& call, const graph::Value& argument);
+// All relationships of a node, each once.
+std::vector<graph::RelationshipId> relationships_at(const graph::GraphView& view, graph::NodeId node);
 // As SET entity += map: null removes a property. entity: a node or relationship.
 void set_properties(const ProcedureCall& call, const graph::Value& entity, const graph::Map& map);
 void delete_relationship(const ProcedureCall& call, graph::RelationshipId id);

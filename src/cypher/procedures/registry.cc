@@ -202,6 +202,15 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_apoc_merge_procedures(*registry);
   add_apoc_create_procedures(*registry);
   add_apoc_refactor_procedures(*registry);
+  add_apoc_copy_procedures(*registry);
+  add_apoc_cypher_procedures(*registry);
+  add_apoc_periodic_procedures(*registry);
+  add_apoc_path_procedures(*registry);
+  add_apoc_assert_procedure(*registry);
+  add_apoc_property_procedures(*registry);
+  add_apoc_export_procedures(*registry);
+  add_apoc_load_procedures(*registry);
+  add_statistics_procedures(*registry);
   add_system_procedures(registry);
   if (dialect == Dialect::kTuGraph) adapt_to_tugraph_dialect(*registry);
   return registry;

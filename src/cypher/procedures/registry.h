@@ -47,11 +47,24 @@ class ProcedureRows {
 };
 std::unique_ptr<ProcedureRows> make_rows(std::vector<std::vector<graph::Value>> rows);
 
+// Lets a procedure divide its changes into batches, each of which takes effect as a whole or not at all.
+class ProcedureBatches {
+ public:
+  virtual ~ProcedureBatches() = default;
+  // Whether each batch is committed, while the procedure itself goes on reading the version that it began with.
+  // Otherwise the batches are parts of the caller's transaction, and what is still being read sees their changes.
+  virtual bool commits() const = 0;
+  // Runs `work`, perhaps more than once, with the batch as the context's transaction. Error: the batch had no effect.
+  // Throws the errors that end the statement.
+  virtual Status run(const std::function<void()>& work) = 0;
+};
+
 // Resources available to a call. Throws QueryError.
 struct ProcedureCall {
   const ProcedureContext& caller;       // view, transaction (null in a read), user
   QueryContext& query;                  // clock, cancel, memory
   std::vector<graph::Value> arguments;  // one per input; types checked, integers converted where FLOAT is expected
+  ProcedureBatches* batches = nullptr;  // only with ProcedureInfo::runs_batches
 };
 using ProcedureFunction = std::function<std::unique_ptr<ProcedureRows>(const ProcedureCall&)>;
 
@@ -66,6 +79,7 @@ struct ProcedureInfo {
   // (QueryEngine::server_call).
   bool server_side = false;
   bool takes_long = false;  // for the lane: it runs beside it
+  bool runs_batches = false;
   std::string description;
   ProcedureFunction call;  // empty if only a server can run it
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.

@@ -21,9 +21,15 @@
 #include "graph/value/value.h"
 #include "graph/write/transaction.h"
 
+namespace graft::graph {
+class MadeEntities;
+}
+
 namespace graft::cypher {
 
+class NestedStatements;
 class ProcedureRegistry;
+struct ImportHosts;
 
 struct Notification {
   std::string code, title, description, severity, category;  // Neo4j's
@@ -114,7 +120,11 @@ struct ExecutionOptions {
   ProcedureContext procedure_context;
   const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start, for SHOW PROCEDURES
   ServerInformation* server = nullptr;            // null: there is no server to ask
-  const ImportDirectory* imports = nullptr;       // null: LOAD CSV is refused
+  const ImportDirectory* imports = nullptr;       // null: no file is loaded
+  const ImportHosts* import_hosts = nullptr;      // null: nothing is downloaded
+  NestedStatements* nested = nullptr;             // set by QueryEngine::start
+  int nesting = 0;                                // the nested statements that are running, one within the other
+  uint64_t transaction_number = 0;                // the server's, as in SHOW TRANSACTIONS
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write; outlives the execution
   Repair* repair = nullptr;                       // null: the statement is not repaired; outlives the execution
 };
@@ -125,6 +135,7 @@ struct RowBatch {
   std::vector<graph::Value> values;
   size_t rows() const { return columns == 0 ? zero_column_rows : values.size() / columns; }
   size_t zero_column_rows = 0;
+  const graph::MadeEntities* made_entities = nullptr;  // null: there are none; lives as long as the execution
 };
 
 // Work on a statement, as other threads see it. Thread-safe.

@@ -52,6 +52,12 @@ class QueryContext {
     return {view_, transaction_ == nullptr ? 0 : transaction_->change_bytes()};
   }
   const graph::Value& parameter(std::string_view name) const;  // throws kParameterMissing
+  // Exchanges what a nested statement does not share with its caller.
+  void swap_inputs(graph::Map* parameters, LanguageVersion* language, int* nesting) {
+    std::swap(options_.parameters, *parameters);
+    std::swap(options_.language, *language);
+    std::swap(options_.nesting, *nesting);
+  }
   uint64_t random();
   env::Duration statement_time();  // wall clock, the same throughout the statement
   env::Duration now() const;       // wall clock
@@ -60,6 +66,7 @@ class QueryContext {
   TextPositions& text_positions() { return text_positions_; }
   PropertyCache& property_cache() { return property_cache_; }
   std::shared_ptr<CompiledSearches>& compiled_searches() { return compiled_searches_; }  // null at first
+  std::shared_ptr<graph::MadeEntities>& made_entities() { return made_entities_; }       // null: there are none
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
   // called for every element of a list; check() always checks.
@@ -168,6 +175,7 @@ class QueryContext {
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
   std::shared_ptr<CompiledSearches> compiled_searches_;
+  std::shared_ptr<graph::MadeEntities> made_entities_;
   uint64_t ground_changes_ = 0;
   PropertyCache property_cache_{*this};
   const std::shared_ptr<Stoppable> stoppable_;

@@ -55,7 +55,7 @@ Map Information::describe(const RunningTransaction& transaction) const {
       {"connectionId", shown_text(origin.connection)},
       {"clientAddress", shown_text(origin.client_address)},
       {"username", shown_text(origin.user)},
-      {"metaData", Value::map(origin.metadata)},
+      {"metaData", Value::map(transaction.metadata())},
       {"currentQuery", shown_text(query.text)},
       {"parameters", Value::map({})},
       {"planner", shown_text("idp")},

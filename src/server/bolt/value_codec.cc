@@ -35,8 +35,8 @@ Error malformed(std::string message) { return Error{ErrorCode::kRequestInvalid, 
 
 class Encoder {
  public:
-  Encoder(const ValueFormat& format, const graph::GraphView* view, PackWriter* out)
-      : format_(format), view_(view), out_(*out) {}
+  Encoder(const ValueFormat& format, const graph::GraphView* view, const graph::MadeEntities* made, PackWriter* out)
+      : format_(format), view_(view), made_(made), out_(*out) {}
 
   void write(const Value& v) {
     switch (v.type()) {
@@ -156,7 +156,29 @@ class Encoder {
     }
   }
 
+  const graph::MadeEntity* find_made(uint64_t id) const { return made_ == nullptr ? nullptr : made_->find(id); }
+
+  void made_node(const graph::MadeEntity& node) {
+    out_.structure_header(format_.element_ids ? 4 : 3, 'N');
+    out_.integer(static_cast<int64_t>(node.id));
+    write(node.labels);
+    write(node.properties);
+    if (format_.element_ids) out_.string(node.element_id());
+  }
+
+  void made_relationship(const graph::MadeEntity& r) {
+    out_.structure_header(format_.element_ids ? 8 : 5, 'R');
+    for (const uint64_t id : {r.id, r.start, r.end}) out_.integer(static_cast<int64_t>(id));
+    write(r.type);
+    write(r.properties);
+    if (!format_.element_ids) return;
+    out_.string(r.element_id());
+    for (const graph::NodeId end : {r.start, r.end})
+      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end)) : graph::node_element_id(end));
+  }
+
   void node(graph::NodeId id) {
+    if (const graph::MadeEntity* made = find_made(id)) return made_node(*made);
     if (view_ != nullptr && graph::is_virtual(id)) return virtual_node(id);
     out_.structure_header(format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
@@ -187,6 +209,7 @@ class Encoder {
   }
 
   void relationship(graph::RelationshipId id) {
+    if (const graph::MadeEntity* made = find_made(id)) return made_relationship(*made);
     if (view_ != nullptr && graph::is_virtual(id)) return virtual_relationship(id);
     const graph::RelationshipRecord r = record(id);
     out_.structure_header(format_.element_ids ? 8 : 5, 'R');
@@ -297,6 +320,7 @@ class Encoder {
 
   const ValueFormat& format_;
   const graph::GraphView* view_;
+  const graph::MadeEntities* made_;
   PackWriter& out_;
   struct TokenNames {
     std::unordered_map<uint32_t, std::string> labels, types;
@@ -522,8 +546,9 @@ class Decoder {
 
 }  // namespace
 
-void encode_value(const Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out) {
-  Encoder(format, view, out).write(value);
+void encode_value(const Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out,
+                  const graph::MadeEntities* made) {
+  Encoder(format, view, made, out).write(value);
 }
 
 Result<Value> decode_value(PackReader* in, DecodeLimits* limits) { return Decoder(in, limits).read(); }

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "graph/read/view.h"
+#include "graph/value/made_entities.h"
 #include "graph/value/value.h"
 #include "server/bolt/packstream.h"
 #include "server/bolt/version.h"
@@ -24,7 +25,8 @@ struct ValueFormat {
 
 // Appends `value`; entities are read from `view`. An entity that no longer exists is written without labels or
 // properties. view may be null when the value cannot hold entities.
-void encode_value(const graph::Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out);
+void encode_value(const graph::Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out,
+                  const graph::MadeEntities* made = nullptr);
 
 struct DecodeLimits {
   uint32_t depth = 128;

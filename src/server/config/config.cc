@@ -2,6 +2,7 @@
 
 #include "base/user_text.h"
 #include "base/utf8.h"
+#include "env/downloader.h"
 #include "env/host.h"
 #include "server/config/advertised.h"
 
@@ -377,6 +378,8 @@ Status check_config(const Config& c) {
   }
   if (c.backup_archive && c.backup_to.empty())
     return bad_value("'backup_archive' is true, but 'backup_to' is empty: give a directory or s3://BUCKET/PREFIX.");
+  if (const auto hosts = env::AllowedHosts::parse(c.import_hosts); !hosts.ok())
+    return bad_value("'import_hosts': " + hosts.error().message);
   GRAFT_TRY(check_tls(c));
   GRAFT_TRY(check_distinct_peers(c.bolt_raft_init_peers));
   return check_own_peer(c);

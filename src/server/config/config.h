@@ -56,6 +56,9 @@ struct Config {
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
   std::string import_directory;
+  std::string import_hosts;
+  uint32_t import_download_mb = 256;
+  uint32_t import_download_timeout_s = 300;
   std::string backup_to;
   uint32_t backup_interval_s = 3600;
   uint32_t backup_keep = 24;

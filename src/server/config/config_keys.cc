@@ -222,9 +222,31 @@ const std::vector<ConfigKey>& config_keys() {
       {.name = "import_directory",
        .type = KeyType::kText,
        .fallback = "",
-       .help = "The folder from which LOAD CSV may read (file:///x.csv is x.csv in it, on the member that runs the "
-               "statement). Empty: LOAD CSV is refused.",
+       .help = "The folder from which LOAD CSV and apoc.load.json may read (file:///x.csv is x.csv in it, on the "
+               "member that runs the statement). Empty: they read no files.",
        .text = &Config::import_directory},
+      {.name = "import_hosts",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help =
+           "The hosts from which LOAD CSV and apoc.load.json may download over http(s), also after a redirect, "
+           "separated by commas: example.com, *.example.org, https://example.net, 10.0.0.5:8080. Without a port: 80 "
+           "for http, 443 for https. Empty: nothing is downloaded.",
+       .text = &Config::import_hosts},
+      {.name = "import_download_mb",
+       .type = KeyType::kInteger,
+       .low = 1,
+       .high = 1'000'000,
+       .fallback = "256",
+       .help = "The largest download from import_hosts, after decompression. It counts towards query_memory_mb.",
+       .medium = &Config::import_download_mb},
+      {.name = "import_download_timeout_s",
+       .type = KeyType::kInteger,
+       .low = 1,
+       .high = 86'400,
+       .fallback = "300",
+       .help = "How long a download from import_hosts may take, with its redirects.",
+       .medium = &Config::import_download_timeout_s},
       {.name = "backup_to",
        .type = KeyType::kText,
        .fallback = "",

@@ -223,7 +223,7 @@ Status ClientTransaction::run_call(Step& step, const Prepared& prepared) {
 }
 
 Status ClientTransaction::run_write(Step& step) {
-  if (step.result->prepared()->commits_in_batches()) return batches_in_transaction();
+  if (step.result->prepared()->needs_autocommit()) return batches_in_transaction();
   if (extra_.mode == AccessMode::kRead) return write_in_read_mode();
   if (graph_->writer == nullptr) return not_leader_error(services_.replica);
   const auto event = audited_as(services_.audit, step.result->prepared().get(), "");

@@ -19,7 +19,7 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
     writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kRecord));
     writer.list_header(batch.columns);
     for (size_t column = 0; column < batch.columns; ++column) {
-      encode_value(batch.values[row * batch.columns + column], format, &view, &writer);
+      encode_value(batch.values[row * batch.columns + column], format, &view, &writer, batch.made_entities);
     }
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());

@@ -281,6 +281,7 @@ void Session::end(bool at_once) {
   drop_work();
   leader_ = nullptr;
   members_ = nullptr;
+  listed_.reset();
   channel_.close(at_once);
 }
 

@@ -155,6 +155,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Set by HELLO and LOGON.
   StatementSetting setting_;
   std::string routing_address_;
+  std::string user_agent_;
+  std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;
   uint64_t password_stamp_ = 0;        // 0: there was no login
   bool gave_leader_password_ = false;  // the stamp will change

@@ -61,6 +61,7 @@ graph::Map Session::hello_metadata() const {
 
 void Session::handle_hello(HelloRequest& request) {
   routing_address_ = request.routing_address;
+  user_agent_ = request.user_agent;
   driver_ = driver_traits(request);
   if (request.routes && driver_.follows_routing_table) routes_itself_ = true;
   connection_notifications_ = request.notifications;
@@ -130,6 +131,8 @@ void Session::logged_in(User user) {
   }
   members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_);
   setting_.members = members_;
+  listed_.emplace(services_.connections,
+                  OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
   const bool by_hello = state_ == State::kConnected;
   state_ = State::kReady;
   channel_.set_message_limit(kMessageLimit);
@@ -167,6 +170,7 @@ void Session::handle_logoff() {
   password_stamp_ = 0;
   leader_ = nullptr;  // these are logged in as the previous user
   members_ = nullptr;
+  listed_.reset();
   setting_.user.clear();
   setting_.rights = nullptr;
   stranger_since_ = services_.clock.monotonic();

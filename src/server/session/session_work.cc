@@ -59,6 +59,7 @@ void Session::run_autocommit(RunRequest& request) {
   statement.timeout = limit.time;
   statement.timeout_code = limit.code;
   entry_ = enter_registry(request.extra);
+  statement.transaction_number = entry_->number();
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
@@ -81,6 +82,7 @@ void Session::run_in_transaction(RunRequest& request) {
   statement->parameters = std::move(request.parameters);
   statement->secrets = std::move(request.secrets);
   statement->memory = std::move(request.memory);
+  statement->transaction_number = entry_->number();
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->changes_bytes());

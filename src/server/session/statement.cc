@@ -76,6 +76,8 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;
   options.imports = services.imports;
+  options.import_hosts = services.import_hosts;
+  options.transaction_number = statement.transaction_number;
   options.clock = &services.clock;
   options.random = &services.random;
   if (statement.sources != nullptr) {

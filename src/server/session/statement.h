@@ -18,6 +18,7 @@
 #include "server/bolt/value_codec.h"
 #include "server/session/canceller.h"
 #include "server/session/client_metrics.h"
+#include "server/session/connection_registry.h"
 #include "server/session/io_watch.h"
 #include "server/session/statement_sources.h"
 #include "server/session/transaction_registry.h"
@@ -54,12 +55,14 @@ struct StatementServices {
   StatementLimits limits;
   cypher::ServerInformation* information = nullptr;
   const cypher::ImportDirectory* imports = nullptr;
+  const cypher::ImportHosts* import_hosts = nullptr;
   backup::Sessions* backups = nullptr;
   // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
   env::TaskRunner* control = nullptr;
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
   IoWatch* io_watch = nullptr;        // null: no watchdog for the io role
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
+  std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
@@ -100,6 +103,7 @@ struct Statement {
   ErrorCode timeout_code = ErrorCode::kTimeout;
   std::shared_ptr<StatementSources> sources;          // null: the server's clock and random numbers
   std::shared_ptr<const cypher::MemoryShare> memory;  // of text and parameters; null: they are small
+  uint64_t transaction_number = 0;                    // in the TransactionRegistry
 };
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.

@@ -22,6 +22,16 @@ RunningTransaction::~RunningTransaction() { registry_->leave(number_); }
 
 std::string RunningTransaction::name() const { return TransactionRegistry::name(number_); }
 
+graph::Map RunningTransaction::metadata() const {
+  MutexLock lock(mutex_);
+  return metadata_.value_or(origin_.metadata);
+}
+
+void RunningTransaction::set_metadata(graph::Map metadata) {
+  MutexLock lock(mutex_);
+  metadata_ = std::move(metadata);
+}
+
 void RunningTransaction::query_begins(std::string text, env::Duration wall, env::Duration monotonic,
                                       std::shared_ptr<Canceller> canceller) {
   MutexLock lock(mutex_);

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,7 +36,12 @@ class RunningTransaction {
   ~RunningTransaction();
 
   const TransactionOrigin& origin() const { return origin_; }
+  uint64_t number() const { return number_; }
   std::string name() const;
+
+  // That of its origin, unless tx.setMetaData has replaced it.
+  graph::Map metadata() const;
+  void set_metadata(graph::Map metadata);
 
   // Sets the current statement; query_ended() clears it.
   void query_begins(std::string text, env::Duration wall, env::Duration monotonic,
@@ -65,6 +71,7 @@ class RunningTransaction {
   const TransactionOrigin origin_;
   const std::function<void()> on_terminate_;
   mutable Mutex mutex_;
+  std::optional<graph::Map> metadata_ ABSL_GUARDED_BY(mutex_);
   Query query_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;

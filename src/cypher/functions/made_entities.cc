@@ -1,0 +1,82 @@
+#include "cypher/functions/made_entities.h"
+
+#include "cypher/functions/entities.h"
+#include "cypher/functions/function_helpers.h"
+
+namespace graft::cypher {
+
+using graph::Value;
+using graph::ValueType;
+
+namespace {
+
+// A chain of entities that hold one another would escape the limit on the depth of values.
+void refuse_made_within(QueryContext& context, const Value& value) {
+  context.tick();
+  if (find_made(context, value) != nullptr)
+    throw_error(ErrorCode::kType, "A property of a virtual node or relationship cannot hold another one");
+  if (value.type() == ValueType::kList) {
+    for (const Value& item : value.items()) refuse_made_within(context, item);
+  } else if (value.type() == ValueType::kMap) {
+    for (const auto& entry : value.as_map()) refuse_made_within(context, entry.second);
+  }
+}
+
+uint64_t add_made(QueryContext& context, graph::MadeEntity entity, const Value& properties) {
+  const Value given = properties.is_null() ? Value::map({}) : properties_of(context, properties);
+  refuse_made_within(context, given);
+  graph::Map kept = given.as_map();
+  std::erase_if(kept, [](const auto& entry) { return entry.second.is_null(); });
+  entity.properties = Value::map(std::move(kept));
+  std::shared_ptr<graph::MadeEntities>& made = context.made_entities();
+  if (made == nullptr) made = std::make_shared<graph::MadeEntities>(context.random());
+  return made->add(std::move(entity));
+}
+
+Value virtual_node_function(QueryContext& context, Arguments args) {
+  return make_virtual_node(context, args[0], args.size() > 1 ? args[1] : Value());
+}
+
+Value virtual_relationship_function(QueryContext& context, Arguments args) {
+  return make_virtual_relationship(context, args[0], args[1], args[2], args[3]);
+}
+
+}  // namespace
+
+Value make_virtual_node(QueryContext& context, const Value& labels, const Value& properties) {
+  graph::List names;
+  if (!labels.is_null()) {
+    for (const Value& label : list_argument(labels)) {
+      context.tick();
+      if (!label.is_null()) names.push_back(Value::string(string_argument(label)));
+    }
+  }
+  return Value::node(add_made(context, {.labels = Value::list(std::move(names))}, properties));
+}
+
+Value make_virtual_relationship(QueryContext& context, const Value& start, const Value& type, const Value& properties,
+                                const Value& end) {
+  for (const Value* node : {&start, &end}) {
+    if (node->type() != ValueType::kNode) throw_type("Node", *node);
+  }
+  if (type.type() != ValueType::kString) throw_type("String", type);
+  return Value::relationship(
+      add_made(context, {.type = type, .start = start.as_node(), .end = end.as_node()}, properties));
+}
+
+const graph::MadeEntity* find_made(QueryContext& context, const Value& value) {
+  if (value.type() == ValueType::kNode) return find_made(context, value.as_node());
+  return value.type() == ValueType::kRelationship ? find_made(context, value.as_relationship()) : nullptr;
+}
+
+void add_made_entity_functions(FunctionTable& t) {
+  t.scalar("apoc.create.vNode(labels :: LIST<STRING>, props = {} :: NODE | RELATIONSHIP | MAP) :: NODE", "Scalar",
+           virtual_node_function, "A node for display, which is not stored.", Stability::kNever, true);
+  t.scalar(
+      "apoc.create.vRelationship(from :: NODE, relType :: STRING, props :: NODE | RELATIONSHIP | MAP, to :: NODE) :: "
+      "RELATIONSHIP",
+      "Scalar", virtual_relationship_function, "A relationship for display, which is not stored.", Stability::kNever,
+      true);
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,22 @@
+#pragma once
+
+// Virtual nodes and relationships with given labels and properties. As in Neo4j, clients see the properties, and so do
+// apoc.any.property and apoc.any.properties; Cypher's own expressions find none.
+
+#include "cypher/runtime/query_context.h"
+#include "graph/value/made_entities.h"
+
+namespace graft::cypher {
+
+// Null stands for no labels or no properties. Throw QueryError.
+graph::Value make_virtual_node(QueryContext& context, const graph::Value& labels, const graph::Value& properties);
+graph::Value make_virtual_relationship(QueryContext& context, const graph::Value& start, const graph::Value& type,
+                                       const graph::Value& properties, const graph::Value& end);
+
+// Null: the statement has not made it.
+inline const graph::MadeEntity* find_made(QueryContext& context, uint64_t id) {
+  return context.made_entities() == nullptr ? nullptr : context.made_entities()->find(id);
+}
+const graph::MadeEntity* find_made(QueryContext& context, const graph::Value& value);
+
+}  // namespace graft::cypher

@@ -1,0 +1,156 @@
+#include "cypher/runtime/import_file.h"
+
+#include <absl/strings/match.h>
+
+#include <algorithm>
+#include <cstring>
+
+#include "cypher/runtime/import_hosts.h"
+#include "cypher/runtime/query_context.h"
+#include "graph/access/access_rights.h"
+
+namespace graft::cypher {
+namespace {
+
+[[noreturn]] void refuse_import(const std::string& message) { throw_error(ErrorCode::kExternalResource, message); }
+
+int hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+}
+
+std::string percent_decoded(const std::string& text, const std::string& url) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      out.push_back(text[i]);
+      continue;
+    }
+    const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1,
+              low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
+    if (high < 0 || low < 0 || high * 16 + low == 0)
+      refuse_import("Invalid URL '" + url + "': '%' must be followed by two hexadecimal digits");
+    out.push_back(static_cast<char>(high * 16 + low));
+    i += 2;
+  }
+  return out;
+}
+
+// The part of a file URL that names the file, relative to the import directory.
+std::string path_of(const std::string& url) {
+  const size_t colon = url.find(':');
+  if (colon == std::string::npos)
+    refuse_import("Invalid URL '" + url + "': no protocol: " + url + ". Write file:///" + url +
+                  " for a file in the import directory");
+  const std::string scheme = url.substr(0, colon);
+  if (scheme != "file" && scheme != "FILE") {
+    refuse_import("Cannot load from URL '" + url + "': only file:, http: and https: URLs are read, and " + scheme +
+                  " is not supported; put the file into the import directory of the server");
+  }
+  std::string rest = url.substr(colon + 1);
+  if (rest.starts_with("//")) {
+    rest.erase(0, 2);
+    if (!rest.starts_with("/"))
+      refuse_import("Cannot load from URL '" + url +
+                    "': file URL may not contain an authority section (i.e. it should be 'file:///')");
+  }
+  if (rest.find('?') != std::string::npos)
+    refuse_import("Cannot load from URL '" + url + "': file URL may not contain a query component");
+  return percent_decoded(rest, url);
+}
+
+// Throws if .. leads out of the directory.
+void check_steps(const std::string& path, const std::string& url) {
+  int depth = 0;
+  for (size_t at = 0; at <= path.size();) {
+    const size_t end = std::min(path.find('/', at), path.size());
+    const std::string_view step = std::string_view(path).substr(at, end - at);
+    if (step == "..") {
+      --depth;
+    } else if (!step.empty() && step != ".") {
+      ++depth;
+    }
+    if (depth < 0)
+      refuse_import("Cannot load from URL '" + url + "': file URL points outside configured import directory");
+    at = end + 1;
+  }
+}
+
+class DownloadedFile final : public env::File {
+ public:
+  explicit DownloadedFile(std::string bytes) : bytes_(std::move(bytes)) {}
+  Status read_at(uint64_t offset, char* out, size_t n) override {
+    if (offset > bytes_.size() || n > bytes_.size() - offset) return Error{ErrorCode::kIo, "read beyond the end"};
+    std::memcpy(out, bytes_.data() + offset, n);
+    return {};
+  }
+  Result<uint64_t> size() override { return uint64_t{bytes_.size()}; }
+  Result<const char*> map(uint64_t) override { return bytes_.c_str(); }
+  Status write_at(uint64_t, std::string_view) override { return read_only(); }
+  Status sync() override { return read_only(); }
+  Status truncate(uint64_t) override { return read_only(); }
+
+ private:
+  static Error read_only() { return {ErrorCode::kIo, "a download can only be read"}; }
+  const std::string bytes_;
+};
+
+ImportFile download(QueryContext& context, const std::string& url) {
+  const ImportHosts* hosts = context.options().import_hosts;
+  if (hosts == nullptr) {
+    refuse_import(
+        "Cannot load from URL '" + url +
+        "': no import_hosts are configured on this server (lgraph.json). List the hosts that files may be loaded "
+        "from, or put the file into the import_directory");
+  }
+  context.refuse_briefly();
+  const uint64_t memory = context.options().memory_budget_bytes;
+  env::Download got = hosts->downloader->get(
+      {url, hosts->allowed, std::min(hosts->max_bytes, memory), hosts->timeout, [&context] { context.check(); }});
+  context.check();
+  const std::string failed = "Couldn't load the external resource at: " + url;
+  switch (got.outcome) {
+    case env::Download::kDone: break;
+    case env::Download::kNotAllowed:
+      refuse_import("Cannot load from URL '" + url + "': " + got.detail +
+                    " is not among the import_hosts (lgraph.json)");
+    case env::Download::kTooLarge:
+      refuse_import(failed + " (it is larger than " + std::to_string(std::min(hosts->max_bytes, memory) >> 20) +
+                    " MiB: see " + (memory < hosts->max_bytes ? "query_memory_mb)" : "import_download_mb)"));
+    case env::Download::kTooSlow: refuse_import(failed + " (it took longer than import_download_timeout_s)");
+    case env::Download::kFailed: refuse_import(failed + " (" + got.detail + ")");
+  }
+  return {std::make_unique<DownloadedFile>(std::move(got.body)), url};
+}
+
+}  // namespace
+
+ImportFile open_import(QueryContext& context, const std::string& reader, const std::string& url) {
+  const graph::AccessRights* rights = context.options().procedure_context.rights;
+  if (rights != nullptr && !rights->allows(graph::PrivilegeAction::kLoad))
+    throw_error(ErrorCode::kForbidden, "LOAD on URL '" + url + "' is not allowed for " + rights->description() + ".");
+  if (absl::StartsWithIgnoreCase(url, "http:") || absl::StartsWithIgnoreCase(url, "https:"))
+    return download(context, url);
+  const ImportDirectory* directory = context.options().imports;
+  if (directory == nullptr) {
+    refuse_import(
+        reader +
+        " is not allowed: no import_directory is configured on this server (lgraph.json). Set it to the folder "
+        "that files may be loaded from");
+  }
+  const std::string relative = path_of(url);
+  check_steps(relative, url);
+  const std::string path = directory->path + "/" + relative;
+  const Result<std::string> root = directory->files->real_path(directory->path);
+  if (!root.ok()) refuse_import("The import_directory cannot be read: " + root.error().message);
+  const Result<std::string> real = directory->files->real_path(path);
+  if (!real.ok()) refuse_import("Couldn't load the external resource at: " + url + " (" + real.error().message + ")");
+  if (!real->starts_with(*root + "/") && *root != "/")
+    refuse_import("Cannot load from URL '" + url + "': file URL points outside configured import directory");
+  auto file = directory->files->open(*real, env::OpenMode::kRead);
+  if (!file.ok()) refuse_import("Couldn't load the external resource at: " + url + " (" + file.error().message + ")");
+  return {std::move(file).value(), *real};
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,48 @@
+#pragma once
+
+// Statements that a procedure or function runs from a text. Like a subquery, a nested statement shares its caller's
+// QueryContext: the graph, the transaction, the user's rights and the limits of time and memory. Only its parameters
+// are its own. Everything here throws QueryError.
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+class NestedStatement {
+ public:
+  virtual ~NestedStatement() = default;
+  virtual const std::vector<std::string>& columns() const = 0;
+  // False at the end; only then has a write taken full effect. *row gets one value per column.
+  virtual bool next(std::vector<graph::Value>* row) = 0;
+
+  bool next_map(graph::Value* row);  // the row as a map by column name
+  void run_to_end();
+};
+
+// The query engine, as running statements see it.
+class NestedStatements {
+ public:
+  virtual ~NestedStatements() = default;
+  virtual std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text,
+                                                        graph::Map parameters, QueryType allowed) = 0;
+  virtual size_t clear_plans() = 0;  // returns their number
+};
+
+// allowed: kRead, kWrite (reads too) or kSchema (all). A statement that needs more fails with kForbidden.
+std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
+                                              QueryType allowed);
+
+// The statement behind a WITH that gives each parameter a variable of the same name.
+std::string with_parameters_as_variables(std::string_view text, const graph::Map& parameters);
+std::string escaped_name(std::string_view name);
+
+// An error of a nested statement as APOC's callers get it: kProcedureCallFailed, unless it is about limits, rights or
+// the cluster. kind: "procedure" or "function".
+QueryError as_call_failure(QueryError error, std::string_view kind, std::string_view name);
+
+}  // namespace graft::cypher
