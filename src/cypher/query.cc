@@ -31,6 +31,35 @@ bool has_server_show(const PlanNode* node) {
   return has_server_show(node->left) || has_server_show(node->right);
 }
 
+bool has_show(const PlanNode* node) {
+  return node != nullptr && (node->op == PlanOp::kShow || has_show(node->left) || has_show(node->right));
+}
+
+// Whether no clause of the plan reads or writes the graph.
+bool only_shows(const PlanNode* node) {
+  if (node == nullptr) return true;
+  switch (node->op) {
+    case PlanOp::kSemiApply:
+    case PlanOp::kAntiSemiApply: return only_shows(node->left);
+    case PlanOp::kShow:
+    case PlanOp::kArgument:
+    case PlanOp::kApply:
+    case PlanOp::kUnion:
+    case PlanOp::kUnwind:
+    case PlanOp::kFilter:
+    case PlanOp::kProjection:
+    case PlanOp::kEagerAggregation:
+    case PlanOp::kDistinct:
+    case PlanOp::kSort:
+    case PlanOp::kTop:
+    case PlanOp::kSkip:
+    case PlanOp::kLimit:
+    case PlanOp::kEmptyResult:
+    case PlanOp::kProduceResults: return only_shows(node->left) && only_shows(node->right);
+    default: return false;
+  }
+}
+
 int count_nodes(const PlanNode* node) {
   return node == nullptr ? 0 : 1 + count_nodes(node->left) + count_nodes(node->right);
 }
@@ -46,7 +75,8 @@ bool calls_server(const PlanNode* node) {
 
 // Operators of subqueries in expressions are not in the tree, but are included in node_count.
 bool asks_server_only(const Plan& plan) {
-  return has_server_show(plan.root) || (calls_server(plan.root) && count_nodes(plan.root) == plan.node_count);
+  return (has_server_show(plan.root) && only_shows(plan.root)) ||
+         (calls_server(plan.root) && count_nodes(plan.root) == plan.node_count);
 }
 
 // How a statement affects users and roles. SHOW only reads them, and is recognized by its first word.
@@ -93,6 +123,7 @@ class Prepared final : public PreparedQuery {
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
         asks_server_(asks_server_only(*planned_.plan)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
+        shows_beside_graph_(has_show(planned_.plan->root) && !only_shows(planned_.plan->root)),
         administration_(administration_of(planned_.plan->root)) {
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
@@ -110,6 +141,7 @@ class Prepared final : public PreparedQuery {
   bool commits_in_batches() const override { return in_batches_ || begins_with_batches_; }
   bool needs_autocommit() const override { return in_batches_; }
   bool asks_server() const override { return asks_server_; }
+  bool shows_beside_graph() const override { return shows_beside_graph_; }
   bool administers() const override { return administration_ != Administration::kNone; }
   bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
 
@@ -150,7 +182,7 @@ class Prepared final : public PreparedQuery {
   LanguageVersion language_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
   uint64_t bytes_;
-  bool restricted_, in_batches_, begins_with_batches_, asks_server_, depends_on_call_;
+  bool restricted_, in_batches_, begins_with_batches_, asks_server_, depends_on_call_, shows_beside_graph_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Administration administration_;
   std::vector<std::string> columns_;

@@ -63,6 +63,7 @@ class PreparedQuery {
   virtual bool commits_in_batches() const { return false; }  // in an auto-commit transaction: see BatchTransactions
   virtual bool needs_autocommit() const { return false; }    // has CALL { } IN TRANSACTIONS
   virtual bool asks_server() const { return false; }         // SHOW TRANSACTIONS and the like: see ServerInformation
+  virtual bool shows_beside_graph() const { return false; }  // SHOW with clauses that read or write the graph
   virtual bool administers() const { return false; }         // about users, roles and privileges
   virtual bool changes_own_password() const { return false; }
   virtual const std::vector<Notification>& notifications() const = 0;

@@ -44,6 +44,9 @@ class PasswordFinder {
   // Whether this token is one. Tokens come in order.
   bool is_secret(const LexToken& token) {
     switch (token.kind) {
+      case TokenKind::kStringHead:
+      case TokenKind::kStringMiddle:
+      case TokenKind::kStringTail:
       case TokenKind::kString: return in_call_ ? argument_ >= first_secret_ : after_password_;
       case TokenKind::kSymbol: note_symbol(token.raw); return false;
       case TokenKind::kIdentifier: note_word(token.raw); return false;

@@ -21,6 +21,10 @@ class QueryOutline {
     Arena arena;
     const Statement statement = parse(text, &arena);
     is_query = statement.query != nullptr && statement.mode == QueryMode::kNormal;
+    // These become expressions that have no tokens of their own.
+    is_query &= std::none_of(tokens.begin(), tokens.end(), [](const LexToken& t) {
+      return t.kind == TokenKind::kStringHead || t.raw == "property_exists";
+    });
     if (is_query) add(*statement.query);
   }
 
@@ -46,13 +50,29 @@ class QueryOutline {
   size_t closing(size_t opening) const { return static_cast<size_t>(tokens[opening].match); }
 
   void add(const Query& query) {
-    for (const SingleQuery* part : query.parts) {
-      for (size_t i = 0; i < part->clauses.size(); ++i) {
-        const Clause& c = *part->clauses[i];
-        if (i > 0 && part->clauses[i - 1]->kind != ClauseKind::kUse) clause_starts.insert(at(c.position));
-        add(c);
-      }
+    for (const SingleQuery* part : query.parts) add(*part);
+  }
+
+  void add(const SingleQuery& part) {
+    for (const Query* step : part.steps) add(*step);
+    for (const ConditionalBranch& branch : part.branches) {
+      add(branch.condition);
+      add(*branch.body);
     }
+    for (size_t i = 0; i < part.clauses.size(); ++i) {
+      const ClauseKind before = i == 0 ? ClauseKind::kUse : part.clauses[i - 1]->kind;
+      if (before != ClauseKind::kUse && before != ClauseKind::kShow)
+        clause_starts.insert(at(part.clauses[i]->position));
+      add(*part.clauses[i]);
+    }
+  }
+
+  void add(const ShowCommand& show) {
+    for (const YieldItem& item : show.yields) fixed_names.insert({item.name, item.field});
+    returns_star |= show.yield_star;
+    if (show.show == ShowKind::kTerminateTransactions)
+      for (const Expr* name : show.names) add(name);
+    add_projection(*show.yield_projection);
   }
 
   void add(const Clause& clause) {
@@ -75,8 +95,13 @@ class QueryOutline {
       add(call->where);
     } else if (const auto* subquery = dynamic_cast<const CallSubqueryClause*>(&clause)) {
       for (const Expr* variable : subquery->imports) add_name(variable);
-      if (subquery->in_transactions != nullptr) fixed_names.insert(subquery->in_transactions->report_variable);
+      if (const InTransactions* options = subquery->in_transactions) {
+        fixed_names.insert(options->report_variable);
+        for (const Expr* e : options->disjoint_by) add(e);
+      }
       add(*subquery->query);
+    } else if (const auto* show = dynamic_cast<const ShowClause*>(&clause)) {
+      add(*show->command);
     } else {
       add_update(clause);
     }
@@ -113,6 +138,10 @@ class QueryOutline {
         column_texts.insert(i);
         fixed_names.insert(name_at(i));
       }
+    }
+    for (const Expr* key : c.keys) {
+      add(key);
+      fixed_names.insert(key->name);  // GROUP BY all is GROUP BY ALL
     }
     for (const SortItem& item : c.order) add(item.expression);
     for (const Expr* e : {c.skip, c.limit, c.where}) add(e);

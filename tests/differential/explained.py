@@ -204,13 +204,6 @@ EXPLAINED = [
         _only_peer_fails(r"^WITH is required between"),
     ),
     (
-        "FOREACH over a value that is not a list",
-        "refused by Graft",
-        lambda text, peer, graft: (
-            "FOREACH" in text and _only_graft_fails(r"^Type mismatch: expected List")(text, peer, graft)
-        ),
-    ),
-    (
         "a path of one bound node in OPTIONAL MATCH",
         "null in Graft when the predicate is not true, like all variables of the pattern; Neo4j keeps the path",
         lambda text, peer, graft: (
@@ -271,16 +264,6 @@ EXPLAINED = [
 
 OF_UNTYPED = [
     (
-        "list",
-        "a list of one",
-        "Graft refuses a non-list after IN; Neo4j treats it as a list of one where it does not know the type",
-        lambda text, peer, graft: (
-            "(line " not in graft.message
-            and " IN " in text
-            and _only_graft_fails(r"^Type mismatch: expected List but was")(text, peer, graft)
-        ),
-    ),
-    (
         "bool",
         "a non-boolean in a predicate",
         "an error in Graft; Neo4j treats it as true next to AND, OR and XOR, and evaluates it only once the "
@@ -290,7 +273,7 @@ OF_UNTYPED = [
             and re.search(r"\b(AND|X?OR)\b|WHERE c\d+\b", text)
             and _only_graft_fails(r"^Type mismatch: expected Boolean but was")(text, peer, graft)
         ),
-    ),
+    )
 ]
 
 REWRITTEN = [

@@ -7,7 +7,6 @@
 namespace graft::cypher {
 
 using graph::Value;
-using graph::ValueType;
 
 namespace {
 
@@ -43,9 +42,8 @@ class Foreach final : public Operator {
   }
 
   void run_for_each(const Batch& batch, uint32_t row) {
-    Value list = bytes_as_list(context(), list_->eval(frame(batch, row)));
+    Value list = coerce_to_list(context(), list_->eval(frame(batch, row)));
     if (list.is_null()) return;
-    if (list.type() != ValueType::kList) throw_type("List", list);
     inner_.clear_all();
     inner_.append_repeated(batch, row, 1, row_slots_);
     for (size_t i = 0, size = list.list_size(); i < size; ++i) {

@@ -32,7 +32,7 @@ class IdSeek final : public Operator {
     Value value = ids_->eval(argument_frame());
     if (seek_.many && value.type() == ValueType::kList) {
       for (const Value& item : value.as_list()) look_up(item);
-    } else if (!seek_.many) {
+    } else {
       look_up(value);
     }
   }

@@ -7,6 +7,7 @@
 
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
+#include "cypher/functions/operators.h"
 
 namespace graft::cypher {
 
@@ -53,11 +54,9 @@ class IndexSeek final : public Operator {
   static bool may_be_stored(const Value& value) { return is_storable(value) && compare_equal(value, value) == 1; }
 
   // The distinct values of an IN list that the index may have, in the order of the seek.
-  List values_in(const Value& list) const {
-    if (list.type() != ValueType::kList) {
-      if (!list.is_null()) throw_type("List", list);
-      return {};
-    }
+  List values_in(const Value& sought) const {
+    const Value list = coerce_to_list(context(), sought);
+    if (list.is_null()) return {};
     List values = list.as_list();
     std::erase_if(values, [this](const Value& value) { return context().tick(), !may_be_stored(value); });
     std::sort(values.begin(), values.end(), [](const Value& a, const Value& b) { return compare_order(a, b) < 0; });

@@ -4,6 +4,8 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include <chrono>
+
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
@@ -21,6 +23,7 @@ class TransactionApply final : public Operator {
       : Operator(executor, plan),
         apply_(static_cast<const PlanTransactionApply&>(plan)),
         batch_size_(compile_expression(apply_.options->batch_size)),
+        retry_seconds_(compile_expression(apply_.options->retry_seconds)),
         out_(make_batch()),
         input_(context(), executor.slot_count(), plan.left->available),
         output_(context(), executor.slot_count(), plan.available) {}
@@ -38,6 +41,12 @@ class TransactionApply final : public Operator {
                   "IN TRANSACTIONS OF n ROWS: n must be a positive integer, but is " + graph::to_text(size));
     }
     size_ = static_cast<uint64_t>(size.as_integer());
+    const Value seconds = retry_seconds_ == nullptr ? Value::integer(0) : retry_seconds_->eval(argument_frame());
+    if (!seconds.is_number() || !(seconds.as_number() >= 0)) {
+      throw_error(ErrorCode::kArgument,
+                  "ON ERROR RETRY FOR n SECONDS: n must be a non-negative number, but is " + graph::to_text(seconds));
+    }
+    retry_for_ = std::chrono::duration<double>(seconds.as_number());
   }
 
   Batch* next() override {
@@ -69,6 +78,12 @@ class TransactionApply final : public Operator {
 
   void run_in_transaction() {
     std::optional<QueryError> error = run_and_commit();
+    // Of the errors that may pass, all but conflicts end the statement.
+    const env::Duration failed_at = context().monotonic();
+    while (error && error->code == ErrorCode::kConflict && context().monotonic() - failed_at < retry_for_) {
+      context().check();
+      error = run_and_commit();
+    }
     if (!error) return set_status(true, true, "");
     if (error->code == ErrorCode::kConflict) {
       error->message =
@@ -170,12 +185,13 @@ class TransactionApply final : public Operator {
   }
 
   const PlanTransactionApply& apply_;
-  EvaluatorPtr batch_size_;
+  EvaluatorPtr batch_size_, retry_seconds_;
   Batch out_;
   RowBuffer input_, output_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0, given_ = 0;
   uint64_t size_ = 1000;
+  std::chrono::duration<double> retry_for_{0};
   bool broken_ = false, done_ = false;
   std::string transaction_name_;
 };

@@ -12,13 +12,6 @@ using graph::ValueType;
 
 namespace {
 
-// False for null.
-bool is_list_to_iterate(const Value& v) {
-  if (v.is_null()) return false;
-  if (v.type() != ValueType::kList) throw_type("List", v);
-  return true;
-}
-
 class ListComprehension final : public Evaluator {
  public:
   ListComprehension(Compiler& compiler, const Expr& e) : slot_(static_cast<size_t>(e.slot)) {
@@ -28,8 +21,8 @@ class ListComprehension final : public Evaluator {
   }
 
   Value eval(const Frame& frame) override {
-    Value list = bytes_as_list(frame.context, list_->eval(frame));
-    if (!is_list_to_iterate(list)) return {};
+    Value list = coerce_to_list(frame.context, list_->eval(frame));
+    if (list.is_null()) return {};
     List out;
     if (predicate_ == nullptr) {
       frame.context.room_for(list.heap_bytes());
@@ -60,8 +53,8 @@ class QuantifierTest final : public Evaluator {
   }
 
   Value eval(const Frame& frame) override {
-    Value list = bytes_as_list(frame.context, list_->eval(frame));
-    if (!is_list_to_iterate(list)) return {};
+    Value list = coerce_to_list(frame.context, list_->eval(frame));
+    if (list.is_null()) return {};
     uint64_t trues = 0, unknowns = 0, falses = 0;
     for (size_t i = 0, size = list.list_size(); i < size; ++i) {
       frame.context.tick();
@@ -108,8 +101,8 @@ class Reduce final : public Evaluator {
   }
 
   Value eval(const Frame& frame) override {
-    Value list = bytes_as_list(frame.context, list_->eval(frame));
-    if (!is_list_to_iterate(list)) return {};
+    Value list = coerce_to_list(frame.context, list_->eval(frame));
+    if (list.is_null()) return {};
     ++rounds_;
     Value result = initial_->eval(frame);
     if (front_ != nullptr) return add_in_front(frame, list, std::move(result));
@@ -161,12 +154,46 @@ class Reduce final : public Evaluator {
   EvaluatorPtr front_;  // x, where the step is x + accumulator
 };
 
+// allReduce(a = i, x IN list | e, p): whether p holds after each step.
+class AllReduce final : public Evaluator {
+ public:
+  AllReduce(Compiler& compiler, const Expr& e)
+      : accumulator_(static_cast<size_t>(e.slot)),
+        variable_(static_cast<size_t>(e.slot2)),
+        initial_(compiler.compile(*e.children[0])),
+        list_(compiler.compile(*e.children[1])),
+        step_(compiler.compile_with_locals(e.children[2], e.slot, e.slot2)),
+        predicate_(compiler.compile_with_locals(e.children[3], e.slot, e.slot2)) {}
+
+  Value eval(const Frame& frame) override {
+    const Value list = coerce_to_list(frame.context, list_->eval(frame));
+    if (list.is_null()) return {};
+    frame.locals[accumulator_] = initial_->eval(frame);
+    bool unknown = false;
+    for (size_t i = 0, size = list.list_size(); i < size; ++i) {
+      frame.context.tick();
+      frame.locals[variable_] = list.list_item(i);
+      frame.locals[accumulator_] = step_->eval(frame);
+      const int holds = truth(predicate_->eval(frame));
+      if (holds == 0) return Value::boolean(false);
+      unknown |= holds != 1;
+    }
+    return unknown ? Value() : Value::boolean(true);
+  }
+
+ private:
+  size_t accumulator_, variable_;
+  EvaluatorPtr initial_, list_, step_, predicate_;
+};
+
 }  // namespace
 
 EvaluatorPtr make_comprehension(Compiler& compiler, const Expr& e) {
   switch (e.kind) {
     case ExprKind::kListComprehension: return std::make_unique<ListComprehension>(compiler, e);
-    case ExprKind::kReduce: return std::make_unique<Reduce>(compiler, e);
+    case ExprKind::kReduce:
+      if (e.children.size() > 3) return std::make_unique<AllReduce>(compiler, e);
+      return std::make_unique<Reduce>(compiler, e);
     default: return std::make_unique<QuantifierTest>(compiler, e);
   }
 }

@@ -9,7 +9,7 @@
 namespace graft::cypher {
 namespace {
 
-constexpr std::string_view kLetters = "yuMLdDEaHhKkmsSnXxZVz";
+constexpr std::string_view kLetters = "yuMLdDEaHhKkmsSnXxZVzGQqYwWecFANO";
 // Only in the patterns below: f is a fraction with its point, as long as needed, or nothing; g an offset, or GMT; r the
 // name of a region.
 constexpr std::string_view kOwnLetters = "yuMLdDEaHhKkmsSnXxZVzfgr";

@@ -1,7 +1,7 @@
 #pragma once
 
 // Dates and times as text, in the patterns of Java's DateTimeFormatter (its documentation lists the letters), with
-// English names of months and days. Weeks, eras and quarters are left out.
+// the names and weeks of the United States. Weeks, eras and quarters can be written, but not read.
 
 #include <cstdint>
 #include <optional>
@@ -26,7 +26,8 @@ class DatePattern {
   // Throws kArgument.
   explicit DatePattern(std::string_view text);
 
-  DateFields parse(std::string_view text) const;  // throws kArgument
+  DateFields parse(std::string_view text) const;                // throws kArgument
+  std::optional<DateFields> read(std::string_view text) const;  // the same, but none if the text does not match
   std::string format(
       const DateFields& fields) const;  // throws kArgument if the pattern needs a field that is not there
 

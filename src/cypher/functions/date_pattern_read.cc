@@ -77,7 +77,13 @@ class DatePattern::Reader {
       case 'V':
       case 'z':
       case 'r': return read_zone();
-      default: return read_offset();
+      case 'X':
+      case 'x':
+      case 'Z':
+      case 'g': return read_offset();
+      default:
+        throw_error(ErrorCode::kArgument,
+                    "The format " + pattern_.name_ + " cannot be used for reading: it has the letter " + part.letter);
     }
   }
 
@@ -189,8 +195,10 @@ class DatePattern::Reader {
   State state_;
 };
 
+std::optional<DateFields> DatePattern::read(std::string_view text) const { return Reader(*this, text).read_all(); }
+
 DateFields DatePattern::parse(std::string_view text) const {
-  if (std::optional<DateFields> fields = Reader(*this, text).read_all()) return *std::move(fields);
+  if (std::optional<DateFields> fields = read(text)) return *std::move(fields);
   throw_error(ErrorCode::kArgument, "'" + std::string(text) + "' is not a date or time in the format " + name_);
 }
 

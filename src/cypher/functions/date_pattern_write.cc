@@ -1,12 +1,17 @@
 // DatePattern::format.
+#include <absl/time/time.h>
 #include <fmt/format.h>
+#include <unicode/locid.h>
+#include <unicode/timezone.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "cypher/functions/date_names.h"
 #include "cypher/functions/date_pattern.h"
 #include "cypher/functions/temporal_zone.h"
+#include "cypher/functions/zone_ids.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/value/calendar.h"
 
@@ -37,6 +42,21 @@ DateFields with_offset(DateFields fields) {
   if (!fields.offset_seconds && !fields.zone.empty() && names_day(fields) && fields.hour)
     fields.offset_seconds = named_offset_at_local(fields.zone, local_seconds(fields));
   return fields;
+}
+
+// "CET" or "Central European Standard Time", at the time of the fields. The region itself if it has no such name.
+std::string zone_title(const DateFields& f, bool in_full) {
+  absl::TimeZone rules;
+  if (!names_day(f) || !f.hour || !is_iana_zone_id(f.zone) || !absl::LoadTimeZone(f.zone, &rules)) return f.zone;
+  const auto then = rules.At(absl::FromUnixSeconds(local_seconds(f) - f.offset_seconds.value_or(0)));
+  if (!in_full) return then.zone_abbr;
+  const std::unique_ptr<icu::TimeZone> zone(icu::TimeZone::createTimeZone(icu::UnicodeString::fromUTF8(f.zone)));
+  if (zone == nullptr || *zone == icu::TimeZone::getUnknown()) return f.zone;
+  icu::UnicodeString title;
+  zone->getDisplayName(static_cast<UBool>(then.is_dst), icu::TimeZone::LONG, icu::Locale::getUS(), title);
+  std::string out;
+  title.toUTF8String(out);
+  return out;
 }
 
 }  // namespace
@@ -79,6 +99,16 @@ class DatePattern::Writer {
       case 'E':
         return names_day(f_) ? name(kDayNames[graph::week_date_from_days(days_of(f_)).day - 1], part.width)
                              : lacks("date");
+      case 'G':
+      case 'Q':
+      case 'q':
+      case 'Y':
+      case 'w':
+      case 'W':
+      case 'e':
+      case 'c':
+      case 'F': return calendar_field(part);
+      case 'O':
       case 'X':
       case 'x':
       case 'Z':
@@ -87,13 +117,40 @@ class DatePattern::Writer {
       case 'V':
       case 'z':
         if (f_.zone.empty() && !f_.offset_seconds) return lacks("time zone");
+        if (part.letter == 'z' && !f_.zone.empty()) return name(zone_title(f_, part.width == 4), 4);
         return name(f_.zone.empty() ? graph::iso_offset(*f_.offset_seconds) : f_.zone, 4);
       default: return f_.hour ? time_of_day(part) : lacks("time");
     }
   }
 
+  // Weeks begin on Sunday, and the first one of a year or month is that of its first day.
+  bool calendar_field(const Part& part) {
+    if (!f_.year || !f_.month || !f_.day) return lacks("date");
+    constexpr std::string_view kQuarters[] = {"1st quarter", "2nd quarter", "3rd quarter", "4th quarter"};
+    const int64_t days = days_of(f_);
+    const int weekday = graph::week_date_from_days(days).day, quarter = (*f_.month + 2) / 3;
+    const int64_t saturday = days - weekday % 7 + 6, week_year = graph::civil_from_days(saturday).year;
+    switch (part.letter) {
+      case 'G':
+        if (part.width == 4) return name(*f_.year > 0 ? "Anno Domini" : "Before Christ", 4);
+        return name(*f_.year > 0 ? "AD" : "BC", part.width);
+      case 'Y': return number(part.width, part.width == 2 ? week_year % 100 : week_year);
+      case 'w': return number(part.width, (saturday - graph::days_from_civil(week_year, 1, 1)) / 7 + 1);
+      case 'W': return number(part.width, (saturday - days + *f_.day - 1) / 7 + 1);
+      case 'F': return number(part.width, (*f_.day + 6) / 7);
+      case 'e':
+      case 'c': return part.width > 2 ? name(kDayNames[weekday - 1], part.width) : number(part.width, weekday % 7 + 1);
+      default:
+        if (part.width == 3) out_ += 'Q';
+        return part.width == 4 ? name(kQuarters[quarter - 1], 4) : number(part.width == 2 ? 2 : 1, quarter);
+    }
+  }
+
   bool time_of_day(const Part& part) {
     const int hour = *f_.hour;
+    const int64_t nanos_of_day =
+        ((int64_t{hour} * 60 + f_.minute.value_or(0)) * 60 + f_.second.value_or(0)) * graph::kNanosPerSecond +
+        f_.nanos.value_or(0);
     switch (part.letter) {
       case 'H': return number(part.width, hour);
       case 'k': return number(part.width, hour == 0 ? 24 : hour);
@@ -102,6 +159,8 @@ class DatePattern::Writer {
       case 'a': out_ += hour < 12 ? "AM" : "PM"; return true;
       case 'm': return number(part.width, *f_.minute);
       case 's': return number(part.width, *f_.second);
+      case 'A': return number(part.width, nanos_of_day / 1'000'000);
+      case 'N': return number(part.width, nanos_of_day);
       case 'n': return number(part.width, *f_.nanos);
       default: break;
     }
@@ -116,9 +175,15 @@ class DatePattern::Writer {
     return true;
   }
 
-  // XX is +0130, XXX +01:30, both Z for none; x is the same without Z, and Z is +0130.
+  // XX is +0130, XXX +01:30, both Z for none; x is the same without Z, and Z is +0130. O is GMT+1:30.
   bool offset(const Part& part) {
     const int seconds = *f_.offset_seconds, minutes = std::abs(seconds) / 60;
+    if (part.letter == 'O' || (part.letter == 'Z' && part.width == 4)) {
+      out_ += "GMT";
+      if (seconds != 0) out_ += fmt::format("{}{:0{}}", seconds < 0 ? '-' : '+', minutes / 60, part.width == 4 ? 2 : 1);
+      if (seconds != 0 && (part.width == 4 || minutes % 60 != 0)) out_ += fmt::format(":{:02}", minutes % 60);
+      return true;
+    }
     const bool long_z = part.letter == 'Z' && part.width == 5;
     if (seconds == 0 && (part.letter == 'X' || part.letter == 'g' || long_z)) {
       out_ += part.letter == 'g' ? "GMT" : "Z";
@@ -137,7 +202,7 @@ class DatePattern::Writer {
     return true;
   }
   bool name(std::string_view text, size_t width) {
-    out_ += width > 3 ? text : text.substr(0, 3);
+    out_ += width == 4 ? text : text.substr(0, width == 5 ? 1 : 3);
     return true;
   }
   bool lacks(std::string_view what) {

@@ -64,6 +64,8 @@ void add_spatial_functions(FunctionTable& table);
 void add_apoc_cypher_functions(FunctionTable& table);
 void add_made_entity_functions(FunctionTable& table);
 void add_vector_functions(FunctionTable& table);
+void add_regex_functions(FunctionTable& table);     // in regex/
+void add_cypher25_functions(FunctionTable& table);  // after all that it has other names for
 void add_apoc_functions(FunctionTable& table);
 
 }  // namespace graft::cypher

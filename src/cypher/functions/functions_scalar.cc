@@ -103,8 +103,16 @@ Value random_uuid(QueryContext& context, Arguments) {
 }
 
 Value to_uuid(QueryContext& context, Arguments args) {
+  if (args.size() == 2) {
+    std::string bytes;
+    for (const Value& half : args) {
+      const auto bits = static_cast<uint64_t>(integer_argument(half));
+      for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(bits >> shift);
+    }
+    return Value::uuid(bytes);
+  }
   const Value text = args.empty() ? random_uuid(context, args) : args[0];
-  Value uuid = graph::parse_uuid(text.as_string());
+  Value uuid = graph::parse_uuid(string_argument(text));
   if (uuid.is_null())
     throw_error(ErrorCode::kArgument,
                 "A UUID has groups of 8, 4, 4, 4 and 12 hexadecimal digits, unlike " + graph::to_text(text));
@@ -204,8 +212,8 @@ void add_scalar_functions(FunctionTable& t) {
   t.scalar("timestamp() :: INTEGER", "Scalar", timestamp, "Milliseconds since 1970, the same throughout a statement.",
            Stability::kStatement);
   t.scalar("randomUUID() :: STRING", "Scalar", random_uuid, "A random UUID (version 4).", Stability::kNever);
-  t.scalar("uuid(input = random :: STRING) :: UUID", "Scalar", to_uuid, "A text as a UUID, or a random UUID.",
-           Stability::kNever);
+  t.scalar("uuid(input = random :: STRING | INTEGER, leastSigBits = none :: INTEGER) :: UUID", "Scalar", to_uuid,
+           "A UUID from a text or from its two halves, or a random one.", Stability::kNever);
   t.scalar("valueType(input :: ANY) :: STRING", "Scalar", value_type, "The most precise Cypher type of a value.",
            Stability::kForever, true);
 }

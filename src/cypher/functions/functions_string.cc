@@ -75,13 +75,14 @@ Value normalized(QueryContext& context, Arguments args) {
 }
 
 // The empty string matches before and after each character.
-std::string between_characters(QueryContext& context, std::string_view text, std::string_view by) {
+std::string between_characters(QueryContext& context, std::string_view text, std::string_view by, size_t limit) {
   context.room_for(text.size() * (by.size() + 1));
   std::string out(by);
+  size_t done = 1;
   for (uint32_t c : decode_utf8(text)) {
     context.tick();
     append_utf8(c, &out);
-    out.append(by);
+    if (done++ < limit) out.append(by);
   }
   return out;
 }
@@ -89,11 +90,12 @@ std::string between_characters(QueryContext& context, std::string_view text, std
 Value replace(QueryContext& context, Arguments args) {
   if (any_null(args)) return Value();
   std::string_view text = string_argument(args[0]), search = string_argument(args[1]), by = string_argument(args[2]);
-  if (search.empty()) return Value::string(between_characters(context, text, by));
+  size_t limit = args.size() > 3 ? count_argument(args[3], "The limit of replace()") : SIZE_MAX;
+  if (search.empty() && limit > 0) return Value::string(between_characters(context, text, by, limit));
   std::string out;
   size_t from = 0;
   size_t roomy = 0;  // memory was checked up to this length
-  for (size_t at; (at = find_text(text, search, from)) != std::string_view::npos;) {
+  for (size_t at; limit > 0 && (at = find_text(text, search, from)) != std::string_view::npos; --limit) {
     context.tick();
     out.append(text.substr(from, at - from)).append(by);
     from = at + search.size();
@@ -186,8 +188,8 @@ void add_string_functions(FunctionTable& t) {
     t.scalar(name, "String", lower, "A string in lower case.");
   t.scalar("normalize(input :: STRING, normalForm = NFC :: STRING) :: STRING", "String", normalized,
            "A string in a Unicode normal form.");
-  t.scalar("replace(original :: STRING, search :: STRING, replace :: STRING) :: STRING", "String", replace,
-           "A string with every occurrence of another replaced.");
+  t.scalar("replace(original :: STRING, search :: STRING, replace :: STRING, limit = all :: INTEGER) :: STRING",
+           "String", replace, "A string with every occurrence of another replaced, or the first ones.");
   t.scalar("split(original :: STRING, splitDelimiters :: STRING | LIST<STRING>) :: LIST<STRING>", "String", split,
            "The parts of a string between delimiters.");
   for (const char* name : {"char_length(input :: STRING) :: INTEGER", "character_length(input :: STRING) :: INTEGER"})

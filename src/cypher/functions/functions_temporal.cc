@@ -3,6 +3,7 @@
 
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/temporal.h"
+#include "cypher/functions/temporal_pattern.h"
 
 namespace graft::cypher {
 namespace {
@@ -19,6 +20,7 @@ Moment moment(env::Duration since_epoch) {
 template <ValueType type>
 Value construct(QueryContext& context, Arguments args) {
   if (args.empty()) return temporal_now(type, moment(context.statement_time()), "");
+  if (args.size() > 1) return parse_temporal_in(type, args[0], args[1]);
   bool needs_clock = args[0].type() == ValueType::kMap;
   return make_temporal(type, args[0], needs_clock ? moment(context.statement_time()) : Moment{});
 }
@@ -47,7 +49,7 @@ Value truncate(QueryContext& context, Arguments args) {
 
 template <ValueType type>
 void add_type(FunctionTable& t, const std::string& name, const std::string& result) {
-  t.scalar(name + "(input = now :: ANY) :: " + result, "Temporal", construct<type>,
+  t.scalar(name + "(input = now :: ANY, pattern = ISO :: STRING) :: " + result, "Temporal", construct<type>,
            "Makes a " + result + " from text, a map or another temporal value.", Stability::kStatement);
   for (const char* clock : {".statement", ".transaction"}) {
     t.scalar(name + clock + "(timezone = UTC :: STRING) :: " + result, "Temporal", at_statement<type>,
@@ -61,7 +63,13 @@ void add_type(FunctionTable& t, const std::string& name, const std::string& resu
 
 Value from_epoch(QueryContext&, Arguments args) { return datetime_from_epoch(args[0], args[1]); }
 Value from_epoch_millis(QueryContext&, Arguments args) { return datetime_from_epoch_millis(args[0]); }
-Value duration(QueryContext&, Arguments args) { return make_duration(args[0]); }
+Value duration(QueryContext&, Arguments args) {
+  return args.size() > 1 ? parse_temporal_in(ValueType::kDuration, args[0], args[1]) : make_duration(args[0]);
+}
+
+Value formatted(QueryContext&, Arguments args) {
+  return Value::string(args.size() > 1 ? format_temporal(args[0], args[1].as_string()) : graph::to_text(args[0]));
+}
 
 template <DurationUnit unit>
 Value between(QueryContext&, Arguments args) {
@@ -80,7 +88,10 @@ void add_temporal_functions(FunctionTable& t) {
            "The time that many seconds and nanoseconds after 1970 began.");
   t.scalar("datetime.fromEpochMillis(milliseconds :: NUMBER) :: ZONED DATETIME", "Temporal", from_epoch_millis,
            "The time that many milliseconds after 1970 began.");
-  t.scalar("duration(input :: ANY) :: DURATION", "Duration", duration, "Makes a duration from text or a map.");
+  t.scalar("format(value :: TEMPORAL | DURATION, pattern = ISO :: STRING) :: STRING", "Temporal", formatted,
+           "A temporal value or a duration as text, in a pattern such as dd.MM.yyyy.");
+  t.scalar("duration(input :: ANY, pattern = ISO :: STRING) :: DURATION", "Duration", duration,
+           "Makes a duration from text or a map.");
   t.scalar("duration.between(from :: TEMPORAL, to :: TEMPORAL) :: DURATION", "Duration", between<DurationUnit::kAll>,
            "The difference in months, days, seconds and nanoseconds.");
   t.scalar("duration.inMonths(from :: TEMPORAL, to :: TEMPORAL) :: DURATION", "Duration",

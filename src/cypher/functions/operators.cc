@@ -208,8 +208,7 @@ Value concatenate(const Value& a, const Value& b) {
 
 Value in_list(QueryContext& context, const Value& item, const Value& list) {
   if (list.is_null()) return {};
-  if (list.type() == ValueType::kBytes) return in_list(context, item, bytes_as_list(context, list));
-  if (list.type() != ValueType::kList) throw_type("List", list);
+  if (list.type() != ValueType::kList) return in_list(context, item, coerce_to_list(context, list));
   if (const graph::IntegerRange* range = list.as_range()) return in_range(item, *range);
   return in_items(context, item, list.items());
 }
@@ -223,6 +222,11 @@ Value in_items(QueryContext& context, const Value& item, std::span<const Value> 
     if (equal < 0) unknown = true;
   }
   return unknown ? Value() : Value::boolean(false);
+}
+
+Value coerce_to_list(QueryContext& context, Value value) {
+  if (value.type() == ValueType::kList || value.is_null()) return value;
+  return value.type() == ValueType::kBytes ? bytes_as_list(context, std::move(value)) : make_list({std::move(value)});
 }
 
 Value bytes_as_list(QueryContext& context, Value value) {

@@ -30,6 +30,8 @@ graph::Value contains(const graph::Value& a, const graph::Value& b);
 // Converts a byte array to a list of integers from -128 to 127, for use where a list is expected. Returns other values
 // unchanged.
 graph::Value bytes_as_list(QueryContext& context, graph::Value value);
+// What IN, comprehensions and FOREACH go through: a single value is a list of one. Null stays null.
+graph::Value coerce_to_list(QueryContext& context, graph::Value value);
 int equal_to_list(const graph::Value& bytes, const graph::Value& list);  // 1, 0, or -1: unknown
 
 // Throws for a list that would nest more deeply than Value allows.

@@ -91,6 +91,8 @@ const FunctionTable& table() {
     add_apoc_cypher_functions(*t);
     add_made_entity_functions(*t);
     add_vector_functions(*t);
+    add_regex_functions(*t);
+    add_cypher25_functions(*t);
     add_apoc_functions(*t);
     return t;
   }();
@@ -160,6 +162,17 @@ void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call,
       std::find_if(functions_.begin(), functions_.end(), [&](const auto& f) { return f->name == variant->name; });
   GRAFT_CHECK(earlier != functions_.end());
   (*earlier)->cypher25 = std::move(variant);
+}
+
+void FunctionTable::alias(std::string_view name, std::string_view twin) {
+  const auto found = std::find_if(functions_.begin(), functions_.end(), [&](const auto& f) { return f->name == twin; });
+  GRAFT_CHECK(found != functions_.end());
+  const FunctionInfo& original = **found;
+  FunctionInfo& function = add(std::string(name) + original.signature.substr(twin.size()));
+  function.category = original.category;
+  function.description = "As " + original.name + "().";
+  function.aggregating = original.aggregating;
+  function.twin = &original;
 }
 
 void FunctionTable::aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(),

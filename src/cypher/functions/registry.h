@@ -75,11 +75,15 @@ struct FunctionInfo {
   ScalarFunction call = nullptr;                    // not aggregating
   std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating
   std::unique_ptr<FunctionInfo> cypher25;           // takes its place in Cypher 25; null: the same in both
+  const FunctionInfo* twin = nullptr;               // this is another name of that function
 };
 
 // Case-insensitive, with namespace; null: no such function.
 const FunctionInfo* find_function(std::string_view name);
 std::vector<std::string_view> function_names();  // sorted, as documented
+
+// Whether a path has no node twice, for ACYCLIC. Not in the table.
+const FunctionInfo& acyclic_test();
 
 // Filled by functions_*.cc.
 class FunctionTable {
@@ -89,6 +93,8 @@ class FunctionTable {
               Stability stability = Stability::kForever, bool sees_null = false);
   // What the scalar function of this name, added before, takes and does in Cypher 25.
   void in_cypher25(std::string_view signature, ScalarFunction call, Stability stability);
+  // Another name for a function that was added before.
+  void alias(std::string_view name, std::string_view twin);
   void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description);
 
   const std::vector<std::unique_ptr<FunctionInfo>>& all() const { return functions_; }

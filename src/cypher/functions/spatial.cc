@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "cypher/functions/entities.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/unicode.h"
 
@@ -62,7 +63,7 @@ bool read_coordinates(const graph::Map& map, Coordinates* out) {
                                     : key == "y" || key == "latitude" ? &out->y
                                     : key == "z" || key == "height"   ? &out->z
                                                                       : nullptr;
-    if (target == nullptr) throw_error(ErrorCode::kArgument, "A point has no component '" + key + "'");
+    if (target == nullptr) continue;
     *target = number_argument(value);
     out->geographic |= geographic;
   }
@@ -77,11 +78,10 @@ void fit_to_globe(Point* p) {
   if (std::fabs(p->x) > 180) p->x = std::remainder(p->x, 360.0);
 }
 
-Value make_point(QueryContext&, Arguments args) {
-  if (args[0].is_null()) return Value();
-  if (args[0].type() != ValueType::kMap) throw_type("Map", args[0]);
+Value make_point(QueryContext& context, Arguments args) {
+  const Value map = properties_of(context, args[0]);
   Coordinates c;
-  if (!read_coordinates(args[0].as_map(), &c)) return Value();
+  if (!read_coordinates(map.as_map(), &c)) return Value();
   if (!c.x || !c.y) throw_error(ErrorCode::kArgument, "A point needs x and y, or longitude and latitude");
   const Crs& crs = c.given ? *c.given : c.geographic ? crs_of(c.z ? 4979 : 4326) : crs_of(c.z ? 9157 : 7203);
   if (c.geographic && !crs.geographic)
@@ -138,7 +138,8 @@ Value point_component(const Point& p, std::string_view key) {
 }
 
 void add_spatial_functions(FunctionTable& t) {
-  t.scalar("point(input :: MAP) :: POINT", "Spatial", make_point, "Makes a point from coordinates.");
+  t.scalar("point(input :: MAP | NODE | RELATIONSHIP) :: POINT", "Spatial", make_point,
+           "Makes a point from the coordinates in a map or in properties.", Stability::kStatement);
   for (const char* name :
        {"point.distance(from :: POINT, to :: POINT) :: FLOAT", "distance(from :: POINT, to :: POINT) :: FLOAT"}) {
     t.scalar(

@@ -42,6 +42,7 @@ struct PlanNode;      // plan/plan.h
 struct FunctionInfo;  // functions/registry.h
 struct PathPattern;
 struct Query;
+struct ShowCommand;
 struct Expr;
 
 // ---- Labels and types ---------------------------------------------------------------------------------------------
@@ -154,7 +155,8 @@ enum class ExprKind : uint8_t {
   kAny,
   kNone,
   kSingle,  // list, predicate (never null)
-  kReduce,  // accumulator (name, slot), variable (name2, slot2); children: initial value, list, expression
+  kReduce,  // accumulator (name, slot), variable (name2, slot2); children: initial value, list, expression.
+            // allReduce() has its predicate as a fourth
   // Patterns and subqueries: resolved by the planner: plan, and slot = the column of plan that is wanted
   kPatternComprehension,  // [name = pattern WHERE children[0] | children[1]]: list of slot's values over plan's rows
   kPatternExpression,  // (a)-->(b) as a predicate: true if plan gives a row; where a list is wanted (size(...)): list
@@ -256,11 +258,13 @@ enum class PathSelector : uint8_t {
   kShortestPathFunction,
   kAllShortestPathsFunction
 };
+enum class PathMode : uint8_t { kWalk, kTrail, kAcyclic };
 struct PathPattern {
   Position position;
   std::string variable;        // p = ...
   std::string inner_variable;  // SHORTEST 1 (p = ...): a second name
   PathSelector selector = PathSelector::kNone;
+  PathMode mode = PathMode::kWalk;  // resolved: `where` tests kAcyclic
   Expr* count = nullptr;            // SHORTEST count: integer literal or parameter
   Expr* where = nullptr;            // of a parenthesised path: ((a)-->+(b) WHERE ...)
   std::vector<PatternPart*> parts;  // a node first and last; nodes alternate with relationships or quantified parts
@@ -286,6 +290,7 @@ enum class ClauseKind : uint8_t {
   kCallProcedure,
   kCallSubquery,
   kLoadCsv,
+  kShow,
   kFinish,
 };
 struct Clause {
@@ -337,11 +342,15 @@ struct SortItem {
   Expr* expression = nullptr;
   bool descending = false;
 };
-struct ProjectionClause : Clause {  // WITH and RETURN, and the projection of YIELD ... RETURN in SHOW
+struct ProjectionClause : Clause {  // WITH and RETURN, and what follows the YIELD of SHOW
   explicit ProjectionClause(ClauseKind k) : Clause(k) {}
+  enum Spelling : uint8_t { kPlain, kLet, kFilter } spelling = kPlain;  // LET and FILTER are forms of WITH *
   bool distinct = false;
   bool star = false;  // resolved: the star's variables are put in front of items
   std::vector<ProjectionItem> items;
+  // GROUP BY. Resolved: a WITH in front of this clause does the grouping.
+  enum Grouping : uint8_t { kImplicit, kByAll, kByKeys } grouping = kImplicit;
+  std::vector<Expr*> keys;
   std::vector<SortItem> order;
   Expr* skip = nullptr;
   Expr* limit = nullptr;
@@ -420,8 +429,10 @@ struct InTransactions {
   Expr* batch_size = nullptr;  // null: 1000
   Expr* concurrency = nullptr;
   bool concurrent = false;
-  enum OnError : uint8_t { kFail, kContinue, kBreak } on_error = kFail;
-  std::string report_variable;  // REPORT STATUS AS
+  enum OnError : uint8_t { kFail, kContinue, kBreak } on_error = kFail;  // with RETRY: what follows THEN
+  Expr* retry_seconds = nullptr;                                         // null: no RETRY
+  std::vector<Expr*> disjoint_by;  // only checked: batches never run at the same time
+  std::string report_variable;     // REPORT STATUS AS
   Position report_position;
   Slot report_slot = kNoSlot;
 };
@@ -430,6 +441,7 @@ struct CallSubqueryClause : Clause {
   bool optional = false;
   bool has_scope = false;  // CALL (a, b) { } or CALL (*) { }
   bool scope_star = false;
+  bool keeps_rows = false;     // has a row for each of the query's, even without columns: inside EXISTS and COUNT
   std::vector<Expr*> imports;  // variables
   Query* query = nullptr;
   InTransactions* in_transactions = nullptr;
@@ -444,12 +456,25 @@ struct LoadCsvClause : Clause {
   std::string field_terminator = ",";
   Slot line_slot = kNoSlot, file_slot = kNoSlot;  // resolved: read by linenumber() and file()
 };
+struct ShowClause : Clause {  // SHOW or TERMINATE with YIELD, beside other clauses
+  ShowClause() : Clause(ClauseKind::kShow) {}
+  ShowCommand* command = nullptr;
+};
 struct FinishClause : Clause {
   FinishClause() : Clause(ClauseKind::kFinish) {}
 };
 
+struct SingleQuery;
+struct ConditionalBranch {  // WHEN condition THEN body
+  Position position;
+  Expr* condition = nullptr;  // null: ELSE
+  SingleQuery* body = nullptr;
+};
+// The parser fills one of the three lists. Resolved: only `clauses` counts (semantic/analyze_composition.cc).
 struct SingleQuery {
   std::vector<Clause*> clauses;
+  std::vector<Query*> steps;  // joined by NEXT; or just one, a UNION in braces
+  std::vector<ConditionalBranch> branches;
 };
 struct Query {  // a regular query: parts joined by UNION
   Position position;
@@ -531,7 +556,7 @@ enum class ShowKind : uint8_t {
   kPrivilegeCommands,      // ... AS COMMANDS
   kTerminateTransactions,  // TERMINATE TRANSACTIONS: the outcome for each
 };
-struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]] [RETURN ...], or SHOW ... WHERE
+struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or SHOW ... WHERE
   ShowCommand() : Command(CommandKind::kShow) {}
   ShowKind show = ShowKind::kIndexes;
   std::string filter;        // "RANGE", "UNIQUE", "BUILT IN", "USER DEFINED", "EXECUTABLE" ...; empty: all
@@ -539,18 +564,18 @@ struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]] [RE
   bool of_users = false;     // PRIVILEGES: the names are users'
   bool as_revoke = false;    // AS REVOKE COMMANDS
   bool default_database = false, home_database = false;
-  // YIELD and RETURN as clauses over the command's columns; null: the default columns
+  // Without YIELD: the default columns
   std::vector<YieldItem> yields;
   bool has_yield = false, yield_star = false;
   ProjectionClause* yield_projection = nullptr;  // ORDER BY, SKIP, LIMIT, WHERE of YIELD
   Expr* where = nullptr;
-  ProjectionClause* result = nullptr;  // RETURN
 };
 
 struct Statement {
   QueryMode mode = QueryMode::kNormal;
   LanguageVersion language = LanguageVersion::kCypher5;
-  Query* query = nullptr;  // exactly one of query and command
+  bool only_cypher5 = false;  // CYPHER 5 is written. Without a prefix, additions of Cypher 25 work as well.
+  Query* query = nullptr;     // exactly one of query and command
   Command* command = nullptr;
 };
 

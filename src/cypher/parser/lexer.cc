@@ -115,7 +115,14 @@ class Lexer {
 
   void scan(LexToken* token) {
     const int32_t c = code_at(byte_);
-    if (starts_name(c)) {
+    if ((c == 's' || c == 'S') && (peek(1) == '\'' || peek(1) == '"')) {
+      interpolations_.push_back({peek(1), at_, 0});
+      advance_by(2);
+      scan_string_part(token, true);
+    } else if (c == '}' && !interpolations_.empty() && interpolations_.back().open_braces == 0) {
+      advance();
+      scan_string_part(token, false);
+    } else if (starts_name(c)) {
       token->kind = TokenKind::kIdentifier;
       while (continues_name(code_at(byte_))) advance();
     } else if (is_digit(peek()) || (c == '.' && is_digit(peek(1)))) {
@@ -229,6 +236,31 @@ class Lexer {
     advance();
   }
 
+  // The text of an interpolated string, up to its next expression or its end.
+  void scan_string_part(LexToken* token, bool first) {
+    const Interpolation string = interpolations_.back();
+    while (peek() != string.quote && peek() != '{') {
+      if (byte_ >= text_.size())
+        fail(std::string("String literal is not closed: ") + string.quote + " is missing", string.start);
+      if (peek() == '}') fail("Invalid input '}': write '\\}' for a brace in an interpolated string", at_);
+      const bool brace = peek() == '\\' && (peek(1) == '{' || peek(1) == '}');
+      if (peek() == '\\' && !brace) {
+        scan_escape(&token->value);
+        continue;
+      }
+      if (brace) advance();
+      const size_t from = byte_;
+      advance();
+      token->value.append(text_.substr(from, byte_ - from));
+    }
+    if (advance() == '{') {
+      token->kind = first ? TokenKind::kStringHead : TokenKind::kStringMiddle;
+      return;
+    }
+    token->kind = first ? TokenKind::kString : TokenKind::kStringTail;
+    interpolations_.pop_back();
+  }
+
   void scan_escape(std::string* out) {
     const Position start = at_;
     advance();
@@ -285,14 +317,23 @@ class Lexer {
     out->append(buffer, static_cast<size_t>(length));
   }
 
+  // What word processors make of the characters of an arrow. Empty: c is none of them.
+  static std::string_view plain_arrow_part(int32_t c) {
+    if (c == 0xAD || (c >= 0x2010 && c <= 0x2015) || c == 0xFE58 || c == 0xFE63 || c == 0xFF0D) return "-";
+    if (c == 0x27E8 || c == 0x3008 || c == 0xFE64 || c == 0xFF1C) return "<";
+    return c == 0x27E9 || c == 0x3009 || c == 0xFE65 || c == 0xFF1E ? ">" : "";
+  }
+
   void scan_symbol(LexToken* token, int32_t c) {
     token->kind = TokenKind::kSymbol;
     static constexpr std::string_view kPairs[] = {"..", "::", "=~", "<>", "<=", ">=", "||", "+="};
     for (std::string_view pair : kPairs) {
       if (text_.substr(byte_, 2) == pair) return advance_by(2);
     }
-    if (c > 0 && c < 128 &&
-        std::string_view("()[]{},.;:+-*/%^=<>|&!$").find(static_cast<char>(c)) != std::string_view::npos) {
+    if (!interpolations_.empty() && (c == '{' || c == '}')) interpolations_.back().open_braces += c == '{' ? 1 : -1;
+    constexpr std::string_view kSingles = "()[]{},.;:+-*/%^=<>|&!$";
+    token->value = plain_arrow_part(c);
+    if (!token->value.empty() || (c > 0 && c < 128 && kSingles.find(static_cast<char>(c)) != std::string_view::npos)) {
       advance();
       return;
     }
@@ -317,10 +358,17 @@ class Lexer {
     }
   }
 
+  struct Interpolation {
+    char quote;
+    Position start;
+    int open_braces;  // inside its present expression
+  };
+
   std::string_view text_;
   size_t byte_ = 0;
   Position at_;
   std::vector<int> open_;
+  std::vector<Interpolation> interpolations_;  // the strings around the present place
 };
 
 }  // namespace

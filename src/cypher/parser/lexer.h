@@ -16,10 +16,15 @@ enum class TokenKind : uint8_t {
   kIdentifier,  // keywords too: none is reserved by the lexer
   kEscaped,     // `name`: value holds the name
   kString,      // value holds the decoded text
-  kInteger,     // decimal, 0x..., 0o...; raw holds the digits
+  // s'head{a}middle{b}tail': the tokens of the expressions stand between these. value holds the decoded text.
+  kStringHead,
+  kStringMiddle,
+  kStringTail,
+  kInteger,  // decimal, 0x..., 0o...; raw holds the digits
   kFloat,
   kParameter,  // $name: value holds the name
   kSymbol,     // raw: one of ( ) [ ] { } , . .. ; : :: + - * / % ^ = =~ <> < <= > >= | || & ! += $
+               // or a typographic form of - < >, for patterns: then value holds the plain one
 };
 
 struct LexToken {

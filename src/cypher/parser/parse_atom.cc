@@ -21,6 +21,7 @@ Expr* Parser::atom() {
       ++next_;
       return e;
     }
+    case TokenKind::kStringHead: return interpolated_string();
     case TokenKind::kParameter: {
       Expr* e = make(ExprKind::kParameter, t.position);
       e->name = t.value;
@@ -34,6 +35,8 @@ Expr* Parser::atom() {
       if (t.raw == "[") return list_or_comprehension();
       if (t.raw == "{") return map();
       break;
+    case TokenKind::kStringMiddle:
+    case TokenKind::kStringTail:
     case TokenKind::kEnd: break;
   }
   expected("an expression");
@@ -351,7 +354,8 @@ Expr* Parser::special_function(std::string_view lower) {
     if (lower == "none") return quantifier_predicate(ExprKind::kNone);
     if (lower == "single") return quantifier_predicate(ExprKind::kSingle);
   }
-  if (lower == "reduce" && is_name(2) && is_symbol("=", 3)) return reduce();
+  if ((lower == "reduce" || lower == "allreduce") && is_name(2) && is_symbol("=", 3)) return reduce(lower != "reduce");
+  if (lower == "property_exists") return property_exists();
   if (lower == "shortestpath" || lower == "allshortestpaths") return shortest_path_expression();
   if (lower == "exists") return exists_function();
   if (lower == "trim") return trim_function();
@@ -377,7 +381,8 @@ Expr* Parser::quantifier_predicate(ExprKind kind) {
   return e;
 }
 
-Expr* Parser::reduce() {
+Expr* Parser::reduce(bool with_predicate) {
+  if (with_predicate) needs_cypher25("allReduce()");
   const Position position = here();
   next_ += 2;
   const std::string accumulator = expect_name("a variable");
@@ -391,10 +396,14 @@ Expr* Parser::reduce() {
   Expr* list = expression();
   no_bar_ = false;
   expect_symbol("|");
-  Expr* step = expression();
+  std::vector<Expr*> children = {initial, list, expression()};
+  if (with_predicate) {
+    expect_symbol(",");
+    children.push_back(expression());
+  }
   expect_symbol(")");
   no_bar_ = bar;
-  Expr* e = make(ExprKind::kReduce, position, {initial, list, step});
+  Expr* e = make(ExprKind::kReduce, position, std::move(children));
   e->name = accumulator;
   e->name2 = name;
   return e;
@@ -482,20 +491,17 @@ Expr* Parser::shortest_path_expression() {
 Query* Parser::query_of(Clause* clause) {
   SingleQuery* part = arena_->make<SingleQuery>();
   part->clauses.push_back(clause);
-  Query* q = arena_->make<Query>();
-  q->position = clause->position;
-  q->parts.push_back(part);
-  return q;
+  return query_of(part, clause->position);
 }
 
 Expr* Parser::subquery(ExprKind kind) {
   Expr* e = make(kind, here());
   next_ += 2;
   const bool bar = std::exchange(no_bar_, false);
-  const bool bare =
-      kind != ExprKind::kCollectSubquery &&
-      (is_symbol("(") || (is_name() && is_symbol("=", 1)) || is_word("SHORTEST") || is_word("REPEATABLE") ||
-       is_word("DIFFERENT") || (is_word("ALL") && is_word("SHORTEST", 1)) || (is_word("ANY") && !is_symbol(".", 1)));
+  const bool bare = kind != ExprKind::kCollectSubquery &&
+                    (is_symbol("(") || (is_name() && is_symbol("=", 1)) || is_word("SHORTEST") ||
+                     is_word("REPEATABLE") || path_mode_starts() || is_word("DIFFERENT") ||
+                     (is_word("ALL") && is_word("SHORTEST", 1)) || (is_word("ANY") && !is_symbol(".", 1)));
   if (bare) {  // a pattern alone: EXISTS { (a)-->(b) WHERE ... }
     MatchClause* match = arena_->make<MatchClause>();
     match->position = here();

@@ -12,10 +12,9 @@ Command* Parser::command() {
     out = create_command();
   } else if (is_word("DROP") && is_name(1)) {
     out = drop_command();
-  } else if (is_word("SHOW") && is_name(1)) {
-    out = show_command();
-  } else if (is_word("TERMINATE") && is_name(1)) {
-    out = terminate_command();
+  } else if (const size_t start = next_; ShowCommand* show = show_or_terminate()) {
+    if (!show->has_yield || !is_name()) return show;
+    next_ = start;  // the first clause of a query
   }
   if (out) out->position = position;
   return out;
@@ -101,14 +100,14 @@ void Parser::index_target(CreateIndexCommand* out) {
     expect_symbol(")");
   } else {
     expect_symbol(")");
-    symbol("<");
-    expect_symbol("-");
+    arrow_part("<");
+    expect_dash();
     expect_symbol("[");
     out->variable = expect_name("a variable");
     labels();
     expect_symbol("]");
-    expect_symbol("-");
-    symbol(">");
+    expect_dash();
+    arrow_part(">");
     expect_symbol("(");
     expect_symbol(")");
   }
@@ -204,15 +203,15 @@ void Parser::constraint_requirement(CreateConstraintCommand* out) {
   expect_symbol("(");
   if (symbol(")")) {
     out->entity = graph::EntityKind::kRelationship;
-    symbol("<");
-    expect_symbol("-");
+    arrow_part("<");
+    expect_dash();
     expect_symbol("[");
     variable = expect_name("a variable");
     expect_symbol(":");
     out->label_or_type = expect_name("a relationship type");
     expect_symbol("]");
-    expect_symbol("-");
-    symbol(">");
+    expect_dash();
+    arrow_part(">");
     expect_symbol("(");
   } else {
     variable = expect_name("a variable");
@@ -355,12 +354,6 @@ void Parser::show_yield(ShowCommand* out) {
   order_and_limits(page);
   if (word("WHERE")) page->where = expression();
   out->yield_projection = page;
-  if (is_word("RETURN")) {
-    const Position position = here();
-    ++next_;
-    out->result = projection_clause(ClauseKind::kReturn);
-    out->result->position = position;
-  }
 }
 
 ShowCommand* Parser::show_command() {
@@ -382,6 +375,23 @@ ShowCommand* Parser::show_command() {
     out->names = expression_list();
   }
   show_yield(out);
+  return out;
+}
+
+ShowCommand* Parser::show_or_terminate() {
+  if ((!is_word("SHOW") && !is_word("TERMINATE")) || !is_name(1)) return nullptr;
+  const Position position = here();
+  ShowCommand* out = is_word("SHOW") ? show_command() : terminate_command();
+  out->position = position;
+  return out;
+}
+
+ShowClause* Parser::show_clause() {
+  ShowCommand* command = show_or_terminate();
+  if (command == nullptr) return nullptr;
+  if (!command->has_yield) fail("Beside other clauses, SHOW and TERMINATE need YIELD", command->position);
+  ShowClause* out = arena_->make<ShowClause>();
+  out->command = command;
   return out;
 }
 

@@ -194,11 +194,7 @@ Expr* Parser::is_predicate(Expr* left) {
     }
   }
   const bool labels = is_symbol("!") || is_symbol("%") || is_symbol("(") || (is_name() && !is_word("NORMALIZED"));
-  if (!negated && labels) {  // n IS Label&Other
-    Expr* e = make(ExprKind::kHasLabels, position, {left});
-    e->labels = label_expression(false);
-    return e;
-  }
+  if (labels) return label_test(left, negated, position);
   if (!word("NORMALIZED")) unexpected();
   Expr* e = make(negated ? ExprKind::kIsNotNormalized : ExprKind::kIsNormalized, position, {left});
   e->name = form;
@@ -306,7 +302,10 @@ bool Parser::type_name(TypeExpr* type) {
       {TypeKind::kInteger, {"INTEGER"}},
       {TypeKind::kInteger, {"INT"}},
       {TypeKind::kInteger, {"SIGNED", "INTEGER"}},
+      {TypeKind::kInteger, {"INT64"}},
+      {TypeKind::kInteger, {"INTEGER64"}},
       {TypeKind::kFloat, {"FLOAT"}},
+      {TypeKind::kFloat, {"FLOAT64"}},
       {TypeKind::kDate, {"DATE"}},
       {TypeKind::kLocalTime, {"LOCAL", "TIME"}},
       {TypeKind::kLocalDateTime, {"LOCAL", "DATETIME"}},

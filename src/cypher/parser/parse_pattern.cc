@@ -7,8 +7,8 @@ namespace graft::cypher {
 // ---- Looking ahead ------------------------------------------------------------------------------------------------
 
 bool Parser::relationship_starts() const {
-  if (is_symbol("-")) return true;
-  return is_symbol("<") && is_symbol("-", 1);
+  if (is_arrow_part("-")) return true;
+  return is_arrow_part("<") && is_arrow_part("-", 1);
 }
 
 // Whether this '(' in an expression begins a node pattern that a relationship follows: (a)-[..., (a)--(b), (a)<-[...,
@@ -24,15 +24,16 @@ bool Parser::pattern_starts() const {
                       (is_word("IS", 2) && is_name(3) && !is_word("NULL", 3) && !is_word("NOT", 3))));
   if (!shape) return false;
   const size_t after = static_cast<size_t>(close) + 1 - next_;
-  if (is_symbol("-", after)) {
+  if (is_arrow_part("-", after)) {
     if (is_symbol("[", after + 1)) {
       const int end = token(after + 1).match;  // (a)-[r]-(b), not (a) - [1, 2]
-      return end >= 0 && tokens_[static_cast<size_t>(end) + 1].raw == "-";
+      return end >= 0 && is_arrow_part("-", static_cast<size_t>(end) + 1 - next_);
     }
-    return is_symbol("-", after + 1) &&
-           (is_symbol("(", after + 2) || (is_symbol(">", after + 2) && is_symbol("(", after + 3)));
+    return is_arrow_part("-", after + 1) &&
+           (is_symbol("(", after + 2) || (is_arrow_part(">", after + 2) && is_symbol("(", after + 3)));
   }
-  return is_symbol("<", after) && is_symbol("-", after + 1) && (is_symbol("[", after + 2) || is_symbol("-", after + 2));
+  return is_arrow_part("<", after) && is_arrow_part("-", after + 1) &&
+         (is_symbol("[", after + 2) || is_arrow_part("-", after + 2));
 }
 
 bool Parser::parenthesised_path_starts() const {
@@ -105,9 +106,10 @@ void Parser::path_selector(PathPattern* path) {
   } else if (word("SHORTEST")) {
     path->selector = PathSelector::kShortestK;
     count(true);
-  } else {
+  } else if (!path_mode_starts()) {
     return;
   }
+  path_mode(path);
   if (!word("PATH")) word("PATHS");
   if (path->selector == PathSelector::kShortestK && (word("GROUP") || word("GROUPS")))
     path->selector = PathSelector::kShortestGroups;
@@ -270,16 +272,16 @@ Expr* Parser::properties() {
 RelationshipPattern* Parser::relationship_pattern() {
   RelationshipPattern* r = arena_->make<RelationshipPattern>();
   r->start = r->position = here();
-  const bool left = symbol("<");
-  expect_symbol("-");
+  const bool left = arrow_part("<");
+  expect_dash();
   if (symbol("[")) {
     const bool bar = std::exchange(no_bar_, false);
     relationship_body(r);
     expect_symbol("]");
     no_bar_ = bar;
   }
-  expect_symbol("-");
-  const bool right = symbol(">");
+  expect_dash();
+  const bool right = arrow_part(">");
   if (left != right) r->direction = left ? graph::Direction::kIncoming : graph::Direction::kOutgoing;
   return r;
 }

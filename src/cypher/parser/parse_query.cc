@@ -18,6 +18,7 @@ Statement Parser::statement() {
   }
   query_options();
   out.language = language_;
+  out.only_cypher5 = only_cypher5_;
   out.command = command();
   if (!out.command) out.query = query();
   symbol(";");
@@ -33,8 +34,10 @@ Statement Parser::statement() {
 void Parser::query_options() {
   if (!is_word("CYPHER") || is_symbol("(", 1)) return;
   ++next_;
-  if (token().kind == TokenKind::kInteger || token().kind == TokenKind::kFloat)
-    language_ = tokens_[next_++].raw == "25" ? LanguageVersion::kCypher25 : LanguageVersion::kCypher5;
+  if (token().kind == TokenKind::kInteger || token().kind == TokenKind::kFloat) {
+    only_cypher5_ = tokens_[next_++].raw != "25";
+    language_ = only_cypher5_ ? LanguageVersion::kCypher5 : LanguageVersion::kCypher25;
+  }
   while (is_name() && is_symbol("=", 1)) query_option();
 }
 
@@ -57,36 +60,6 @@ void Parser::query_option() {
   if (std::none_of(std::begin(kOptions), std::end(kOptions), [&](std::string_view o) { return is_word(o); }))
     unexpected();
   next_ += 3;
-}
-
-Query* Parser::query() {
-  Depth depth(this);
-  Query* q = arena_->make<Query>();
-  q->position = here();
-  q->parts.push_back(single_query());
-  while (is_word("UNION")) {
-    q->union_positions.push_back(here());
-    ++next_;
-    const bool all = word("ALL");
-    if (!all) word("DISTINCT");
-    q->union_all.push_back(all);
-    q->parts.push_back(single_query());
-  }
-  return q;
-}
-
-SingleQuery* Parser::single_query() {
-  SingleQuery* part = arena_->make<SingleQuery>();
-  if (is_symbol("{")) {  // { query } as a part of UNION
-    ++next_;
-    Query* inner = query();
-    expect_symbol("}");
-    if (inner->parts.size() == 1) return inner->parts[0];
-    fail("Nested UNION in braces is not supported", inner->position);
-  }
-  while (Clause* c = clause()) part->clauses.push_back(c);
-  if (part->clauses.empty()) unexpected();
-  return part;
 }
 
 Clause* Parser::clause() {
@@ -134,7 +107,8 @@ Clause* Parser::read_or_call() {
     order_and_limits(with);
     return with;
   }
-  return nullptr;
+  if (Clause* show = show_clause()) return show;
+  return cypher25_clause();
 }
 
 UseClause* Parser::use_clause() {
@@ -228,6 +202,7 @@ void Parser::projection_body(ProjectionClause* out) {
       out->items.push_back(projection_item());
     } while (symbol(","));
   }
+  group_by(out);
   order_and_limits(out);
 }
 
@@ -469,40 +444,6 @@ CallSubqueryClause* Parser::call_subquery(bool optional, Position) {
   expect_symbol("}");
   call->in_transactions = in_transactions();
   return call;
-}
-
-InTransactions* Parser::in_transactions() {
-  if (!is_word("IN")) return nullptr;
-  InTransactions* out = arena_->make<InTransactions>();
-  expect_word("IN");
-  if (is_word("CONCURRENT")) {
-    out->concurrent = true;
-  } else if (!is_word("TRANSACTIONS")) {
-    out->concurrency = atom();
-    out->concurrent = true;
-  }
-  if (out->concurrent) expect_word("CONCURRENT");
-  expect_word("TRANSACTIONS");
-  for (;;) {
-    if (word("OF")) {
-      out->batch_size = expression();
-      if (!word("ROW")) expect_word("ROWS");
-    } else if (words("ON", "ERROR")) {
-      if (word("CONTINUE")) {
-        out->on_error = InTransactions::kContinue;
-      } else if (word("BREAK")) {
-        out->on_error = InTransactions::kBreak;
-      } else {
-        expect_word("FAIL");
-      }
-    } else if (words("REPORT", "STATUS")) {
-      expect_word("AS");
-      out->report_position = here();
-      out->report_variable = expect_name("a variable");
-    } else {
-      return out;
-    }
-  }
 }
 
 LoadCsvClause* Parser::load_csv_clause() {

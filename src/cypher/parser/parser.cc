@@ -56,6 +56,21 @@ bool Parser::words(std::string_view first, std::string_view second) {
   return true;
 }
 
+bool Parser::is_arrow_part(std::string_view part, size_t ahead) const {
+  const LexToken& t = token(ahead);
+  return t.kind == TokenKind::kSymbol && (t.raw == part || t.value == part);
+}
+
+bool Parser::arrow_part(std::string_view part) {
+  if (!is_arrow_part(part)) return expected(part);
+  ++next_;
+  return true;
+}
+
+void Parser::expect_dash() {
+  if (!arrow_part("-")) unexpected();
+}
+
 void Parser::expect_symbol(std::string_view s) {
   if (!symbol(s)) unexpected();
 }

@@ -34,6 +34,10 @@ class Parser {
   bool symbol(std::string_view symbol);                         // the same, and takes it
   bool word(std::string_view word);
   bool words(std::string_view first, std::string_view second);  // both or none
+  // "-", "<" or ">" in a pattern, where their typographic forms count too.
+  bool is_arrow_part(std::string_view part, size_t ahead = 0) const;
+  bool arrow_part(std::string_view part);
+  void expect_dash();
   void expect_symbol(std::string_view symbol);
   void expect_word(std::string_view word);
   std::string expect_name(const char* what);  // "a variable", "a label" ...
@@ -70,8 +74,6 @@ class Parser {
   Statement statement();
   void query_options();
   void query_option();
-  Query* query();
-  SingleQuery* single_query();
   bool query_starts() const;
   Clause* clause();  // null: none starts here
   Clause* read_or_call();
@@ -95,9 +97,31 @@ class Parser {
   ForeachClause* foreach_clause();
   Clause* call_clause(bool optional);
   CallSubqueryClause* call_subquery(bool optional, Position position);
-  InTransactions* in_transactions();
   void yield_items(std::vector<YieldItem>* items, bool* star);
   LoadCsvClause* load_csv_clause();
+
+  // ---- Queries made of queries (parse_composition.cc)
+  Query* query();
+  Query* union_query();
+  Query* conditional_query();
+  SingleQuery* single_query();
+  Query* query_of(SingleQuery* part, Position position);
+
+  // ---- Options of batches (parse_batches.cc)
+  InTransactions* in_transactions();
+  void on_error(InTransactions* out);
+  void disjoint_by(InTransactions* out);
+
+  // ---- What Cypher 25 adds to clauses and expressions (parse_cypher25.cc)
+  void needs_cypher25(std::string_view what) const;  // throws after CYPHER 5
+  Clause* cypher25_clause();                         // null: none starts here
+  ProjectionClause* let_clause();
+  void group_by(ProjectionClause* out);
+  void path_mode(PathPattern* path);
+  bool path_mode_starts() const;
+  Expr* label_test(Expr* subject, bool negated, Position position);
+  Expr* property_exists();
+  Expr* interpolated_string();
 
   // ---- Patterns (parse_pattern.cc)
   std::vector<PathPattern*> pattern_list();
@@ -149,7 +173,7 @@ class Parser {
   Expr* function_call();
   Expr* special_function(std::string_view lower);  // null: an ordinary function
   Expr* quantifier_predicate(ExprKind kind);
-  Expr* reduce();
+  Expr* reduce(bool with_predicate);
   Expr* trim_function();
   Expr* normalize_function();
   Expr* vector_function(size_t keyword_at);
@@ -186,6 +210,8 @@ class Parser {
   void show_kind(ShowCommand* out);
   void show_yield(ShowCommand* out);
   ShowCommand* terminate_command();
+  ShowCommand* show_or_terminate();  // null: neither starts here
+  ShowClause* show_clause();         // the same
   std::vector<Expr*> expression_list();
 
   // ---- Commands about users and roles (parse_access_command.cc)
@@ -221,6 +247,7 @@ class Parser {
   bool no_bar_ = false;    // inside [x IN xs WHERE x:A | ...]: the bar ends a label expression
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
   LanguageVersion language_ = LanguageVersion::kCypher5;
+  bool only_cypher5_ = false;
   absl::flat_hash_set<std::string_view> names_;  // read so far: only these can be variables
   std::map<size_t, bool> readings_;              // by token; true: the preferred reading has failed
   mutable std::vector<std::string_view> expected_;

@@ -93,6 +93,10 @@ inline bool DepthFirst::next_hop(Level* level, Move* move) {
     const graph::NodeId node = nodes_[level->next];
     const graph::RelationshipId relationship = relationships_[level->next++];
     if (automaton_.pattern().trail && position_of(relationship) != kNotOnRoute) continue;
+    if (automaton_.pattern().acyclic) {
+      WorkMeter::steps(route_.nodes.size());
+      if (std::find(route_.nodes.begin(), route_.nodes.end(), node) != route_.nodes.end()) continue;
+    }
     if (!automaton_.may_take(step, state.node, relationship, node)) continue;
     const Place& p = state.place;
     const Place after = step.segment->nested ? Place{p.step, p.rounds, p.hops + 1} : automaton_.after_step(p);

@@ -75,6 +75,7 @@ struct SearchPattern {
   std::vector<Expr*> path_conditions;  // read anything of a complete path
   bool reads_row = false;              // in a condition
   bool trail = true;                   // no relationship appears twice
+  bool acyclic = false;  // a path with a node twice need not be followed: a condition refuses it in the end
 
   // In relationships; kUnbounded if there is no bound, or it is too large to count.
   uint64_t min_length() const;

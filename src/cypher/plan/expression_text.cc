@@ -85,8 +85,10 @@ std::string local_text(const Expr& e) {
                           : e.kind == ExprKind::kNone ? "none"
                                                       : "single";
   if (e.kind == ExprKind::kReduce) {
-    return "reduce(" + e.name + " = " + to_text(*e.children[0]) + ", " + e.name2 + " IN " + to_text(*e.children[1]) +
-           " | " + to_text(*e.children[2]) + ")";
+    const bool all = e.children.size() > 3;
+    return (all ? "allReduce(" : "reduce(") + e.name + " = " + to_text(*e.children[0]) + ", " + e.name2 + " IN " +
+           to_text(*e.children[1]) + " | " + to_text(*e.children[2]) + (all ? ", " + to_text(*e.children[3]) : "") +
+           ")";
   }
   std::string inner = e.name + " IN " + to_text(*e.children[0]);
   if (e.children[1] != nullptr) inner += " WHERE " + to_text(*e.children[1]);

@@ -216,7 +216,7 @@ void AccessReader::Collector::function(const Expr* e) {
   if (e->function->name.starts_with("toString") && e->function->stability == Stability::kStatement)
     reads(kNoSlot).labels.add_any();
   if (e->function->name == "getMemberProp") read_all({kNoSlot, true, true});
-  if (e->function->name == "properties" || e->function->name == "keys") read_all(of);
+  if (e->function->name == "properties" || e->function->name == "keys" || e->function->name == "point") read_all(of);
 }
 
 // These may go into lists, maps and paths, and from a relationship to its nodes.

@@ -93,6 +93,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kTop: one(as<PlanSort>(node).limit); return one(as<PlanSort>(node).skip);
     case PlanOp::kSkip:
     case PlanOp::kLimit: one(as<PlanLimit>(node).count); return one(as<PlanLimit>(node).skip);
+    case PlanOp::kShow: return all(static_cast<const ShowCommand*>(as<PlanShow>(node).command)->names);
     case PlanOp::kUnwind: return one(as<PlanUnwind>(node).list);
     case PlanOp::kLoadCsv: return one(as<PlanLoadCsv>(node).url);
     case PlanOp::kProcedureCall: return all(as<PlanProcedureCall>(node).arguments);

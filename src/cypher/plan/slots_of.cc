@@ -69,6 +69,7 @@ void collect_clause(const Clause* clause, SlotSet* out) {
       return collect_slots(c.query, out);
     }
     case ClauseKind::kLoadCsv: return collect_slots(static_cast<const LoadCsvClause&>(*clause).url, out);
+    case ClauseKind::kShow:  // never inside an expression
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;
   }

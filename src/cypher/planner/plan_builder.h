@@ -41,7 +41,8 @@ class PlanBuilder {
   void load_csv(const LoadCsvClause& c, PlanStream* s);
   void call_procedure(const CallProcedureClause& c, PlanStream* s);
   void call_subquery(const CallSubqueryClause& c, PlanStream* s, const SlotSet& fixed);
-  PlanNode* command(const Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns);
+  void show(ShowCommand* c, PlanStream* s, const SlotSet& fixed);
+  PlanNode* command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns);
   void note_writes(QueryType type);
 
   // ---- Projections (plan_projection.cc)

@@ -45,7 +45,7 @@ PathSelection selection_of(const PathPattern& path) {
   const bool groups = path.selector == PathSelector::kAllShortest || path.selector == PathSelector::kShortestGroups ||
                       path.selector == PathSelector::kAllShortestPathsFunction;
   return {.kind = groups ? PathSelection::kShortestGroups : PathSelection::kShortest,
-          .round_trips = !is_path_function(path)};
+          .round_trips = !is_path_function(path) && path.mode != PathMode::kAcyclic};
 }
 
 bool reads_only(const GraphPredicate& p, const SlotSet& bound, const SlotSet& more) {

@@ -132,6 +132,7 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
     case ClauseKind::kCallProcedure: return call_procedure(static_cast<const CallProcedureClause&>(c), s);
     case ClauseKind::kCallSubquery: return call_subquery(static_cast<const CallSubqueryClause&>(c), s, fixed);
     case ClauseKind::kLoadCsv: return load_csv(static_cast<const LoadCsvClause&>(c), s);
+    case ClauseKind::kShow: return show(static_cast<const ShowClause&>(c).command, s, fixed);
   }
 }
 
@@ -209,7 +210,7 @@ void PlanBuilder::call_subquery(const CallSubqueryClause& c, PlanStream* s, cons
   PlanStream inner = query(*c.query, outer, stay);
   draft_.leaf_or_top(&inner);
   draft_.leaf_or_top(s);
-  const bool unit = !returns(*c.query);
+  const bool unit = !returns(*c.query) && !c.keeps_rows;
   const double rows = unit ? s->rows : s->rows * inner.rows;
   PlanNode* left = s->top;
   const SlotSet results(c.query->slots.begin(), c.query->slots.end());
@@ -242,24 +243,23 @@ void PlanBuilder::call_subquery(const CallSubqueryClause& c, PlanStream* s, cons
   draft_.place(s, top, rows);
 }
 
-PlanNode* PlanBuilder::command(const Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns) {
+void PlanBuilder::show(ShowCommand* c, PlanStream* s, const SlotSet& fixed) {
+  PlanShow* leaf = draft_.node<PlanShow>();
+  leaf->command = c;
+  lower_all(&c->names, *s);
+  for (const YieldItem& item : c->yields) {
+    leaf->fields.emplace_back(item.field, item.slot);
+    s->bound.insert(item.slot);
+  }
+  draft_.push_leaf(s, leaf, s->rows * 10);
+  if (c->where) filter({c->where}, s);
+  if (c->yield_projection) projection(*c->yield_projection, s, fixed);
+}
+
+PlanNode* PlanBuilder::command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns) {
   if (c.kind == CommandKind::kShow) {
-    const auto& show = static_cast<const ShowCommand&>(c);
-    PlanShow* leaf = draft_.node<PlanShow>();
-    leaf->command = &c;
-    for (const YieldItem& item : show.yields) {
-      leaf->fields.emplace_back(item.field, item.slot);
-      columns->emplace_back(item.name, item.slot);
-      s->bound.insert(item.slot);
-    }
-    draft_.push_leaf(s, leaf, 10);
-    if (show.where) filter({show.where}, s);
-    if (show.yield_projection) projection(*show.yield_projection, s, SlotSet{});
-    if (show.result) {
-      projection(*show.result, s, SlotSet{});
-      columns->clear();
-      for (const ProjectionItem& item : show.result->items) columns->emplace_back(item.name, item.slot);
-    }
+    show(static_cast<ShowCommand*>(&c), s, SlotSet{});
+    for (const YieldItem& item : static_cast<const ShowCommand&>(c).yields) columns->emplace_back(item.name, item.slot);
     return s->top;
   }
   note_writes(QueryType::kSchema);

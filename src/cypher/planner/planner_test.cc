@@ -124,7 +124,7 @@ TEST_F(PlannerTest, ErrorsAtCompileTimeNameWhatIsNear) {
   EXPECT_NE(error("MATCH ()-[r]->() MATCH (r) RETURN r").find("conflicting type Relationship"), std::string::npos);
   EXPECT_NE(error("MATCH (n) RETURN n.a + n.b, n.a + n.b + count(*)").find("implicit grouping"), std::string::npos);
   EXPECT_NE(error("RETURN 1 AS a UNION RETURN 2 AS b").find("same return column names"), std::string::npos);
-  EXPECT_NE(error("CREATE (n) MATCH (m) RETURN m").find("WITH is required"), std::string::npos);
+  EXPECT_NE(error("CYPHER 5 CREATE (n) MATCH (m) RETURN m").find("WITH is required"), std::string::npos);
   EXPECT_NE(error("MATCH (n)").find("cannot conclude with MATCH"), std::string::npos);
   EXPECT_NE(error("RETURN 1 AND true").find("expected Boolean but was Integer"), std::string::npos);
 }

@@ -56,6 +56,8 @@ PathStep SearchBuilder::step_of(const GraphEdge& e) {
 
 void SearchBuilder::add(const GraphEdge& e, bool reversed) {
   SearchPattern& pattern = search_->pattern;
+  acyclic_path_ = pattern.segments.empty() || e.acyclic_path == acyclic_path_ ? e.acyclic_path : nullptr;
+  pattern.acyclic = acyclic_path_ != nullptr;
   PathSegment segment = e.kind == EdgeKind::kQuantified ? quantified(e) : PathSegment{.steps = {step_of(e)}};
   segment.rounds = e.length;
   segment.limits = e.limits;

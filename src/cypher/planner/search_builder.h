@@ -44,6 +44,7 @@ class SearchBuilder {
   PlanDraft& draft_;
   const SlotSet& bound_;
   PlanPathSearch* search_;
+  const PathPattern* acyclic_path_ = nullptr;  // that all edges are parts of
   SlotSet nodes_, own_, results_;
   std::vector<RoundPredicate> round_predicates_;  // until close()
   std::vector<Expr*> equalities_;

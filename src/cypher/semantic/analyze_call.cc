@@ -103,8 +103,10 @@ Scope Analyzer::importing_with(const SingleQuery& part, const Scope& outer) {
   const size_t first = !part.clauses.empty() && part.clauses[0]->kind == ClauseKind::kUse ? 1 : 0;
   if (part.clauses.size() <= first || part.clauses[first]->kind != ClauseKind::kWith) return {};
   const auto* with = static_cast<const ProjectionClause*>(part.clauses[first]);
+  if (with->spelling != ProjectionClause::kPlain) return {};
   Scope imported = with->star ? outer : Scope{};
-  bool simple = !with->distinct && with->order.empty() && !with->skip && !with->limit && !with->where;
+  bool simple = !with->distinct && with->order.empty() && !with->skip && !with->limit && !with->where &&
+                with->grouping == ProjectionClause::kImplicit;
   for (const ProjectionItem& item : with->items) {
     const bool variable = item.expression->kind == ExprKind::kVariable;
     simple &= variable && item.name == item.expression->name;
@@ -157,6 +159,7 @@ void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope) {
 void Analyzer::in_transactions(InTransactions* options, Scope* scope) {
   page_count(options->batch_size, "OF ... ROWS", 1);
   page_count(options->concurrency, "CONCURRENT TRANSACTIONS", 1);
+  for (Expr* e : options->disjoint_by) plain(e, *scope, "DISJOINT BY");
   if (options->report_variable.empty()) return;
   if (options->on_error == InTransactions::kFail)
     fail("REPORT STATUS can only be used when specifying ON ERROR CONTINUE or ON ERROR BREAK",
@@ -184,7 +187,10 @@ void Analyzer::command(Command* c) {
       return;
     }
     case CommandKind::kDropConstraint: return check(static_cast<DropConstraintCommand*>(c)->name_parameter);
-    case CommandKind::kShow: return show(static_cast<ShowCommand*>(c));
+    case CommandKind::kShow: {
+      Scope scope;
+      return show(static_cast<ShowCommand*>(c), &scope, Scope{});
+    }
     case CommandKind::kAccess: {
       const auto* access = static_cast<AccessCommand*>(c);
       for (Expr* name : access->users) check(name);

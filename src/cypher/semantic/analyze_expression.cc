@@ -146,9 +146,12 @@ Type Analyzer::literal(const graph::Value& v) { return v.is_null() ? Type{} : ty
 Type Analyzer::variable(Expr* e, const Scope& scope) {
   auto it = scope.find(e->name);
   if (it != scope.end()) {
+    check_not_dropped(e->name, it->second, e->position);
     e->slot = it->second.slot;
     return it->second.type;
   }
+  if (e->name.starts_with(kGroupPrefix))
+    fail("After DISTINCT, ORDER BY and WHERE can only use keys and aggregations that are projected", e->position);
   const std::string lower = lower_case(e->name);
   if (lower == "nan" || lower == "inf" || lower == "infinity") {
     e->kind = ExprKind::kLiteral;
@@ -404,7 +407,7 @@ Type Analyzer::aggregation(Expr* e, const Scope& scope, const Context& context) 
     if (i < e->function->argument_types.size()) require(type, e->function->argument_types[i], e->children[i]);
     if (i == 0) elements = type.mask;
   }
-  const std::string name = lower_case(e->name);
+  const std::string name = lower_case(e->function->name);
   if (name == "collect") return type_of(kListMask, elements);
   if (name == "min" || name == "max") return type_of(elements);
   return type_of(e->function->result_type);
@@ -438,9 +441,11 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
       fail("Unknown function '" + e->name + "'" + apoc, e->position);
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
   }
+  if (e->function->twin) e->function = e->function->twin;
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
   e->function = tugraph_overload(e->function, e->children.size(), procedures_.dialect());
   const FunctionInfo& f = *e->function;
+  if (f.call == nullptr && !f.aggregating) fail("Invalid call of '" + f.name + "'. " + f.description, e->position);
   const int count = static_cast<int>(e->children.size());
   if (count < f.min_args || (f.max_args >= 0 && count > f.max_args)) {
     fail(std::string(count < f.min_args ? "Insufficient" : "Too many") + " parameters for function '" + f.name +
@@ -506,7 +511,10 @@ Type Analyzer::reduce(Expr* e, const Scope& scope, const Context& context) {
   if (e->name == e->name2) fail("Variable `" + e->name + "` already declared", e->position);
   inner[e->name] = {e->slot, Type{}};
   inner[e->name2] = {e->slot2, type_of(source.mask == kListMask ? source.element : kAnyMask)};
-  return either(initial, expression(e->children[2], inner, context.local()));
+  const Type step = expression(e->children[2], inner, context.local());
+  if (e->children.size() == 3) return either(initial, step);
+  require(expression(e->children[3], inner, context.local().boolean()), kBooleanMask, e->children[3]);
+  return type_of(kBooleanMask);
 }
 
 Type Analyzer::pattern_comprehension(Expr* e, const Scope& scope, const Context& context) {

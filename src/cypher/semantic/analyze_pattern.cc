@@ -13,7 +13,22 @@ void Analyzer::read_patterns(const std::vector<PathPattern*>& patterns, Scope* s
     check_selector(*path, patterns.size() == 1, repeatable);
     declare_path(path, scope, &here, allow_new, repeatable);
   }
-  for (PathPattern* path : patterns) resolve_path(path, *scope);
+  for (PathPattern* path : patterns) {
+    resolve_path(path, *scope);
+    resolve_mode(path, repeatable);
+  }
+}
+
+// Without REPEATABLE ELEMENTS every path is a trail.
+void Analyzer::resolve_mode(PathPattern* path, bool repeatable) {
+  if (repeatable && path->mode != PathMode::kWalk)
+    fail("REPEATABLE ELEMENTS cannot be combined with TRAIL or ACYCLIC", path->position);
+  if (path->mode != PathMode::kAcyclic) return;
+  if (path->slot == kNoSlot) path->slot = new_slot("", SlotKind::kPath);
+  Expr* test = make(ExprKind::kFunction, path->position, {reference(path->slot, path->position)});
+  test->function = &acyclic_test();
+  test->name = test->function->name;
+  path->where = path->where ? make(ExprKind::kAnd, path->position, {test, path->where}) : test;
 }
 
 namespace {
@@ -76,6 +91,7 @@ void Analyzer::declare_node(NodePattern* node, Scope* scope, std::set<std::strin
   }
   auto it = scope->find(node->variable);
   if (it != scope->end()) {
+    check_not_dropped(node->variable, it->second, node->position);
     if (!(it->second.type.mask & kNodeMask))
       fail(type_conflict(node->variable, "Node", it->second.type), node->position);
     node->slot = it->second.slot;
@@ -104,6 +120,7 @@ void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::s
   const Type wanted = r->var_length ? type_of(kListMask, kRelationshipMask) : type_of(kRelationshipMask);
   auto it = scope->find(r->variable);
   if (it != scope->end()) {
+    check_not_dropped(r->variable, it->second, r->position);
     const char* name = r->var_length ? "List<Relationship>" : "Relationship";
     const bool fits = (it->second.type.mask & wanted.mask) != 0 &&
                       (!r->var_length || (it->second.type.element & kRelationshipMask) != 0);
@@ -239,19 +256,26 @@ void drop_repeated_keys(Expr* map) {
   }
 }
 
+bool has_pattern_or_query(const Expr* e) {
+  return e && (e->pattern || e->query || std::any_of(e->children.begin(), e->children.end(), has_pattern_or_query));
+}
+
 }  // namespace
 
-// Resolves the parts that must not use the clause's own variables: the labels of its nodes and, in MERGE, their
-// properties. (A copy of the scope for each clause would make long statements take quadratic time.)
+// MERGE (a {k: 1})-[:T]->(b {k: a.k}) is Cypher 5's.
+bool Analyzer::may_read_own_pattern(const NodePattern& node) const {
+  return language_ == LanguageVersion::kCypher5 && !has_pattern_or_query(node.properties);
+}
+
+// Resolves the parts that must not use the clause's own variables: the labels of its nodes and, in MERGE, some of
+// their properties. (A copy of the scope for each clause would make long statements take quadratic time.)
 void Analyzer::resolve_before(PathPattern* path, const Scope& scope, bool merge) {
   for (PatternPart* part : path->parts) {
     NodePattern* node = part->node;
     if (!node || (!node->variable.empty() && scope.contains(node->variable)) || !plain_conjunction(node->labels))
       continue;
     resolve_labels(node->labels, scope);
-    if (!merge) continue;
-    resolve_properties(node->properties, scope, false);
-    drop_repeated_keys(node->properties);
+    if (merge && !may_read_own_pattern(*node)) resolve_properties(node->properties, scope, false);
   }
 }
 
@@ -274,7 +298,8 @@ void Analyzer::written_node(NodePattern* node, Scope* scope, bool alone, bool me
     node->bound = true;
     return;
   }
-  if (!merge) resolve_properties(node->properties, *scope, true);
+  if (!merge || may_read_own_pattern(*node)) resolve_properties(node->properties, *scope, !merge);
+  if (merge) drop_repeated_keys(node->properties);
   node->slot = new_slot(node->variable, SlotKind::kNode);
   if (!node->variable.empty()) declare(scope, node->variable, node->slot, type_of(kNodeMask), node->position);
 }
@@ -306,6 +331,7 @@ void Analyzer::written_path(PathPattern* path, Scope* scope, bool merge) {
   }
   if (path->selector != PathSelector::kNone)
     fail(std::string("Path selectors cannot be used in ") + clause, path->position);
+  if (path->mode != PathMode::kWalk) fail(std::string("Path modes cannot be used in ") + clause, path->position);
   for (PatternPart* part : path->parts) {
     if (part->kind == PatternPartKind::kQuantified)
       fail(std::string("Quantified path patterns are not allowed in ") + clause, path->position);

@@ -5,6 +5,12 @@
 
 namespace graft::cypher {
 
+void Analyzer::check_let(const ProjectionClause& c, const Scope& scope) {
+  for (const ProjectionItem& item : c.items) {
+    if (scope.contains(item.name)) fail("Variable `" + item.name + "` already declared", item.alias_position);
+  }
+}
+
 void Analyzer::expand_star(ProjectionClause* c, const Scope& scope, const Scope& fixed) {
   if (scope.empty() && c->kind == ClauseKind::kReturn)
     fail("RETURN * is not allowed when there are no variables in scope", c->position);
@@ -16,7 +22,7 @@ void Analyzer::expand_star(ProjectionClause* c, const Scope& scope, const Scope&
   };
   for (const auto& [name, info] : scope) {
     WorkMeter::steps(c->items.size());
-    if (name == kLineVariable || name == kFileVariable) continue;
+    if (name == kLineVariable || name == kFileVariable || info.slot == kNoSlot) continue;
     if (c->kind == ClauseKind::kReturn && is_outer(name, info.slot)) continue;  // a subquery returns its own
     const bool replaced =
         std::any_of(c->items.begin(), c->items.end(), [&](const ProjectionItem& item) { return item.name == name; });
@@ -85,7 +91,7 @@ void Analyzer::check_grouped(const Expr* e, const std::vector<const Expr*>& keys
   for (const Expr* child : e->children) check_grouped(child, keys, locals);
 }
 
-void Analyzer::check_grouping(const ProjectionClause& c) {
+void Analyzer::check_grouping(const ProjectionClause& c, const Scope& fixed) {
   std::vector<const Expr*> keys;
   for (const ProjectionItem& item : c.items) {
     if (contains_aggregation(item.expression)) continue;
@@ -94,24 +100,22 @@ void Analyzer::check_grouping(const ProjectionClause& c) {
   for (const ProjectionItem& item : c.items) {
     if (!contains_aggregation(item.expression)) continue;
     std::set<Slot> locals;
+    if (!only_cypher5_) {  // what a subquery imports is the same in all of its rows
+      WorkMeter::steps(fixed.size());
+      for (const auto& [name, info] : fixed) locals.insert(info.slot);
+    }
     check_grouped(item.expression, keys, &locals);
   }
 }
 
-namespace {
-
-// Works before functions are resolved.
-bool calls_aggregation(const Expr* e) {
-  if (!e) return false;
-  if (e->kind == ExprKind::kCountStar) return true;
-  if (e->kind == ExprKind::kFunction) {
-    const FunctionInfo* f = find_function(e->name);
-    if (f && f->aggregating) return true;
-  }
-  return std::any_of(e->children.begin(), e->children.end(), calls_aggregation);
+bool names_aggregation(const Expr* e) {
+  const FunctionInfo* f = e->kind == ExprKind::kFunction ? find_function(e->name) : nullptr;
+  return e->kind == ExprKind::kCountStar || (f && f->aggregating);
 }
 
-}  // namespace
+bool calls_aggregation(const Expr* e) {
+  return e && (names_aggregation(e) || std::any_of(e->children.begin(), e->children.end(), calls_aggregation));
+}
 
 // In the ORDER BY of an aggregating projection, projected aggregations have become columns.
 Type Analyzer::order_item(Expr* e, const Scope& visible, bool aggregating) {
@@ -191,11 +195,13 @@ void Analyzer::page_count(Expr* e, const char* clause, int64_t least) {
 
 void Analyzer::projection(ProjectionClause* c, Scope* scope, const Scope& fixed) {
   const Scope before = *scope;
+  if (c->spelling == ProjectionClause::kLet) check_let(*c, before);
   if (c->star) expand_star(c, *scope, fixed);
   Scope projected = fixed;
   std::vector<Type> types;
   Context context;
-  context.aggregation_allowed = true;
+  context.aggregation_allowed = c->spelling != ProjectionClause::kLet;
+  if (!context.aggregation_allowed) context.place = "LET";
   for (ProjectionItem& item : c->items) {
     projection_item(c, &item, before);
     // ORDER BY is compared with the items as written, so the item's tree is kept
@@ -212,7 +218,7 @@ void Analyzer::projection(ProjectionClause* c, Scope* scope, const Scope& fixed)
   }
   const bool aggregating = std::any_of(c->items.begin(), c->items.end(),
                                        [](const ProjectionItem& i) { return contains_aggregation(i.expression); });
-  if (aggregating) check_grouping(*c);
+  if (aggregating) check_grouping(*c, fixed);
   if (!aggregating && !c->distinct) {
     for (const char* hidden : {kLineVariable, kFileVariable}) {
       if (const auto found = before.find(hidden); found != before.end()) projected.insert(*found);

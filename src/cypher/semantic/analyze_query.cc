@@ -14,6 +14,7 @@ Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& pr
 
 Analysis Analyzer::run(Statement* statement) {
   language_ = statement->language;
+  only_cypher5_ = statement->only_cypher5;
   if (statement->command) {
     command(statement->command);
   } else {
@@ -43,9 +44,6 @@ void Analyzer::declare(Scope* scope, const std::string& name, Slot slot, Type ty
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
 void Analyzer::query(Query* q, const Scope& fixed, QueryRole role, const Scope* outer) {
-  for (size_t i = 1; i < q->union_all.size(); ++i) {
-    if (q->union_all[i] != q->union_all[0]) fail("Invalid combination of UNION and UNION ALL", q->union_positions[i]);
-  }
   for (SingleQuery* part : q->parts) {
     Scope initial = outer == nullptr ? Scope{} : importing_with(*part, *outer);
     initial.insert(fixed.begin(), fixed.end());
@@ -54,16 +52,16 @@ void Analyzer::query(Query* q, const Scope& fixed, QueryRole role, const Scope* 
   union_columns(q);
 }
 
-namespace {
-
-const ProjectionClause* result_of(const SingleQuery& part) {
-  const Clause* last = part.clauses.back();
-  return last->kind == ClauseKind::kReturn ? static_cast<const ProjectionClause*>(last) : nullptr;
+ProjectionClause* result_of(const std::vector<Clause*>& clauses) {
+  Clause* last = clauses.back();
+  return last->kind == ClauseKind::kReturn ? static_cast<ProjectionClause*>(last) : nullptr;
 }
+
+namespace {
 
 std::vector<std::string> column_names(const SingleQuery& part) {
   std::vector<std::string> out;
-  if (const ProjectionClause* result = result_of(part)) {
+  if (const ProjectionClause* result = result_of(part.clauses)) {
     for (const ProjectionItem& item : result->items) out.push_back(item.name);
   }
   return out;
@@ -72,7 +70,10 @@ std::vector<std::string> column_names(const SingleQuery& part) {
 }  // namespace
 
 void Analyzer::union_columns(Query* q) {
-  if (const ProjectionClause* result = result_of(*q->parts[0])) {
+  for (size_t i = 1; i < q->union_all.size(); ++i) {
+    if (q->union_all[i] != q->union_all[0]) fail("Invalid combination of UNION and UNION ALL", q->union_positions[i]);
+  }
+  if (const ProjectionClause* result = result_of(q->parts[0]->clauses)) {
     for (const ProjectionItem& item : result->items) {
       q->columns.push_back(item.name);
       q->slots.push_back(item.slot);
@@ -90,10 +91,14 @@ void Analyzer::union_columns(Query* q) {
 }
 
 void Analyzer::single_query(SingleQuery* part, Scope scope, const Scope& fixed, QueryRole role, Query* whole) {
-  check_order(*part, role);
-  check_in_transactions(*part, role, whole->parts.size() > 1);
+  const char* within = whole->parts.size() > 1 ? "a UNION" : nullptr;
+  check_in_transactions(part->clauses, role, within);
+  Chain chain{{}, std::move(scope), fixed, role};
+  const bool composed = part->clauses.empty();
+  append_part(part, role, &chain);
+  part->clauses = std::move(chain.clauses);
+  if (composed) check_in_transactions(part->clauses, role, within);
   const bool standalone = out_.standalone_call && role == QueryRole::kStatement;
-  for (Clause* c : part->clauses) clause(c, &scope, fixed, standalone);
   if (procedures_.dialect() == Dialect::kTuGraph) rewrite_tugraph_dialect(part, whole, arena_);
   // CALL { } that returns nothing or EXISTS { } without RETURN: no columns
   if (standalone) {
@@ -125,7 +130,10 @@ const char* clause_name(const Clause& c) {
     case ClauseKind::kUse: return "USE";
     case ClauseKind::kMatch: return static_cast<const MatchClause&>(c).optional ? "OPTIONAL MATCH" : "MATCH";
     case ClauseKind::kUnwind: return "UNWIND";
-    case ClauseKind::kWith: return "WITH";
+    case ClauseKind::kWith: {
+      const auto spelling = static_cast<const ProjectionClause&>(c).spelling;
+      return spelling == ProjectionClause::kLet ? "LET" : spelling == ProjectionClause::kFilter ? "FILTER" : "WITH";
+    }
     case ClauseKind::kReturn: return "RETURN";
     case ClauseKind::kCreate: return "CREATE";
     case ClauseKind::kInsert: return "INSERT";
@@ -137,13 +145,15 @@ const char* clause_name(const Clause& c) {
     case ClauseKind::kCallProcedure:
     case ClauseKind::kCallSubquery: return "CALL";
     case ClauseKind::kLoadCsv: return "LOAD CSV";
+    case ClauseKind::kShow: return "YIELD";
     case ClauseKind::kFinish: return "FINISH";
   }
   return "";
 }
 
-bool returns_rows(const Query& q) {
-  return !q.parts[0]->clauses.empty() && q.parts[0]->clauses.back()->kind == ClauseKind::kReturn;
+bool returns_rows(const SingleQuery& part) {
+  if (!part.steps.empty()) return returns_rows(*part.steps.back()->parts[0]);
+  return part.branches.empty() ? result_of(part.clauses) != nullptr : returns_rows(*part.branches[0].body);
 }
 
 }  // namespace
@@ -161,10 +171,8 @@ void Analyzer::check_order(const SingleQuery& part, QueryRole role) {
           "USE clause must be either the first clause in a (sub-)query or preceded by an importing WITH clause in a "
           "sub-query",
           c.position);
-    const bool reading = c.kind == ClauseKind::kMatch || c.kind == ClauseKind::kUnwind ||
-                         c.kind == ClauseKind::kLoadCsv || c.kind == ClauseKind::kCallProcedure ||
-                         c.kind == ClauseKind::kCallSubquery;
-    if (update && reading &&
+    if (c.kind == ClauseKind::kShow) check_show_place(part, i, role);
+    if (update && only_cypher5_ &&
         (c.kind == ClauseKind::kMatch || c.kind == ClauseKind::kUnwind || c.kind == ClauseKind::kLoadCsv ||
          c.kind == ClauseKind::kCallProcedure)) {
       fail(std::string("WITH is required between ") + clause_name(*update) + " and " + clause_name(c), c.position);
@@ -176,20 +184,19 @@ void Analyzer::check_order(const SingleQuery& part, QueryRole role) {
     }
     if (c.kind == ClauseKind::kWith) update = nullptr;
   }
-  check_end(part, role);
 }
 
 // CALL { } IN TRANSACTIONS commits by itself, so it cannot be nested in queries that do not.
-void Analyzer::check_in_transactions(const SingleQuery& part, QueryRole role, bool in_union) {
+void Analyzer::check_in_transactions(const std::vector<Clause*>& clauses, QueryRole role, const char* within) {
   const std::string what = "CALL { ... } IN TRANSACTIONS";
   bool written = false;
-  for (const Clause* c : part.clauses) {
+  for (const Clause* c : clauses) {
     written |= is_update(c->kind);
     if (c->kind != ClauseKind::kCallSubquery || !static_cast<const CallSubqueryClause*>(c)->in_transactions) continue;
     if (role == QueryRole::kCall && inside_transactions_) fail("Nested " + what + " is not supported", c->position);
     if (role == QueryRole::kCall) fail(what + " nested in a regular CALL is not supported", c->position);
     if (role != QueryRole::kStatement) fail(what + " in a subquery expression is not supported", c->position);
-    if (in_union) fail(what + " in a UNION is not supported", c->position);
+    if (within) fail(what + " in " + within + " is not supported", c->position);
     if (written) fail(what + " after a write clause is not supported", c->position);
   }
 }
@@ -201,7 +208,8 @@ void Analyzer::check_end(const SingleQuery& part, QueryRole role) {
   if (last.kind == ClauseKind::kReturn || last.kind == ClauseKind::kFinish || is_update(last.kind) ||
       role == QueryRole::kExists)
     return;
-  if (last.kind == ClauseKind::kCallSubquery && !returns_rows(*static_cast<const CallSubqueryClause&>(last).query))
+  if (last.kind == ClauseKind::kCallSubquery &&
+      !returns_rows(*static_cast<const CallSubqueryClause&>(last).query->parts[0]))
     return;
   if (last.kind == ClauseKind::kCallProcedure) {
     const CallProcedureClause& call = static_cast<const CallProcedureClause&>(last);
@@ -242,6 +250,7 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
     case ClauseKind::kCallProcedure: return call_procedure(static_cast<CallProcedureClause*>(c), scope, standalone);
     case ClauseKind::kCallSubquery: return call_subquery(static_cast<CallSubqueryClause*>(c), scope);
     case ClauseKind::kLoadCsv: return load_csv(static_cast<LoadCsvClause*>(c), scope);
+    case ClauseKind::kShow: return show(static_cast<ShowClause*>(c)->command, scope, fixed);
     case ClauseKind::kFinish: return;
   }
 }
@@ -294,7 +303,6 @@ void Analyzer::delete_clause(DeleteClause* c, const Scope& scope) {
 
 void Analyzer::foreach_clause(ForeachClause* c, const Scope& scope, const Scope& fixed) {
   const Type type = plain(c->list, scope, "FOREACH");
-  require(type, kListMask, c->list);
   Scope inner = scope;
   c->slot = new_slot(c->variable);
   inner[c->variable] = {

@@ -158,10 +158,21 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   return kIndexes;
 }
 
-// Assigns slots to the wanted fields, then analyses the rest of YIELD, WHERE and RETURN over them.
-void Analyzer::show(ShowCommand* c) {
+// Commands about users, roles and databases are statements of their own.
+void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole role) {
+  const ShowCommand& c = *static_cast<const ShowClause*>(part.clauses[at])->command;
+  const bool administrative =
+      c.show == ShowKind::kDatabases || (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);
+  const bool alone = role == QueryRole::kStatement && part.clauses.size() == 2 && result_of(part.clauses) != nullptr;
+  if (administrative && !alone) fail("This SHOW can only be combined with a RETURN behind its YIELD", c.position);
+  if (role == QueryRole::kExists || role == QueryRole::kCollect)
+    fail("A subquery expression cannot contain SHOW or TERMINATE", c.position);
+}
+
+// Assigns slots to the wanted fields, then analyses the rest of YIELD and WHERE over them.
+void Analyzer::show(ShowCommand* c, Scope* scope, const Scope& fixed) {
   const std::vector<ShowColumn>& columns = show_columns(c->show);
-  for (Expr* name : c->names) plain(name, Scope{}, "a command");
+  for (Expr* name : c->names) plain(name, *scope, "a command");
   if (!c->has_yield || c->yield_star) {
     for (const ShowColumn& column : columns) {
       // SHOW DEFAULT DATABASE and SHOW HOME DATABASE lack these columns, as in Neo4j.
@@ -169,7 +180,6 @@ void Analyzer::show(ShowCommand* c) {
       if (column.by_default || c->yield_star) c->yields.push_back({column.name, column.name, c->position, kNoSlot});
     }
   }
-  Scope scope;
   for (YieldItem& item : c->yields) {
     const bool known = std::any_of(columns.begin(), columns.end(),
                                    [&](const ShowColumn& column) { return column.name == item.field; });
@@ -182,17 +192,16 @@ void Analyzer::show(ShowCommand* c) {
            item.position);
     }
     item.slot = new_slot(item.name);
-    declare(&scope, item.name, item.slot, Type{}, item.position);
+    declare(scope, item.name, item.slot, Type{}, item.position);
   }
-  Scope visible = scope;  // ORDER BY and WHERE of YIELD name AS n may use both names
+  Scope visible = *scope;  // ORDER BY and WHERE of YIELD name AS n may use both names
   for (const YieldItem& item : c->yields) visible.emplace(item.field, VariableInfo{item.slot, Type{}});
   if (c->where) predicate(c->where, visible, "WHERE");
   if (c->yield_projection) {
-    expand_star(c->yield_projection, scope, Scope{});
-    projection(c->yield_projection, &visible, Scope{});
-    scope = std::move(visible);
+    expand_star(c->yield_projection, *scope, fixed);
+    projection(c->yield_projection, &visible, fixed);
+    *scope = std::move(visible);
   }
-  if (c->result) projection(c->result, &scope, Scope{});
 }
 
 }  // namespace graft::cypher

@@ -20,7 +20,7 @@ inline Type type_of(TypeMask mask, TypeMask element = kAnyMask) { return {mask, 
 inline Type either(const Type& a, const Type& b) { return {a.mask | b.mask, a.element | b.element}; }
 
 struct VariableInfo {
-  Slot slot = kNoSlot;
+  Slot slot = kNoSlot;  // kNoSlot: GROUP BY has dropped the variable, so using it is an error
   Type type;
 };
 using Scope = std::map<std::string, VariableInfo, std::less<>>;
@@ -31,6 +31,8 @@ enum class QueryRole : uint8_t { kStatement, kCall, kExists, kCollect };
 // The variables that linenumber() and file() read after a LOAD CSV. Users cannot write names with a leading blank.
 inline constexpr const char* kLineVariable = " linenumber";
 inline constexpr const char* kFileVariable = " file";
+// Begins the names of the keys and aggregations that split_grouping() moves.
+inline constexpr std::string_view kGroupPrefix = " group";
 
 // One class with a method per construct of the language, like Parser, spread over analyze_*.cc by part of the grammar.
 class Analyzer {
@@ -50,7 +52,8 @@ class Analyzer {
   void union_columns(Query* q);
   void single_query(SingleQuery* part, Scope scope, const Scope& fixed, QueryRole role, Query* whole);
   void check_order(const SingleQuery& part, QueryRole role);
-  void check_in_transactions(const SingleQuery& part, QueryRole role, bool in_union);
+  // within: "a UNION" or the like, if the clauses are a part of one; else null
+  void check_in_transactions(const std::vector<Clause*>& clauses, QueryRole role, const char* within);
   void check_end(const SingleQuery& part, QueryRole role);
   void clause(Clause* c, Scope* scope, const Scope& fixed, bool standalone);
   void match(MatchClause* c, Scope* scope);
@@ -70,13 +73,44 @@ class Analyzer {
   void in_transactions(InTransactions* options, Scope* scope);
   void load_csv(LoadCsvClause* c, Scope* scope);
   void command(Command* c);
-  void show(ShowCommand* c);
+  void show(ShowCommand* c, Scope* scope, const Scope& fixed);
+  void check_show_place(const SingleQuery& part, size_t at, QueryRole role);
+
+  // ---- NEXT, WHEN and UNION in braces (analyze_composition.cc)
+  // A list of resolved clauses under construction.
+  struct Chain {
+    std::vector<Clause*> clauses;
+    Scope scope;
+    const Scope& fixed;
+    QueryRole role;
+    bool one_row = true;  // the clauses so far give exactly one row
+  };
+  // end: the role whose rules say how this piece may end
+  void append_part(SingleQuery* part, QueryRole end, Chain* chain);
+  void append_step(Query* step, QueryRole end, Chain* chain);
+  void pass_to_next(Chain* chain);
+  void append_conditional(const SingleQuery& part, QueryRole end, Chain* chain);
+  void append_call(Query* q, QueryRole end, Chain* chain);
+  Slot collect_rows(Chain* chain);
+  void unwind_rows(Slot rows, const Scope& columns, Chain* chain);
+
+  // ---- GROUP BY, and aggregations that are not projected (analyze_grouping.cc)
+  // Moves grouping and aggregation into a resolved WITH, which has to stand before c. Null: c does them itself.
+  ProjectionClause* split_grouping(ProjectionClause* c, Scope* scope, const Scope& fixed);
+  bool aggregates_further(const ProjectionClause& c) const;
+  std::vector<Expr*> grouping_keys(const ProjectionClause& c);
+
+  // ---- Expressions for the clauses that analysis adds (analyze_composition.cc)
+  Expr* make(ExprKind kind, Position position, std::vector<Expr*> children = {});
+  Expr* reference(Slot slot, Position position);
+  Expr* integer(size_t value, Position position);
 
   // ---- Projections (analyze_projection.cc)
   void projection(ProjectionClause* c, Scope* scope, const Scope& fixed);
+  void check_let(const ProjectionClause& c, const Scope& scope);
   void expand_star(ProjectionClause* c, const Scope& scope, const Scope& fixed);
   void projection_item(ProjectionClause* c, ProjectionItem* item, const Scope& scope);
-  void check_grouping(const ProjectionClause& c);
+  void check_grouping(const ProjectionClause& c, const Scope& fixed);
   void check_grouped(const Expr* e, const std::vector<const Expr*>& keys, std::set<Slot>* locals);
   void order_by(ProjectionClause* c, const Scope& before, const Scope& projected, bool aggregating);
   Type order_item(Expr* e, const Scope& visible, bool aggregating);
@@ -99,6 +133,8 @@ class Analyzer {
   void written_path(PathPattern* path, Scope* scope, bool merge);
   void written_node(NodePattern* node, Scope* scope, bool alone, bool merge);
   void written_relationship(RelationshipPattern* r, Scope* scope, bool merge);
+  void resolve_mode(PathPattern* path, bool repeatable);
+  bool may_read_own_pattern(const NodePattern& node) const;
   void check_selector(const PathPattern& path, bool alone, bool repeatable);
 
   // ---- Expressions (analyze_expression.cc)
@@ -128,6 +164,7 @@ class Analyzer {
   Type predicate(Expr* e, const Scope& scope, const char* place);
   Type plain(Expr* e, const Scope& scope, const char* place);  // no aggregation, no pattern
   Type variable(Expr* e, const Scope& scope);
+  void check_not_dropped(const std::string& name, const VariableInfo& info, Position position);
   Type literal(const graph::Value& v);
   Type list(Expr* e, const Scope& scope, const Context& context);
   Type property(Expr* e, const Scope& scope, const Context& context);
@@ -150,6 +187,7 @@ class Analyzer {
   const ProcedureRegistry& procedures_;
   Analysis out_;
   LanguageVersion language_ = LanguageVersion::kCypher5;
+  bool only_cypher5_ = false;
   bool inside_transactions_ = false;  // in the query of a CALL { } IN TRANSACTIONS
 };
 
@@ -157,6 +195,11 @@ class Analyzer {
 // simple_keys_only: of the grouping keys, only variables and their properties. (column_references.cc)
 Expr* refer_to_columns(Expr* e, const ProjectionClause& c, bool simple_keys_only, Arena* arena);
 bool is_simple_key(const Expr* e);
+// Like is_aggregation and contains_aggregation, before functions are resolved.
+bool names_aggregation(const Expr* e);
+bool calls_aggregation(const Expr* e);
+// The RETURN that ends these clauses, or null.
+ProjectionClause* result_of(const std::vector<Clause*>& clauses);
 
 std::string describe(TypeMask mask);
 

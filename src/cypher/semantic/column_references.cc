@@ -39,7 +39,7 @@ std::vector<std::string_view> locals_of_child(const Expr& e, size_t child) {
       if (child > 0) names.push_back(e.name);
       break;
     case ExprKind::kReduce:
-      if (child == 2) names = {e.name, e.name2};
+      if (child >= 2) names = {e.name, e.name2};
       break;
     case ExprKind::kPatternComprehension:
       names.push_back(e.name);

@@ -29,8 +29,8 @@ void AutocommitStatement::start(replication::ReadVersion version) {
   const Result<bool> here = plan_and_try_read(version, RunOn::kIo);
   if (!here.ok()) return finish(here.error());
   if (*here) return dispatch();
-  env::TaskRunner& runner =
-      services_.control != nullptr && is_server_command(statement_.text) ? *services_.control : services_.worker;
+  const bool brief = is_server_command(statement_.text) && (prepared_ == nullptr || !prepared_->shows_beside_graph());
+  env::TaskRunner& runner = services_.control != nullptr && brief ? *services_.control : services_.worker;
   flow_.on_runner(
       runner, statement_.canceller,
       [self, version = std::move(version)] { return self->plan_and_try_read(version, RunOn::kWorker); },
@@ -80,6 +80,7 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
     return true;
   }
   if (query.type() != cypher::QueryType::kRead || (!may_read && !query.asks_server())) return true;
+  if (query.shows_beside_graph() && !awaited_) return true;  // may take long, so it has to leave the control role
   GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, statement_, prepared_, std::move(view), role));
   if (result_ == nullptr) return false;
   if (query.asks_server()) GRAFT_TRY(result_->produce_all());

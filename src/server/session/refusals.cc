@@ -60,7 +60,8 @@ bool is_server_command(std::string_view text) {
 }
 
 Status check_runs_on_system(const cypher::PreparedQuery& query, const std::string& text) {
-  if (query.asks_server() || query.administers() || query.is_server_call() || is_server_command(text)) return {};
+  if (query.asks_server() || query.administers() || query.is_server_call()) return {};
+  if (is_server_command(text) && !query.shows_beside_graph()) return {};
   return Error{
       ErrorCode::kSemantic,
       "Not a recognised system command or procedure. This Cypher command can only be executed in a user database: " +

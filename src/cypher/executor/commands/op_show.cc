@@ -47,7 +47,13 @@ namespace {
 class Show final : public Operator {
  public:
   Show(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), show_(static_cast<const PlanShow&>(plan)), out_(make_batch()) {}
+      : Operator(executor, plan), show_(static_cast<const PlanShow&>(plan)), out_(make_batch()) {
+    std::vector<Slot> own;
+    own.reserve(show_.fields.size());
+    for (const auto& field : show_.fields) own.push_back(field.second);
+    keep_ = slots_but(own);
+    for (const Expr* e : static_cast<const ShowCommand&>(*show_.command).names) names_.push_back(compile_expression(e));
+  }
 
  private:
   void start() override {
@@ -72,7 +78,7 @@ class Show final : public Operator {
       case ShowKind::kTransactions:
       case ShowKind::kTerminateTransactions:
       case ShowKind::kSettings: load_from_server(command); break;
-      default: rows_ = show_access(context(), command, wanted_names(command)); return;
+      default: rows_ = show_access(context(), command, wanted_names()); return;
     }
     std::erase_if(rows_, [&](const Map& row) { return !passes_filter(command, row); });
   }
@@ -88,7 +94,7 @@ class Show final : public Operator {
     ServerInformation* server = context().options().server;
     if (server == nullptr) throw_error(ErrorCode::kUnsupported, "This command needs a server to answer it");
     const ProcedureContext& caller = context().options().procedure_context;
-    const std::vector<std::string> names = wanted_names(command);
+    const std::vector<std::string> names = wanted_names();
     const char* key = "transactionId";
     switch (command.show) {
       case ShowKind::kTerminateTransactions: rows_ = server->terminate(names, caller); return;
@@ -102,14 +108,14 @@ class Show final : public Operator {
   }
 
   // SHOW TRANSACTIONS 'a', 'b' or one list of strings.
-  std::vector<std::string> wanted_names(const ShowCommand& command) const {
+  std::vector<std::string> wanted_names() const {
     std::vector<std::string> names;
     const auto add = [&](const Value& value) {
       if (value.type() != graph::ValueType::kString) throw_type("String", value);
       names.emplace_back(value.as_string());
     };
-    for (const Expr* e : command.names) {
-      const Value value = compile_expression(e)->eval(argument_frame());
+    for (const EvaluatorPtr& e : names_) {
+      const Value value = e->eval(argument_frame());
       if (value.type() != graph::ValueType::kList) {
         add(value);
         continue;
@@ -130,13 +136,15 @@ class Show final : public Operator {
         out_.column(slot).set(i, value == nullptr ? Value() : *value);
       }
     }
-    out_.size = n;
+    out_.append_repeated(*argument().batch, argument().row, n, keep_);
     given_ += n;
     return &out_;
   }
 
   const PlanShow& show_;
   Batch out_;
+  std::vector<Slot> keep_;
+  std::vector<EvaluatorPtr> names_;
   std::vector<Map> rows_;
   size_t given_ = 0;
 };

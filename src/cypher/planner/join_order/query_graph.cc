@@ -272,6 +272,7 @@ class GraphBuilder {
       PatternPart* part = path->parts[i];
       GraphEdge edge = part->kind == PatternPartKind::kRelationship ? relationship_edge(part->relationship, from, to)
                                                                     : quantified_edge(part, from, to);
+      if (path->mode == PathMode::kAcyclic) edge.acyclic_path = path;
       if (i == 1) walk.push_back(variable_of(from, arena_));
       walk.push_back(variable_of(edge.slot, arena_));
       walk.push_back(variable_of(to, arena_));

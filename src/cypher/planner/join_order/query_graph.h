@@ -36,6 +36,8 @@ struct GraphEdge {
   bool unique = true;                 // takes part in relationship uniqueness
   int clause = 0;                     // of MATCH clauses that are planned as one: uniqueness holds within each
   bool read = false;                  // kSimple: it has a variable or properties, so these are probably read
+
+  const PathPattern* acyclic_path = nullptr;  // the ACYCLIC pattern that it is a part of
 };
 
 struct GraphPredicate {
