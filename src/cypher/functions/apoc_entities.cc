@@ -1,6 +1,7 @@
 // APOC's functions that read entities and paths, virtual ones too.
 #include "cypher/functions/apoc_helpers.h"
 #include "cypher/functions/entities.h"
+#include "cypher/functions/made_entities.h"
 #include "graph/value/virtual_entity.h"
 
 namespace graft::cypher::apoc {
@@ -29,6 +30,10 @@ Value any_is_deleted(QueryContext& context, Arguments args) {
   const uint64_t id = node ? args[0].as_node() : args[0].as_relationship();
   return Value::boolean(!graph::is_virtual(id) &&
                         !(node ? context.view().node_exists(id) : context.view().relationship_exists(id)));
+}
+
+Value virtual_from_node(QueryContext& context, Arguments args) {
+  return make_virtual_node(context, label_names(context, args[0].as_node()), any_chosen_properties(context, args));
 }
 
 Value label_exists(QueryContext& context, Arguments args) {
@@ -101,6 +106,8 @@ void add_entity_functions(FunctionTable& table) {
         "All or some properties of a node, a relationship or a map, virtual ones too.", kBoth},
        {"any.property(thing :: ANY, key :: STRING) :: ANY", any_property,
         "A property of a node, a relationship or a map, virtual ones too.", kReadsEntity},
+       {"create.virtual.fromNode(node :: NODE, propertyNames :: LIST<STRING>) :: NODE", virtual_from_node,
+        "A node for display with the labels and some properties of another.", kReadsEntity | kChanges},
        {"any.isDeleted(object :: NODE | RELATIONSHIP) :: BOOLEAN", any_is_deleted, "Whether an entity was deleted.",
         kBoth},
        {"label.exists(node :: ANY, label :: STRING) :: BOOLEAN", label_exists,
