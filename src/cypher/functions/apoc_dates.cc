@@ -8,6 +8,7 @@
 #include "cypher/functions/date_pattern.h"
 #include "cypher/functions/simple_date_format.h"
 #include "cypher/functions/temporal.h"
+#include "cypher/functions/temporal_pattern.h"
 #include "cypher/functions/unicode.h"
 #include "graph/value/calendar.h"
 
@@ -154,30 +155,11 @@ Value temporal_format_duration(QueryContext&, Arguments args) {
   return Value::string(out);
 }
 
-DateFields fields_of_temporal(const Value& value) {
-  const auto small = [&](std::string_view key) { return static_cast<int>(component_of(value, key).as_integer()); };
-  const ValueType type = value.type();
-  DateFields f;
-  if (type != ValueType::kTime && type != ValueType::kLocalTime) {
-    f.year = small("year");
-    f.month = small("month");
-    f.day = small("day");
-  }
-  if (type == ValueType::kDate) return f;
-  f.hour = small("hour");
-  f.minute = small("minute");
-  f.second = small("second");
-  f.nanos = small("nanosecond");
-  if (type == ValueType::kTime || type == ValueType::kDateTime) f.offset_seconds = small("offsetSeconds");
-  if (type == ValueType::kDateTime) f.zone = value.as_date_time().zone;
-  return f;
-}
-
 Value temporal_format(QueryContext& context, Arguments args) {
   const Value given[] = {args[0], Value::string(string_at(args, 1, "yyyy-MM-dd"))};
   if (args[0].type() == ValueType::kDuration) return temporal_format_duration(context, given);
   if (!is_temporal(args[0].type())) return Value::string(java_text(context, args[0]));
-  return Value::string(DatePattern(given[1].as_string()).format(fields_of_temporal(args[0])));
+  return Value::string(DatePattern(given[1].as_string()).format(date_fields_of(args[0])));
 }
 
 }  // namespace
