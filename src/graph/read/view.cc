@@ -204,16 +204,6 @@ void GraphView::prefetch_property(EntityKind kind, std::span<const uint64_t> ids
   if (key < kMaxPropertyKeys) ColumnReader(reader_, meta_->generation, kind, key).prefetch(ids);
 }
 
-bool GraphView::value_range(uint64_t id, EntityKind kind, PropertyKeyId key, Value* minimum, Value* maximum) const {
-  if (read_set_ != nullptr || restriction_ != nullptr || id > kMaxEntityId || key >= kMaxPropertyKeys) return false;
-  const ColumnHeader* h = column_header(reader_, meta_->generation, kind, key, column_page(id));
-  if (h == nullptr || h->variable != 0 || h->exceptions != 0 || h->ranged == 0) return false;
-  if (h->type != ValueType::kInteger && h->type != ValueType::kFloat) return false;
-  *minimum = fixed_value(h->type, h->minimum);
-  *maximum = fixed_value(h->type, h->maximum);
-  return true;
-}
-
 uint64_t GraphView::counter(LocalTable table, storage::PageNo no, uint32_t index) const {
   storage::PageView view = page(table, no);
   return view.data() == nullptr ? 0 : reinterpret_cast<const uint64_t*>(view.data())[index];
@@ -258,6 +248,13 @@ void GraphView::record_type_read(TypeId type_or_none) const {
 
 void GraphView::record_index_read(IndexId index) const {
   if (read_set_ != nullptr) read_set_->read_index_range(index, {}, {});
+}
+
+void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const {
+  if (read_set_ == nullptr) return;
+  for (const uint64_t id : ids) {
+    if (id != kNoId) read_set_->read_property(id, kind == EntityKind::kRelationship, key);
+  }
 }
 
 std::string GraphView::system_record(std::string_view key) const {

@@ -144,6 +144,13 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // This view without its read set, for planning. It keeps the restriction.
   GraphView unrecorded() const;
 
+  // False: a transaction's state, whose pages change and whose reads may be recorded. Only one thread may read that.
+  bool is_version() const { return open_ == nullptr; }
+  // Above all ids, except those of entities that this transaction has created.
+  uint64_t id_limit(EntityKind entity) const {
+    return (entity == EntityKind::kNode ? meta_->next_node_block : meta_->next_relationship_block) << kSlotBits;
+  }
+
   const Catalog& catalog() const;
   // For planning, which affects how a query is answered but not its answer. Not recorded in the read set.
   const Catalog& planning_catalog() const;
@@ -164,8 +171,10 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // Asks the disk for one key of the first few dozen entities, without waiting. Not recorded in the read set.
   void prefetch_property(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
-  std::unique_ptr<NodeCursor> scan_nodes() const;
-  std::unique_ptr<NodeCursor> scan_nodes(LabelId label) const;
+  std::unique_ptr<NodeCursor> scan_nodes(IdRange ids = {}) const;
+  std::unique_ptr<NodeCursor> scan_nodes(LabelId label, IdRange ids = {}) const;
+  // Cuts the scan of a label or type (kNoToken: all) into about this many ranges of equal size, in its order.
+  std::vector<IdRange> split_scan(EntityKind entity, uint32_t label_or_type, uint64_t parts) const;
   // Appends to *out the entities with a label or type, from the next `most` of their blocks, starting at `from`.
   // Returns where to continue, or kNoId. For long walks over many transactions; not recorded in the read set, and not
   // for restricted views.
@@ -174,8 +183,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // About `wanted` of the entities with a label or type (kNoToken: of all), spread evenly over them, without the hidden
   // ones. The same on the same graph. Reads few blocks, however many there are. Not recorded in the read set.
   std::vector<uint64_t> sample(EntityKind entity, uint32_t label_or_type, size_t wanted) const;
-  std::unique_ptr<RelationshipCursor> scan_relationships() const;
-  std::unique_ptr<RelationshipCursor> scan_relationships(TypeId type) const;
+  std::unique_ptr<RelationshipCursor> scan_relationships(IdRange ids = {}) const;
+  std::unique_ptr<RelationshipCursor> scan_relationships(TypeId type, IdRange ids = {}) const;
   // The leading scan of a statement that is repaired at its commit (ADR 0017); kNoToken: all. The read set gets each
   // entity instead of the label or type, so that new ones are no conflict. With `before`, an earlier version without a
   // restriction, only the phantoms are returned: entities that the scan does not find there.
@@ -230,14 +239,11 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   void record_label_read(LabelId label_or_none) const;
   void record_type_read(TypeId type_or_none) const;
   void record_index_read(IndexId index) const;  // the whole index
+  void record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
   // Replicated records outside the graph data: members, users, cluster id, epoch. Empty when absent.
   std::string system_record(std::string_view key) const;
   std::vector<std::pair<std::string, std::string>> system_records(std::string_view prefix) const;  // sorted by key
-
-  // Bounds on the values of `key` in the 256 ids around `id`, if all are integers or all floats and the bounds are
-  // known: lets a scan skip blocks that a filter cannot match.
-  bool value_range(uint64_t id, EntityKind kind, PropertyKeyId key, Value* minimum, Value* maximum) const;
 
   // True when the store cancelled this reader's pin (it retained too much): the query ends with kTransactionTerminated.
   bool pin_cancelled() const;
@@ -274,6 +280,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   uint64_t read_degree(NodeId id, Direction direction, std::span<const TypeId> types) const;
   static void add_total_degrees(const storage::TableReader& degrees, std::span<const NodeId> ids, uint64_t* out);
   uint64_t count_one(NodeId id, Direction direction, std::span<const TypeId> types) const;
+  void add_degrees(std::span<const NodeId> ids, Direction direction, std::span<const TypeId> types,
+                   uint64_t* out) const;
   void between(NodeId from, NodeId to, Direction direction, std::span<const TypeId> types,
                std::vector<RelationshipId>* out) const;
   PropertyList properties(EntityKind kind, uint64_t id) const;
@@ -281,6 +289,11 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   void note_between(NodeId from, NodeId to, Direction direction, std::span<const TypeId> types) const;
   void expand_visible(NodeId id, Direction direction, std::span<const TypeId> types, NeighbourCursor* cursor) const;
   uint64_t counter(LocalTable table, storage::PageNo page_no, uint32_t index) const;
+  // Of at most kPrefetchNodes nodes of a version, in one direction. Also prefetches the start of each.
+  void find_sections(std::span<const NodeId> ids, Direction direction, AdjacencySection* out) const;
+  void open_section(NodeId id, Direction direction, std::span<const TypeId> types, AdjacencySection section,
+                    NeighbourCursor* cursor) const;
+  friend class NeighbourBatch;
   friend class NeighbourCursor;
 
   storage::VersionRef version_;  // empty in a transaction
@@ -302,6 +315,12 @@ inline void GraphView::expand(NodeId id, Direction direction, std::span<const Ty
     if (restriction_ != nullptr) return expand_visible(id, direction, types, cursor);
     if (read_set_ != nullptr) note_adjacency(id, direction, types);
   }
+  const Direction first = direction == Direction::kBoth ? Direction::kOutgoing : direction;
+  open_section(id, direction, types, adjacency_section(adjacency(id, first), id), cursor);
+}
+
+inline void GraphView::open_section(NodeId id, Direction direction, std::span<const TypeId> types,
+                                    AdjacencySection section, NeighbourCursor* cursor) const {
   cursor->types_ = types;
   cursor->node_ = id;
   cursor->view_ = this;
@@ -309,7 +328,6 @@ inline void GraphView::expand(NodeId id, Direction direction, std::span<const Ty
   bool both = direction == Direction::kBoth;
   cursor->direction_ = both ? Direction::kOutgoing : direction;
   cursor->incoming_ = cursor->more_ = both;
-  AdjacencySection section = adjacency_section(adjacency(id, cursor->direction_), id);
   cursor->at_ = section.begin;
   cursor->end_ = section.end;
 }

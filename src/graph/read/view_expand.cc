@@ -79,35 +79,71 @@ bool NeighbourCursor::next_part(NeighbourRun* run) {
   return next(run);
 }
 
-void GraphView::prefetch_adjacency(std::span<const NodeId> ids, Direction direction) const {
-  if (open_ != nullptr) return;  // its tables move while it writes
-  size_t n = std::min(ids.size(), kPrefetchNodes);
-  for (bool outgoing : {true, false}) {
-    if (direction == (outgoing ? Direction::kIncoming : Direction::kOutgoing)) continue;
-    const storage::TableReader& table = outgoing ? out_ : in_;
-    const uint64_t* entries[kPrefetchNodes];
-    for (size_t i = 0; i < n; ++i) entries[i] = table.entry(adjacency_page(ids[i]));
-    const char* pages[kPrefetchNodes];
-    for (size_t i = 0; i < n; ++i) {
-      pages[i] = table.peek(entries[i]);
-      if (pages[i] != nullptr)
-        __builtin_prefetch(reinterpret_cast<const uint32_t*>(pages[i]) + (ids[i] & (kRunNodes - 1)));
-    }
-    for (size_t i = 0; i < n; ++i) {
-      if (pages[i] == nullptr) continue;
-      const char* section = pages[i] + reinterpret_cast<const uint32_t*>(pages[i])[ids[i] & (kRunNodes - 1)];
-      __builtin_prefetch(section);
-      __builtin_prefetch(section + 64);
-    }
+namespace {
+
+// The pages of the nodes, as far as they can be had without waiting for the disk, which is asked for the others.
+void prefetch_pages(const storage::TableReader& table, std::span<const NodeId> ids, const char** pages) {
+  const uint64_t* entries[GraphView::kPrefetchNodes];
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const bool same = i > 0 && adjacency_page(ids[i]) == adjacency_page(ids[i - 1]);
+    entries[i] = same ? entries[i - 1] : table.entry(adjacency_page(ids[i]));
+  }
+  for (size_t i = 0; i < ids.size(); ++i) {
+    pages[i] = i > 0 && entries[i] == entries[i - 1] ? pages[i - 1] : table.peek(entries[i]);
+    if (pages[i] != nullptr)
+      __builtin_prefetch(reinterpret_cast<const uint32_t*>(pages[i]) + (ids[i] & (kRunNodes - 1)));
   }
 }
 
-uint64_t GraphView::count_one(NodeId id, Direction direction, std::span<const TypeId> types) const {
+AdjacencySection prefetch_section(const char* page, NodeId id) {
+  const AdjacencySection section = adjacency_section({page, 0}, id);
+  __builtin_prefetch(section.begin);
+  if (section.end - section.begin > 32) __builtin_prefetch(section.begin + 64);
+  return section;
+}
+
+uint64_t count_in(AdjacencySection section, std::span<const TypeId> types) {
   uint64_t total = 0;
-  for_each_group(adjacency_section(adjacency(id, direction), id), [&](const AdjacencyGroup& group) {
-    if (contains(types, group.type)) total += group.count();
+  for_each_group(section, [&](const AdjacencyGroup& group) {
+    bool wanted = types.empty();
+    for (const TypeId type : types) wanted |= type == group.type;
+    total += wanted ? group.count() : 0;
   });
   return total;
+}
+
+}  // namespace
+
+void GraphView::prefetch_adjacency(std::span<const NodeId> ids, Direction direction) const {
+  if (open_ != nullptr) return;  // its tables move while it writes
+  ids = ids.first(std::min(ids.size(), kPrefetchNodes));
+  for (bool outgoing : {true, false}) {
+    if (direction == (outgoing ? Direction::kIncoming : Direction::kOutgoing)) continue;
+    const char* pages[kPrefetchNodes];
+    prefetch_pages(outgoing ? out_ : in_, ids, pages);
+    for (size_t i = 0; i < ids.size(); ++i) prefetch_section(pages[i], ids[i]);
+  }
+}
+
+void GraphView::find_sections(std::span<const NodeId> ids, Direction direction, AdjacencySection* out) const {
+  const storage::TableReader& table = direction == Direction::kOutgoing ? out_ : in_;
+  const char* pages[kPrefetchNodes];
+  prefetch_pages(table, ids, pages);
+  for (size_t i = 0; i < ids.size(); ++i)
+    out[i] = prefetch_section(pages[i] != nullptr ? pages[i] : table.page(adjacency_page(ids[i])).data(), ids[i]);
+}
+
+uint64_t GraphView::count_one(NodeId id, Direction direction, std::span<const TypeId> types) const {
+  return count_in(adjacency_section(adjacency(id, direction), id), types);
+}
+
+void GraphView::add_degrees(std::span<const NodeId> ids, Direction direction, std::span<const TypeId> types,
+                            uint64_t* out) const {
+  if (total_is_degree(types))
+    return add_total_degrees(direction == Direction::kOutgoing ? degrees_out_ : degrees_in_, ids, out);
+  AdjacencySection sections[kPrefetchNodes];
+  find_sections(ids, direction, sections);
+  for (size_t i = 0; i < ids.size(); ++i) out[i] += count_in(sections[i], types);
 }
 
 uint64_t GraphView::read_degree(NodeId id, Direction direction, std::span<const TypeId> types) const {
@@ -122,18 +158,17 @@ uint64_t GraphView::read_degree(NodeId id, Direction direction, std::span<const 
 
 void GraphView::degrees(std::span<const NodeId> ids, Direction direction, std::span<const TypeId> types,
                         std::span<uint64_t> out) const {
-  bool totals = total_is_degree(types);
   for (size_t from = 0; from < ids.size(); from += kPrefetchNodes) {
     std::span<const NodeId> part = ids.subspan(from, std::min(kPrefetchNodes, ids.size() - from));
-    if (!totals) {
+    if (!direct_) {
       prefetch_adjacency(part, direction);
       for (size_t i = 0; i < part.size(); ++i)
         out[from + i] = part[i] == kNoId ? 0 : read_degree(part[i], direction, types);
       continue;
     }
     std::fill_n(out.begin() + static_cast<ptrdiff_t>(from), part.size(), 0);
-    if (direction != Direction::kIncoming) add_total_degrees(degrees_out_, part, &out[from]);
-    if (direction != Direction::kOutgoing) add_total_degrees(degrees_in_, part, &out[from]);
+    if (direction != Direction::kIncoming) add_degrees(part, Direction::kOutgoing, types, &out[from]);
+    if (direction != Direction::kOutgoing) add_degrees(part, Direction::kIncoming, types, &out[from]);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/check.h"
 #include "graph/catalog/catalog_data.h"
@@ -14,13 +15,27 @@ namespace graft::graph {
 
 namespace {
 
+uint64_t blocks_below(uint64_t id, uint64_t all) { return id == 0 ? 0 : std::min(block_of(id - 1) + 1, all); }
+
+// The live slots of a block's word, from `from` on and below the id `end`.
+uint64_t live_bits(const LiveBitmap& live, uint64_t block, uint32_t word, uint32_t from, uint64_t end) {
+  uint64_t bits = live.words[word];
+  if (word == from >> 6) bits &= ~uint64_t{0} << (from & 63);
+  const uint64_t first = (block << kSlotBits) + uint64_t{word} * 64;
+  if (end <= first) return 0;
+  return end - first < 64 ? bits & ((uint64_t{1} << (end - first)) - 1) : bits;
+}
+
 class NodeScan final : public NodeCursor {
  public:
-  NodeScan(const GraphView& view, LabelId label)
+  NodeScan(const GraphView& view, LabelId label, IdRange ids)
       : view_(view),
         label_(label),
         generation_(view.meta().generation),
-        blocks_(view, LocalTable::kLabelBlocks, label, view.meta().next_node_block) {}
+        blocks_(view, LocalTable::kLabelBlocks, label, blocks_below(ids.end, view.meta().next_node_block)),
+        end_(ids.end),
+        block_(block_of(ids.begin)),
+        slot_(slot_of(ids.begin)) {}
 
   size_t next(std::span<NodeId> out) override {
     size_t n = 0;
@@ -40,25 +55,28 @@ class NodeScan final : public NodeCursor {
 
  private:
   size_t read_block(storage::PageView page, std::span<NodeId> out) {
+    const auto* block = reinterpret_cast<const NodeBlock*>(page.data());
     size_t n = 0;
-    bool full = false;
-    if (page.data() != nullptr) {
-      const auto* block = reinterpret_cast<const NodeBlock*>(page.data());
-      for_each_live(block->live, slot_, [&](uint32_t slot) {
+    for (uint32_t word = slot_ >> 6; block != nullptr && word < kSlotsPerBlock / 64; ++word) {
+      const bool all_match = label_ == kNoToken || block->mixed == 0;
+      const NodeId first = (block_ << kSlotBits) + uint64_t{word} * 64;
+      uint64_t bits = live_bits(block->live, block_, word, slot_, end_);
+      if (all_match && bits == ~uint64_t{0} && out.size() - n >= 64) {
+        for (uint64_t i = 0; i < 64; ++i) out[n + i] = first + i;
+        n += 64;
+        continue;
+      }
+      for (; bits != 0; bits &= bits - 1) {
+        const NodeId id = first + static_cast<uint64_t>(__builtin_ctzll(bits));
         if (n == out.size()) {
-          full = true;
-          slot_ = slot;
-          return false;
+          slot_ = slot_of(id);
+          return n;
         }
-        if (label_ == kNoToken || block->mixed == 0 || has_label(block->label_sets()[slot]))
-          out[n++] = (block_ << kSlotBits) | slot;
-        return true;
-      });
+        if (all_match || has_label(block->label_sets()[slot_of(id)])) out[n++] = id;
+      }
     }
-    if (!full) {
-      ++block_;
-      slot_ = 0;
-    }
+    ++block_;
+    slot_ = 0;
     return n;
   }
   bool has_label(LabelSetId set) const {
@@ -70,8 +88,8 @@ class NodeScan final : public NodeCursor {
   LabelId label_;
   uint32_t generation_;
   BlockSequence blocks_;
-  uint64_t block_ = 0;
-  uint32_t slot_ = 0;
+  uint64_t end_, block_;
+  uint32_t slot_;
 };
 
 // 64 relationships whose slots are all live: 3 stores of 16 bytes per pair.
@@ -97,10 +115,13 @@ void put_all(RelationshipId first, const uint64_t* ends, RelationshipCursor::Ite
 
 class RelationshipScan final : public RelationshipCursor {
  public:
-  RelationshipScan(const GraphView& view, TypeId type)
+  RelationshipScan(const GraphView& view, TypeId type, IdRange ids)
       : view_(view),
         generation_(view.meta().generation),
-        blocks_(view, LocalTable::kTypeBlocks, type, view.meta().next_relationship_block) {}
+        blocks_(view, LocalTable::kTypeBlocks, type, blocks_below(ids.end, view.meta().next_relationship_block)),
+        end_(ids.end),
+        block_(block_of(ids.begin)),
+        slot_(slot_of(ids.begin)) {}
 
   size_t next(std::span<Item> out) override {
     size_t n = 0;
@@ -108,11 +129,9 @@ class RelationshipScan final : public RelationshipCursor {
     storage::TableReader headers = view_.reader().table(table_of(generation_, LocalTable::kRelationships));
     storage::TableReader ends = view_.reader().table(table_of(generation_, LocalTable::kRelationshipEnds));
     while (n < out.size()) {
-      if (slot_ == 0) {  // otherwise continue in the current block, which has no live slots if it has been erased
-        uint64_t block = blocks_.next(block_);
-        if (block == kNoBlock) return n;
-        block_ = block;
-      }
+      const uint64_t block = blocks_.next(block_);
+      if (block == kNoBlock) return n;
+      if (std::exchange(block_, block) != block) slot_ = 0;
       // Usually the next block of this type. The processor's own prefetching stops at the end of a page.
       ahead_ = ends.page(block_ + 1);
       __builtin_prefetch(headers.page(block_ + 1).data());
@@ -142,8 +161,7 @@ class RelationshipScan final : public RelationshipCursor {
     Item* const limit = to + out.size();
     RelationshipId first = block_ << kSlotBits;
     for (uint32_t word = slot_ >> 6; word < kSlotsPerBlock / 64; ++word) {
-      uint64_t bits = block.live.words[word];
-      if (word == slot_ >> 6) bits &= ~uint64_t{0} << (slot_ & 63);
+      uint64_t bits = live_bits(block.live, block_, word, slot_, end_);
       if (bits == ~uint64_t{0} && limit - to >= 64) {  // all live: no need to test each bit
         prefetch_ahead(size_t{word} * 128 * sizeof(Id), 128 * sizeof(Id));
         put_all(first | (word * 64), ends + size_t{word} * 128, to);
@@ -172,8 +190,8 @@ class RelationshipScan final : public RelationshipCursor {
   uint32_t generation_;
   BlockSequence blocks_;
   storage::PageView ahead_;  // the ends page of the block after block_; valid within one next() only
-  uint64_t block_ = 0;
-  uint32_t slot_ = 0;
+  uint64_t end_, block_;
+  uint32_t slot_;
 };
 
 class NoNodes final : public NodeCursor {
@@ -188,30 +206,46 @@ class NoRelationships final : public RelationshipCursor {
 
 }  // namespace
 
-std::unique_ptr<NodeCursor> GraphView::scan_nodes() const {
-  if (restriction_ != nullptr) return restriction_->visible_nodes(everything().scan_nodes());
+std::unique_ptr<NodeCursor> GraphView::scan_nodes(IdRange ids) const {
+  if (restriction_ != nullptr) return restriction_->visible_nodes(everything().scan_nodes(ids));
   record_label_read(kNoToken);
-  return std::make_unique<NodeScan>(*this, kNoToken);
+  return std::make_unique<NodeScan>(*this, kNoToken, ids);
 }
 
-std::unique_ptr<NodeCursor> GraphView::scan_nodes(LabelId label) const {
-  if (restriction_ != nullptr) return restriction_->visible_nodes(everything().scan_nodes(label));
+std::unique_ptr<NodeCursor> GraphView::scan_nodes(LabelId label, IdRange ids) const {
+  if (restriction_ != nullptr) return restriction_->visible_nodes(everything().scan_nodes(label, ids));
   record_label_read(label);
   if (label >= kMaxTokens) return std::make_unique<NoNodes>();
-  return std::make_unique<NodeScan>(*this, label);
+  return std::make_unique<NodeScan>(*this, label, ids);
 }
 
-std::unique_ptr<RelationshipCursor> GraphView::scan_relationships() const {
-  if (restriction_ != nullptr) return restriction_->visible_relationships(everything().scan_relationships());
+std::unique_ptr<RelationshipCursor> GraphView::scan_relationships(IdRange ids) const {
+  if (restriction_ != nullptr) return restriction_->visible_relationships(everything().scan_relationships(ids));
   record_type_read(kNoToken);
-  return std::make_unique<RelationshipScan>(*this, kNoToken);
+  return std::make_unique<RelationshipScan>(*this, kNoToken, ids);
 }
 
-std::unique_ptr<RelationshipCursor> GraphView::scan_relationships(TypeId type) const {
-  if (restriction_ != nullptr) return restriction_->visible_relationships(everything().scan_relationships(type));
+std::unique_ptr<RelationshipCursor> GraphView::scan_relationships(TypeId type, IdRange ids) const {
+  if (restriction_ != nullptr) return restriction_->visible_relationships(everything().scan_relationships(type, ids));
   record_type_read(type);
   if (type >= kMaxTokens) return std::make_unique<NoRelationships>();
-  return std::make_unique<RelationshipScan>(*this, type);
+  return std::make_unique<RelationshipScan>(*this, type, ids);
+}
+
+std::vector<IdRange> GraphView::split_scan(EntityKind entity, uint32_t token, uint64_t parts) const {
+  const BlockSequence sequence(*this, entity == EntityKind::kNode ? LocalTable::kLabelBlocks : LocalTable::kTypeBlocks,
+                               token, block_of(id_limit(entity)));
+  std::vector<uint64_t> blocks;
+  for (uint64_t block = sequence.next(0); block != kNoBlock; block = sequence.next(block + 1)) blocks.push_back(block);
+  const uint64_t slots = blocks.size() << kSlotBits;
+  uint64_t step = std::max<uint64_t>(1, slots / parts);
+  if (step > kSlotsPerBlock) step -= slot_of(step);  // whole blocks are read fastest
+  std::vector<IdRange> ranges(1);
+  for (uint64_t at = step; at < slots; at += step) {
+    ranges.back().end = blocks[block_of(at)] << kSlotBits | slot_of(at);
+    ranges.push_back({ranges.back().end, kNoId});
+  }
+  return ranges;
 }
 
 uint64_t GraphView::scan_from(EntityKind entity, uint32_t token, uint64_t from, uint64_t most,

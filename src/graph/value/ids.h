@@ -12,6 +12,10 @@ inline constexpr uint64_t kNoId = ~uint64_t{0};
 inline constexpr uint32_t kSlotBits = 10;
 inline constexpr uint32_t kSlotsPerBlock = 1u << kSlotBits;
 
+struct IdRange {
+  uint64_t begin = 0, end = kNoId;  // without the end
+};
+
 // Tokens: small dense numbers assigned by the catalog, never reused within a generation of the database.
 using LabelId = uint32_t;
 using TypeId = uint32_t;  // relationship type

@@ -39,9 +39,7 @@ uint32_t depth_of(const Map& map) {
 
 }  // namespace
 
-Value::Value(const Value& o) : type_(o.type_), bits_(o.bits_) {
-  if (on_heap()) reinterpret_cast<Heap*>(bits_)->references.fetch_add(1, std::memory_order_relaxed);
-}
+void Value::retain() const { header()->references.fetch_add(1, std::memory_order_relaxed); }
 
 Value& Value::operator=(const Value& o) {
   if (this != &o) {
@@ -106,11 +104,6 @@ std::string_view Value::text() const {
   return {heap->data(), heap->size};
 }
 
-Value Value::floating(double d) {
-  uint64_t bits;
-  std::memcpy(&bits, &d, sizeof(bits));
-  return Value(ValueType::kFloat, bits);
-}
 Value Value::string(std::string_view s) { return text(ValueType::kString, s); }
 Value Value::bytes(std::string_view b) { return text(ValueType::kBytes, b); }
 Value Value::list(List l) {
@@ -135,23 +128,6 @@ Value Value::uuid(std::string_view bytes) {
   return text(ValueType::kUuid, bytes);
 }
 
-bool Value::as_boolean() const {
-  GRAFT_CHECK(type_ == ValueType::kBoolean);
-  return bits_ != 0;
-}
-int64_t Value::as_integer() const {
-  GRAFT_CHECK(type_ == ValueType::kInteger);
-  return static_cast<int64_t>(bits_);
-}
-double Value::as_float() const {
-  GRAFT_CHECK(type_ == ValueType::kFloat);
-  double d;
-  std::memcpy(&d, &bits_, sizeof(d));
-  return d;
-}
-double Value::as_number() const {
-  return type_ == ValueType::kInteger ? static_cast<double>(as_integer()) : as_float();
-}
 std::string_view Value::as_string() const {
   GRAFT_CHECK(type_ == ValueType::kString);
   return text();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <bit>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "graph/value/ids.h"
 
 namespace graft::graph {
@@ -99,7 +101,9 @@ inline constexpr uint32_t kMaxValueDepth = 1000;
 class Value {  // many methods: a constructor and an accessor for each type
  public:
   Value() = default;  // null
-  Value(const Value& o);
+  Value(const Value& o) : type_(o.type_), bits_(o.bits_) {
+    if (on_heap()) retain();
+  }
   Value(Value&& o) noexcept : type_(o.type_), bits_(o.bits_) {
     o.type_ = ValueType::kNull;
     o.bits_ = 0;
@@ -116,7 +120,7 @@ class Value {  // many methods: a constructor and an accessor for each type
 
   static Value boolean(bool b) { return Value(ValueType::kBoolean, b); }
   static Value integer(int64_t i) { return Value(ValueType::kInteger, static_cast<uint64_t>(i)); }
-  static Value floating(double d);
+  static Value floating(double d) { return Value(ValueType::kFloat, std::bit_cast<uint64_t>(d)); }
   static Value string(std::string_view s);
   static Value bytes(std::string_view b);
   static Value list(List l);
@@ -142,10 +146,10 @@ class Value {  // many methods: a constructor and an accessor for each type
   bool is_number() const { return type_ == ValueType::kInteger || type_ == ValueType::kFloat; }
 
   // Check type() first; a wrong type is a CHECK.
-  bool as_boolean() const;
-  int64_t as_integer() const;
-  double as_float() const;
-  double as_number() const;  // integer or float
+  bool as_boolean() const { return bits_of(ValueType::kBoolean) != 0; }
+  int64_t as_integer() const { return static_cast<int64_t>(bits_of(ValueType::kInteger)); }
+  double as_float() const { return std::bit_cast<double>(bits_of(ValueType::kFloat)); }
+  double as_number() const { return type_ == ValueType::kInteger ? static_cast<double>(as_integer()) : as_float(); }
   std::string_view as_string() const;
   std::string_view as_bytes() const;
   const List& as_list() const;  // the first call copies the items of a slice: prefer items()
@@ -162,6 +166,11 @@ class Value {  // many methods: a constructor and an accessor for each type
   Point as_point() const;
   Vector as_vector() const;
   std::string_view as_uuid() const;
+
+  // A value that is not on the heap is its type and 64 bits.
+  bool fits_word() const { return !on_heap(); }
+  uint64_t word() const { return bits_; }
+  static Value from_word(ValueType type, uint64_t word) { return Value(type, word); }
 
   // Of a list. All but items() take constant time, also for a range.
   std::span<const Value> items() const;
@@ -208,6 +217,11 @@ class Value {  // many methods: a constructor and an accessor for each type
   bool on_heap() const { return (kHeapTypes >> static_cast<int>(type_)) & 1; }
   static Value text(ValueType t, std::string_view s);
   std::string_view text() const;
+  uint64_t bits_of(ValueType t) const {
+    GRAFT_CHECK(type_ == t);
+    return bits_;
+  }
+  void retain() const;
   void release();
   Heap* header() const { return reinterpret_cast<Heap*>(bits_); }
   ListView* list_view() const;  // null: the list holds its own items

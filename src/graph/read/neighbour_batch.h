@@ -1,0 +1,49 @@
+#pragma once
+
+// Opens the neighbour lists of many nodes, one after another. A list is three dependent cache misses away, so a few
+// dozen are looked up together.
+
+#include <array>
+#include <span>
+
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+class NeighbourBatch {
+ public:
+  // All arguments must stay valid and unchanged while the lists are opened. `nodes` may have kNoId.
+  void start(const GraphView& view, std::span<const NodeId> nodes, Direction direction, std::span<const TypeId> types) {
+    view_ = &view;
+    nodes_ = nodes;
+    direction_ = direction;
+    types_ = types;
+    first_ = end_ = 0;
+  }
+
+  // As GraphView::expand, for nodes[i], which is not kNoId. i must not decrease.
+  void open(size_t i, NeighbourCursor* cursor) {
+    if (i >= end_) look_up_from(i);
+    if (view_->direct_) view_->open_section(nodes_[i], direction_, types_, sections_[i - first_], cursor);
+    else view_->expand(nodes_[i], direction_, types_, cursor);
+  }
+
+ private:
+  void look_up_from(size_t first) {
+    first_ = first;
+    end_ = std::min(nodes_.size(), first + sections_.size());
+    const auto part = nodes_.subspan(first_, end_ - first_);
+    if (view_->open_ != nullptr) return;  // a transaction's pages move while it writes
+    if (direction_ != Direction::kOutgoing) view_->find_sections(part, Direction::kIncoming, sections_.data());
+    if (direction_ != Direction::kIncoming) view_->find_sections(part, Direction::kOutgoing, sections_.data());
+  }
+
+  const GraphView* view_ = nullptr;
+  std::span<const NodeId> nodes_;
+  Direction direction_ = Direction::kOutgoing;
+  std::span<const TypeId> types_;
+  size_t first_ = 0, end_ = 0;
+  std::array<AdjacencySection, GraphView::kPrefetchNodes> sections_;
+};
+
+}  // namespace graft::graph

@@ -1,0 +1,59 @@
+#pragma once
+
+// Reads one property of many entities into a plain array.
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "graph/pages/column.h"
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+// A short string in one word: its address, with its length in the upper 16 bits.
+inline constexpr size_t kMaxWordStringBytes = 512;
+inline uint64_t string_word(std::string_view text) {
+  return reinterpret_cast<uintptr_t>(text.data()) | uint64_t{text.size()} << 48;
+}
+inline std::string_view word_string(uint64_t word) {
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): see string_word()
+  return {reinterpret_cast<const char*>(word & ((uint64_t{1} << 48) - 1)), word >> 48};
+}
+
+// Remembers where the pages are, so that a value at a random place costs one cache miss, as in an array.
+class PropertyReader {
+ public:
+  // strings: return short strings, which point into the pages. Only for a version, since a transaction changes its
+  // pages.
+  PropertyReader(const GraphView& view, EntityKind kind, PropertyKeyId key, bool strings);
+
+  // words[i] := the bits of the value of ids[i] (column_format.h), or its string_word(). For a null, *nulls gets the
+  // size of `ids` and a 1 there; else it is left empty. Returns the type of all other values, or kNull if they have
+  // different types, or one that does not fit into a word: then read them from the view.
+  ValueType read(std::span<const uint64_t> ids, uint64_t* words, std::vector<uint8_t>* nulls);
+
+ private:
+  struct Page {
+    uint64_t tag = ~uint64_t{0};  // its number, and in the lowest byte the type if every slot has a value of that type
+    const ColumnHeader* header = nullptr;
+  };
+  enum class Cell : uint8_t { kValue, kNull, kUnfit };
+
+  void load(std::span<const uint64_t> ids, size_t at, Page* page);
+  Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
+  bool accepts(ValueType type);
+
+  const GraphView& view_;
+  const EntityKind kind_;
+  const PropertyKeyId key_;
+  const bool strings_;
+  ValueType type_ = ValueType::kNull;  // of the values read last
+  std::vector<Page> pages_;            // a direct-mapped cache, which grows while it misses often
+  storage::TableReader table_;
+  storage::PageNo loaded_last_ = 0;
+  size_t misses_ = 0, prefetched_ = 0;  // of the present call
+};
+
+}  // namespace graft::graph
