@@ -25,6 +25,16 @@ graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-cor
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml absl::strings absl::time)
 graft_layer(cypher DEPS graph storage env base
   LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
+# The loops of whole-graph queries. -O2 vectorises few of them, and in a unity batch it runs out of budget for inlining.
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
+  set_source_files_properties(
+    graph/read/property_reader.cc graph/read/view_expand.cc graph/read/view_scan.cc
+    cypher/expression/column.cc cypher/expression/kernels.cc
+    cypher/executor/aggregate_arrays.cc cypher/executor/group_table.cc cypher/executor/node_counts.cc
+    cypher/executor/op_expand.cc cypher/executor/row_order.cc
+    cypher/executor/multiway/branch_root.cc cypher/executor/multiway/counted_branch.cc
+    PROPERTIES COMPILE_OPTIONS -O3)
+endif()
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS backup cypher replication graph raft storage env base
   LIBS graft_page nlohmann_json::nlohmann_json absl::strings CLI11::CLI11)

@@ -99,7 +99,7 @@ class InProcessDatabase {
     options_.timeout = timeout, options_.memory_budget_bytes = memory_bytes;
   }
 
-  // Read access for all later statements; null: unrestricted. Standalone reads then use a version, as in the server.
+  // Read access for all later statements; null: unrestricted.
   void restrict(std::shared_ptr<const graph::ReadAccess> access) { access_ = std::move(access); }
 
   // Called with each committed change set, in order, as replication would send them to followers.
@@ -262,7 +262,7 @@ class InProcessDatabase {
     if (in_batches) options.batches = &batches;
     graph::GraphTransaction* writer = reads || in_batches || query->needs_autocommit() ? nullptr : &work;
     std::optional<graph::GraphView> version;
-    if (alone && reads && access_ != nullptr) version = view().restricted(access_);
+    if (alone && reads) version = view().restricted(access_ != nullptr ? access_ : work.view().access());
     const graph::GraphView& seen = version ? *version : work.view();
     options.procedure_context.view = &seen;
     options.procedure_context.transaction = writer;

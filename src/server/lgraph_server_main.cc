@@ -70,6 +70,11 @@ int complain(const std::string& message) {
   return 1;
 }
 
+size_t threads_per_query(const Config& config) {
+  const size_t processors = env::processor_count();
+  return config.query_threads == 0 ? processors : std::min<size_t>(config.query_threads, processors);
+}
+
 // More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
 size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
 
@@ -182,6 +187,7 @@ class Server {
     services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
     services.control = &control_;
     services.timers = &watch_;
+    services.processors = &processors_;
     services.max_unauthenticated = std::min<size_t>(services.max_unauthenticated, descriptors_ / 4);
     io_watch_.emplace(bolt_transport_.runner(), watch_, clock_,
                       [this] { replica_->hand_over_because("this member does not answer its clients"); });
@@ -391,7 +397,7 @@ class Server {
     if (backup_schedule_) backup_schedule_->cancel();
     watch_.stop();
     bolt_transport_.stop();
-    for (env::ThreadRunner* role : {&worker_, &control_, &login_, &load_, &backup_}) role->stop();
+    for (env::ThreadRunner* role : {&worker_, &control_, &login_, &load_, &backup_, &helper_}) role->stop();
     http_.reset();
     bolt_.reset();
     audit_.stop();
@@ -409,6 +415,8 @@ class Server {
   env::KernelRandom random_;
   env::PosixFileSystem files_;
   env::ThreadRunner raft_{"raft"}, log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
+  env::ThreadRunner helper_{"helper", std::max<size_t>(env::processor_count(), 2) - 1};
+  env::Processors processors_{helper_, clock_, {env::processor_count(), threads_per_query(config_)}};
   env::ThreadRunner worker_{"worker", worker_threads()}, control_{"control"}, login_{"login", login_threads()},
       watch_{"watch"}, load_{"load"}, audit_{"audit"}, backup_{"backup"};
   env::AsioTransport raft_transport_{"raft-io", 1, descriptors_of_members(descriptors_)},

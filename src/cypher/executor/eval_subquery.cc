@@ -118,13 +118,11 @@ class Degree final : public Evaluator {
     reader_.resolve();
     return count(frame, frame.row);
   }
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     reader_.resolve();
     ids_.clear();
     for (uint32_t row : rows) ids_.push_back(node_of(frame, row));
-    counts_.resize(rows.size());
-    reader_.degrees(ids_, counts_, enough_);
-    for (size_t i = 0; i < rows.size(); ++i) out[i] = Value::integer(static_cast<int64_t>(counts_[i]));
+    reader_.degrees(ids_, {out->set_words(Column::Form::kIntegers, rows.size()), rows.size()}, enough_);
   }
   void only_compared_with(int64_t n) override { enough_ = count_above(n); }
 
@@ -142,7 +140,6 @@ class Degree final : public Evaluator {
   bool local_;
   uint64_t enough_ = UINT64_MAX;
   std::vector<graph::NodeId> ids_;
-  std::vector<uint64_t> counts_;
 };
 
 // The edge, if the plan only counts the relationships of one node of the row.

@@ -26,6 +26,31 @@ Executor::Executor(std::shared_ptr<const Plan> plan, QueryContext& context)
   argument_.size = 1;
 }
 
+Executor::Executor(Executor* statement)
+    : plan_(statement->plan_),
+      profiling_(statement->profiling_),
+      helpers_view_(std::make_unique<graph::GraphView>(
+          statement->context_.view().everything().restricted(statement->context_.view().access()))),
+      own_context_(std::in_place, statement->context_, helpers_view_.get()),
+      context_(*own_context_),
+      locals_(plan_->slots.size()),
+      counters_(statement->counters_.size()),
+      batches_(context_, *plan_->root),
+      argument_(0) {}
+
+void Executor::swap_counters(std::vector<OperatorCounters>* other) {
+  other->resize(counters_.size());
+  counters_.swap(*other);
+}
+
+void Executor::add_counters(const std::vector<OperatorCounters>& more) {
+  for (size_t i = 0; i < more.size(); ++i) {
+    counters_[i].rows += more[i].rows;
+    counters_[i].hits += more[i].hits;
+    counters_[i].time += more[i].time;
+  }
+}
+
 Repair* Executor::repair_of(const PlanNode* scan) const {
   if (!has_own_context()) return nullptr;
   return scan != nullptr && scan == plan_->repairable_scan && !profiling_ ? context_.options().repair : nullptr;

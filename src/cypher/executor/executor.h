@@ -17,7 +17,7 @@ namespace graft::cypher {
 struct OperatorCounters {
   uint64_t rows = 0;
   uint64_t hits = 0;
-  env::Duration time{0};  // including its children's
+  env::Duration time{0};  // its own, added up over all threads
 };
 
 class Executor final : public SubqueryFactory {
@@ -26,12 +26,18 @@ class Executor final : public SubqueryFactory {
            graph::GraphTransaction* transaction, ExecutionOptions options);
   // For a nested statement, which runs in its caller's context.
   Executor(std::shared_ptr<const Plan> plan, QueryContext& context);
+  explicit Executor(Executor* statement);  // for a thread that helps it: team.h
 
   QueryContext& context() { return context_; }
   bool has_own_context() const { return own_context_.has_value(); }
   const Plan& plan() const { return *plan_; }
   bool profiling() const { return profiling_; }
   OperatorCounters& counters(const PlanNode& node) { return counters_[static_cast<size_t>(node.id)]; }
+  void swap_counters(std::vector<OperatorCounters>* other);  // an empty one stands for zeros
+  void add_counters(const std::vector<OperatorCounters>& more);
+  bool is_root_argument(const Argument& argument) const {
+    return argument.batch == &argument_ && argument.morsel == nullptr;
+  }
   BatchRunner& batches() { return batches_; }
   graph::Value* locals() { return locals_.data(); }
   size_t slot_count() const { return plan_->slots.size(); }
@@ -41,8 +47,12 @@ class Executor final : public SubqueryFactory {
   EvaluatorPtr make_subquery(Compiler& compiler, const Expr& expression) override;  // eval_subquery.cc
 
  private:
+  friend class OperatorTimer;
+
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
+  env::Duration timed_{0};                          // the sum of the operators' times on this thread
+  std::unique_ptr<graph::GraphView> helpers_view_;  // a restricted view serves one thread
   std::optional<QueryContext> own_context_;
   QueryContext& context_;
   std::vector<graph::Value> locals_;
@@ -50,6 +60,29 @@ class Executor final : public SubqueryFactory {
   BatchRunner batches_;
   std::unique_ptr<Operator> root_;
   Batch argument_;
+};
+
+// For PROFILE: counts its lifetime for an operator, without that of the timers within it.
+class OperatorTimer {
+ public:
+  OperatorTimer(Executor& executor, const PlanNode& plan) : executor_(executor), plan_(plan) {
+    if (executor.profiling()) untimed_before_ = untimed();
+  }
+  ~OperatorTimer() {
+    if (!executor_.profiling()) return;
+    const env::Duration own = untimed() - untimed_before_;
+    executor_.counters(plan_).time += own;
+    executor_.timed_ += own;
+  }
+  OperatorTimer(const OperatorTimer&) = delete;
+  OperatorTimer& operator=(const OperatorTimer&) = delete;
+
+ private:
+  env::Duration untimed() const { return executor_.context().monotonic() - executor_.timed_; }
+
+  Executor& executor_;
+  const PlanNode& plan_;
+  env::Duration untimed_before_{0};
 };
 
 }  // namespace graft::cypher

@@ -30,7 +30,7 @@ void select_optional(std::span<const uint32_t> null_rows, const Predicate& predi
     *matched = false;
   }
   for (; c < candidates.size(); ++c, *matched = true) selected.push_back(candidates[c]);
-  if (selected.size() < out->size) out->select(std::move(selected));
+  if (selected.size() < out->size) out->select(selected);
 }
 
 }  // namespace graft::cypher

@@ -42,14 +42,10 @@ bool KeyedNeighbours::open(const Frame& frame, graph::NodeId from, std::span<con
   return true;
 }
 
-uint32_t KeyedNeighbours::next(uint32_t most, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) {
+uint32_t KeyedNeighbours::take(uint32_t most, uint64_t* nodes, uint64_t* relationships) {
   const size_t n = std::min<size_t>(most, nodes_.size() - given_);
-  const auto append = [&](std::span<const uint64_t> all, std::vector<uint64_t>* out) {
-    const std::span<const uint64_t> part = all.subspan(given_, n);
-    out->insert(out->end(), part.begin(), part.end());
-  };
-  append(nodes_, nodes);
-  if (relationships != nullptr) append(relationships_, relationships);
+  std::copy_n(nodes_.data() + given_, n, nodes);
+  if (relationships != nullptr) std::copy_n(relationships_.data() + given_, n, relationships);
   given_ += n;
   return static_cast<uint32_t>(n);
 }

@@ -21,7 +21,7 @@ class KeyedNeighbours {
 
   // Like Neighbours. False: walking the relationships of the node is cheaper.
   bool open(const Frame& frame, graph::NodeId from, std::span<const graph::TypeId> types);
-  uint32_t next(uint32_t most, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
+  uint32_t take(uint32_t most, uint64_t* nodes, uint64_t* relationships);
 
   // Like GraphView::relationships_between. Uses the key while the last two nodes that it read had many between them.
   void between(const Frame& frame, graph::NodeId from, graph::NodeId to, std::span<const graph::TypeId> types,

@@ -10,87 +10,12 @@ namespace graft::cypher {
 using graph::Direction;
 using graph::NodeId;
 
-uint32_t NodeMarks::Reader::far(NodeId node) const {
-  auto found = far_->find(node);
-  return found == far_->end() ? 0 : found->second;
-}
-
-void NodeMarks::begin(NodeId node) {
-  if (++round_ == 0) {  // wraps around after 2^32 lists
-    direct_.clear();
-    round_ = 1;
-  }
-  far_.clear();
-  nodes_.clear();
-  filled_ = true;
-  owner_ = node;
-}
-
-namespace {
-
-bool worth_an_array(NodeId node, size_t met) { return node < kDirectIds && met * kIdsPerEntry > node; }
-size_t grown_size(NodeId node, size_t now) { return std::max<size_t>(node + 1, std::min<size_t>(now * 2, kDirectIds)); }
-
-}  // namespace
-
-void NodeMarks::grow(NodeId node) {
-  direct_.resize(grown_size(node, direct_.size()));
-  absl::erase_if(far_, [&](const auto& entry) {
-    if (entry.first >= direct_.size()) return false;
-    direct_[entry.first] = {round_, entry.second};
-    return true;
-  });
-}
-
-void NodeMarks::add(NodeId node) {
-  ++added_;
-  if (node >= direct_.size()) {
-    if (!worth_an_array(node, added_)) {
-      if (++far_[node] == 1) nodes_.push_back(node);
-      return;
-    }
-    grow(node);
-  }
-  Mark& mark = direct_[node];
-  if (mark.round != round_) {
-    mark = {round_, 0};
-    nodes_.push_back(node);
-  }
-  ++mark.count;
-}
-
-void NodeCounts::put(NodeId node, uint64_t count) {
-  constexpr size_t kRemembered = 1 << 20;
-  if (node >= direct_.size()) {
-    if (!worth_an_array(node, used_.size() + far_.size())) {
-      if (far_.size() >= kRemembered) far_.clear();
-      far_[node] = count;
-      return;
-    }
-    grow(node);
-  }
-  if (direct_[node] == kUnknown) used_.push_back(node);
-  direct_[node] = count;
-}
-
-void NodeCounts::grow(NodeId node) {
-  direct_.resize(grown_size(node, direct_.size()), kUnknown);
-  absl::erase_if(far_, [&](const auto& entry) {
-    if (entry.first >= direct_.size()) return false;
-    direct_[entry.first] = entry.second;
-    used_.push_back(entry.first);
-    return true;
-  });
-}
-
-void NodeCounts::clear() {
-  for (NodeId node : used_) direct_[node] = kUnknown;
-  used_.clear();
-  far_.clear();
-}
-
-void ListReader::mark_reversed(NodeMarks* marks, NodeId to) const {
-  marks->fill(view(), known ? to : graph::kNoId, graph::reversed(edge.direction), ids());
+void ListReader::mark(NodeMarks* marks, NodeId node, Direction direction) const {
+  if (marks->holds(node)) return;
+  marks->begin(node);
+  if (!known || node == graph::kNoId) return;
+  visit_neighbours(view(), node, direction, ids(),
+                   [&](const graph::NeighbourRun&, NodeId neighbour, uint32_t) { marks->add(neighbour); });
 }
 
 // The self-loops that the view's degree counts twice.
@@ -102,12 +27,13 @@ uint64_t ListReader::loops(NodeId node) const {
 }
 
 uint64_t ListReader::visible_degree(NodeId from, uint64_t enough) const {
-  if (std::exchange(counted_in_, context.state_read()) != context.state_read()) counted_.clear();
+  if (std::exchange(counted_in_, context.state_read()) != context.state_read()) counted_.start({});
   const uint64_t earlier = counted_.find(from);
   if (earlier != NodeCounts::kUnknown && (earlier % 2 == 1 || earlier / 2 >= enough)) return earlier / 2;
   const uint64_t twice = loops(from);
   const uint64_t wanted = enough + std::min(twice, UINT64_MAX - enough);
   const uint64_t degree = view().restriction()->degree(from, edge.direction, ids(), wanted) - twice;
+  counted_.expect(1);
   counted_.put(from, 2 * degree + (degree < enough ? 1 : 0));
   return degree;
 }

@@ -2,12 +2,11 @@
 
 // Neighbour lists for multiway joins and degrees: read straight from the pages, in loops that the compiler can inline.
 
-#include <absl/container/flat_hash_map.h>
-
 #include <memory>
 #include <span>
 #include <vector>
 
+#include "cypher/executor/node_counts.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/search/neighbours.h"
 
@@ -50,93 +49,6 @@ inline Walked walked_of(const graph::NeighbourRun& run, graph::NodeId node, grap
 
 inline constexpr uint64_t kListSearchCost = 16;  // the cost of searching a list for one node, in steps through the list
 
-// Ids below this may be kept in plain arrays, larger ones in hash tables. An array grows only once enough nodes have
-// been seen (one in kIdsPerEntry), so that a query over few nodes does not pay for the size of the graph.
-inline constexpr graph::NodeId kDirectIds = 1 << 22;
-inline constexpr size_t kIdsPerEntry = 16;
-
-// How often each node is in one neighbour list.
-class NodeMarks {
- public:
-  template <class Types>
-  void fill(const graph::GraphView& view, graph::NodeId node, graph::Direction direction, const Types& types) {
-    if (filled_ && owner_ == node) return;
-    begin(node);
-    if (node != graph::kNoId)
-      visit_neighbours(view, node, direction, types,
-                       [&](const graph::NeighbourRun&, graph::NodeId neighbour, uint32_t) { add(neighbour); });
-  }
-  void forget() { filled_ = false; }
-  bool holds(graph::NodeId node) const { return filled_ && owner_ == node; }
-  uint32_t count(graph::NodeId node) const { return reader().count(node); }
-  const std::vector<graph::NodeId>& nodes() const { return nodes_; }  // each once
-
- private:
-  struct Mark {
-    uint32_t round = 0, count = 0;  // of another round: none
-  };
-
- public:
-  // For loops: until the next fill.
-  class Reader {
-   public:
-    [[gnu::always_inline]] uint32_t count(graph::NodeId node) const {
-      if (node < size_) [[likely]]
-        return direct_[node].round == round_ ? direct_[node].count : 0;
-      return far_->empty() ? 0 : far(node);
-    }
-
-   private:
-    friend class NodeMarks;
-    uint32_t far(graph::NodeId node) const;
-    const Mark* direct_ = nullptr;
-    size_t size_ = 0;
-    uint32_t round_ = 0;
-    const absl::flat_hash_map<graph::NodeId, uint32_t>* far_ = nullptr;
-  };
-  Reader reader() const {
-    Reader out;
-    out.direct_ = direct_.data();
-    out.size_ = direct_.size();
-    out.round_ = round_;
-    out.far_ = &far_;
-    return out;
-  }
-
- private:
-  void begin(graph::NodeId node);
-  void add(graph::NodeId node);
-  void grow(graph::NodeId node);
-
-  bool filled_ = false;
-  graph::NodeId owner_ = graph::kNoId;
-  uint32_t round_ = 0;
-  size_t added_ = 0;  // over all lists
-  std::vector<Mark> direct_;
-  absl::flat_hash_map<graph::NodeId, uint32_t> far_;
-  std::vector<graph::NodeId> nodes_;
-};
-
-// Remembers a count for each node.
-class NodeCounts {
- public:
-  static constexpr uint64_t kUnknown = ~uint64_t{0};
-  uint64_t find(graph::NodeId node) const {
-    if (node < direct_.size()) return direct_[node];
-    if (far_.empty()) return kUnknown;
-    auto found = far_.find(node);
-    return found == far_.end() ? kUnknown : found->second;
-  }
-  void put(graph::NodeId node, uint64_t count);
-  void clear();
-
- private:
-  void grow(graph::NodeId node);
-  std::vector<uint64_t> direct_;
-  std::vector<graph::NodeId> used_;  // of direct_
-  absl::flat_hash_map<graph::NodeId, uint64_t> far_;
-};
-
 // Reads the neighbour lists of an edge.
 struct ListReader {
   ListReader(QueryContext& c, const MultiwayEdge& e) : context(c), edge(e), types(e.types) {}
@@ -160,9 +72,9 @@ struct ListReader {
   // The relationships between the two nodes, in the edge's direction.
   void between(graph::NodeId from, graph::NodeId to, std::vector<graph::RelationshipId>* out) const;
   // Marks the nodes whose lists have `to`.
-  void mark_reversed(NodeMarks* marks, graph::NodeId to) const;
+  void mark_reversed(NodeMarks* marks, graph::NodeId to) const { mark(marks, to, graph::reversed(edge.direction)); }
   void mark(NodeMarks* marks, graph::NodeId from) const {
-    marks->fill(view(), known ? from : graph::kNoId, edge.direction, ids());
+    if (!marks->holds(from)) mark(marks, from, edge.direction);
   }
 
   QueryContext& context;
@@ -171,6 +83,7 @@ struct ListReader {
   bool known = false;
 
  private:
+  void mark(NodeMarks* marks, graph::NodeId node, graph::Direction direction) const;
   uint64_t loops(graph::NodeId node) const;
   uint64_t visible_degree(graph::NodeId from, uint64_t enough) const;
 

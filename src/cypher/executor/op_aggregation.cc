@@ -1,60 +1,64 @@
-// EagerAggregation: groups in a hash table, one aggregator per group and aggregation.
+// EagerAggregation, and Distinct as an aggregation without functions: groups in a hash table, states in arrays by
+// group.
 
+#include <algorithm>
+#include <numeric>
+
+#include "cypher/executor/aggregate_states.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/operators.h"
-#include "cypher/functions/registry.h"
-#include "cypher/runtime/distinct_values.h"
+#include "cypher/executor/pipeline_breaker.h"
 
 namespace graft::cypher {
 
-using graph::Value;
-
 namespace {
 
-// One aggregation as written. Each group has a State for it.
-struct Aggregation {
-  Slot slot = kNoSlot;
-  const FunctionInfo* function = nullptr;  // null: count(*)
-  bool distinct = false;
-  std::vector<EvaluatorPtr> arguments;
-  std::vector<std::vector<Value>> values;  // by argument, for the current batch
-};
-
-struct State {
-  std::unique_ptr<Aggregator> aggregator;
-  std::unique_ptr<DistinctValues> seen;
-  int64_t count = 0;  // count(*)
-};
-
-class AggregationOperator final : public Operator {
+class AggregationOperator final : public PipelineBreaker {
  public:
-  AggregationOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), out_(make_batch()), memory_(context()), groups_(context()), portions_(context()) {
-    const auto& aggregation = static_cast<const PlanAggregation&>(plan);
-    weight_ = aggregation.weight;
+  AggregationOperator(Executor& executor, const PlanNode& plan, std::span<const SlotExpr> grouping,
+                      std::span<const SlotExpr> aggregations, Slot weight)
+      : PipelineBreaker(executor, plan),
+        out_(make_batch()),
+        keys_(grouping.size()),
+        memory_(context()),
+        table_(context()),
+        portions_(context()),
+        weight_(weight) {
     std::vector<Slot> own;
-    for (const SlotExpr& item : aggregation.grouping) {
+    for (const SlotExpr& item : grouping) {
       grouping_.emplace_back(item.slot, compile_expression(item.expression));
       own.push_back(item.slot);
     }
-    for (const SlotExpr& item : aggregation.aggregations) {
+    for (const SlotExpr& item : aggregations) {
       aggregations_.push_back(compile_aggregation(item));
       own.push_back(item.slot);
     }
     keep_ = slots_but(own);
-    keys_.resize(grouping_.size());
   }
 
  private:
+  struct Aggregation {
+    Slot slot = kNoSlot;
+    AggregateCall call;
+    std::vector<EvaluatorPtr> arguments;
+    std::vector<Column> values;  // by argument, for the current rows
+    std::unique_ptr<AggregateStates> states;
+    bool reduces = true;  // parts drop their own duplicates
+  };
+  struct Groups final : Partial {
+    uint32_t count = 0;
+    std::vector<Column> keys;
+    std::vector<std::unique_ptr<AggregateStates>> states;
+  };
+
   Aggregation compile_aggregation(const SlotExpr& item) {
     Aggregation a;
     a.slot = item.slot;
-    if (item.expression->kind == ExprKind::kCountStar) return a;
-    a.function =
-        item.expression->function != nullptr ? item.expression->function : find_function(item.expression->name);
-    a.distinct = item.expression->distinct;
-    for (const Expr* argument : item.expression->children) a.arguments.push_back(compile_expression(argument));
+    const Expr& call = *item.expression;
+    if (call.kind == ExprKind::kCountStar) return a;
+    a.call = {call.function != nullptr ? call.function : find_function(call.name), call.distinct};
+    for (const Expr* argument : call.children) a.arguments.push_back(compile_expression(argument));
     a.values.resize(a.arguments.size());
     return a;
   }
@@ -62,124 +66,170 @@ class AggregationOperator final : public Operator {
   void start() override {
     left().open(argument());
     built_ = false;
-    given_ = 0;
-    states_.clear();
-    groups_.clear();
+    given_ = count_ = 0;
+    table_.clear();
     memory_.reset();
+    rows_added_ = 0;
+    if (reads_morsel()) return;
+    for (Aggregation& a : aggregations_) a.states = a.call.make_states(context());
+    if (grouping_.empty()) grow(1);
   }
 
   Batch* next() override {
-    if (!built_) build();
-    auto n = static_cast<uint32_t>(std::min<size_t>(kBatchRows, groups_.size() - given_));
+    if (!std::exchange(built_, true)) read_input();
+    const uint32_t n = std::min(kBatchRows, count_ - given_);
     if (n == 0) return nullptr;
     out_.clear_all();
-    for (uint32_t i = 0; i < n; ++i) give(static_cast<uint32_t>(given_) + i, i);
+    for (size_t k = 0; k < grouping_.size(); ++k)
+      out_.column(grouping_[k].first).append_range(table_.keys()[k], given_, n, 0);
+    for (Aggregation& a : aggregations_) {
+      Column& column = out_.column(a.slot);
+      std::vector<graph::Value>& values = column.set_values();
+      values.resize(n);
+      for (uint32_t i = 0; i < n; ++i) values[i] = a.states->finish(given_ + i);
+      column.unbox();
+    }
     out_.append_repeated(*argument().batch, argument().row, n, keep_);
     given_ += n;
     return &out_;
   }
 
-  void build() {
-    built_ = true;
-    if (grouping_.empty()) {
-      groups_.find_or_add({});
-      add_states();
-    }
-    while (Batch* batch = left().pull()) {
-      const auto rows = batch->rows();
-      portions_.run(rows.size(), [&](size_t first, size_t count) { add(*batch, rows.subspan(first, count)); });
-    }
+  void add(Batch& batch) override {
+    const auto rows = batch.rows();
+    portions_.run(rows.size(), [&](size_t first, size_t count) { add_rows(batch, rows.subspan(first, count)); });
   }
 
-  void add(const Batch& batch, std::span<const uint32_t> rows) {
-    Frame at = frame(batch);
-    for (size_t i = 0; i < grouping_.size(); ++i) {
-      keys_[i].resize(rows.size());
-      grouping_[i].second->eval_rows(at, rows, keys_[i].data());
+  void add_rows(const Batch& batch, std::span<const uint32_t> rows) {
+    const Frame at = frame(batch);
+    rows_added_ += rows.size();
+    AggregatedRows added{.count = static_cast<uint32_t>(rows.size())};
+    if (!grouping_.empty()) {
+      for (size_t k = 0; k < keys_.size(); ++k) grouping_[k].second->eval_rows(at, rows, &keys_[k]);
+      added.groups = reads_morsel() && !reduces_groups_ ? keep_keys(added.count) : find_groups(keys_, added.count);
+    }
+    if (weight_ != kNoSlot) {
+      weights_.clear();
+      weights_.append(batch.column(weight_), rows, 0);
+      weights_.unbox();
+      GRAFT_CHECK(weights_.form() == Column::Form::kIntegers);
+      added.weights = weights_.words();
     }
     for (Aggregation& a : aggregations_) {
-      for (size_t i = 0; i < a.arguments.size(); ++i) {
-        a.values[i].resize(rows.size());
-        a.arguments[i]->eval_rows(at, rows, a.values[i].data());
-      }
-    }
-    std::vector<Value> key(grouping_.size());
-    for (size_t r = 0; r < rows.size(); ++r) {
-      context().tick();
-      uint32_t group = 0;
-      if (!grouping_.empty()) {
-        for (size_t i = 0; i < key.size(); ++i) key[i] = keys_[i][r];
-        size_t before = groups_.size();
-        group = groups_.find_or_add(key);
-        if (groups_.size() > before) add_states();
-      }
-      const int64_t times = weight_ == kNoSlot ? 1 : batch.column(weight_).get(rows[r]).as_integer();
-      for (size_t a = 0; a < aggregations_.size(); ++a) add_value(aggregations_[a], state(group, a), r, times);
+      for (size_t i = 0; i < a.arguments.size(); ++i) a.arguments[i]->eval_rows(at, rows, &a.values[i]);
+      added.arguments = a.values;
+      a.states->add(added);
     }
   }
 
-  State& state(uint32_t group, size_t aggregation) { return states_[group * aggregations_.size() + aggregation]; }
-
-  void add_states() {
-    for (const Aggregation& a : aggregations_) {
-      State s;
-      if (a.function != nullptr) s.aggregator = a.function->make();
-      if (a.distinct) s.seen = std::make_unique<DistinctValues>();
-      states_.push_back(std::move(s));
-    }
-    memory_.charge(aggregations_.size() * (sizeof(State) + 48));
+  const uint32_t* find_groups(GroupTable::Keys keys, uint32_t count) {
+    groups_.resize(count);
+    table_.find_or_add(keys, count, groups_.data());
+    grow(table_.size());
+    return groups_.data();
   }
 
-  // times: the number of equal rows that this one stands for.
-  void add_value(Aggregation& a, State& state, size_t row, int64_t times) {
-    if (a.function == nullptr) {
-      if (__builtin_add_overflow(state.count, times, &state.count))
-        throw_error(ErrorCode::kArithmetic, "integer overflow: a count does not fit in 64 bits");
-      return;
-    }
-    if (state.seen != nullptr && !a.values.empty()) {
-      const Value& value = a.values[0][row];
-      if (value.is_null() || !state.seen->insert(value)) return;
-      memory_.charge(32 + value.heap_bytes());
-    }
-    arguments_.clear();
-    for (const auto& column : a.values) arguments_.push_back(column[row]);
-    state.aggregator->add(context(), arguments_);
-    for (; times > 1 && state.seen == nullptr; --times) {
-      context().tick();
-      state.aggregator->add(context(), arguments_);
-    }
+  // Each row becomes a group.
+  const uint32_t* keep_keys(uint32_t count) {
+    memory_.charge(count * keys_.size() * sizeof(graph::Value));
+    kept_keys_.resize(keys_.size());
+    for (size_t k = 0; k < keys_.size(); ++k) kept_keys_[k].append_range(keys_[k], 0, count, count_);
+    groups_.resize(count);
+    std::iota(groups_.begin(), groups_.end(), count_);
+    grow(count_ + count);
+    return groups_.data();
   }
 
-  void give(uint32_t group, uint32_t row) {
-    context().tick();
-    for (size_t i = 0; i < grouping_.size(); ++i) out_.column(grouping_[i].first).set(row, groups_.key(group, i));
-    for (size_t a = 0; a < aggregations_.size(); ++a) {
-      State& s = state(group, a);
-      out_.column(aggregations_[a].slot)
-          .set(row, aggregations_[a].function == nullptr ? Value::integer(s.count) : s.aggregator->finish(context()));
+  void grow(uint32_t count) {
+    for (Aggregation& a : aggregations_) {
+      memory_.charge((count - count_) * a.states->bytes_per_group());
+      a.states->grow(count);
     }
+    count_ = count;
+  }
+
+  bool works_in_parts() const override {
+    return std::ranges::all_of(aggregations_, [](const Aggregation& a) { return a.call.works_in_parts(); });
+  }
+
+  // The first morsel shows how often keys repeat. If hardly ever, grouping a part is wasted; if seldom, it takes larger
+  // parts for the merging, which one thread does, to be the smaller share.
+  size_t plan_parts(size_t morsels) override {
+    constexpr size_t kRowsPerGroup = 16, kMinParts = 8;
+    const auto repeats = [this](uint64_t different) { return different * 10 <= rows_added_ * 9; };
+    uint64_t most = count_;
+    reduces_groups_ = repeats(count_);
+    if (!reduces_groups_ && !grouping_.empty()) table_.reserve(expected_keys(count_, morsels));
+    for (Aggregation& a : aggregations_) {
+      const uint32_t values = a.states->distinct_values();
+      a.reduces = repeats(values);
+      if (a.reduces) most = std::max<uint64_t>(most, values);
+      else a.states->reserve_distinct(expected_keys(values, morsels));
+    }
+    if (!reduces_groups_ || rows_added_ == 0) return 1;
+    return std::max<size_t>(1, std::min(most * kRowsPerGroup / rows_added_, morsels / kMinParts));
+  }
+
+  // Among n rows with one of k keys each, about n * n / 2k repeat an earlier one.
+  size_t expected_keys(uint64_t different, size_t morsels) const {
+    constexpr uint64_t kBytesPerKey = 32, kShareOfMemory = 16;
+    const uint64_t keys = rows_added_ / (2 * (rows_added_ - different) + 1) * rows_added_;
+    return std::min(
+        {keys, rows_added_ * (morsels + 1), context().options().memory_budget_bytes / kShareOfMemory / kBytesPerKey});
+  }
+
+  void begin_part(const PipelineBreaker& statements) override {
+    const auto& planned = static_cast<const AggregationOperator&>(statements);
+    reduces_groups_ = planned.reduces_groups_;
+    for (size_t a = 0; a < aggregations_.size(); ++a)
+      aggregations_[a].states = aggregations_[a].call.make_partial_states(context(), planned.aggregations_[a].reduces);
+    if (grouping_.empty()) grow(1);
+  }
+
+  std::unique_ptr<Partial> take_partial() override {
+    auto partial = std::make_unique<Groups>();
+    partial->count = count_;
+    partial->keys = reduces_groups_ ? table_.take_keys() : std::exchange(kept_keys_, {});
+    for (Aggregation& a : aggregations_) {
+      a.states->detach();
+      partial->states.push_back(std::move(a.states));
+    }
+    return partial;
+  }
+
+  void merge(Partial& partial) override {
+    auto& later = static_cast<Groups&>(partial);
+    if (later.count == 0) return;
+    const uint32_t* groups = grouping_.empty() ? nullptr : find_groups(later.keys, later.count);
+    for (size_t a = 0; a < aggregations_.size(); ++a) later.states[a]->merge_into(*aggregations_[a].states, groups);
+    context().check();
   }
 
   Batch out_;
   std::vector<Slot> keep_;
   std::vector<std::pair<Slot, EvaluatorPtr>> grouping_;
   std::vector<Aggregation> aggregations_;
-  std::vector<std::vector<Value>> keys_;
-  std::vector<Value> arguments_;
-  std::vector<State> states_;
+  std::vector<Column> keys_, kept_keys_;
+  Column weights_;
+  std::vector<uint32_t> groups_;
   MemoryAccount memory_;
-  GroupTable groups_;
+  GroupTable table_;
   Portions portions_;
-  Slot weight_ = kNoSlot;
-  bool built_ = false;
-  size_t given_ = 0;
+  const Slot weight_;
+  bool built_ = false, reduces_groups_ = true;
+  uint64_t rows_added_ = 0;
+  uint32_t count_ = 0, given_ = 0;  // groups
 };
 
 }  // namespace
 
 OperatorPtr make_aggregation(Executor& executor, const PlanNode& plan) {
-  return std::make_unique<AggregationOperator>(executor, plan);
+  if (plan.op == PlanOp::kDistinct) {
+    return std::make_unique<AggregationOperator>(executor, plan, static_cast<const PlanDistinct&>(plan).grouping,
+                                                 std::span<const SlotExpr>(), kNoSlot);
+  }
+  const auto& aggregation = static_cast<const PlanAggregation&>(plan);
+  return std::make_unique<AggregationOperator>(executor, plan, aggregation.grouping, aggregation.aggregations,
+                                               aggregation.weight);
 }
 
 }  // namespace graft::cypher

@@ -3,6 +3,7 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/neighbour_lists.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/pipeline_reader.h"
 
 namespace graft::cypher {
 
@@ -66,14 +67,16 @@ class PlainTest {
     last_ = graph::kNoId;
     asked_ = 0;
     if (to_ != kNoSlot || !reader_.known) return;
-    from_.clear();
-    for (uint32_t row : batch.rows()) from_.push_back(batch.column(edge_.from).node(row));
-    degrees_.resize(from_.size());
-    reader_.degrees(from_, degrees_, 1);
+    degrees_.resize(batch.count());
+    reader_.degrees(nodes_at(batch.column(edge_.from), batch.rows(), &from_), degrees_, 1);
   }
+  bool reads_degrees() const { return to_ == kNoSlot; }
   bool holds(const Batch& batch, uint32_t row) {
-    if (!reader_.known) return false;
-    if (to_ == kNoSlot) return degrees_[asked_++] > 0;
+    return reader_.known && (reads_degrees() ? degrees_[asked_++] > 0 : are_related(batch, row));
+  }
+
+ private:
+  bool are_related(const Batch& batch, uint32_t row) {
     const graph::NodeId from = batch.column(edge_.from).node(row);
     if (from == graph::kNoId) return false;
     const graph::NodeId to = batch.column(to_).node(row);
@@ -87,7 +90,6 @@ class PlainTest {
     return !between_.empty();
   }
 
- private:
   static MultiwayEdge edge_of(const PlanExpand& expand) {
     MultiwayEdge edge;
     edge.from = expand.from;
@@ -117,14 +119,12 @@ class SemiApply final : public Operator {
  private:
   void start() override {
     left().open(argument());
-    answered_ = false;
+    if (argument().morsel == nullptr) answered_ = false;
   }
 
   bool right_has_rows(Batch* batch, uint32_t row) {
     context().tick();
-    if (const auto& apply = static_cast<const PlanApply&>(plan_node_); apply.joined)
-      return right_has_node(apply.key, batch->column(apply.key).node(row));
-    if (static_cast<const PlanApply&>(plan_node_).once) {
+    if (apply_.once) {
       if (!answered_) {
         hit();
         right().open({batch, row});
@@ -139,37 +139,62 @@ class SemiApply final : public Operator {
     return right().pull() != nullptr;
   }
 
-  bool right_has_node(Slot key, graph::NodeId node) {
-    if (!std::exchange(built_, true)) {
-      right().open(argument());
-      while (const Batch* found = right().pull()) {
-        const Column& column = found->column(key);
-        for (uint32_t row : found->rows()) right_nodes_[column.node(row) / 64] |= uint64_t{1} << column.node(row) % 64;
+  std::shared_ptr<NodeMarks> read_right_nodes() {
+    auto nodes = std::make_shared<NodeMarks>();
+    PipelineReader input(executor_, *plan_node_.right);
+    input.open(right(), {argument().batch, argument().row});
+    while (const Batch* found = input.pull()) {
+      for (const graph::NodeId node : nodes_at(found->column(apply_.key), found->rows(), &nodes_)) {
+        if (node != graph::kNoId && nodes->count(node) == 0) nodes->add(node);
       }
     }
-    const auto bits = right_nodes_.find(node / 64);
-    return bits != right_nodes_.end() && (bits->second >> node % 64 & 1) != 0;
+    return nodes;
+  }
+
+  // Returns the number of rows in kept_.
+  template <class Test>
+  size_t keep_rows(const Batch& batch, const Test& has_right_row) {
+    const bool wanted = plan_node_.op == PlanOp::kSemiApply;
+    kept_.resize(batch.count());
+    size_t count = 0;
+    for (const uint32_t row : batch.rows()) {
+      kept_[count] = row;
+      count += has_right_row(row) == wanted ? 1 : 0;
+    }
+    return count;
+  }
+
+  size_t keep_rows(Batch* batch) {
+    if (apply_.joined) {
+      if (joined_ == nullptr) joined_ = read_right_nodes();
+      const Column& keys = batch->column(apply_.key);
+      return keep_rows(*batch, [&](uint32_t row) { return joined_->count(keys.node(row)) > 0; });
+    }
+    if (test_ != nullptr) test_->begin(*batch);
+    if (test_ == nullptr || !test_->reads_degrees())
+      return keep_rows(*batch, [&](uint32_t row) { return right_has_rows(batch, row); });
+    hit(batch->count());
+    return keep_rows(*batch, [&](uint32_t row) { return test_->holds(*batch, row); });
   }
 
   Batch* next() override {
-    bool wanted = plan_node_.op == PlanOp::kSemiApply;
+    if (const Morsel* morsel = argument().morsel; morsel != nullptr && apply_.joined && joined_ == nullptr)
+      joined_ = morsel->shared->get<NodeMarks>(&apply_, [this] { return read_right_nodes(); });
     while (Batch* batch = left().pull()) {
-      if (test_ != nullptr) test_->begin(*batch);
-      std::vector<uint32_t> kept;
-      for (uint32_t row : batch->rows()) {
-        if (right_has_rows(batch, row) == wanted) kept.push_back(row);
-      }
-      if (kept.empty()) continue;
-      if (kept.size() < batch->count()) batch->select(std::move(kept));
+      const size_t count = keep_rows(batch);
+      if (count == 0) continue;
+      if (count < batch->count()) batch->select(std::span(kept_).first(count));
       return batch;
     }
     return nullptr;
   }
 
+  const PlanApply& apply_ = static_cast<const PlanApply&>(plan_node_);
+  std::vector<graph::NodeId> nodes_;
   std::unique_ptr<PlainTest> test_;
-  bool answered_ = false, answer_ = false;               // once for all rows
-  bool built_ = false;                                   // of a semi-join, for all runs
-  absl::flat_hash_map<uint64_t, uint64_t> right_nodes_;  // a bit for each node, by id / 64
+  std::vector<uint32_t> kept_;
+  bool answered_ = false, answer_ = false;   // once for all rows
+  std::shared_ptr<const NodeMarks> joined_;  // the right side's nodes, for all runs of a semi-join
 };
 
 }  // namespace

@@ -1,10 +1,12 @@
+#include <algorithm>
+
 #include "cypher/executor/executor.h"
 #include "cypher/executor/group_table.h"
+#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
+#include "cypher/plan/operator_traits.h"
 
 namespace graft::cypher {
-
-using graph::Value;
 
 namespace {
 
@@ -22,50 +24,77 @@ class Distinct final : public Operator {
   void start() override {
     left().open(argument());
     seen_.clear();
+    any_ = false;
   }
 
   Batch* next() override {
     while (Batch* batch = left().pull()) {
       const auto rows = batch->rows();
-      std::vector<uint32_t> kept;
-      portions_.run(rows.size(),
-                    [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count), &kept); });
-      if (kept.empty()) continue;
-      if (kept.size() < batch->count()) batch->select(std::move(kept));
+      kept_.clear();
+      portions_.run(rows.size(), [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count)); });
+      if (kept_.empty()) continue;
+      if (kept_.size() < batch->count()) batch->select(kept_);
       return batch;
     }
     return nullptr;
   }
 
-  void keep_new(Batch* batch, std::span<const uint32_t> rows, std::vector<uint32_t>* kept) {
-    for (size_t i = 0; i < items_.size(); ++i) {
-      values_[i].resize(rows.size());
-      items_[i].second->eval_rows(frame(*batch), rows, values_[i].data());
+  void keep_new(Batch* batch, std::span<const uint32_t> rows) {
+    if (items_.empty()) {  // all rows are equal
+      if (!std::exchange(any_, true)) kept_.push_back(rows[0]);
+      return;
     }
-    std::vector<Value> key(items_.size());
+    for (size_t i = 0; i < items_.size(); ++i) items_[i].second->eval_rows(frame(*batch), rows, &values_[i]);
+    const size_t before = kept_.size();
+    uint32_t next_new = seen_.size();
+    const uint32_t first_new = next_new;
+    groups_.resize(rows.size());
+    seen_.find_or_add(values_, static_cast<uint32_t>(rows.size()), groups_.data());
     for (size_t r = 0; r < rows.size(); ++r) {
-      context().tick();
-      for (size_t i = 0; i < key.size(); ++i) key[i] = values_[i][r];
-      size_t before = seen_.size();
-      seen_.find_or_add(key);
-      if (seen_.size() == before) continue;
-      kept->push_back(rows[r]);
-      for (size_t i = 0; i < key.size(); ++i) {
-        if (items_[i].second->plain_slot() != items_[i].first)
-          batch->column(items_[i].first).set(rows[r], std::move(key[i]));
-      }
+      if (groups_[r] != next_new) continue;
+      ++next_new;
+      kept_.push_back(rows[r]);
+    }
+    for (size_t i = 0; i < items_.size() && next_new > first_new; ++i) {
+      if (items_[i].second->plain_slot() == items_[i].first) continue;
+      values_[i].clear();
+      values_[i].append_range(seen_.keys()[i], first_new, next_new - first_new, 0);
+      batch->column(items_[i].first).scatter(values_[i], std::span(kept_).subspan(before));
     }
   }
 
   std::vector<std::pair<Slot, EvaluatorPtr>> items_;
-  std::vector<std::vector<Value>> values_;
+  std::vector<Column> values_;
+  std::vector<uint32_t> kept_, groups_;
   GroupTable seen_;
   Portions portions_;
+  bool any_ = false;
 };
+
+// Whether the statement runs the operator once and asks for all its rows.
+bool is_read_to_end(const Plan& plan, const PlanNode& wanted) {
+  bool limited = false;
+  for (const PlanNode* node = plan.root; node != nullptr; node = node->left) {
+    if (node == &wanted) return !limited;
+    if (node->op == PlanOp::kLimit) limited = true;
+    if (has_trait(*node, OperatorTraits::kDrains)) limited = false;
+  }
+  return false;
+}
+
+bool returns_only_its_keys(const PlanDistinct& distinct) {
+  return !distinct.grouping.empty() && std::ranges::all_of(distinct.available, [&](Slot slot) {
+    return std::ranges::count(distinct.grouping, slot, &SlotExpr::slot) > 0;
+  });
+}
 
 }  // namespace
 
+// Only an aggregation can use several threads, but it returns no row before it has read all.
 OperatorPtr make_distinct(Executor& executor, const PlanNode& plan) {
+  if (Morsels::worth(executor, *plan.left) > 1 && is_read_to_end(executor.plan(), plan) &&
+      returns_only_its_keys(static_cast<const PlanDistinct&>(plan)))
+    return make_aggregation(executor, plan);
   return std::make_unique<Distinct>(executor, plan);
 }
 

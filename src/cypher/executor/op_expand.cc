@@ -31,7 +31,7 @@ class Expand final : public Operator {
     left().open(argument());
     in_ = nullptr;
     carried_match_ = false;
-    capacity_ = 64;
+    capacity_ = argument().morsel == nullptr ? 64 : kBatchRows;
   }
 
   Batch* next() override {
@@ -47,6 +47,7 @@ class Expand final : public Operator {
     in_ = left().pull();
     if (in_ == nullptr) return false;
     has_types_ = types_.resolve(context());
+    from_ = nodes_at(in_->column(expand_.from), in_->rows(), &own_from_);
     position_ = 0;
     open_ = false;
     return true;
@@ -54,97 +55,85 @@ class Expand final : public Operator {
 
   void begin_output() {
     out_.clear_all();
-    nodes_ = &out_.column(expand_.to).set_ids(Column::Form::kNodes);
-    needs_relationships_ = expand_.relationship != kNoSlot || !expand_.unique_with.empty();
-    relationships_ = expand_.relationship == kNoSlot
-                         ? &own_relationships_
-                         : &out_.column(expand_.relationship).set_ids(Column::Form::kRelationships);
-    relationships_->clear();
-    sources_.clear();
+    nodes_ = out_.column(expand_.to).set_words(Column::Form::kNodes, capacity_);
+    relationships_ = nullptr;
+    if (expand_.relationship != kNoSlot || !expand_.unique_with.empty())
+      relationships_ = relationship_column().set_words(Column::Form::kRelationships, capacity_);
+    sources_.resize(capacity_);
     null_rows_.clear();
+    size_ = 0;
+    lists_.start(context().view(), from_, expand_.direction, types_.ids());
+  }
+
+  Column& relationship_column() {
+    return expand_.relationship == kNoSlot ? own_relationships_ : out_.column(expand_.relationship);
   }
 
   // Takes input rows until the output is full or the input batch is done.
   void fill() {
-    auto rows = in_->rows();
-    while (sources_.size() < capacity_) {
-      if (!open_) {
-        if (position_ == rows.size()) {
-          in_done_ = true;
-          return;
-        }
-        open_row(rows[position_]);
-      }
-      if (take(rows[position_])) continue;
-      if (optional_) add_null_row(rows[position_]);
+    const auto rows = in_->rows();
+    while (size_ < capacity_ && position_ < rows.size()) {
+      const uint32_t row = rows[position_];
+      if (!open_) open_row(row);
+      if (take(row)) continue;
+      if (optional_) add_null_row(row);
       open_ = false;
       ++position_;
     }
-    in_done_ = false;
-    capacity_ = std::min(capacity_ * 4, kBatchRows);
+    if (size_ == capacity_) capacity_ = std::min(capacity_ * 4, kBatchRows);
   }
 
   void open_row(uint32_t row) {
     open_ = true;
-    if (position_ % graph::GraphView::kPrefetchNodes == 0) prefetch();
-    graph::NodeId from = in_->column(expand_.from).node(row);
+    const graph::NodeId from = from_[position_];
     nothing_ = from == graph::kNoId || !has_types_;
     by_key_ = !nothing_ && keyed_ != nullptr && keyed_->open(frame(*in_, row), from, types_.ids());
-    if (!nothing_ && !by_key_) neighbours_.open(from, types_);
-    hit();
+    if (!nothing_ && !by_key_) neighbours_.open(from, lists_, position_);
+    ++hits_;
   }
 
-  // Prefetches the pages of the next rows' nodes together.
-  void prefetch() {
-    const Column& from = in_->column(expand_.from);
-    if (from.form() != Column::Form::kNodes || in_->selected || position_ >= from.ids().size()) return;
-    auto ids = std::span(from.ids()).subspan(position_);
-    if (ids.size() < 2) return;
-    ids = ids.first(std::min(ids.size(), graph::GraphView::kPrefetchNodes));
-    if (std::find(ids.begin(), ids.end(), graph::kNoId) == ids.end())
-      context().view().prefetch_adjacency(ids, expand_.direction);
-  }
-
-  // Takes more neighbours of this row. False: there are none left.
+  // Takes more neighbours of this row. False: there are none left, and there is room for one more row.
   bool take(uint32_t row) {
     if (nothing_) return false;
-    auto before = static_cast<uint32_t>(nodes_->size());
-    const uint32_t most = capacity_ - static_cast<uint32_t>(sources_.size());
-    std::vector<uint64_t>* relationships = needs_relationships_ ? relationships_ : nullptr;
-    uint32_t given =
-        by_key_ ? keyed_->next(most, nodes_, relationships) : neighbours_.next(most, nodes_, relationships);
-    if (given == 0) return false;
-    hit(given);
-    if (!expand_.unique_with.empty()) drop_walked(row, before);
-    sources_.insert(sources_.end(), nodes_->size() - before, row);
-    return true;
+    const uint32_t most = capacity_ - size_;
+    uint64_t* const relationships = relationships_ == nullptr ? nullptr : relationships_ + size_;
+    const uint32_t given = by_key_ ? keyed_->take(most, nodes_ + size_, relationships)
+                                   : neighbours_.take(most, nodes_ + size_, relationships);
+    hits_ += given;
+    const uint32_t end = expand_.unique_with.empty() ? size_ + given : drop_walked(row, size_ + given);
+    std::fill(sources_.data() + size_, sources_.data() + end, row);
+    size_ = end;
+    return given == most;
   }
 
-  void drop_walked(uint32_t row, uint32_t before) {
-    uint32_t kept = before;
-    for (uint32_t i = before; i < nodes_->size(); ++i) {
-      if (is_walked(*in_, row, expand_.unique_with, (*relationships_)[i])) continue;
-      (*nodes_)[kept] = (*nodes_)[i];
-      (*relationships_)[kept] = (*relationships_)[i];
+  // Returns the new end.
+  uint32_t drop_walked(uint32_t row, uint32_t end) {
+    uint32_t kept = size_;
+    for (uint32_t i = size_; i < end; ++i) {
+      if (is_walked(*in_, row, expand_.unique_with, relationships_[i])) continue;
+      nodes_[kept] = nodes_[i];
+      relationships_[kept] = relationships_[i];
       ++kept;
     }
-    nodes_->resize(kept);
-    relationships_->resize(kept);
+    return kept;
   }
 
   void add_null_row(uint32_t row) {
-    null_rows_.push_back(static_cast<uint32_t>(sources_.size()));
-    sources_.push_back(row);
-    nodes_->push_back(graph::kNoId);
-    if (needs_relationships_) relationships_->push_back(graph::kNoId);
+    null_rows_.push_back(size_);
+    sources_[size_] = row;
+    nodes_[size_] = graph::kNoId;
+    if (relationships_ != nullptr) relationships_[size_] = graph::kNoId;
+    ++size_;
   }
 
   // False: no row passed the predicates.
   bool finish_output() {
-    out_.size = 0;
-    out_.append(*in_, sources_, keep_);
+    hit(std::exchange(hits_, 0));
+    out_.column(expand_.to).resize(size_);
+    relationship_column().resize(size_);
+    out_.append(*in_, std::span(sources_).first(size_), keep_);
     if (optional_) select_optional(null_rows_, predicate_, frame(out_), &carried_match_, &out_);
-    if (in_done_) in_ = nullptr;
+    if (position_ == in_->count()) in_ = nullptr;
     return out_.count() > 0;
   }
 
@@ -158,13 +147,16 @@ class Expand final : public Operator {
   Predicate predicate_;
 
   Batch* in_ = nullptr;
+  std::span<const graph::NodeId> from_;  // for each of its rows
+  std::vector<graph::NodeId> own_from_;
+  graph::NeighbourBatch lists_;
   uint32_t position_ = 0;
-  bool open_ = false, nothing_ = false, carried_match_ = false, has_types_ = false, in_done_ = false;
-  bool needs_relationships_ = false, by_key_ = false;
-  uint32_t capacity_ = 64;
-  std::vector<uint64_t>* nodes_ = nullptr;
-  std::vector<uint64_t>* relationships_ = nullptr;
-  std::vector<uint64_t> own_relationships_;
+  bool open_ = false, nothing_ = false, carried_match_ = false, has_types_ = false, by_key_ = false;
+  uint32_t capacity_ = 64, size_ = 0;  // of the output
+  uint64_t hits_ = 0;
+  uint64_t* nodes_ = nullptr;
+  uint64_t* relationships_ = nullptr;  // null: not needed
+  Column own_relationships_;
   std::vector<uint32_t> sources_, null_rows_;
 };
 

@@ -18,12 +18,12 @@ class Filter final : public Operator {
   Batch* next() override {
     while (Batch* batch = left().pull()) {
       const auto rows = batch->rows();
-      rows_.clear();
       portions_.run(rows.size(), [&](size_t first, size_t count) {
         portion_.assign(rows.begin() + static_cast<ptrdiff_t>(first),
                         rows.begin() + static_cast<ptrdiff_t>(first + count));
         predicate_.filter(frame(*batch), &portion_);
-        rows_.insert(rows_.end(), portion_.begin(), portion_.end());
+        if (first == 0) rows_.swap(portion_);
+        else rows_.insert(rows_.end(), portion_.begin(), portion_.end());
       });
       if (rows_.empty()) continue;
       if (rows_.size() < batch->count()) batch->select(rows_);

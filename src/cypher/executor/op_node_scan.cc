@@ -4,6 +4,7 @@
 
 #include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
 
@@ -24,7 +25,7 @@ class NodeScan final : public Operator {
 
  private:
   void start() override {
-    growth_.reset();
+    growth_.reset(argument());
     position_ = 0;
     cursor_ = nullptr;
     seen_.clear();
@@ -62,7 +63,7 @@ class NodeScan final : public Operator {
   }
 
   bool open_next_cursor() {
-    if (finder_ != nullptr && position_ == 0 && open_by_key()) return true;
+    if (finder_ != nullptr && argument().morsel == nullptr && position_ == 0 && open_by_key()) return true;
     if (labels_.empty()) {
       if (position_++ > 0) return false;
       cursor_ = open_cursor(graph::kNoToken);
@@ -80,7 +81,8 @@ class NodeScan final : public Operator {
   std::unique_ptr<graph::NodeCursor> open_cursor(graph::LabelId label) {
     const graph::GraphView& view = context().view();
     if (const Repair* repair = executor_.repair_of(&scan_)) return view.repairable_node_scan(label, repair->before);
-    return label == graph::kNoToken ? view.scan_nodes() : view.scan_nodes(label);
+    const graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
+    return label == graph::kNoToken ? view.scan_nodes(ids) : view.scan_nodes(label, ids);
   }
 
   // A node with several of the labels is returned once.

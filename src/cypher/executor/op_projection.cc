@@ -3,8 +3,6 @@
 
 namespace graft::cypher {
 
-using graph::Value;
-
 namespace {
 
 // Computes columns. If their values are long, a batch is returned in several portions.
@@ -66,7 +64,7 @@ class Projection final : public Operator {
   void choose(Batch* batch, size_t first, size_t count) {
     if (all_.empty()) all_.assign(batch->rows().begin(), batch->rows().end());
     const auto begin = all_.begin() + static_cast<ptrdiff_t>(first);
-    batch->select({begin, begin + static_cast<ptrdiff_t>(count)});
+    batch->select({begin, count});
   }
 
   void project(Batch* batch) {
@@ -77,15 +75,11 @@ class Projection final : public Operator {
         batch->column(slot) = batch->column(expression->plain_slot());
         continue;
       }
-      values_.resize(rows.size());
-      expression->eval_rows(frame(*batch), rows, values_.data());
-      std::vector<Value>& column = batch->column(slot).set_values();
-      if (!batch->selected) {
-        column.swap(values_);
-        continue;
-      }
-      column.resize(batch->size);
-      for (size_t i = 0; i < rows.size(); ++i) column[rows[i]] = std::move(values_[i]);
+      expression->eval_rows(frame(*batch), rows, &values_);
+      Column& column = batch->column(slot);
+      column.clear();
+      if (batch->selected) column.scatter(values_, rows);
+      else std::swap(column, values_);
     }
   }
 
@@ -93,7 +87,7 @@ class Projection final : public Operator {
 
   std::vector<std::pair<Slot, EvaluatorPtr>> items_;
   std::vector<const Expr*> properties_;  // variable.key, until they are prefetched
-  std::vector<Value> values_;
+  Column values_;
   Portions portions_;
   Batch* batch_ = nullptr;     // partly returned
   std::vector<uint32_t> all_;  // its rows, if it is returned in portions

@@ -1,5 +1,6 @@
 #include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/relationship_rows.h"
 #include "cypher/functions/entities.h"
@@ -33,14 +34,16 @@ class RelationshipScan final : public Operator {
         scan_(static_cast<const PlanRelationshipScan&>(plan)),
         out_(make_batch()),
         keep_(slots_but({scan_.relationship, scan_.from, scan_.to})),
-        rows_(scan_.relationship, scan_.from, scan_.to, scan_.directed),
+        rows_(if_available(scan_.relationship), if_available(scan_.from), if_available(scan_.to), scan_.directed),
         finder_(EntityFinder::make(context(), &executor, plan.lookup, graph::EntityKind::kRelationship)) {
     for (const Token& type : scan_.types) types_.emplace_back(LateToken::kType, type.name, type.id);
   }
 
  private:
+  Slot if_available(Slot slot) const { return std::ranges::count(scan_.available, slot) > 0 ? slot : kNoSlot; }
+
   void start() override {
-    growth_.reset();
+    growth_.reset(argument());
     position_ = 0;
     cursor_ = nullptr;
   }
@@ -55,7 +58,7 @@ class RelationshipScan final : public Operator {
       }
       hit(n);
       rows_.begin(&out_);
-      for (size_t i = 0; i < n; ++i) rows_.add(items_[i].id, items_[i].start, items_[i].end);
+      rows_.add_all(std::span(items_).first(n));
       out_.append_repeated(*argument().batch, argument().row, rows_.rows(), keep_);
       return &out_;
     }
@@ -74,7 +77,7 @@ class RelationshipScan final : public Operator {
   }
 
   bool open_next_cursor() {
-    if (finder_ != nullptr && position_ == 0 && open_by_key()) return true;
+    if (finder_ != nullptr && argument().morsel == nullptr && position_ == 0 && open_by_key()) return true;
     if (types_.empty()) {
       if (position_++ > 0) return false;
       cursor_ = open_cursor(graph::kNoToken);
@@ -93,7 +96,8 @@ class RelationshipScan final : public Operator {
     const graph::GraphView& view = context().view();
     if (const Repair* repair = executor_.repair_of(&scan_))
       return view.repairable_relationship_scan(type, repair->before);
-    return type == graph::kNoToken ? view.scan_relationships() : view.scan_relationships(type);
+    const graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
+    return type == graph::kNoToken ? view.scan_relationships(ids) : view.scan_relationships(type, ids);
   }
 
   const PlanRelationshipScan& scan_;

@@ -1,6 +1,7 @@
 // ProduceResults and EmptyResult: the root.
 
 #include "cypher/executor/operators.h"
+#include "cypher/executor/pipeline_reader.h"
 
 namespace graft::cypher {
 
@@ -8,11 +9,13 @@ namespace {
 
 class ProduceResults final : public Operator {
  public:
-  using Operator::Operator;
+  ProduceResults(Executor& executor, const PlanNode& plan) : Operator(executor, plan), input_(executor, *plan.left) {}
 
  private:
-  void start() override { left().open(argument()); }
-  Batch* next() override { return left().pull(); }
+  void start() override { input_.open(left(), argument()); }
+  Batch* next() override { return input_.pull(); }
+
+  PipelineReader input_;
 };
 
 class EmptyResult final : public Operator {

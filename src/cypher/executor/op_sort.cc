@@ -1,24 +1,25 @@
-// Sort and Top. Sort holds all rows. Top holds at most twice its limit plus a batch, and does not order skipped rows.
+// Sort and Top. Sort holds all rows. Top holds at most twice its limit plus a batch, takes no row that comes after the
+// last one it would return, and does not order skipped rows.
 
 #include <algorithm>
-#include <numeric>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/executor/pipeline_breaker.h"
 #include "cypher/executor/row_buffer.h"
 #include "cypher/executor/row_count.h"
+#include "cypher/executor/row_order.h"
+#include "cypher/executor/team.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {
 
-using graph::Value;
-
 namespace {
 
-class Sort final : public Operator {
+class Sort final : public PipelineBreaker {
  public:
   Sort(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
+      : PipelineBreaker(executor, plan),
         sort_(static_cast<const PlanSort&>(plan)),
         limit_expression_(compile_expression(sort_.limit)),
         skip_expression_(compile_expression(sort_.skip)),
@@ -26,6 +27,11 @@ class Sort final : public Operator {
         buffer_(context(), executor.slot_count(), kept_slots(plan, sort_)) {}
 
  private:
+  struct Rows final : Partial {
+    explicit Rows(Batch all) : rows(std::move(all)) {}
+    Batch rows;
+  };
+
   static std::vector<Slot> kept_slots(const PlanNode& plan, const PlanSort& sort) {
     std::vector<Slot> kept = plan.available;
     for (const SortKey& key : sort.keys) {
@@ -41,12 +47,16 @@ class Sort final : public Operator {
     left().open(argument());
     buffer_.clear();
     order_.clear();
+    if (!reads_morsel()) bound_form_ = Column::Form::kUnset;  // the rows of earlier morsels still count
     sorted_ = false;
     given_ = 0;
   }
 
   Batch* next() override {
-    if (!sorted_) build();
+    if (!std::exchange(sorted_, true) && (limit_ > 0 || may_write(*plan_node_.left))) {
+      read_input();
+      sort();
+    }
     size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
     if (n == 0) return nullptr;
     out_.clear_all();
@@ -55,61 +65,85 @@ class Sort final : public Operator {
     return &out_;
   }
 
-  void build() {
-    sorted_ = true;
-    if (limit_ == 0 && !may_write(*plan_node_.left)) return;
-    while (Batch* batch = left().pull()) {
-      if (limit_ == 0) continue;
-      buffer_.add(*batch);
-      if (limit_ < UINT64_MAX / 4 && buffer_.size() > 2 * limit_ + kBatchRows) {
-        choose_rows(true);
-        buffer_.retain(order_);
-      }
-    }
-    choose_rows(false);
+  void add(Batch& batch) override { add_rows(batch, batch.rows()); }
+
+  void add_rows(const Batch& batch, std::span<const uint32_t> rows) {
+    if (limit_ == 0) return;
+    buffer_.add(batch, within_bound(batch, rows));
+    if (limit_ < UINT64_MAX / 4 && buffer_.size() > 2 * limit_ + kBatchRows) drop_surplus();
   }
 
-  // Chooses the first limit_ rows: in order, except for skipped ones, or in the order of the input.
-  void choose_rows(bool as_they_came) {
-    uint32_t n = buffer_.size();
-    order_.resize(n);
-    std::iota(order_.begin(), order_.end(), 0);
-    MemoryAccount memory(context());
-    memory.charge(n * (sizeof(Value) * sort_.keys.size() + 2 * sizeof(uint32_t)));
-    std::vector<std::vector<Value>> keys(sort_.keys.size());
-    for (size_t k = 0; k < keys.size(); ++k) {
-      keys[k].resize(n);
-      const Column& column = buffer_.rows().column(sort_.keys[k].slot);
-      for (uint32_t i = 0; i < n; ++i) {
-        context().tick();
-        keys[k][i] = column.get(i);
-      }
+  std::span<const uint32_t> within_bound(const Batch& batch, std::span<const uint32_t> rows) {
+    if (bound_form_ == Column::Form::kUnset || batch.column(sort_.keys[0].slot).form() != bound_form_) return rows;
+    within_.resize(rows.size());
+    within_.resize(
+        rows_up_to(bound_, batch.column(sort_.keys[0].slot), sort_.keys[0].descending, rows, within_.data()));
+    return within_;
+  }
+
+  // Keeps the first limit_ rows, in the order of the input.
+  void drop_surplus() {
+    if (buffer_.size() <= limit_) return;
+    RowOrder order(context(), buffer_.rows(), sort_.keys);
+    order.partition(0, limit_ - 1, order.size());
+    bound_form_ = buffer_.rows().column(sort_.keys[0].slot).form();
+    if (bound_form_ == Column::Form::kValues) bound_form_ = Column::Form::kUnset;
+    bound_ = order.first_key(limit_ - 1);
+    std::vector<uint32_t> rows = order.rows(limit_);
+    std::sort(rows.begin(), rows.end());
+    buffer_.retain(rows);
+  }
+
+  std::unique_ptr<Partial> take_partial() override {
+    drop_surplus();
+    return std::make_unique<Rows>(buffer_.take_rows());
+  }
+
+  void merge(Partial& partial) override {
+    const Batch& later = static_cast<Rows&>(partial).rows;
+    std::vector<uint32_t> rows;
+    for (uint32_t row = 0; row < later.size;) {
+      context().check();
+      for (rows.clear(); row < later.size && rows.size() < kBatchRows; ++row) rows.push_back(row);
+      add_rows(later, rows);
     }
-    auto before = [&](uint32_t a, uint32_t b) {
-      context().tick();
-      for (size_t k = 0; k < keys.size(); ++k) {
-        int c = compare_order(keys[k][a], keys[k][b]);
-        if (c != 0) return (c < 0) != sort_.keys[k].descending;
-      }
-      return a < b;  // stable
+  }
+
+  void sort() {
+    RowOrder order(context(), buffer_.rows(), sort_.keys);
+    const size_t end = std::min<uint64_t>(limit_, order.size()), begin = std::min<uint64_t>(skip_, end);
+    order.partition(0, end, order.size());
+    if (begin > 0) order.partition(0, begin, end);
+    const size_t piece = context().options().morsel_rows;
+    if (end - begin < 2 * piece || !context().reads_one_version()) order.sort(begin, end);
+    else sort_in_pieces(&order, begin, end, (end - begin) / piece);
+    order_ = order.rows(end);
+  }
+
+  // Halves the rows at their median until there is a piece for each thread.
+  void sort_in_pieces(RowOrder* order, size_t begin, size_t end, size_t most) {
+    Team team(executor_, plan_node_);
+    std::vector<size_t> cuts = {begin, end};
+    const auto for_each_piece = [&](const auto& work) {
+      team.run(cuts.size() - 1, [&](size_t, size_t i) { work(cuts[i], cuts[i + 1]); }, [](size_t) { return true; });
     };
-    if (limit_ < n) {
-      std::nth_element(order_.begin(), order_.begin() + static_cast<ptrdiff_t>(limit_), order_.end(), before);
-      order_.resize(limit_);
+    while (cuts.size() - 1 < std::min(most, team.size())) {
+      for_each_piece([&](size_t from, size_t to) { order->partition(from, (from + to) / 2, to); });
+      for (size_t i = cuts.size() - 1; i > 0; --i)
+        cuts.insert(cuts.begin() + static_cast<ptrdiff_t>(i), (cuts[i - 1] + cuts[i]) / 2);
     }
-    if (as_they_came) return std::sort(order_.begin(), order_.end());
-    const auto wanted = order_.begin() + static_cast<ptrdiff_t>(std::min<uint64_t>(skip_, order_.size()));
-    if (wanted != order_.begin() && wanted != order_.end())
-      std::nth_element(order_.begin(), wanted, order_.end(), before);
-    std::sort(wanted, order_.end(), before);
+    for_each_piece([&](size_t from, size_t to) { order->sort(from, to); });
   }
 
   const PlanSort& sort_;
   EvaluatorPtr limit_expression_, skip_expression_;
   Batch out_;
   RowBuffer buffer_;
-  std::vector<uint32_t> order_;
+  std::vector<uint32_t> order_, within_;
   uint64_t limit_ = UINT64_MAX, skip_ = 0;  // limit_ includes skipped rows
+  // The first key of the last row that would be returned, for a column of this form; kUnset: not known.
+  Column::Form bound_form_ = Column::Form::kUnset;
+  uint64_t bound_ = 0;
   size_t given_ = 0;
   bool sorted_ = false;
 };

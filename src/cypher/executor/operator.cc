@@ -22,14 +22,11 @@ void Operator::open(const Argument& argument) {
 Batch* Operator::pull() {
   GRAFT_CHECK(open_);
   context().check();
-  const env::Duration begin = executor_.profiling() ? context().monotonic() : env::Duration{0};
+  const OperatorTimer timer(executor_, plan_node_);
   Batch* batch = next();
   open_ = batch != nullptr;
   GRAFT_CHECK(batch == nullptr || (batch->count() > 0 && batch->size <= kMaxBatchRows));
-  if (!executor_.profiling()) return batch;
-  OperatorCounters& counters = executor_.counters(plan_node_);
-  counters.time += context().monotonic() - begin;
-  if (batch != nullptr) counters.rows += batch->count();
+  if (executor_.profiling() && batch != nullptr) executor_.counters(plan_node_).rows += batch->count();
   return batch;
 }
 
@@ -70,6 +67,14 @@ std::vector<Slot> Operator::slots_but(const std::vector<Slot>& own) const {
   for (Slot slot : plan_node_.available) {
     WorkMeter::steps(own.size());
     if (std::find(own.begin(), own.end(), slot) == own.end()) slots.push_back(slot);
+  }
+  return slots;
+}
+
+std::vector<Slot> slots_only_in(const std::vector<Slot>& wanted, const std::vector<Slot>& others) {
+  std::vector<Slot> slots;
+  for (Slot slot : wanted) {
+    if (std::find(others.begin(), others.end(), slot) == others.end()) slots.push_back(slot);
   }
   return slots;
 }

@@ -57,7 +57,7 @@ class Operator {
 // How many rows a leaf reads next: few at first, so that a point query or a small LIMIT costs little.
 class BatchGrowth {
  public:
-  void reset() { rows_ = 16; }
+  void reset(const Argument& argument = {}) { rows_ = argument.morsel == nullptr ? 16 : kBatchRows; }
   uint32_t next() {
     uint32_t rows = rows_;
     rows_ = std::min(rows_ * 4, kBatchRows);
@@ -97,6 +97,9 @@ class Portions {
   QueryContext& context_;
   size_t size_ = 64;  // grows while values are short
 };
+
+// The slots that only one side of a join has. Both sides have those of the argument.
+std::vector<Slot> slots_only_in(const std::vector<Slot>& wanted, const std::vector<Slot>& others);
 
 std::unique_ptr<Operator> make_operator(Executor& executor, const PlanNode& plan);
 

@@ -29,6 +29,7 @@ class PlanExecution final : public Execution {
 
   Result<RowBatch> next(size_t max_rows, bool* done) override {
     const env::RunningStatement running(text_);
+    const env::Processors::Occupied occupied(executor_.context().options().processors);
     const QueryContext::Stretch stretch(executor_.context());
     return run(max_rows, done);
   }

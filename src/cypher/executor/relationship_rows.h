@@ -24,6 +24,21 @@ class RelationshipRows {
     put(id, start, end);
     if (!directed_ && start != end) put(id, end, start);
   }
+  void add_all(std::span<const graph::RelationshipCursor::Item> items) {
+    using Item = graph::RelationshipCursor::Item;
+    if (!directed_) {
+      for (const Item& item : items) add(item.id, item.start, item.end);
+      return;
+    }
+    for (const auto& [ids, field] :
+         {std::pair(relationships_, &Item::id), {froms_, &Item::start}, {tos_, &Item::end}}) {
+      if (ids == nullptr) continue;
+      ids->resize(rows_ + items.size());
+      uint64_t* out = ids->data() + rows_;
+      for (const Item& item : items) *out++ = item.*field;
+    }
+    rows_ += static_cast<uint32_t>(items.size());
+  }
   uint32_t rows() const { return rows_; }
 
  private:

@@ -2,6 +2,7 @@
 
 // Any number of rows, held by Sort, Eager, joins and products. Charged to the statement's memory.
 
+#include <utility>
 #include <vector>
 
 #include "cypher/expression/batch.h"
@@ -25,9 +26,7 @@ class RowBuffer {
   void add(const Batch& batch, std::span<const uint32_t> rows) {
     rows_.append(batch, rows, kept_);
     size_t bytes = 0;
-    for (Slot slot : kept_) {
-      for (uint32_t row : rows) bytes += bytes_of(batch.column(slot), row);
-    }
+    for (Slot slot : kept_) bytes += bytes_from(rows_.size - static_cast<uint32_t>(rows.size()), rows_.column(slot));
     memory_.charge(bytes);
   }
   // Keeps only these, in this order.
@@ -38,20 +37,27 @@ class RowBuffer {
     held_.clear();
     memory_.reset();
     size_t bytes = 0;
-    for (Slot slot : kept_) {
-      for (uint32_t row = 0; row < rows_.size; ++row) bytes += bytes_of(rows_.column(slot), row);
-    }
+    for (Slot slot : kept_) bytes += bytes_from(0, rows_.column(slot));
     memory_.charge(bytes);
+  }
+  Batch take_rows() {
+    Batch taken = std::exchange(rows_, rows_.empty_copy());
+    clear();
+    return taken;
   }
 
   uint32_t size() const { return rows_.size; }
+  const Batch& rows() const { return rows_; }
   Batch& rows() { return rows_; }  // do not call its rows(): it may exceed a batch
   const std::vector<Slot>& kept() const { return kept_; }
 
  private:
-  size_t bytes_of(const Column& column, uint32_t row) {
-    if (column.form() != Column::Form::kValues) return sizeof(uint64_t);
-    return sizeof(graph::Value) + (row < column.values().size() ? held_.add(column.values()[row]) : 0);
+  size_t bytes_from(uint32_t first, const Column& column) {
+    if (column.form() != Column::Form::kValues) return (rows_.size - first) * sizeof(uint64_t);
+    size_t bytes = 0;
+    for (uint32_t row = first; row < column.size(); ++row)
+      bytes += sizeof(graph::Value) + held_.add(column.values()[row]);
+    return bytes;
   }
 
   Batch rows_;

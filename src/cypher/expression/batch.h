@@ -10,53 +10,13 @@
 #include <span>
 #include <vector>
 
+#include "cypher/expression/column.h"
 #include "cypher/parser/ast.h"
-#include "graph/value/value.h"
 
 namespace graft::cypher {
 
 inline constexpr uint32_t kBatchRows = 1024;     // the usual size
 inline constexpr uint32_t kMaxBatchRows = 2048;  // the limit
-
-class Column {
- public:
-  enum class Form : uint8_t { kUnset, kNodes, kRelationships, kValues };
-  Form form() const { return form_; }
-  void clear() {
-    form_ = Form::kUnset;
-    ids_.clear();
-    values_.clear();
-  }
-
-  graph::Value get(uint32_t row) const;
-  bool is_null(uint32_t row) const;
-  // The id of a node or relationship; kNoId for null. Throws kType for anything else.
-  graph::NodeId node(uint32_t row) const;
-  graph::RelationshipId relationship(uint32_t row) const;
-
-  // Clears the column and makes it one of ids, to append to.
-  std::vector<uint64_t>& set_ids(Form form);
-  std::vector<graph::Value>& set_values();
-  // Only for a column of that form.
-  const std::vector<uint64_t>& ids() const { return ids_; }
-  const std::vector<graph::Value>& values() const { return values_; }
-
-  // Sets the value at `row`. Rows between the column's size and `row` become null.
-  void set(uint32_t row, graph::Value value);
-  // Appends these rows of `from`. `size`: the rows that the batch has already.
-  void append(const Column& from, std::span<const uint32_t> rows, uint32_t size);
-  void append_repeated(const Column& from, uint32_t row, uint32_t times, uint32_t size);
-  void append_null(uint32_t times, uint32_t size);
-
- private:
-  void adopt(const Column& from, uint32_t size);  // changes to a form that can also hold the rows of `from`
-  void to_values();
-  void pad(uint32_t size);
-
-  Form form_ = Form::kUnset;
-  std::vector<uint64_t> ids_;
-  std::vector<graph::Value> values_;
-};
 
 class Batch {
  public:
@@ -78,9 +38,9 @@ class Batch {
     return chunk ? (*chunk)[static_cast<size_t>(slot) % kChunkColumns] : unset();
   }
   uint32_t count() const { return selected ? static_cast<uint32_t>(selection.size()) : size; }
-  std::span<const uint32_t> rows() const;  // the rows that count, ascending
-  void select(std::vector<uint32_t> rows) {
-    selection = std::move(rows);
+  std::span<const uint32_t> rows() const;        // the rows that count, ascending
+  void select(std::span<const uint32_t> rows) {  // not a part of `selection`
+    selection.assign(rows.begin(), rows.end());
     selected = true;
   }
   void clear(std::span<const Slot> used);  // the columns named become unset; no rows
@@ -101,10 +61,13 @@ class Batch {
 
 std::span<const uint32_t> identity_rows(uint32_t n);  // 0, 1, ... n - 1; n <= kMaxBatchRows
 
+struct Morsel;  // executor/morsels.h
+
 // The row that the right side of an Apply, or a subquery expression, starts from.
 struct Argument {
   const Batch* batch = nullptr;
   uint32_t row = 0;
+  const Morsel* morsel = nullptr;  // the part of its scan that a pipeline reads; null: all
 };
 
 }  // namespace graft::cypher

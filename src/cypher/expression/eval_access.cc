@@ -1,6 +1,8 @@
 // subject.key, subject[index], subject[from..to], subject:Label, and the type test of relationships.
 
 #include <algorithm>
+#include <optional>
+#include <tuple>
 
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/repeated_search.h"
@@ -21,19 +23,25 @@ class Property final : public Evaluator {
 
   Value eval(const Frame& frame) override { return read(frame, subject_->eval(frame)); }
 
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
-    Slot slot = subject_->plain_slot();
-    if (slot != kNoSlot && !frame.context.has_deleted()) {
-      Column::Form form = frame.batch->column(slot).form();
-      if (form == Column::Form::kNodes || form == Column::Form::kRelationships) {
-        return read_ids(frame, frame.batch->column(slot), rows, out);
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    const Slot slot = subject_->plain_slot();
+    if (slot != kNoSlot && frame.batch->column(slot).has_ids() && !frame.context.has_deleted()) {
+      const Column& subjects = frame.batch->column(slot);
+      const graph::PropertyKeyId key = key_.find(frame.context);
+      if (key == graph::kNoToken) return out->set_values().resize(rows.size());
+      const auto entity =
+          subjects.form() == Column::Form::kNodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+      const std::span<const uint64_t> ids = subjects.ids_at(rows, &ids_);
+      if (read_words(frame.context, entity, ids, key, out)) return;
+      read_boxed(frame.context, entity, ids, key, &out->set_values());
+    } else {
+      subject_->eval_rows(frame, rows, out);
+      for (Value& value : out->box()) {
+        frame.context.tick();
+        value = read(frame, value);
       }
     }
-    subject_->eval_rows(frame, rows, out);
-    for (size_t i = 0; i < rows.size(); ++i) {
-      frame.context.tick();
-      out[i] = read(frame, out[i]);
-    }
+    out->unbox();
   }
 
  private:
@@ -56,22 +64,22 @@ class Property final : public Evaluator {
     return place_ < map.size() ? map[place_].second : Value();
   }
 
-  // Reads whole columns at once: the view then looks up each page only once.
-  void read_ids(const Frame& frame, const Column& column, std::span<const uint32_t> rows, Value* out) {
-    graph::PropertyKeyId key = key_.find(frame.context);
-    if (key == graph::kNoToken) {
-      std::fill(out, out + rows.size(), Value());
-      return;
-    }
-    bool nodes = column.form() == Column::Form::kNodes;
-    std::span<const uint64_t> ids;
-    if (rows.size() == frame.batch->size && rows.size() == column.ids().size()) {
-      ids = column.ids();  // no gaps: the column as it is
-    } else {
-      ids_.resize(rows.size());
-      for (size_t i = 0; i < rows.size(); ++i) ids_[i] = nodes ? column.node(rows[i]) : column.relationship(rows[i]);
-      ids = ids_;
-    }
+  // False: the values need boxes.
+  bool read_words(QueryContext& context, graph::EntityKind entity, std::span<const uint64_t> ids,
+                  graph::PropertyKeyId key, Column* out) {
+    const auto source = std::tuple(context.ground_changes(), entity, key);
+    if (!reader_ || reader_source_ != source) reader_.emplace(context.view(), entity, key, context.reads_one_version());
+    reader_source_ = source;
+    uint64_t* const words = out->set_words(Column::Form::kIntegers, ids.size());
+    const ValueType type = reader_->read(ids, words, &out->nulls());
+    out->reinterpret(Column::form_of(type));
+    return type != ValueType::kNull;
+  }
+
+  void read_boxed(QueryContext& context, graph::EntityKind entity, std::span<const uint64_t> ids,
+                  graph::PropertyKeyId key, std::vector<Value>* all) {
+    all->resize(ids.size());
+    Value* const out = all->data();
     // Rows of the same entity follow one another: it is read once for all of them
     firsts_.assign(ids.begin(), ids.end());
     firsts_.erase(std::unique(firsts_.begin(), firsts_.end()), firsts_.end());
@@ -79,14 +87,13 @@ class Property final : public Evaluator {
     const std::span<const uint64_t> read = repeat ? std::span<const uint64_t>(firsts_) : ids;
     const std::span<Value> values(out, read.size());
     if (repeat && read.size() == 1 && read[0] != graph::kNoId) {  // its rows may go on for many batches
-      const graph::EntityKind entity = nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
-      values[0] = frame.context.property_cache().read(entity, read[0], key);
-    } else if (nodes) {
-      frame.context.view().node_property_batch(read, key, values);
+      values[0] = context.property_cache().read(entity, read[0], key);
+    } else if (entity == graph::EntityKind::kNode) {
+      context.view().node_property_batch(read, key, values);
     } else {
-      frame.context.view().relationship_property_batch(read, key, values);
+      context.view().relationship_property_batch(read, key, values);
     }
-    for (const Value& v : values) frame.context.note_long(v);
+    for (const Value& v : values) context.note_long(v);
     if (!repeat) return;
     for (size_t i = ids.size(), first = firsts_.size() - 1;
          i-- > 0;) {  // backwards, since values only move to the right
@@ -98,6 +105,8 @@ class Property final : public Evaluator {
   EvaluatorPtr subject_;
   LateToken key_;
   size_t place_ = 0;
+  std::optional<graph::PropertyReader> reader_;
+  std::tuple<uint64_t, graph::EntityKind, graph::PropertyKeyId> reader_source_;
   std::vector<uint64_t> ids_, firsts_;
 };
 
@@ -169,6 +178,28 @@ class HasLabels final : public Evaluator {
   HasLabels(Compiler& compiler, const Expr& e)
       : subject_(compiler.compile(*e.children[0])), test_(compiler, *e.labels) {}
   Value eval(const Frame& frame) override { return from_truth(test_.holds(frame, subject_->eval(frame))); }
+
+  // Neighbouring rows mostly have the same set of labels, which is tested once.
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    const Slot slot = subject_->plain_slot();
+    const bool nodes = slot != kNoSlot && frame.batch->column(slot).form() == Column::Form::kNodes;
+    if (!nodes || test_.is_dynamic() || frame.context.has_deleted()) return Evaluator::eval_rows(frame, rows, out);
+    const Column& column = frame.batch->column(slot);
+    uint64_t* const words = out->set_words(Column::Form::kBooleans, rows.size());
+    const std::vector<graph::LabelId>* last = nullptr;
+    bool holds = false;
+    for (uint32_t i = 0; i < rows.size(); ++i) {
+      const graph::NodeId node = column.node(rows[i]);
+      if (node == graph::kNoId) {
+        out->set(i, Value());
+        continue;
+      }
+      const std::vector<graph::LabelId>* labels = frame.context.view().label_set(node);
+      if (labels == nullptr || labels != last) holds = test_.holds(frame, Value::node(node)) == 1;
+      last = labels;
+      words[i] = holds ? 1 : 0;
+    }
+  }
 
  private:
   EvaluatorPtr subject_;

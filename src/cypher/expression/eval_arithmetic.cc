@@ -1,4 +1,5 @@
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/kernels.h"
 #include "cypher/functions/operators.h"
 
 namespace graft::cypher {
@@ -13,21 +14,25 @@ using UnaryOperation = Value (*)(const Value&);
 
 class Binary final : public Evaluator {
  public:
-  Binary(EvaluatorPtr left, EvaluatorPtr right, BinaryOperation operation, bool right_first)
-      : left_(std::move(left)), right_(std::move(right)), operation_(operation), right_first_(right_first) {}
+  Binary(EvaluatorPtr left, EvaluatorPtr right, ExprKind kind, BinaryOperation operation, bool right_first)
+      : left_(std::move(left)),
+        right_(std::move(right)),
+        kind_(kind),
+        operation_(operation),
+        right_first_(right_first) {}
   Value eval(const Frame& frame) override {
     if (right_first_) {
-      const Value b = right_->eval(frame);
+      const Value b = right_.evaluator().eval(frame);
       return operate(frame.context, left_->eval(frame), b);
     }
     Value a = left_->eval(frame);
-    return operate(frame.context, std::move(a), right_->eval(frame));
+    return operate(frame.context, std::move(a), right_.evaluator().eval(frame));
   }
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     left_->eval_rows(frame, rows, out);
-    other_.resize(rows.size());
-    right_->eval_rows(frame, rows, other_.data());
-    for (size_t i = 0; i < rows.size(); ++i) out[i] = operate(frame.context, std::move(out[i]), other_[i]);
+    right_.apply(
+        frame, rows, out, [&](Column* left, Column* right) { return compute_words(kind_, left, right); },
+        [&](Value a, const Value& b) { return operate(frame.context, std::move(a), b); });
   }
 
  private:
@@ -55,16 +60,22 @@ class Binary final : public Evaluator {
     return v.type() == ValueType::kString || v.type() == ValueType::kList ? v.heap_bytes() : 0;
   }
 
-  EvaluatorPtr left_, right_;
+  EvaluatorPtr left_;
+  RightOperand right_;
+  ExprKind kind_;
   BinaryOperation operation_;
   bool right_first_;  // see last_reads()
-  std::vector<Value> other_;
 };
 
 class Unary final : public Evaluator {
  public:
   Unary(EvaluatorPtr child, UnaryOperation operation) : child_(std::move(child)), operation_(operation) {}
   Value eval(const Frame& frame) override { return operation_(child_->eval(frame)); }
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    child_->eval_rows(frame, rows, out);
+    for (Value& value : out->box()) value = operation_(value);
+    out->unbox();
+  }
 
  private:
   EvaluatorPtr child_;
@@ -93,7 +104,7 @@ EvaluatorPtr make_arithmetic(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kNegate) return std::make_unique<Unary>(compiler.compile(*e.children[0]), negate);
   if (e.kind == ExprKind::kPlus) return std::make_unique<Unary>(compiler.compile(*e.children[0]), unary_plus);
   BinaryOperation operation = operation_of(e);
-  return std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), operation,
+  return std::make_unique<Binary>(compiler.compile(*e.children[0]), compiler.compile(*e.children[1]), e.kind, operation,
                                   compiler.takes(e));
 }
 

@@ -1,5 +1,7 @@
 // Three-valued logic.
 
+#include <algorithm>
+
 #include "cypher/expression/evaluators.h"
 
 namespace graft::cypher {
@@ -23,9 +25,29 @@ class Junction final : public Evaluator {
     return unknown ? Value() : Value::boolean(absorbing_ == 0);
   }
 
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    const auto absorbing = static_cast<uint64_t>(absorbing_);
+    std::fill_n(out->set_words(Column::Form::kBooleans, rows.size()), rows.size(), absorbing);
+    open_.start(rows);
+    for (const EvaluatorPtr& child : children_) {
+      if (open_.rows().empty()) break;
+      child->eval_rows(frame, open_.rows(), &part_);
+      to_booleans(&part_);
+      const std::vector<uint8_t>& unknown = part_.nulls();
+      if (!unknown.empty()) out->nulls().resize(rows.size());
+      for (size_t i = 0; i < unknown.size(); ++i) out->nulls()[open_.places()[i]] |= unknown[i];
+      open_.decide([&](uint32_t i) { return part_.words()[i] == absorbing && (unknown.empty() || unknown[i] == 0); });
+      if (out->nulls().empty()) continue;
+      for (const uint32_t place : open_.decided_places()) out->nulls()[place] = 0;
+    }
+    for (const uint32_t place : open_.places()) out->words()[place] = absorbing ^ 1;
+  }
+
  private:
   std::vector<EvaluatorPtr> children_;
   int absorbing_;
+  UndecidedRows open_;
+  Column part_;
 };
 
 class Xor final : public Evaluator {
@@ -52,6 +74,11 @@ class Not final : public Evaluator {
     int t = truth(child_->eval(frame));
     return t < 0 ? Value() : Value::boolean(t == 0);
   }
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    child_->eval_rows(frame, rows, out);
+    to_booleans(out);
+    for (uint64_t& word : std::span(out->words(), rows.size())) word ^= 1;
+  }
 
  private:
   EvaluatorPtr child_;
@@ -61,14 +88,17 @@ class IsNull final : public Evaluator {
  public:
   IsNull(EvaluatorPtr child, bool wanted) : child_(std::move(child)), wanted_(wanted) {}
   Value eval(const Frame& frame) override { return Value::boolean(child_->eval(frame).is_null() == wanted_); }
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
-    child_->eval_rows(frame, rows, out);
-    for (size_t i = 0; i < rows.size(); ++i) out[i] = Value::boolean(out[i].is_null() == wanted_);
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    child_->eval_rows(frame, rows, &values_);
+    uint64_t* const words = out->set_words(Column::Form::kBooleans, rows.size());
+    for (uint32_t i = 0; i < rows.size(); ++i) words[i] = values_.is_null(i) == wanted_ ? 1 : 0;
+    values_.clear();
   }
 
  private:
   EvaluatorPtr child_;
   bool wanted_;
+  Column values_;
 };
 
 }  // namespace

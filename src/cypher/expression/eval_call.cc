@@ -49,19 +49,22 @@ class Call final : public Evaluator {
     return value_;
   }
 
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     if (invariant_ || arguments_.empty()) return Evaluator::eval_rows(frame, rows, out);
     columns_.resize(arguments_.size());
     for (size_t i = 0; i < columns_.size(); ++i) {
-      columns_[i].resize(rows.size());
-      arguments_[i]->eval_rows(frame, rows, columns_[i].data());
+      if (arguments_[i]->constant() == nullptr) arguments_[i]->eval_rows(frame, rows, &columns_[i]);
     }
+    std::vector<Value>& results = out->set_values();
+    results.resize(rows.size());
     Values values(arguments_.size());
-    for (size_t row = 0; row < rows.size(); ++row) {
+    for (uint32_t row = 0; row < rows.size(); ++row) {
       frame.context.tick();
-      for (size_t i = 0; i < values.size(); ++i) values[i] = std::move(columns_[i][row]);
-      out[row] = call_with(frame, values);
+      for (size_t i = 0; i < values.size(); ++i)
+        values[i] = columns_[i].form() == Column::Form::kUnset ? *arguments_[i]->constant() : columns_[i].take(row);
+      results[row] = call_with(frame, values);
     }
+    out->unbox();
   }
 
  private:
@@ -139,7 +142,7 @@ class Call final : public Evaluator {
 
   const FunctionInfo& function_;
   std::vector<EvaluatorPtr> arguments_;
-  std::vector<std::vector<Value>> columns_;
+  std::vector<Column> columns_;  // unset for a constant
   Position position_;
   bool invariant_ = false, known_ = false;  // the same for every row: called once, when the first row needs it
   bool is_view_ = false;  // the result costs nothing to make, and keeping it would prevent appending in place
@@ -161,8 +164,22 @@ class Coalesce final : public Evaluator {
     return {};
   }
 
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    out->clear();
+    open_.start(rows);
+    for (const EvaluatorPtr& argument : arguments_) {
+      if (open_.rows().empty()) break;
+      argument->eval_rows(frame, open_.rows(), &part_);
+      out->scatter(part_, open_.places());
+      open_.decide([&](uint32_t i) { return !part_.is_null(i); });
+    }
+    finish_rows(rows.size(), out);
+  }
+
  private:
   std::vector<EvaluatorPtr> arguments_;
+  UndecidedRows open_;
+  Column part_;
 };
 
 }  // namespace

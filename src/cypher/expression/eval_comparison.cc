@@ -1,6 +1,11 @@
 // = <> < <= > >= IN
 
+#include <absl/container/inlined_vector.h>
+
+#include <algorithm>
+
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/kernels.h"
 #include "cypher/expression/repeated_search.h"
 #include "cypher/functions/operators.h"
 
@@ -65,27 +70,23 @@ Compare comparison_of(ExprKind kind) {
 
 class ComparisonOf final : public Evaluator {
  public:
-  ComparisonOf(EvaluatorPtr left, EvaluatorPtr right, Compare compare)
-      : left_(std::move(left)), right_(std::move(right)), compare_(compare) {}
+  ComparisonOf(EvaluatorPtr left, EvaluatorPtr right, ExprKind kind)
+      : left_(std::move(left)), right_(std::move(right)), kind_(kind), compare_(comparison_of(kind)) {}
   Value eval(const Frame& frame) override {
     Value a = left_->eval(frame);
-    return compare_(a, right_->eval(frame));
+    return compare_(a, right_.evaluator().eval(frame));
   }
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     left_->eval_rows(frame, rows, out);
-    if (const Value* constant = right_->constant()) {
-      for (size_t i = 0; i < rows.size(); ++i) out[i] = compare_(out[i], *constant);
-      return;
-    }
-    other_.resize(rows.size());
-    right_->eval_rows(frame, rows, other_.data());
-    for (size_t i = 0; i < rows.size(); ++i) out[i] = compare_(out[i], other_[i]);
+    right_.apply(
+        frame, rows, out, [&](Column* left, Column* right) { return compare_words(kind_, left, right); }, compare_);
   }
 
  private:
-  EvaluatorPtr left_, right_;
+  EvaluatorPtr left_;
+  RightOperand right_;
+  ExprKind kind_;
   Compare compare_;
-  std::vector<Value> other_;
 };
 
 class In final : public Evaluator {
@@ -94,22 +95,44 @@ class In final : public Evaluator {
       : item_(std::move(item)), list_(std::move(list)), search_(context) {}
   Value eval(const Frame& frame) override {
     const Value item = item_->eval(frame);
-    const Value* constant = list_->constant();
-    return search_.contains(item, constant != nullptr ? *constant : list_->eval(frame));
+    const Value* constant = list_.evaluator().constant();
+    return search_.contains(item, constant != nullptr ? *constant : list_.evaluator().eval(frame));
   }
-  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) override {
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     item_->eval_rows(frame, rows, out);
-    const Value* constant = list_->constant();
-    lists_.resize(constant != nullptr ? 0 : rows.size());
-    if (constant == nullptr) list_->eval_rows(frame, rows, lists_.data());
-    for (size_t i = 0; i < rows.size(); ++i)
-      out[i] = search_.contains(out[i], constant != nullptr ? *constant : lists_[i]);
-    lists_.clear();
+    if (search_words(out)) return;
+    list_.apply(
+        frame, rows, out, [](Column*, Column*) { return false; },
+        [&](const Value& item, const Value& list) { return search_.contains(item, list); });
   }
 
  private:
-  EvaluatorPtr item_, list_;
-  std::vector<Value> lists_;
+  // A constant list of a few values of the items' own type is compared with each item in turn.
+  bool search_words(Column* items) const {
+    constexpr size_t kFew = 16;
+    const Value* list = list_.evaluator().constant();
+    const bool strings = items->form() == Column::Form::kStrings;
+    if (!strings && items->form() != Column::Form::kIntegers) return false;
+    if (list == nullptr || list->type() != graph::ValueType::kList) return false;
+    if (list->list_size() == 0 || list->list_size() > kFew) return false;
+    absl::InlinedVector<std::string_view, kFew> texts;
+    absl::InlinedVector<uint64_t, kFew> numbers;
+    for (const Value& value : list->items()) {
+      if (Column::form_of(value.type()) != items->form()) return false;
+      if (strings) texts.push_back(value.as_string());
+      else numbers.push_back(value.word());
+    }
+    for (uint64_t& word : std::span(items->words(), items->size())) {
+      const auto found =
+          strings ? std::ranges::count(texts, graph::word_string(word)) : std::ranges::count(numbers, word);
+      word = found > 0 ? 1 : 0;
+    }
+    items->reinterpret(Column::Form::kBooleans);
+    return true;
+  }
+
+  EvaluatorPtr item_;
+  RightOperand list_;
   ListSearch search_;
 };
 
@@ -155,7 +178,7 @@ EvaluatorPtr make_comparison(Compiler& compiler, const Expr& e) {
   if (e.kind == ExprKind::kIn) return std::make_unique<In>(compiler.context(), std::move(left), std::move(right));
   limit_count(*left, *right);
   limit_count(*right, *left);
-  return std::make_unique<ComparisonOf>(std::move(left), std::move(right), comparison_of(e.kind));
+  return std::make_unique<ComparisonOf>(std::move(left), std::move(right), e.kind);
 }
 
 }  // namespace graft::cypher

@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <numeric>
 
 #include "cypher/expression/accumulator.h"
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/kernels.h"
 
 namespace graft::cypher {
 
@@ -12,15 +14,54 @@ namespace {
 
 constexpr int kMaxExpressionDepth = 3000;
 
+class RowByRow final : public Evaluator {
+ public:
+  explicit RowByRow(EvaluatorPtr expression) : expression_(std::move(expression)) {}
+  Value eval(const Frame& frame) override { return expression_->eval(frame); }
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    Evaluator::eval_rows(frame, rows, out);
+    out->box();
+  }
+  Slot plain_slot() const override { return expression_->plain_slot(); }
+  const Value* constant() const override { return expression_->constant(); }
+
+ private:
+  EvaluatorPtr expression_;
+};
+
 }  // namespace
 
-void Evaluator::eval_rows(const Frame& frame, std::span<const uint32_t> rows, Value* out) {
+void Evaluator::eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) {
+  std::vector<Value>& values = out->set_values();
+  values.resize(rows.size());
   Frame at = frame;
   for (size_t i = 0; i < rows.size(); ++i) {
-    frame.context.tick();
+    QueryContext::tick();
     at.row = rows[i];
-    out[i] = eval(at);
+    values[i] = eval(at);
   }
+  out->unbox();
+}
+
+void UndecidedRows::start(std::span<const uint32_t> rows) {
+  rows_.assign(rows.begin(), rows.end());
+  places_.resize(rows.size());
+  std::iota(places_.begin(), places_.end(), 0);
+}
+
+void finish_rows(size_t rows, Column* out) {
+  if (out->form() == Column::Form::kUnset) out->set_values();
+  out->resize(static_cast<uint32_t>(rows));
+  if (std::ranges::count(out->nulls(), 1) == 0) out->nulls().clear();
+  out->unbox();
+}
+
+std::span<const graph::NodeId> nodes_at(const Column& column, std::span<const uint32_t> rows,
+                                        std::vector<graph::NodeId>* scratch) {
+  if (column.form() == Column::Form::kNodes) return column.ids_at(rows, scratch);
+  scratch->clear();
+  for (const uint32_t row : rows) scratch->push_back(column.node(row));
+  return *scratch;
 }
 
 EvaluatorPtr Compiler::compile(const Expr& expression) {
@@ -124,7 +165,8 @@ EvaluatorPtr Compiler::dispatch(const Expr& e) {
 
 EvaluatorPtr compile(SubqueryFactory* subqueries, QueryContext& context, const Expr& expression,
                      std::vector<Slot> locals) {
-  return Compiler(subqueries, context, std::move(locals)).compile(expression);
+  EvaluatorPtr evaluator = Compiler(subqueries, context, std::move(locals)).compile(expression);
+  return context.options().row_by_row ? std::make_unique<RowByRow>(std::move(evaluator)) : std::move(evaluator);
 }
 
 int truth(const Value& value) {
@@ -134,6 +176,16 @@ int truth(const Value& value) {
 }
 
 Value from_truth(int t) { return t < 0 ? Value() : Value::boolean(t != 0); }
+
+void to_booleans(Column* column) {
+  if (column->form() == Column::Form::kBooleans) return;
+  for (const Value& value : column->box()) truth(value);
+  column->unbox();
+  if (column->form() == Column::Form::kBooleans) return;
+  const uint32_t nulls = column->size();
+  column->set_words(Column::Form::kBooleans, 0);
+  column->resize(nulls);
+}
 
 Predicate::Predicate(SubqueryFactory* subqueries, QueryContext& context, const std::vector<Expr*>& conjuncts,
                      const std::vector<Slot>& locals) {
@@ -150,13 +202,9 @@ bool Predicate::holds(const Frame& frame) const {
 void Predicate::filter(const Frame& frame, std::vector<uint32_t>* rows) const {
   for (const EvaluatorPtr& conjunct : conjuncts_) {
     if (rows->empty()) return;
-    values_.resize(rows->size());
-    conjunct->eval_rows(frame, *rows, values_.data());
-    size_t kept = 0;
-    for (size_t i = 0; i < rows->size(); ++i) {
-      if (truth(values_[i]) == 1) (*rows)[kept++] = (*rows)[i];
-    }
-    rows->resize(kept);
+    conjunct->eval_rows(frame, *rows, &values_);
+    to_booleans(&values_);
+    rows->resize(keep_true_rows(values_, *rows));
   }
 }
 

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/entities.h"
 
@@ -22,6 +24,11 @@ std::unique_ptr<LabelTest::Node> LabelTest::build(Compiler& compiler, const Labe
   node->dynamic = compiler.compile_or_null(labels.dynamic);
   for (const LabelExpr* child : labels.children) node->children.push_back(build(compiler, *child));
   return node;
+}
+
+bool LabelTest::is_dynamic(const Node& test) {
+  return test.dynamic != nullptr ||
+         std::ranges::any_of(test.children, [](const auto& child) { return is_dynamic(*child); });
 }
 
 namespace {

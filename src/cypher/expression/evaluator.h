@@ -36,8 +36,8 @@ class Evaluator {
  public:
   virtual ~Evaluator() = default;
   virtual graph::Value eval(const Frame& frame) = 0;
-  // out[i] := the value at rows[i]. frame.row is not used.
-  virtual void eval_rows(const Frame& frame, std::span<const uint32_t> rows, graph::Value* out);
+  // Row i of *out := the value at rows[i], which ascend. *out gets that many rows. frame.row is not used.
+  virtual void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out);
   // The slot, if the expression is just a column of the row.
   virtual Slot plain_slot() const { return kNoSlot; }
   // The value, if it is the same for every row and already known; else null.
@@ -65,11 +65,16 @@ class Predicate {
 
  private:
   std::vector<EvaluatorPtr> conjuncts_;
-  mutable std::vector<graph::Value> values_;
+  mutable Column values_;
 };
 
 // The truth of a value: 1, 0, or -1 for null. Throws kType for other types.
 int truth(const graph::Value& value);
 graph::Value from_truth(int t);
+// Gives a column the form kBooleans. Throws like truth().
+void to_booleans(Column* column);
+// The ids of nodes at these rows, as Column::node() gives them. They may be put into *scratch.
+std::span<const graph::NodeId> nodes_at(const Column& column, std::span<const uint32_t> rows,
+                                        std::vector<graph::NodeId>* scratch);
 
 }  // namespace graft::cypher

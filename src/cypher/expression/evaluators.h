@@ -62,6 +62,70 @@ EvaluatorPtr make_case(Compiler& compiler, const Expr& expression);
 EvaluatorPtr make_comprehension(Compiler& compiler, const Expr& expression);  // list comprehension, quantifiers, reduce
 EvaluatorPtr make_path(Compiler& compiler, const Expr& expression);           // path, unique relationships
 
+// Evaluates an expression whose parts apply to different rows, as those of CASE do: each part gets only the rows that
+// no earlier one has decided, so that it neither costs nor fails for the others.
+class UndecidedRows {
+ public:
+  void start(std::span<const uint32_t> rows);
+  std::span<const uint32_t> rows() const { return rows_; }      // in the batch
+  std::span<const uint32_t> places() const { return places_; }  // in the result
+  // Takes out those for which is_decided(i) holds, i counting along rows().
+  template <class Test>
+  void decide(const Test& is_decided) {
+    decided_rows_.resize(rows_.size());
+    decided_places_.resize(rows_.size());
+    size_t kept = 0, taken = 0;
+    for (uint32_t i = 0; i < rows_.size(); ++i) {
+      const bool decided = is_decided(i);
+      rows_[kept] = decided_rows_[taken] = rows_[i];
+      places_[kept] = decided_places_[taken] = places_[i];
+      taken += decided ? 1 : 0;
+      kept += decided ? 0 : 1;
+    }
+    for (auto* list : {&rows_, &places_}) list->resize(kept);
+    for (auto* list : {&decided_rows_, &decided_places_}) list->resize(taken);
+  }
+  // Of the last decide().
+  std::span<const uint32_t> decided_rows() const { return decided_rows_; }
+  std::span<const uint32_t> decided_places() const { return decided_places_; }
+
+ private:
+  std::vector<uint32_t> rows_, places_, decided_rows_, decided_places_;
+};
+
+// Gives a column that was filled row by row, or in parts, all its rows and a form.
+void finish_rows(size_t rows, Column* out);
+
+// The right operand of an operator, for all rows.
+class RightOperand {
+ public:
+  explicit RightOperand(EvaluatorPtr evaluator) : evaluator_(std::move(evaluator)) {}
+  Evaluator& evaluator() const { return *evaluator_; }
+
+  // *left := the operator's result, by words(left, right) if that knows the forms, else by boxed(a, b) for each row.
+  template <class Words, class Boxed>
+  void apply(const Frame& frame, std::span<const uint32_t> rows, Column* left, const Words& words, const Boxed& boxed) {
+    const graph::Value* constant = evaluator_->constant();
+    const bool may_be_words = left->form() != Column::Form::kValues && (constant == nullptr || constant->fits_word() ||
+                                                                        constant->type() == graph::ValueType::kString);
+    if (constant == nullptr || may_be_words) {
+      const bool kept =
+          constant != nullptr && values_.size() >= rows.size() && values_.form() == Column::form_of(constant->type());
+      if (!kept) evaluator_->eval_rows(frame, rows, &values_);
+      if (words(left, &values_)) return;
+    }
+    std::vector<graph::Value>& values = left->box();
+    for (uint32_t i = 0; i < rows.size(); ++i)
+      values[i] =
+          constant != nullptr ? boxed(std::move(values[i]), *constant) : boxed(std::move(values[i]), values_.take(i));
+    left->unbox();
+  }
+
+ private:
+  EvaluatorPtr evaluator_;
+  Column values_;
+};
+
 // :A&(B|!C) on a node or relationship, with its tokens looked up late.
 class LabelTest {
  public:
@@ -69,9 +133,11 @@ class LabelTest {
   ~LabelTest();
   // frame: for dynamic labels. Returns 1, 0, or -1 for a null entity.
   int holds(const Frame& frame, const graph::Value& entity) const;
+  bool is_dynamic() const { return is_dynamic(*root_); }
 
  private:
   struct Node;
+  static bool is_dynamic(const Node& test);
   static std::unique_ptr<Node> build(Compiler& compiler, const LabelExpr& labels);
   static int node_holds(const Frame& frame, Node& test, graph::NodeId id);
   static int type_holds(const Frame& frame, Node& test, graph::TypeId type);

@@ -73,7 +73,7 @@ struct FunctionInfo {
   TypeMask result_type = kAnyMask;
   bool sees_null = false;                           // false: the result for a null argument is null, without a call
   ScalarFunction call = nullptr;                    // not aggregating
-  std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating
+  std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating, except those of executor/aggregate_arrays.cc
   std::unique_ptr<FunctionInfo> cypher25;           // takes its place in Cypher 25; null: the same in both
   const FunctionInfo* twin = nullptr;               // this is another name of that function
 };

@@ -4,9 +4,9 @@ namespace graft::cypher {
 
 OperatorTraits traits_of(PlanOp op) {
   using enum OperatorTraits::Flag;
-  constexpr int kStreams = kNarrows | kPerRow | kKeepsOrder | kMapsRows;
+  constexpr int kStreams = kNarrows | kPerRow | kKeepsOrder | kMapsRows | kParallel;
   constexpr int kUpdates = kNarrows | kPerRow | kNoRepeat | kWrites;
-  constexpr int kJoins = kNarrows | kMapsRows | kIndependent;
+  constexpr int kJoins = kNarrows | kMapsRows | kIndependent | kParallel;
   switch (op) {
     case PlanOp::kArgument: return {"Argument", kNarrows};
     case PlanOp::kAllNodesScan: return {"AllNodesScan", kNarrows};
@@ -42,12 +42,12 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kProcedureCall: return {"ProcedureCall", kExternal};
     case PlanOp::kProduceResults: return {"ProduceResults", kNarrows | kNoRepeat | kRowsOnly};
     case PlanOp::kEmptyResult: return {"EmptyResult", kNoRepeat};
-    case PlanOp::kProjectEndpoints: return {"ProjectEndpoints", kPerRow | kMapsRows};
+    case PlanOp::kProjectEndpoints: return {"ProjectEndpoints", kPerRow | kMapsRows | kParallel};
     case PlanOp::kCreate: return {"Create", kUpdates};
     case PlanOp::kSetProperties: return {"", kUpdates};
     case PlanOp::kRemove: return {"", kUpdates};
     case PlanOp::kDelete: return {"", kUpdates | kMapsRows};  // a second deletion changes nothing
-    case PlanOp::kMultiwayJoin: return {"Walk", kNarrows | kKeepsOrder | kMapsRows};
+    case PlanOp::kMultiwayJoin: return {"Walk", kNarrows | kKeepsOrder | kMapsRows | kParallel};
     case PlanOp::kApply: return {"Apply", kStreams};
     case PlanOp::kSemiApply: return {"", kStreams | kNoRepeat};
     case PlanOp::kAntiSemiApply: return {"", kStreams | kNoRepeat};

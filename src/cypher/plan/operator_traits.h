@@ -21,6 +21,7 @@ struct OperatorTraits {
     kWrites = 1 << 7,       // may change the graph
     kExternal = 1 << 8,     // depends on more than the graph: files, the server, a procedure
     kIndependent = 1 << 9,  // both sides start from the same argument, and run once
+    kParallel = 1 << 10,    // threads may share out the rows of its left input, or of the right one of a hash join
   };
   std::string_view name;  // in EXPLAIN; empty: it depends on the operator's fields
   int flags = 0;

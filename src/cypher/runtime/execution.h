@@ -15,6 +15,7 @@
 #include "cypher/runtime/memory_pool.h"
 #include "env/clock.h"
 #include "env/file.h"
+#include "env/processors.h"
 #include "env/random.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"
@@ -108,8 +109,11 @@ struct ExecutionOptions {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   env::Duration timeout{0};                      // 0: none
   ErrorCode timeout_code = ErrorCode::kTimeout;  // the error at the time limit
-  bool brief = false;                 // others wait for this thread: long library calls also fail with timeout_code
-  env::TaskRunner* timers = nullptr;  // stops library calls at the time limit; null: they run to their end
+  bool brief = false;                     // others wait for this thread: long library calls also fail with timeout_code
+  env::TaskRunner* timers = nullptr;      // stops library calls at the time limit; null: they run to their end
+  env::Processors* processors = nullptr;  // null: only the caller's thread works
+  uint64_t morsel_rows = 32768;           // the work of one morsel: executor/morsels.h
+  bool row_by_row = false;                // the oracle of tests: boxed values, one row at a time
   uint64_t memory_budget_bytes = uint64_t{1} << 30;
   MemoryPool* memory_pool = nullptr;  // null: no common limit
   uint64_t change_bytes = 0;          // encoded size up to which its transaction may grow; 0: no limit

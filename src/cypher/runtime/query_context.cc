@@ -19,6 +19,7 @@ constexpr size_t kFirstReserveStep = size_t{1} << 16;
 // The most bytes that one call may process where others wait for the thread.
 constexpr size_t kMaxReadBriefly = size_t{128} << 10;
 constexpr size_t kBytesPerStep = 64;
+constexpr size_t kStepsPerTick = 8;
 
 }  // namespace
 
@@ -52,15 +53,33 @@ struct QueryContext::Stoppable {
 };
 
 QueryContext::QueryContext(const graph::GraphView* view, graph::GraphTransaction* transaction, ExecutionOptions options)
-    : view_(view), transaction_(transaction), options_(std::move(options)), stoppable_(std::make_shared<Stoppable>()) {
+    : statement_(*this),
+      view_(view),
+      transaction_(transaction),
+      options_(std::move(options)),
+      stoppable_(std::make_shared<Stoppable>()) {
   if (options_.timeout > env::Duration{0} && options_.clock != nullptr) {
     deadline_ = options_.clock->monotonic() + options_.timeout;
   }
   enter_thread();
 }
 
+QueryContext::QueryContext(QueryContext& statement, const graph::GraphView* view)
+    : statement_(statement),
+      view_(view),
+      transaction_(nullptr),
+      options_(statement.options_),
+      deadline_(statement.deadline_),
+      statement_time_(statement.statement_time()),
+      stoppable_(std::make_shared<Stoppable>()) {
+  made_entities_ = statement.made_entities_;  // nothing makes one while helpers run
+  options_.processors = nullptr;
+  options_.procedure_context.view = view;
+  statement.share_heap_growth();
+}
+
 QueryContext::~QueryContext() {
-  if (options_.memory_pool != nullptr) options_.memory_pool->give_back(reserved());
+  if (!is_helper() && options_.memory_pool != nullptr) options_.memory_pool->give_back(reserved());
 }
 
 void QueryContext::set_ground(const Ground& ground) {
@@ -108,8 +127,10 @@ env::Duration QueryContext::statement_time() {
   return time;
 }
 
+void QueryContext::tick() { WorkMeter::steps(kStepsPerTick); }
+
 void QueryContext::check() {
-  ticks_ = 0;
+  share_heap_growth();
   if (const size_t held = heap_held(); held > reserved()) reserve(held);
   if (transaction_ != nullptr && options_.change_bytes > 0 && transaction_->change_bytes() > options_.change_bytes) {
     throw_error(ErrorCode::kTransactionTooLarge,
@@ -185,6 +206,7 @@ void QueryContext::reserve(size_t needed) {
                 "The query needs more memory than its limit of " + std::to_string(options_.memory_budget_bytes >> 20) +
                     " MiB (query_memory_mb); return or sort fewer rows, or aggregate into fewer groups");
   }
+  const MutexLock lock(statement_.reserving_);
   if (needed <= reserved()) return;
   if (needed > kReserveStep && env::memory_is_short()) throw std::bad_alloc();  // ends the query as an allocation would
   const size_t step = needed < kReserveStep ? kFirstReserveStep : kReserveStep;
@@ -192,7 +214,7 @@ void QueryContext::reserve(size_t needed) {
   if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved())) {
     throw_error(ErrorCode::kOutOfMemory, options_.memory_pool->refusal("this query").message);
   }
-  reserved_.store(wanted, std::memory_order_relaxed);
+  statement_.reserved_.store(wanted, std::memory_order_relaxed);
 }
 
 void QueryContext::make_room(size_t bytes) {
@@ -201,15 +223,28 @@ void QueryContext::make_room(size_t bytes) {
   read_long(bytes);
 }
 
+int64_t QueryContext::heap_growth() const { return env::thread_heap_bytes() - heap_base_; }
+
+void QueryContext::share_heap_growth() {
+  const int64_t grown = heap_growth();
+  if (!is_helper()) return own_growth_.store(grown, std::memory_order_relaxed);
+  if (grown != 0) statement_.helpers_growth_.fetch_add(grown, std::memory_order_relaxed);
+  heap_base_ += grown;
+}
+
 size_t QueryContext::heap_held() const {
-  const int64_t grown = env::thread_heap_bytes() - heap_base_;
+  int64_t grown = heap_growth() + statement_.helpers_growth_.load(std::memory_order_relaxed);
+  if (is_helper()) grown += statement_.own_growth_.load(std::memory_order_relaxed);
   return grown > 0 ? static_cast<size_t>(grown) : 0;
 }
 
 void QueryContext::enter_thread() { heap_base_ = env::thread_heap_bytes() - static_cast<int64_t>(heap_held_); }
 
+// No helper is running when the statement's own context leaves.
 void QueryContext::leave_thread() {
+  if (is_helper()) return share_heap_growth();
   heap_held_ = heap_held();
+  helpers_growth_.store(0, std::memory_order_relaxed);
   const size_t needed = (std::max(charged_, heap_held_) / kReserveStep + 1) * kReserveStep;
   if (reserved() <= needed) return;
   if (options_.memory_pool != nullptr) options_.memory_pool->give_back(reserved() - needed);

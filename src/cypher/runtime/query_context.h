@@ -1,8 +1,8 @@
 #pragma once
 
 // State shared by the operators, expressions, functions and procedures of a running statement: the graph, parameters,
-// clock, limits, and the entities that the statement has deleted. One per execution. Used by one thread, except for
-// request_cancel().
+// clock, limits, and the entities that the statement has deleted. One per execution, and one more for each thread that
+// helps it. Used by one thread, except for request_cancel().
 
 #include <atomic>
 #include <cstdint>
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/mutex.h"
 #include "base/work_meter.h"
 #include "cypher/parser/position.h"
 #include "cypher/runtime/execution.h"
@@ -33,6 +34,9 @@ class QueryContext {
  public:
   // view may be null (constant folding): then view() throws.
   QueryContext(const graph::GraphView* view, graph::GraphTransaction* transaction, ExecutionOptions options);
+  // For a thread that helps `statement` to read: with its limits, and counting towards its memory. view: of the same
+  // version.
+  QueryContext(QueryContext& statement, const graph::GraphView* view);
   ~QueryContext();
 
   const graph::GraphView& view() const { return view_ != nullptr ? *view_ : no_view(); }
@@ -51,6 +55,8 @@ class QueryContext {
   std::pair<const graph::GraphView*, size_t> state_read() const {
     return {view_, transaction_ == nullptr ? 0 : transaction_->change_bytes()};
   }
+  // Whether the statement reads one version from beginning to end, so that it may keep pointers into the pages.
+  bool reads_one_version() const { return view_ != nullptr && view_->is_version() && options_.batches == nullptr; }
   const graph::Value& parameter(std::string_view name) const;  // throws kParameterMissing
   // Exchanges what a nested statement does not share with its caller.
   void swap_inputs(graph::Map* parameters, LanguageVersion* language, int* nesting) {
@@ -70,9 +76,8 @@ class QueryContext {
 
   // Throws kCancelled, kTimeout or kTransactionTerminated if the statement has to end. tick() is cheap enough to be
   // called for every element of a list; check() always checks.
-  void tick() {
-    if (++ticks_ >= kTicksPerCheck) check();
-  }
+  // Not inline: a statement on a fiber changes its thread, and the compiler would keep the old thread's meter.
+  [[gnu::noinline]] static void tick();
   void check();
   void request_cancel(ErrorCode why);
   // Call before processing this many bytes without checks. Counts as time. Throws for large amounts if others wait for
@@ -112,7 +117,7 @@ class QueryContext {
   }
   uint64_t long_bytes() const { return long_bytes_; }
   size_t reserved() const {
-    return reserved_.load(std::memory_order_relaxed);
+    return statement_.reserved_.load(std::memory_order_relaxed);
   }  // reserved within the limits; thread-safe
   // Exists while the statement runs on a thread. Measures its heap, and lets check() also stop loops below Cypher.
   class Stretch {
@@ -146,7 +151,6 @@ class QueryContext {
   graph::TypeId deleted_relationship_type(graph::RelationshipId id) const;  // kNoToken: it was not deleted
 
  private:
-  static constexpr uint32_t kTicksPerCheck = 512;
   static constexpr int kNotCancelled = -1;
   static constexpr size_t kLongValue = 4096;
   struct Deleted;
@@ -157,21 +161,27 @@ class QueryContext {
   [[noreturn]] void throw_timeout() const;
   [[noreturn]] static const graph::GraphView& no_view();
   [[noreturn]] static graph::GraphTransaction& no_writer();
+  bool is_helper() const { return &statement_ != this; }
+  int64_t heap_growth() const;
+  void share_heap_growth();
   void reserve(size_t needed);
   void make_room(size_t bytes);
 
+  QueryContext& statement_;  // this one, unless it is a helper's
   const graph::GraphView* view_;
   graph::GraphTransaction* transaction_;
   ExecutionOptions options_;
   env::Duration deadline_{0};
   env::Duration statement_time_{0};
   std::atomic<int> cancelled_{kNotCancelled};
-  uint32_t ticks_ = 0;
   size_t charged_ = 0;
   uint64_t long_bytes_ = 0;
   size_t heap_held_ = 0;             // when it last left a thread
   int64_t heap_base_ = 0;            // the thread's heap counter, minus the statement's usage
   std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits
+  // Memory is often freed by another thread than the one that allocated it, so only the sum of all has a meaning.
+  std::atomic<int64_t> own_growth_{0}, helpers_growth_{0};
+  Mutex reserving_;
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
   std::shared_ptr<CompiledSearches> compiled_searches_;

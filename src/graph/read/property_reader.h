@@ -36,11 +36,14 @@ class PropertyReader {
 
  private:
   struct Page {
-    uint64_t tag = ~uint64_t{0};  // its number, and in the lowest byte the type if every slot has a value of that type
+    uint64_t tag = ~uint64_t{0};  // its number, and in the lowest byte what all its slots hold
     const ColumnHeader* header = nullptr;
   };
   enum class Cell : uint8_t { kValue, kNull, kUnfit };
 
+  void prefetch_cells(std::span<const uint64_t> ids) const;
+  bool read_range(std::span<const uint64_t> ids, size_t begin, size_t end, uint64_t* words,
+                  std::vector<uint8_t>* nulls);
   void load(std::span<const uint64_t> ids, size_t at, Page* page);
   Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
   bool accepts(ValueType type);

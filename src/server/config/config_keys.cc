@@ -281,6 +281,14 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "MiB of the newest log that stay on this node for archiving, unless its disk is nearly full. 0: 256 "
                "with backup_archive, otherwise none.",
        .medium = &Config::backup_log_keep_mb},
+      {.name = "query_threads",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = 4096,
+       .fallback = "0",
+       .help = "Threads that one reading statement may use while their processors have no other statement to run. 0: "
+               "as many as there are processors.",
+       .medium = &Config::query_threads},
       {.name = "query_memory_mb",
        .type = KeyType::kInteger,
        .low = 0,

@@ -71,6 +71,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.timeout = shortened ? time : statement.timeout;
   options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
+  options.processors = services.processors;
   options.memory_budget_bytes = services.limits.memory_bytes;
   options.memory_pool = services.limits.memory_pool;
   options.change_bytes = services.limits.change_bytes;

@@ -60,7 +60,8 @@ struct StatementServices {
   // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
   env::TaskRunner* control = nullptr;
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
-  IoWatch* io_watch = nullptr;        // null: no watchdog for the io role
+  env::Processors* processors = nullptr;
+  IoWatch* io_watch = nullptr;  // null: no watchdog for the io role
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();

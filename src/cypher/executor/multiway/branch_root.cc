@@ -28,12 +28,23 @@ BranchRoot::BranchRoot(Executor& executor, const CountedBranch& branch)
   }
 }
 
-void BranchRoot::start() {
-  node_.start();
+void BranchRoot::start(SharedStates* shared) {
+  node_.start(shared);
   for (ListReader& e : tests_) e.resolve();
   for (NodeMarks& m : marks_) m.forget();
   for (NodeMarks& m : test_marks_) m.forget();
   for (NodeMarks& m : differs_marks_) m.forget();
+}
+
+Slot BranchRoot::hangs_from() const {
+  const MultiwayStep& step = branch_.step;
+  const bool subtracts = std::ranges::all_of(step.tests, &MultiwayEdge::negated);
+  return step.edges.size() == 1 && subtracts ? step.edges[0].from : kNoSlot;
+}
+
+bool BranchRoot::depends_on_one_node() const {
+  return branch_.step.edges.size() == 1 && branch_.step.tests.empty() && branch_.step.differs.empty() &&
+         branch_.step.edges[0].unique_slots.empty();
 }
 
 uint64_t BranchRoot::count(const MultiwayBindings& bindings) {
@@ -200,7 +211,7 @@ uint64_t BranchRoot::probe_each(size_t walked, const MultiwayBindings& bindings)
   return out;
 }
 
-// A relationship can appear twice only between two bound nodes, or if two edges start from the same node.
+// A relationship can appear twice only between two bound nodes, or if two edges leave the same node in one direction.
 void BranchRoot::find_specials(const MultiwayBindings& bindings) {
   specials_.clear();
   all_special_ = false;
@@ -209,7 +220,11 @@ void BranchRoot::find_specials(const MultiwayBindings& bindings) {
     all_special_ |= !edges[i].unique_slots.empty();
     const NodeId from = bindings.node(edges[i].from);
     specials_.push_back(from);
-    for (size_t j = 0; own_conflicts_ && j < i; ++j) all_special_ |= bindings.node(edges[j].from) == from;
+    for (size_t j = 0; own_conflicts_ && j < i; ++j) {
+      const bool opposite =
+          edges[i].direction != edges[j].direction && edges[i].direction == reversed(edges[j].direction);
+      all_special_ |= bindings.node(edges[j].from) == from && !opposite;
+    }
     for (int other : edges[i].unique_with) {
       const Walked& r = bindings.walked[static_cast<size_t>(other)];
       if (r.id == graph::kNoId) continue;

@@ -1,6 +1,8 @@
 #include "cypher/executor/multiway/counted_branch.h"
 
 #include <algorithm>
+#include <array>
+#include <numeric>
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
@@ -9,54 +11,60 @@ namespace graft::cypher {
 
 using graph::NodeId;
 
-uint64_t checked_product(uint64_t a, uint64_t b) {
-  uint64_t out;
-  if (__builtin_mul_overflow(a, b, &out) || out > INT64_MAX)
-    throw_error(ErrorCode::kArithmetic, "integer overflow: a count of matches does not fit in 64 bits");
-  return out;
+void throw_too_many_matches() {
+  throw_error(ErrorCode::kArithmetic, "integer overflow: a count of matches does not fit in 64 bits");
 }
 
-uint64_t checked_sum(uint64_t a, uint64_t b) {
-  uint64_t out;
-  if (__builtin_add_overflow(a, b, &out) || out > INT64_MAX)
-    throw_error(ErrorCode::kArithmetic, "integer overflow: a count of matches does not fit in 64 bits");
-  return out;
+namespace {
+
+NodeCounts::Options counts_of(const QueryContext& context, SharedStates* shared, const void* owner) {
+  constexpr uint64_t kShareOfMemory = 16;
+  const uint64_t ids = context.view().id_limit(graph::EntityKind::kNode);
+  const bool fits = ids * NodeCounts::kBytesPerId <= context.options().memory_budget_bytes / kShareOfMemory;
+  return {fits ? ids : 0, shared, owner};
 }
+
+}  // namespace
 
 NodeFilter::NodeFilter(Executor& executor, const MultiwayStep& step)
     : executor_(executor),
-      slot_(step.node),
+      step_(step),
       labels_(step),
       predicate_(&executor, executor.context(), step.predicates),
       batch_(executor.slot_count()) {}
 
-void NodeFilter::resolve(const std::vector<ListReader>& edges) {
+void NodeFilter::start(const std::vector<ListReader>& edges, SharedStates* shared) {
   labels_.resolve(executor_.context(), edges);
-  known_.clear();
+  known_.start(counts_of(executor_.context(), shared, &step_.predicates));
 }
 
 bool NodeFilter::holds(NodeId node) {
-  if (!labels_.have(executor_.context().view(), node)) return false;
-  if (predicate_.empty()) return true;
-  auto found = known_.find(node);
-  if (found != known_.end()) return found->second;
-  prepare({node});
-  return known_.at(node);
+  uint64_t known = known_.find(node);
+  if (known == NodeCounts::kUnknown) test({&node, 1}, &known);
+  return known != 0;
 }
 
-void NodeFilter::prepare(const std::vector<NodeId>& nodes) {
-  if (predicate_.empty()) return;
-  for (size_t i = 0; i < nodes.size();) {
-    std::vector<uint64_t>& ids = batch_.column(slot_).set_ids(Column::Form::kNodes);
-    for (; i < nodes.size() && ids.size() < kBatchRows; ++i) {
-      if (!known_.contains(nodes[i])) ids.push_back(nodes[i]);
-    }
-    batch_.size = static_cast<uint32_t>(ids.size());
-    auto all = identity_rows(batch_.size);
-    std::vector<uint32_t> rows(all.begin(), all.end());
-    predicate_.filter(Frame{executor_.context(), &batch_, 0, executor_.locals()}, &rows);
-    for (NodeId id : ids) known_[id] = false;
-    for (uint32_t row : rows) known_[ids[row]] = true;
+void NodeFilter::test(std::span<const NodeId> nodes, uint64_t* holds) {
+  known_.look_up(nodes, holds, [this](std::span<const NodeId> unknown) {
+    for (size_t at = 0; at < unknown.size(); at += kBatchRows)
+      evaluate(unknown.subspan(at, std::min<size_t>(kBatchRows, unknown.size() - at)));
+  });
+}
+
+void NodeFilter::evaluate(std::span<const NodeId> nodes) {
+  QueryContext& context = executor_.context();
+  std::ranges::copy(nodes, batch_.column(step_.node).set_words(Column::Form::kNodes, nodes.size()));
+  batch_.size = static_cast<uint32_t>(nodes.size());
+  rows_.clear();
+  for (uint32_t row = 0; row < batch_.size; ++row) {
+    if (labels_.have(context.view(), nodes[row])) rows_.push_back(row);
+  }
+  predicate_.filter(Frame{context, &batch_, 0, executor_.locals()}, &rows_);
+  rows_.push_back(batch_.size);
+  for (uint32_t row = 0, next = 0; row < batch_.size; ++row) {
+    const uint32_t holds = rows_[next] == row ? 1 : 0;
+    known_.put(nodes[row], holds);
+    next += holds;
   }
 }
 
@@ -70,53 +78,124 @@ BranchNode::BranchNode(Executor& executor, const CountedBranch& branch)
   }
 }
 
-void BranchNode::start() {
+void BranchNode::start(SharedStates* shared) {
   for (ListReader& e : edges_) e.resolve();
-  filter_.resolve(edges_);
-  totals_.clear();
-  for (auto& child : children_) child->start();
-}
-
-void BranchNode::prepare(std::span<const NodeId> nodes) {
-  if (!plain() || branch_.no_loop) return;
-  scratch_.clear();
-  for (NodeId node : nodes) {
-    if (node != graph::kNoId && totals_.find(node) == NodeCounts::kUnknown) scratch_.push_back(node);
-  }
-  counts_.resize(scratch_.size());
-  edges_[0].degrees(scratch_, counts_);
-  for (size_t i = 0; i < scratch_.size(); ++i) totals_.put(scratch_[i], counts_[i]);
+  filter_.start(edges_, shared);
+  totals_.start(counts_of(context_, shared, &branch_));
+  for (auto& child : children_) child->start(shared);
 }
 
 uint64_t BranchNode::total(NodeId from) {
-  if (from == graph::kNoId) return 0;
-  const uint64_t known = totals_.find(from);
-  if (known != NodeCounts::kUnknown) return known;
-  const uint64_t sum = plain() && !branch_.no_loop ? edges_[0].degree(from) : this->sum(from);
-  totals_.put(from, sum);
-  return sum;
+  uint64_t known = totals_.find(from);
+  if (known == NodeCounts::kUnknown) totals({&from, 1}, &known);
+  return known;
 }
 
-uint64_t BranchNode::sum(NodeId from) {
-  context_.tick();
-  scratch_.clear();
-  edges_[0].each(from, [&](const graph::NeighbourRun&, NodeId node, uint32_t) { scratch_.push_back(node); });
-  filter_.prepare(scratch_);
-  uint64_t out = 0;
-  edges_[0].each(from, [&](const graph::NeighbourRun& run, NodeId node, uint32_t i) {
-    context_.tick();
-    if (branch_.no_loop && node == from) return;
-    if (!filter_.empty() && !filter_.holds(node)) return;
-    if (children_.empty()) {
-      ++out;
-    } else if (sees_relationship_) {
-      const Walked over = walked_of(run, from, node, i);
-      out = checked_sum(out, below(node, &over));
-    } else {
-      out = checked_sum(out, below(node, nullptr));
-    }
+void BranchNode::totals(std::span<const NodeId> from, uint64_t* out) {
+  totals_.look_up(from, out, [this](std::span<const NodeId> unknown) {
+    if (plain() && !branch_.no_loop) count_degrees(unknown);
+    else count_matches(unknown);
   });
-  return out;
+}
+
+void BranchNode::count_degrees(std::span<const NodeId> nodes) {
+  const auto count = [this](std::span<const NodeId> ids) {
+    sums_.resize(ids.size());
+    edges_[0].degrees(ids, sums_);
+    for (size_t i = 0; i < ids.size(); ++i) totals_.put(ids[i], sums_[i]);
+  };
+  const graph::GraphView& view = context_.view();
+  if (!totals_.is_crowded() || !view.is_version() || view.restriction() != nullptr) return count(nodes);
+  std::array<NodeId, 256> range{};
+  for (const NodeId node : nodes) {
+    if (totals_.find(node) != NodeCounts::kUnknown) continue;
+    QueryContext::tick();
+    std::iota(range.begin(), range.end(), node - node % range.size());
+    count(range);
+  }
+}
+
+void BranchNode::count_matches(std::span<const NodeId> nodes) {
+  sums_.assign(nodes.size(), 0);
+  runs_.clear();
+  pending_ = 0;
+  graph::NeighbourBatch lists;
+  lists.start(context_.view(), nodes, edges_[0].edge.direction, edges_[0].ids());
+  graph::NeighbourCursor cursor;
+  graph::NeighbourRun run;
+  for (uint32_t owner = 0; owner < nodes.size() && edges_[0].known; ++owner) {
+    lists.open(owner, &cursor);
+    while (cursor.next(&run)) {
+      add_pending(run, owner, nodes[owner]);
+      if (pending_ >= kBatchRows) count_pending(nodes);
+    }
+  }
+  count_pending(nodes);
+  for (size_t i = 0; i < nodes.size(); ++i) totals_.put(nodes[i], sums_[i]);
+}
+
+inline void BranchNode::add_pending(const graph::NeighbourRun& run, uint32_t owner, NodeId from) {
+  if (neighbours_.size() < pending_ + run.count) {
+    neighbours_.resize(2 * (pending_ + run.count));
+    run_of_.resize(neighbours_.size());
+  }
+  const bool outgoing = run.direction == graph::Direction::kOutgoing;
+  const bool skip_loops = branch_.no_loop || (!outgoing && edges_[0].edge.direction == graph::Direction::kBoth);
+  const NodeId skipped = skip_loops ? from : graph::kNoId;
+  const auto number = static_cast<uint32_t>(runs_.size());
+  runs_.push_back({owner, run.type, outgoing});
+  size_t end = pending_;
+  for (uint32_t i = 0; i < run.count; ++i) {
+    const NodeId node = run.neighbour(i);
+    neighbours_[end] = node;
+    run_of_[end] = number;
+    end += node != skipped ? 1 : 0;
+  }
+  pending_ = end;
+}
+
+void BranchNode::count_pending(std::span<const NodeId> owners) {
+  context_.check();
+  products_.assign(pending_, 1);
+  factors_.resize(pending_);
+  if (!filter_.empty()) {
+    filter_.test({neighbours_.data(), pending_}, factors_.data());
+    multiply_pending();
+  }
+  for (const auto& child : children_) {
+    child->totals({neighbours_.data(), pending_}, factors_.data());
+    if (child->branch_.unique_above) subtract_ways_back(*child, owners);
+    multiply_pending();
+  }
+  for (size_t i = 0; i < pending_; ++i) {
+    uint64_t& sum = sums_[runs_[run_of_[i]].owner];
+    sum = checked_sum(sum, products_[i]);
+  }
+  runs_.clear();
+  pending_ = 0;
+}
+
+// Which relationship of the run it was does not matter, only its type and ends.
+void BranchNode::subtract_ways_back(BranchNode& child, std::span<const NodeId> owners) {
+  const graph::Direction onward = child.edges_[0].edge.direction;
+  for (size_t i = 0; i < pending_; ++i) {
+    const PendingRun& run = runs_[run_of_[i]];
+    const NodeId from = owners[run.owner], node = neighbours_[i];
+    if (from != node && onward == (run.outgoing ? graph::Direction::kOutgoing : graph::Direction::kIncoming)) continue;
+    factors_[i] = child.less(factors_[i], node, {0, run.type, run.outgoing ? from : node, run.outgoing ? node : from});
+  }
+}
+
+// Drops the neighbours without a match, so that nothing more is evaluated for them.
+void BranchNode::multiply_pending() {
+  size_t kept = 0;
+  for (size_t i = 0; i < pending_; ++i) {
+    neighbours_[kept] = neighbours_[i];
+    run_of_[kept] = run_of_[i];
+    products_[kept] = checked_product(products_[i], factors_[i]);
+    kept += factors_[i] != 0 ? 1 : 0;
+  }
+  pending_ = kept;
 }
 
 uint64_t BranchNode::weight(NodeId node, const Walked& over) {

@@ -2,8 +2,6 @@
 
 // Counts the matches of a branch of a multiway join: see plan/multiway_join.h.
 
-#include <absl/container/flat_hash_map.h>
-
 #include <algorithm>
 #include <memory>
 #include <span>
@@ -14,8 +12,17 @@
 
 namespace graft::cypher {
 
-uint64_t checked_product(uint64_t a, uint64_t b);  // throws kArithmetic
-uint64_t checked_sum(uint64_t a, uint64_t b);
+[[noreturn]] void throw_too_many_matches();
+inline uint64_t checked_product(uint64_t a, uint64_t b) {
+  uint64_t out = 0;
+  if (__builtin_mul_overflow(a, b, &out) || out > INT64_MAX) throw_too_many_matches();
+  return out;
+}
+inline uint64_t checked_sum(uint64_t a, uint64_t b) {
+  uint64_t out = 0;
+  if (__builtin_add_overflow(a, b, &out) || out > INT64_MAX) throw_too_many_matches();
+  return out;
+}
 
 // The join's bindings so far: nodes by slot, relationships by edge.
 struct MultiwayBindings {
@@ -27,43 +34,58 @@ struct MultiwayBindings {
   graph::NodeId node(Slot slot) const { return nodes[static_cast<size_t>(slot)]; }
 };
 
-// Predicates about one node alone, remembered by node.
+// Predicates about one node alone, evaluated once for each node.
 class NodeFilter {
  public:
   NodeFilter(Executor& executor, const MultiwayStep& step);
-  void resolve(const std::vector<ListReader>& edges);
+  void start(const std::vector<ListReader>& edges, SharedStates* shared);
   bool empty() const { return labels_.empty() && predicate_.empty(); }
   bool holds(graph::NodeId node);
-  void prepare(const std::vector<graph::NodeId>& nodes);  // for many nodes at once, before holds()
+  void test(std::span<const graph::NodeId> nodes, uint64_t* holds);  // 1 or 0 for each
 
  private:
+  void evaluate(std::span<const graph::NodeId> nodes);
+
   Executor& executor_;
-  Slot slot_;
+  const MultiwayStep& step_;
   StepLabels labels_;
   Predicate predicate_;
   Batch batch_;
-  absl::flat_hash_map<graph::NodeId, bool> known_;
+  std::vector<uint32_t> rows_;
+  NodeCounts known_;
 };
 
 // A node of a branch and all below it.
 class BranchNode {
  public:
   BranchNode(Executor& executor, const CountedBranch& branch);
-  void start();
-  void prepare(std::span<const graph::NodeId> nodes);  // before total() of many
+  void start(SharedStates* shared);  // shared: null outside a morsel
   // The number of matches below `from`, ignoring uniqueness with relationships above it.
   uint64_t total(graph::NodeId from);
+  // The same for many nodes, whose lists are fetched and whose neighbours are filtered together.
+  void totals(std::span<const graph::NodeId> from, uint64_t* out);
   // The number of matches in which this node is `node`, reached over `over`. 0: its filters refuse it.
   uint64_t weight(graph::NodeId node, const Walked& over);
   // Independent of the relationship that led to the node. Only if !sees_relationship().
   uint64_t weight(graph::NodeId node);
   bool sees_relationship() const { return sees_relationship_; }
   bool plain() const { return children_.empty() && filter_.empty(); }  // every neighbour counts as 1
-  NodeFilter& filter() { return filter_; }
   std::vector<ListReader>& edges() { return edges_; }
 
  private:
-  uint64_t sum(graph::NodeId from);
+  // A run of neighbours whose matches are being counted.
+  struct PendingRun {
+    uint32_t owner;  // the place of its node among those that are counted
+    graph::TypeId type;
+    bool outgoing;
+  };
+
+  void count_degrees(std::span<const graph::NodeId> nodes);
+  void count_matches(std::span<const graph::NodeId> nodes);
+  void add_pending(const graph::NeighbourRun& run, uint32_t owner, graph::NodeId from);
+  void count_pending(std::span<const graph::NodeId> owners);
+  void subtract_ways_back(BranchNode& child, std::span<const graph::NodeId> owners);
+  void multiply_pending();
   uint64_t below(graph::NodeId node, const Walked* over);
   uint64_t less(uint64_t total, graph::NodeId parent, const Walked& over);
 
@@ -74,8 +96,13 @@ class BranchNode {
   std::vector<std::unique_ptr<BranchNode>> children_;
   bool sees_relationship_ = false;
   NodeCounts totals_;
-  std::vector<graph::NodeId> scratch_;
-  std::vector<uint64_t> counts_;
+  std::vector<uint64_t> sums_;  // by owner
+  std::vector<PendingRun> runs_;
+  // By pending neighbour; the first pending_ count.
+  size_t pending_ = 0;
+  std::vector<graph::NodeId> neighbours_;
+  std::vector<uint32_t> run_of_;
+  std::vector<uint64_t> products_, factors_;
 };
 
 class MultiwayLevel;
@@ -84,13 +111,16 @@ class MultiwayLevel;
 class BranchRoot {
  public:
   BranchRoot(Executor& executor, const CountedBranch& branch);
-  void start();
+  void start(SharedStates* shared);
   uint64_t count(const MultiwayBindings& bindings);
   // The sum of count() over all candidates of the last step, each weighted by its `times`. Only if sums_over().
   bool sums_over(Slot last) const;
   uint64_t sum_over(const MultiwayLevel& level, MultiwayBindings* bindings);
-  // Counts for many bound nodes at once. Only for a branch with one edge to bound nodes.
-  void prepare(std::span<const graph::NodeId> nodes) { node_.prepare(nodes); }
+  // The bound node whose total() count() starts from; kNoSlot: there is none.
+  Slot hangs_from() const;
+  // Whether count() is that total, in a join without steps.
+  bool depends_on_one_node() const;
+  void totals(std::span<const graph::NodeId> from, uint64_t* out) { node_.totals(from, out); }
 
  private:
   uint64_t sum_shared(const MultiwayLevel& level, MultiwayBindings* bindings);

@@ -175,24 +175,22 @@ void MultiwayLevel::put_row(const Candidate& candidate, const Walked* over, cons
 }
 
 void MultiwayLevel::filter(const MultiwayBindings& bindings) {
-  std::vector<Candidate> kept;
-  std::vector<Walked> kept_walked;
   const size_t width = walked_.size() / std::max<size_t>(1, candidates_.size());
+  size_t kept = 0;
   for (size_t begin = 0; begin < candidates_.size(); begin += kBatchRows) {
     const size_t n = std::min<size_t>(kBatchRows, candidates_.size() - begin);
-    scratch_.clear_all();
+    scratch_.clear(needed_);
     for (size_t i = begin; i < begin + n; ++i) put_row(candidates_[i], walked_.data() + i * width, bindings);
-    auto all = identity_rows(scratch_.size);
-    std::vector<uint32_t> rows(all.begin(), all.end());
-    predicate_.filter(Frame{context_, &scratch_, 0, executor_.locals()}, &rows);
-    for (uint32_t row : rows) {
-      kept.push_back(candidates_[begin + row]);
-      const auto from = walked_.begin() + static_cast<ptrdiff_t>((begin + row) * width);
-      kept_walked.insert(kept_walked.end(), from, from + static_cast<ptrdiff_t>(width));
+    const auto all = identity_rows(scratch_.size);
+    rows_.assign(all.begin(), all.end());
+    predicate_.filter(Frame{context_, &scratch_, 0, executor_.locals()}, &rows_);
+    for (const uint32_t row : rows_) {
+      for (size_t e = 0; e < width; ++e) walked_[kept * width + e] = walked_[(begin + row) * width + e];
+      candidates_[kept++] = candidates_[begin + row];
     }
   }
-  candidates_ = std::move(kept);
-  walked_ = std::move(kept_walked);
+  candidates_.resize(kept);
+  walked_.resize(kept * width);
 }
 
 void MultiwayLevel::bind(size_t candidate, MultiwayBindings* bindings) const {

@@ -18,6 +18,7 @@ class MultiwayLevel {
   void open(const MultiwayBindings& bindings);
   uint64_t advance(MultiwayBindings* bindings);
   Slot node() const { return step_.node; }
+  const ListReader& last_edge() const { return edges_.back(); }
 
   // For callers that go through all candidates themselves.
   struct Candidate {
@@ -49,6 +50,7 @@ class MultiwayLevel {
   std::vector<Slot> needed_;
   bool free_ = false;  // neither `differs` nor `tests` can refuse a node
   Batch scratch_;
+  std::vector<uint32_t> rows_;
   std::vector<Walked> chosen_;  // by edge, for the candidate under construction
   std::vector<Candidate> candidates_;
   std::vector<Walked> walked_;  // edges_.size() per candidate

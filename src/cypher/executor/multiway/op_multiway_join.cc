@@ -1,6 +1,8 @@
 // The worst-case-optimal (multiway) join, shown as Walk: see plan/multiway_join.h.
 
 #include <algorithm>
+#include <array>
+#include <tuple>
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
@@ -28,9 +30,14 @@ class MultiwayJoin final : public Operator {
     }
     weights_.resize(levels_.size() + 1);
     find_slots();
+    only_weighs_ = levels_.empty() && join_.weight != kNoSlot &&
+                   std::ranges::all_of(branches_[0], [](const auto& branch) { return branch->depends_on_one_node(); });
+    find_onward_edge();
   }
 
  private:
+  static constexpr uint32_t kRowsPerPrefetch = 8;
+  using GraphState = std::tuple<std::pair<const graph::GraphView*, size_t>, uint64_t, const SharedStates*>;
   struct Shown {
     Slot slot;
     bool node;
@@ -84,20 +91,55 @@ class MultiwayJoin final : public Operator {
     look_again();
   }
 
-  // Forgets everything remembered about the graph. The operators below may have written, and even created new names.
+  // Forgets everything remembered about the graph if the statement has written since, or even created new names.
   void look_again() {
+    SharedStates* const shared = argument().morsel == nullptr ? nullptr : argument().morsel->shared;
+    const GraphState state = {context().state_read(), context().ground_changes(), shared};
+    if (std::exchange(remembered_for_, state) == state) return;
     for (auto& level : levels_) level->start();
     for (auto& list : branches_) {
-      for (auto& branch : list) branch->start();
+      for (auto& branch : list) branch->start(shared);
     }
   }
 
+  // Without steps, the input's rows stay as they are, and get their weights all at once.
+  Batch* next_weighed() {
+    while (Batch* batch = left().pull()) {
+      look_again();
+      sources_.assign(batch->rows().begin(), batch->rows().end());
+      uint64_t* const weights = batch->column(join_.weight).set_words(Column::Form::kIntegers, batch->size);
+      std::fill_n(weights, batch->size, 1);
+      for (const auto& branch : branches_[0]) {
+        count_totals(*branch, nodes_at(batch->column(branch->hangs_from()), sources_, &from_));
+        size_t kept = 0;
+        for (size_t i = 0; i < sources_.size(); ++i) {
+          const uint32_t row = sources_[kept] = sources_[i];
+          weights[row] = checked_product(weights[row], totals_[i]);
+          kept += totals_[i] != 0 ? 1 : 0;
+        }
+        sources_.resize(kept);
+      }
+      if (sources_.empty()) continue;
+      hit(sources_.size());
+      if (sources_.size() < batch->count()) batch->select(sources_);
+      return batch;
+    }
+    return nullptr;
+  }
+
+  void count_totals(BranchRoot& branch, std::span<const graph::NodeId> from) {
+    totals_.resize(from.size());
+    branch.totals(from, totals_.data());
+  }
+
   Batch* next() override {
+    if (only_weighs_) return next_weighed();
     out_.clear_all();
     sources_.clear();
     for (Shown& s : shown_)
       s.ids = &out_.column(s.slot).set_ids(s.node ? Column::Form::kNodes : Column::Form::kRelationships);
-    if (join_.weight != kNoSlot) row_weights_ = &out_.column(join_.weight).set_values();
+    if (join_.weight != kNoSlot) row_weights_ = &out_.column(join_.weight);
+    if (row_weights_ != nullptr) row_weights_->set_words(Column::Form::kIntegers, 0);
     while (sources_.size() < kBatchRows && (repeat_ > 0 || find())) give();
     if (sources_.empty()) return nullptr;
     hit(sources_.size());
@@ -112,7 +154,7 @@ class MultiwayJoin final : public Operator {
       const auto& bound = s.node ? bindings_.nodes : bindings_.relationships;
       s.ids->insert(s.ids->end(), n, bound[static_cast<size_t>(s.slot)]);
     }
-    if (join_.weight != kNoSlot) row_weights_->push_back(graph::Value::integer(static_cast<int64_t>(row_weight_)));
+    if (join_.weight != kNoSlot) row_weights_->push_word(row_weight_);
     repeat_ -= n;
   }
 
@@ -136,7 +178,7 @@ class MultiwayJoin final : public Operator {
       if (weight == 0) continue;
       weights_[depth_ + 1] = weight;
       if (depth_ + 1 < shown_depth_) {
-        levels_[++depth_]->open(bindings_);
+        open_level(++depth_);
       } else if (found(checked_product(weight, sum(depth_ + 1)))) {
         return true;
       }
@@ -158,10 +200,11 @@ class MultiwayJoin final : public Operator {
         ended_ = in_ == nullptr;
         position_ = 0;
         if (ended_) return false;
-        if (context().transaction() != nullptr) look_again();
+        look_again();
         prepare_branches();
         continue;
       }
+      if (position_ % kRowsPerPrefetch == 0) prefetch_onward();
       bindings_.in = in_;
       bindings_.row = in_->rows()[position_++];
       for (Slot slot : base_) bindings_.nodes[static_cast<size_t>(slot)] = in_->column(slot).node(bindings_.row);
@@ -169,22 +212,59 @@ class MultiwayJoin final : public Operator {
       if (weights_[0] == 0) continue;
       active_ = true;
       depth_ = 0;
-      if (shown_depth_ > 0) levels_[0]->open(bindings_);
+      if (shown_depth_ > 0) open_level(0);
       return true;
     }
     return false;
   }
 
-  // Counts branches with one edge to the input for all rows of the batch at once.
+  // Counts for all rows of the batch at once, but only the first branch: the others may not be needed.
   void prepare_branches() {
-    for (size_t i = 0; i < branches_[0].size(); ++i) {
-      const MultiwayStep& step = join_.branches[0][i].step;
-      if (step.edges.size() > 1 || in_->count() < 2) continue;
-      const Column& column = in_->column(step.edges[0].from);
-      from_.clear();
-      for (uint32_t row : in_->rows()) from_.push_back(column.node(row));
-      branches_[0][i]->prepare(from_);
+    const Slot from = branches_[0].empty() ? kNoSlot : branches_[0][0]->hangs_from();
+    if (from != kNoSlot && in_->count() > 1)
+      count_totals(*branches_[0][0], nodes_at(in_->column(from), in_->rows(), &from_));
+  }
+
+  // The same for all candidates of a step.
+  void open_level(size_t depth) {
+    MultiwayLevel& level = *levels_[depth];
+    level.open(bindings_);
+    const auto& branches = branches_[depth + 1];
+    if (branches.empty() || branches[0]->hangs_from() != level.node() || level.candidates().size() < 2) return;
+    from_.clear();
+    for (const MultiwayLevel::Candidate& candidate : level.candidates()) from_.push_back(candidate.node);
+    count_totals(*branches[0], from_);
+  }
+
+  void find_onward_edge() {
+    if (levels_.empty()) return;
+    const auto look_at = [this](const MultiwayStep& step) {
+      if (step.edges.back().from == join_.steps[0].node) onward_ = &step.edges.back();
+    };
+    for (const CountedBranch& branch : join_.branches[1]) look_at(branch.step);
+    if (levels_.size() > 1) look_at(join_.steps[1]);
+  }
+
+  // A node has too few neighbours for their cache misses to overlap, so those of several rows are fetched together.
+  void prefetch_onward() {
+    const graph::GraphView& view = context().view();
+    if (onward_ == nullptr || in_->count() - position_ < 2 || !view.is_version() || view.restriction() != nullptr)
+      return;
+    const ListReader& edge = levels_[0]->last_edge();
+    const auto rows = in_->rows().subspan(position_, std::min(kRowsPerPrefetch, in_->count() - position_));
+    std::array<graph::NodeId, graph::GraphView::kPrefetchNodes> nodes{};
+    size_t count = 0;
+    graph::NeighbourCursor cursor;
+    graph::NeighbourRun run;
+    for (const graph::NodeId from : nodes_at(in_->column(edge.edge.from), rows, &from_)) {
+      if (from == graph::kNoId || !edge.known) continue;
+      view.expand(from, edge.edge.direction, edge.ids(), &cursor);
+      if (!cursor.next(&run) || run.count > nodes.size() - count) continue;
+      for (uint32_t i = 0; i < run.count; ++i) nodes[count++] = run.neighbour(i);
     }
+    view.prefetch_adjacency({nodes.data(), count}, onward_->direction);
+    std::array<uint64_t, nodes.size()> degrees{};  // tell hubs apart
+    view.degrees({nodes.data(), count}, onward_->direction, {}, {degrees.data(), count});
   }
 
   uint64_t branches_weight(size_t depth) {
@@ -199,7 +279,7 @@ class MultiwayJoin final : public Operator {
   // The sum over all candidates of the steps from `depth` on, whose nodes are not in the output.
   uint64_t sum(size_t depth) {
     if (depth == levels_.size()) return 1;
-    levels_[depth]->open(bindings_);
+    open_level(depth);
     if (depth + 1 == levels_.size() && branches_[depth + 1].size() == 1 &&
         branches_[depth + 1][0]->sums_over(levels_[depth]->node())) {
       return branches_[depth + 1][0]->sum_over(*levels_[depth], &bindings_);
@@ -220,6 +300,8 @@ class MultiwayJoin final : public Operator {
   std::vector<Shown> shown_;
   SlotSet base_;
   size_t shown_depth_ = 0;
+  bool only_weighs_ = false;
+  const MultiwayEdge* onward_ = nullptr;  // one that starts from the node of the first step
 
   MultiwayBindings bindings_;
   std::vector<uint64_t> weights_;  // of the first i steps
@@ -230,7 +312,9 @@ class MultiwayJoin final : public Operator {
   uint64_t repeat_ = 0, row_weight_ = 0;
   std::vector<graph::NodeId> from_;
   std::vector<uint32_t> sources_;
-  std::vector<graph::Value>* row_weights_ = nullptr;
+  std::vector<uint64_t> totals_;
+  Column* row_weights_ = nullptr;
+  GraphState remembered_for_;
 };
 
 }  // namespace

@@ -72,7 +72,8 @@ class MultiwayCoster {
         count(i);
         continue;
       }
-      out_.steps += rows_ * (1 + node.listed * node.steps_each());
+      // A step filters one list at a time, so its cache misses do not overlap.
+      out_.steps += rows_ * (1 + node.listed) * (node.predicates.empty() ? 1 : kOpeningSteps);
       bind(i, rows_ * node.growth);
       if (node.read || needed.contains(order_.nodes[i - 1])) out_.rows = rows_;
     }

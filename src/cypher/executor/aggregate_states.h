@@ -1,0 +1,57 @@
+#pragma once
+
+// The state of one aggregating function for all groups of an aggregation.
+
+#include <memory>
+#include <span>
+
+#include "cypher/expression/column.h"
+#include "cypher/functions/registry.h"
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+struct AggregatedRows {
+  uint32_t count = 0;
+  const uint32_t* groups = nullptr;   // null: there is only group 0
+  const uint64_t* weights = nullptr;  // how many equal rows each stands for; null: one
+  std::span<const Column> arguments;
+
+  uint32_t group(uint32_t row) const { return groups == nullptr ? 0 : groups[row]; }
+  int64_t weight(uint32_t row) const { return weights == nullptr ? 1 : static_cast<int64_t>(weights[row]); }
+};
+
+// Throws QueryError.
+class AggregateStates {
+ public:
+  virtual ~AggregateStates() = default;
+  virtual size_t bytes_per_group() const = 0;
+  virtual void grow(uint32_t groups) = 0;
+  virtual void add(const AggregatedRows& rows) = 0;
+  virtual graph::Value finish(uint32_t group) = 0;
+
+  // With DISTINCT: how many different values all groups have had; and room for so many.
+  virtual uint32_t distinct_values() const { return 0; }
+  virtual void reserve_distinct(size_t /*values*/) {}
+
+  // For the states of a morsel. After detach() they use no context, and may go to another thread.
+  virtual void detach() {}
+  // As if the rows were added to `total`. groups: its number for each group here; null: there is only group 0.
+  virtual void merge_into(AggregateStates& total, const uint32_t* groups) = 0;
+};
+
+struct AggregateCall {
+  const FunctionInfo* function = nullptr;  // null: count(*)
+  bool distinct = false;
+
+  // Whether the states of a morsel take no more memory than its rows would add to the total.
+  bool works_in_parts() const;
+  std::unique_ptr<AggregateStates> make_states(QueryContext& context) const;
+  // reduce: false if a morsel has too few equal values for that to pay.
+  std::unique_ptr<AggregateStates> make_partial_states(QueryContext& context, bool reduce) const;
+};
+
+// count, sum, avg, min and max, whose states are arrays; null for other functions. In aggregate_arrays.cc.
+std::unique_ptr<AggregateStates> make_array_states(const FunctionInfo* function);
+
+}  // namespace graft::cypher

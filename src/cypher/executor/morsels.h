@@ -1,0 +1,64 @@
+#pragma once
+
+// Morsel-driven parallelism (Leis et al., 2014). A pipeline is a scan and the operators above it that treat each row by
+// itself. Its scan is cut into ranges of ids, the morsels. Each thread has its own operators, and opens them once for
+// each morsel that it takes.
+//
+// M1 The cuts depend on plan and graph only, and results are put together in the order of the morsels. So rows, their
+//    order, float sums and the first error are the same with any number of threads.
+// M2 The statement's own thread runs the first morsel before any other begins. It builds the tables of joins then.
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "base/mutex.h"
+#include "cypher/expression/batch.h"
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+class Executor;
+
+// What the threads of one pipeline have in common, by the part of the plan that it belongs to. Thread-safe.
+class SharedStates {
+ public:
+  // make() may take long, and may run pipelines of its own; others wait for it.
+  template <class T, class Make>
+  std::shared_ptr<T> get(const void* owner, const Make& make) {
+    const MutexLock lock(mutex_);
+    std::shared_ptr<void>& state = states_[owner];
+    if (state == nullptr) state = make();
+    return std::static_pointer_cast<T>(state);
+  }
+
+ private:
+  Mutex mutex_;
+  std::map<const void*, std::shared_ptr<void>> states_ ABSL_GUARDED_BY(mutex_);
+};
+
+struct Morsel {
+  graph::IdRange ids;
+  SharedStates* shared = nullptr;
+};
+
+class Morsels {
+ public:
+  // How many morsels the pipeline that ends in `top` is worth; 1 if it is small or no pipeline.
+  static uint64_t worth(Executor& executor, const PlanNode& top);
+  // Null unless it is worth several, and runs once for the whole statement.
+  static std::unique_ptr<Morsels> of(Executor& executor, const PlanNode& top, const Argument& argument);
+
+  size_t size() const { return morsels_.size(); }
+  Argument argument(size_t i) const { return {argument_.batch, argument_.row, &morsels_[i]}; }
+
+ private:
+  Argument argument_;
+  SharedStates shared_;
+  std::vector<Morsel> morsels_;
+};
+
+// Whether other threads may evaluate the operator's expressions, and would get the same values.
+bool has_pure_expressions(const PlanNode& node);
+
+}  // namespace graft::cypher

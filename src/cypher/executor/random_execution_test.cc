@@ -1,0 +1,281 @@
+// Random statements are run three times: boxed and row by row, with typed columns in small morsels, and the same with
+// helper threads. GRAFT_EXECUTION_QUERIES sets their number, GRAFT_EXECUTION_SEED the first seed.
+
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <random>
+
+#include "cypher/test_database.h"
+#include "cypher/test_random_queries.h"
+#include "env/posix/thread_runner.h"
+
+namespace graft::cypher {
+namespace {
+
+using graph::Value;
+
+uint32_t from_environment(const char* name, uint32_t otherwise) {
+  const char* text = std::getenv(name);
+  return text == nullptr ? otherwise : static_cast<uint32_t>(std::strtoul(text, nullptr, 10));
+}
+
+// i, f, s, b and d have one type and no gaps, those with an n have gaps, and the others are hard cases. `late` changes
+// its type halfway, and `mixed` from node to node.
+constexpr const char* kGraph[] = {
+    R"(UNWIND range(0, 699) AS k CREATE (:A {k: k, i: k * 7 % 23 - 5, f: (k * 11 % 37 - 9) / 4.0, s: 'w' + k * 5 % 19,
+         b: k % 3 = 0, d: date('2024-01-01') + duration({days: k % 9}), ni: CASE WHEN k % 4 > 0 THEN k % 6 END,
+         nf: CASE WHEN k > 300 THEN k % 5 / 2.0 END, ns: CASE WHEN k % 5 > 0 THEN ['', 'ab', 'abcdefghi', 'abcdefghj'][k % 4] END,
+         big: [9223372036854775807, -9223372036854775808, 9007199254740993, 3037000500, 0][k % 5],
+         odd: [0.0 / 0.0, 1.0 / 0.0, -1.0 / 0.0, -0.0, 0.0, 9007199254740992.0, 2.0][k % 7],
+         late: CASE WHEN k < 512 THEN k % 4 ELSE k % 4 * 1.0 END, mixed: [1, 1.0, 'ab', true, null, [1], 2.5][k % 7],
+         long: CASE WHEN k % 300 = 299 THEN reduce(t = 'ab', x IN range(1, 10) | t + t) ELSE 'ab' + k % 3 END}))",
+    "MATCH (n:A) WHERE n.k % 10 = 3 SET n:B",
+    "MATCH (n:A) WHERE n.k % 50 = 7 SET n:Hidden",
+    R"(MATCH (n:A) WITH collect(n) AS all UNWIND range(0, 1299) AS j
+       WITH all[j * 13 % 700] AS a, all[CASE j % 4 WHEN 0 THEN 5 ELSE j * j % 700 END] AS b, j
+       CREATE (a)-[:R {i: j % 5, f: j % 8 / 2.0, ns: CASE WHEN j % 2 = 0 THEN 'r' + j % 3 END}]->(b))",
+    "MATCH (n:A) WHERE n.k % 97 = 96 AND n.k > 300 DETACH DELETE n",
+    "CREATE USER reader SET PASSWORD 'long enough' CHANGE NOT REQUIRED",
+    "CREATE ROLE some",
+    "GRANT ACCESS ON DATABASE * TO some",
+    "GRANT MATCH {*} ON GRAPH * TO some",
+    "DENY TRAVERSE ON GRAPH * NODES Hidden TO some",
+    "DENY READ {i, s} ON GRAPH * NODES B TO some",
+    "GRANT ROLE some TO reader",
+};
+
+class RandomAnalytics {
+ public:
+  // shows_ids: entities may be returned. Those that a transaction creates have other ids in each run.
+  RandomAnalytics(uint32_t seed, bool shows_ids) : random_(seed), shows_ids_(shows_ids) {}
+
+  std::string next() {
+    std::string text = source();
+    if (below(3) == 0) text += " WITH *, " + any(1) + " AS v WHERE " + condition(1);
+    return text + " " + ending();
+  }
+
+ private:
+  uint32_t below(size_t n) { return static_cast<uint32_t>(random_() % n); }
+  std::string one_of(const std::vector<std::string>& all) { return all[below(all.size())]; }
+  std::string node() { return one_of(nodes_); }
+
+  std::string source() {
+    nodes_ = {"a"};
+    const uint32_t kind = below(12);
+    if (kind < 5) return "MATCH (a" + one_of({":A", ":A", ":B", ""}) + ")" + where();
+    if (kind == 5)
+      return "MATCH (a:A) WHERE " + one_of({"", "NOT "}) + "(a)-[:R]->(" + one_of({"", ":B", "{i: 2}"}) + ")";
+    if (kind == 6) return "MATCH (a:A)-[:R]" + one_of({"->", "-"}) + "(x)-[:R]->(y) WHERE x.i < 9 AND y.f > 0";
+    nodes_ = {"a", "b"};
+    if (kind == 7)
+      return "MATCH (a:A), (b:B) WHERE a." + one_of({"k", "odd", "mixed"}) + " = b." + one_of({"i", "late", "ni"});
+    if (kind == 8) return "MATCH (a:A) OPTIONAL MATCH (a)-[:R]->(b)" + where();
+    if (kind == 9) return "MATCH (a:B), (b:B {i: 1})" + where();
+    nodes_.emplace_back("r");
+    return "MATCH (a)-[r:R]" + one_of({"->", "-"}) + "(b" + one_of({"", ":B"}) + ")" + where();
+  }
+  std::string where() { return below(3) == 0 ? "" : " WHERE " + condition(2); }
+
+  std::string number(int depth) {
+    const uint32_t kind = depth == 0 ? below(3) : below(8);
+    if (kind == 0) return one_of({"0", "1", "-3", "2.5", "7", "null", "$n"});
+    if (kind < 3) return node() + "." + one_of({"i", "f", "i", "f", "k", "ni", "nf", "late", "odd", "big", "none"});
+    if (kind == 3) return "CASE WHEN " + condition(depth - 1) + " THEN " + number(0) + one_of({"", " ELSE 1"}) + " END";
+    if (kind == 4)
+      return one_of({"coalesce(" + number(0) + ", ", "abs(", "-(", "toInteger("}) + number(depth - 1) + ")";
+    return "(" + number(depth - 1) + one_of({" + ", " - ", " * ", " * ", " / ", " % "}) + number(depth - 1) + ")";
+  }
+  std::string text(int depth) {
+    const uint32_t kind = depth == 0 ? below(3) : below(6);
+    if (kind == 0) return one_of({"''", "'ab'", "'w1'", "'1'", "$s"});
+    if (kind < 3) return node() + "." + one_of({"s", "s", "ns", "long"});
+    if (kind == 3)
+      return "CASE " + any(0) + " WHEN " + any(0) + " THEN " + text(0) + " WHEN 1 THEN 'one' ELSE " + any(0) + " END";
+    return kind == 4 ? "coalesce(" + text(0) + ", " + text(0) + ")" : "(" + text(0) + " + " + text(0) + ")";
+  }
+  std::string any(int depth) {
+    const uint32_t kind = below(7);
+    if (kind < 3) return number(depth);
+    if (kind < 5) return text(depth);
+    return kind == 5 || depth == 0 ? node() + one_of({".b", ".d", ".mixed", shows_ids_ ? "" : ".k"})
+                                   : "(" + condition(0) + ")";
+  }
+  std::string condition(int depth) {
+    const std::string compare = one_of({" = ", " <> ", " < ", " <= ", " > ", " >= "});
+    switch (depth == 0 ? below(7) : below(11)) {
+      case 0:
+      case 1: return number(depth) + compare + number(depth);
+      case 2: return text(0) + one_of({compare, " STARTS WITH ", " ENDS WITH ", " CONTAINS "}) + text(0);
+      case 3: return any(0) + compare + any(0);
+      case 4: return any(0) + one_of({" IS NULL", " IS NOT NULL"});
+      case 5: return any(0) + " IN " + one_of({"[1, 2, 3]", "['ab', 'w1']", "[1.0, null]", "[]", "$list"});
+      case 6: return node() + one_of({".b", ":B", ":!B"});
+      case 7: return "NOT (" + condition(depth - 1) + ")";
+      default:
+        return "(" + condition(depth - 1) + one_of({" AND ", " OR ", " OR ", " XOR "}) + condition(depth - 1) + ")";
+    }
+  }
+
+  // Sums are of small numbers with few binary digits, so that the order of adding does not matter.
+  std::string aggregate() {
+    const std::string distinct = below(4) == 0 ? "DISTINCT " : "";
+    const std::string summed = node() + "." + one_of({"i", "f", "ni", "nf", "late", "k", "i", "f", "big", "mixed"});
+    switch (below(8)) {
+      case 0: return "count(*)";
+      case 1: return "sum(" + distinct + summed + ")";
+      case 2: return "avg(" + distinct + summed + ")";
+      case 3:
+        return one_of({"stDev(" + summed + ")", "percentileDisc(" + summed + ", 0.3)", "sum(duration({days: a.k}))"});
+      default: return one_of({"count(", "min(", "max(", "collect("}) + distinct + any(1) + ")";
+    }
+  }
+  std::string ending() {
+    const std::string order = " ORDER BY x" + one_of({"", " DESC"}) + one_of({"", ", y", ", y DESC"});
+    switch (below(7)) {
+      case 0: return "RETURN " + aggregate() + " AS x, " + aggregate() + " AS y";
+      case 1: return "RETURN " + any(1) + " AS x, " + aggregate() + " AS y" + one_of({"", order});
+      case 2: return "RETURN " + any(0) + " AS x, " + any(0) + " AS y, " + aggregate() + " AS z";
+      case 3: return "RETURN DISTINCT " + any(1) + " AS x" + one_of({"", ", " + any(0) + " AS y"});
+      case 4: return "RETURN " + any(2) + " AS x";
+      default:
+        return "RETURN " + any(1) + " AS x, " + any(0) + " AS y, a.k AS k" + order +
+               one_of({"", " LIMIT 1", " LIMIT 7", " SKIP 5 LIMIT 30"});
+    }
+  }
+
+  std::mt19937 random_;
+  const bool shows_ids_;
+  std::vector<std::string> nodes_;
+};
+
+bool nearly_identical(const Value& a, const Value& b) {
+  if (identical(a, b)) return true;
+  if (a.type() != graph::ValueType::kFloat || b.type() != graph::ValueType::kFloat) return false;
+  return std::abs(a.as_float() - b.as_float()) <= 1e-9 * std::max(1.0, std::abs(a.as_float()));
+}
+
+void add_rows_of_operators(const PlanDescription& plan, std::string* out) {
+  for (const auto& [name, value] : plan.arguments) {
+    if (name == "Rows") *out += plan.operator_name + " " + graph::to_text(value) + ", ";
+  }
+  for (const PlanDescription& child : plan.children) add_rows_of_operators(child, out);
+}
+
+class RandomExecution : public testing::Test {
+ protected:
+  enum class Mode : uint8_t { kRowByRow, kMorsels, kThreads };
+  using Runner = std::function<Result<QueryAnswer>()>;
+  ~RandomExecution() override { helpers_.stop(); }
+
+  void set_mode(InProcessDatabase& database, Mode mode, uint64_t morsel_rows) {
+    database.options().row_by_row = mode == Mode::kRowByRow;
+    database.options().morsel_rows = mode == Mode::kRowByRow ? uint64_t{1} << 60 : morsel_rows;
+    database.options().processors = mode == Mode::kThreads ? &processors_ : nullptr;
+  }
+  void create_graph() {
+    for (const char* text : kGraph) ASSERT_TRUE(database_.run(text).ok()) << text;
+  }
+
+  // Which of several failing rows is met first depends on how rows are batched, but not on threads.
+  void compare(InProcessDatabase& database, uint64_t morsel_rows, const Runner& run) {
+    std::vector<Result<QueryAnswer>> answers;
+    for (const Mode mode : {Mode::kRowByRow, Mode::kMorsels, Mode::kThreads}) {
+      set_mode(database, mode, morsel_rows);
+      answers.push_back(run());
+    }
+    const auto& [plain, typed, parallel] = std::tie(answers[0], answers[1], answers[2]);
+    ASSERT_EQ(typed.ok(), plain.ok()) << (plain.ok() ? typed : plain).error().message;
+    ASSERT_EQ(parallel.ok(), plain.ok()) << (plain.ok() ? parallel : plain).error().message;
+    if (!plain.ok()) {
+      ASSERT_EQ(parallel.error().message, typed.error().message);
+      return;
+    }
+    ASSERT_EQ(rows_of(*parallel, true), rows_of(*typed, true));
+    ASSERT_EQ(typed->rows.size(), plain->rows.size());
+    for (size_t row = 0; row < plain->rows.size(); ++row) {
+      ASSERT_TRUE(std::ranges::equal(typed->rows[row], plain->rows[row], nearly_identical))
+          << "row " << row << ": " << rows_of(*typed, true)[row] << " instead of " << rows_of(*plain, true)[row];
+    }
+    with_rows_ += plain->rows.empty() ? 0 : 1;
+  }
+
+  env::PosixClock clock_;
+  env::ThreadRunner helpers_{"helper", 2};
+  env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
+  InProcessDatabase database_;
+  uint32_t with_rows_ = 0;
+};
+
+TEST_F(RandomExecution, TypedAndParallelRunsGiveTheRowsOfThePlainOne) {
+  ASSERT_NO_FATAL_FAILURE(create_graph());
+  InProcessDatabase::Session reader(database_);
+  reader.log_in("reader");
+  const Parameters parameters = {
+      {"n", Value::integer(2)}, {"s", Value::string("abc")}, {"list", database_.value("range(0, 40)")}};
+  const uint32_t first = from_environment("GRAFT_EXECUTION_SEED", 1);
+  const uint32_t count = from_environment("GRAFT_EXECUTION_QUERIES", 1500);
+  for (uint32_t seed = first; seed < first + count && !HasFailure(); ++seed) {
+    const std::string text = RandomAnalytics(seed, seed % 6 != 0).next();
+    SCOPED_TRACE("GRAFT_EXECUTION_SEED=" + std::to_string(seed) + ": " + text);
+    const auto after_own_writes = [&] {
+      database_.begin();
+      EXPECT_TRUE(database_.run("MATCH (n:B) SET n.i = n.f, n.s = null CREATE (n)-[:R {i: 1}]->(:A {k: 1})").ok());
+      auto answer = database_.run("MATCH (gone:Hidden) DETACH DELETE gone WITH count(*) AS n " + text, parameters);
+      database_.rollback();
+      return answer;
+    };
+    const Runner plain = [&] { return database_.run(text, parameters); };
+    const Runner restricted = [&] { return reader.run(text, parameters); };
+    compare(database_, 20 + seed % 7 * 50, seed % 6 == 0 ? after_own_writes : seed % 6 == 1 ? restricted : plain);
+  }
+  EXPECT_GT(with_rows_, count / 2);
+  EXPECT_GT(processors_.items_helped(), 0u);
+}
+
+TEST_F(RandomExecution, PatternsGiveTheSameRowsInMorsels) {
+  const uint32_t graphs = from_environment("GRAFT_EXECUTION_QUERIES", 1500) / 50;
+  for (uint32_t seed = 1; seed <= graphs && !HasFailure(); ++seed) {
+    RandomQueries random(seed);
+    InProcessDatabase database(PlannerOptions{.shake = seed % 2 * seed});
+    for (const std::string& text : random.graph()) ASSERT_TRUE(database.run(text).ok()) << text;
+    for (int i = 0; i < 30 && !HasFailure(); ++i) {
+      const std::string text = random.query();
+      SCOPED_TRACE("seed " + std::to_string(seed) + ": " + text);
+      compare(database, 1, [&] { return database.run(text); });
+    }
+  }
+  EXPECT_GT(with_rows_, graphs * 5);
+}
+
+TEST_F(RandomExecution, ProfileCountsTheRowsOfAllThreads) {
+  ASSERT_NO_FATAL_FAILURE(create_graph());
+  for (const char* text : {"MATCH (a:A)-[r]->(b) WHERE a.i + r.i > b.i RETURN b.s, count(*)",
+                           "MATCH (a:A) WHERE a.i = 3 RETURN a.k", "MATCH (a:A) RETURN a.k ORDER BY a.f LIMIT 3",
+                           "MATCH (a:A) UNWIND range(1, CASE a.k WHEN 400 THEN 50000 ELSE 1 END) AS x RETURN x"}) {
+    std::string alone, together;
+    for (const Mode mode : {Mode::kRowByRow, Mode::kThreads}) {
+      set_mode(database_, mode, 50);
+      const auto answer = database_.run(std::string("PROFILE ") + text);
+      ASSERT_TRUE(answer.ok());
+      add_rows_of_operators(answer->profile.value_or(PlanDescription()), mode == Mode::kThreads ? &together : &alone);
+    }
+    EXPECT_NE(alone, "");
+    EXPECT_EQ(together, alone) << text;
+  }
+}
+
+TEST_F(RandomExecution, LimitsEndAllThreads) {
+  ASSERT_NO_FATAL_FAILURE(create_graph());
+  set_mode(database_, Mode::kThreads, 50);
+  const std::string endless = "MATCH (a:A) WHERE a.k > 300 UNWIND range(1, 1000000000000) AS x RETURN ";
+  database_.set_limits(std::chrono::milliseconds(200), uint64_t{1} << 30);
+  EXPECT_EQ(database_.run(endless + "sum(x % 2)").error().code, ErrorCode::kTimeout);
+  database_.set_limits(std::chrono::minutes(5), uint64_t{8} << 20);
+  EXPECT_EQ(database_.run(endless + "x, count(*)").error().code, ErrorCode::kQueryMemory);
+  EXPECT_EQ(database_.run(endless + "collect(x)").error().code, ErrorCode::kQueryMemory);
+}
+
+}  // namespace
+}  // namespace graft::cypher

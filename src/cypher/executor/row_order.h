@@ -1,0 +1,43 @@
+#pragma once
+
+// A permutation of rows that is being sorted. The order is stable. Each row carries numbers that stand for its first
+// two keys, so that most comparisons touch no column.
+
+#include <span>
+#include <vector>
+
+#include "cypher/expression/batch.h"
+#include "cypher/plan/plan.h"
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+class RowOrder {
+ public:
+  RowOrder(QueryContext& context, const Batch& rows, std::span<const SortKey> keys);
+  size_t size() const { return entries_.size(); }
+
+  // Several threads may work on ranges that do not overlap.
+  void partition(size_t begin, size_t middle, size_t end);  // as std::nth_element
+  void sort(size_t begin, size_t end);
+
+  uint64_t first_key(size_t place) const { return entries_[place].first; }
+  std::vector<uint32_t> rows(size_t count) const;  // at the first places
+
+ private:
+  struct Entry {
+    uint64_t first = 0, second = 0;
+    uint32_t row = 0;
+  };
+  struct Before;
+
+  std::vector<std::pair<const Column*, bool>> keys_;  // with whether they descend
+  size_t decided_keys_ = 0;                           // these are equal if the entries' numbers are
+  MemoryAccount memory_;
+  std::vector<Entry> entries_;
+};
+
+// Copies the rows whose RowOrder::first_key() would be at most `bound`, and returns their number.
+size_t rows_up_to(uint64_t bound, const Column& column, bool descending, std::span<const uint32_t> rows, uint32_t* out);
+
+}  // namespace graft::cypher

@@ -1,0 +1,137 @@
+#pragma once
+
+// The values of one variable or expression in many rows. Values of one simple type are a plain array of words, over
+// which loops are tight; anything else is boxed. Each operation accepts every form, so the form never changes a result.
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "graph/read/property_reader.h"
+#include "graph/value/value.h"
+
+namespace graft::cypher {
+
+class Column {
+ public:
+  // The forms of words have the numbers of their values' types.
+  enum class Form : uint8_t {
+    kUnset = static_cast<uint8_t>(graph::ValueType::kNull),
+    kBooleans = static_cast<uint8_t>(graph::ValueType::kBoolean),
+    kIntegers = static_cast<uint8_t>(graph::ValueType::kInteger),
+    kFloats = static_cast<uint8_t>(graph::ValueType::kFloat),
+    kStrings = static_cast<uint8_t>(graph::ValueType::kString),  // graph::string_word() of text that outlives the run
+    kNodes = static_cast<uint8_t>(graph::ValueType::kNode),
+    kRelationships = static_cast<uint8_t>(graph::ValueType::kRelationship),
+    kDates = static_cast<uint8_t>(graph::ValueType::kDate),
+    kLocalTimes = static_cast<uint8_t>(graph::ValueType::kLocalTime),
+    kValues = 0xff,
+  };
+  static Form form_of(graph::ValueType type) { return static_cast<Form>(type); }
+
+  Form form() const { return form_; }
+  bool has_ids() const { return form_ == Form::kNodes || form_ == Form::kRelationships; }
+  // Rows beyond it read as null.
+  uint32_t size() const { return static_cast<uint32_t>(form_ == Form::kValues ? values_.size() : words_.size()); }
+  void clear() {
+    form_ = Form::kUnset;
+    words_.clear();
+    nulls_.clear();
+    values_.clear();
+  }
+
+  graph::Value get(uint32_t row) const {
+    if (form_ == Form::kValues) return row < values_.size() ? values_[row] : graph::Value();
+    if (word_is_null(row)) return {};
+    if (form_ == Form::kStrings) return graph::Value::string(graph::word_string(words_[row]));
+    return graph::Value::from_word(static_cast<graph::ValueType>(form_), words_[row]);
+  }
+  // As get(), but may leave null behind, so that the caller is the value's only owner.
+  graph::Value take(uint32_t row) { return row < values_.size() ? std::move(values_[row]) : get(row); }
+  bool is_null(uint32_t row) const {
+    return form_ == Form::kValues ? row >= values_.size() || values_[row].is_null() : word_is_null(row);
+  }
+  // The id of a node or relationship; kNoId for null. Throws kType for anything else.
+  graph::NodeId node(uint32_t row) const {
+    return form_ == Form::kNodes && row < words_.size() ? words_[row] : unboxed_id(row, graph::ValueType::kNode);
+  }
+  graph::RelationshipId relationship(uint32_t row) const {
+    const bool plain = form_ == Form::kRelationships && row < words_.size();
+    return plain ? words_[row] : unboxed_id(row, graph::ValueType::kRelationship);
+  }
+
+  // Clear the column and give it a form, to append to. A null id is kNoId.
+  std::vector<uint64_t>& set_ids(Form form);
+  std::vector<graph::Value>& set_values();
+  // Clears the column and gives it `size` words to fill.
+  uint64_t* set_words(Form form, size_t size);
+  // Only for a column of that form.
+  const std::vector<uint64_t>& ids() const { return words_; }
+  const std::vector<graph::Value>& values() const { return values_; }
+  // The word of a null is any valid one. nulls(): empty, or for each row whether it is null; always empty for ids.
+  const uint64_t* words() const { return words_.data(); }
+  uint64_t* words() { return words_.data(); }
+  const std::vector<uint8_t>& nulls() const { return nulls_; }
+  std::vector<uint8_t>& nulls() { return nulls_; }
+  void push_word(uint64_t word) { words_.push_back(word); }  // only without nulls()
+  // For loops that replace the words in place.
+  void reinterpret(Form form) { form_ = form; }
+  // Rows that are null in `other`, a column of words of the same size, become null here. Not for ids.
+  void add_nulls_of(const Column& other);
+
+  // Of a column of ids: those of these rows, which ascend. They may be put into *scratch.
+  std::span<const uint64_t> ids_at(std::span<const uint32_t> rows, std::vector<uint64_t>* scratch) const;
+
+  // Changes the form to kValues.
+  std::vector<graph::Value>& box();
+  // Changes the form to one of words, if one fits all values.
+  void unbox();
+  void resize(uint32_t size);  // new rows are null
+
+  // Sets the value at `row`. Rows between the column's size and `row` become null.
+  void set(uint32_t row, graph::Value value);
+  // Sets rows[i], which ascend, to row i of `from`.
+  void scatter(const Column& from, std::span<const uint32_t> rows);
+  // Appends these rows of `from`. `size`: the rows that the batch has already.
+  void append(const Column& from, std::span<const uint32_t> rows, uint32_t size);
+  void append_range(const Column& from, uint32_t first, uint32_t count, uint32_t size);
+  void append_repeated(const Column& from, uint32_t row, uint32_t times, uint32_t size);
+
+ private:
+  bool word_is_null(uint32_t row) const {
+    if (row >= words_.size()) return true;
+    return has_ids() ? words_[row] == graph::kNoId : !nulls_.empty() && nulls_[row] != 0;
+  }
+  uint64_t unboxed_id(uint32_t row, graph::ValueType type) const;
+  void adopt(Form other);  // changes to a form that can also hold values of the other one
+  void set_word(uint32_t row, uint64_t word, bool null);
+  template <class Rows>
+  void append_rows(const Column& from, uint32_t count, uint32_t size, Rows row_at);
+
+  Form form_ = Form::kUnset;
+  std::vector<uint64_t> words_;
+  std::vector<uint8_t> nulls_;
+  std::vector<graph::Value> values_;
+};
+
+// As graph::compare_order and graph::equivalent, without boxing where the forms are equal.
+int compare_cells(const Column& a, uint32_t a_row, const Column& b, uint32_t b_row);
+bool equivalent_cells(const Column& a, uint32_t a_row, const Column& b, uint32_t b_row);
+
+// A number that ascends with the order of a column's words. Unequal strings may have the same.
+inline uint64_t order_key(Column::Form form, uint64_t word) {
+  constexpr uint64_t kSign = uint64_t{1} << 63, kInfinity = uint64_t{0x7ff} << 52;
+  if (form == Column::Form::kStrings) {
+    const std::string_view text = graph::word_string(word);
+    uint64_t key = 0;
+    for (size_t i = 0; i < 8; ++i) key = key << 8 | (i < text.size() ? static_cast<uint8_t>(text[i]) : 0);
+    return key;
+  }
+  if (form == Column::Form::kNodes || form == Column::Form::kRelationships) return word;
+  if (form != Column::Form::kFloats) return word ^ kSign;
+  const uint64_t magnitude = word & ~kSign;
+  if (magnitude > kInfinity) return ~uint64_t{0} - 1;  // NaN is the greatest number
+  return (word & kSign) != 0 ? kSign - magnitude : kSign + magnitude;
+}
+
+}  // namespace graft::cypher

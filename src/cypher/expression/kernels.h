@@ -1,0 +1,21 @@
+#pragma once
+
+// Operators of expressions as loops over the words of whole columns. Each takes its operands in `left` and `right`,
+// of which `right` may be longer, and puts the result into `left`. It returns false and changes no value if it does not
+// know the forms, or if some row would fail: the caller then takes the boxed values, which define the results.
+
+#include <cstdint>
+#include <span>
+
+#include "cypher/expression/column.h"
+#include "cypher/parser/ast.h"
+
+namespace graft::cypher {
+
+bool compute_words(ExprKind kind, Column* left, Column* right);  // + - * / % and the predicates on strings
+bool compare_words(ExprKind kind, Column* left, Column* right);  // = <> < <= > >=
+
+// Moves the rows for which a column of booleans is true to the front, and returns their number.
+size_t keep_true_rows(const Column& booleans, std::span<uint32_t> rows);
+
+}  // namespace graft::cypher
