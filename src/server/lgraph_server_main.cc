@@ -557,11 +557,13 @@ int run_command(Command command, const ParsedConfig& parsed) {
 
 Result<ParsedConfig> load(const CommandLine& line) {
   std::string text = "{}";
+  env::PosixFileSystem files;
   if (!line.file.empty()) {
-    env::PosixFileSystem files;
     GRAFT_TRY_ASSIGN(text, files.read_file(line.file));
   }
-  return parse_config(text, line.file.empty() ? "command line" : line.file, line.flags);
+  GRAFT_TRY_ASSIGN(ParsedConfig parsed, parse_config(text, line.file.empty() ? "command line" : line.file, line.flags));
+  GRAFT_TRY(check_paths(parsed.config, files));
+  return parsed;
 }
 
 int main_of(const std::vector<std::string>& arguments) {

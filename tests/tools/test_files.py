@@ -204,6 +204,12 @@ def test_a_path_with_a_tilde_is_refused(tmp_path):
     assert not (tmp_path / "~").exists()
 
 
+def test_a_data_directory_in_a_folder_called_tilde_stays_usable(tmp_path):
+    (tmp_path / "~").mkdir()
+    (tmp_path / "c.json").write_text('{"directory": "~/graft"}')
+    assert "valid" in run("lgraph_server", tmp_path, "--check -c c.json")
+
+
 @pytest.mark.parametrize(
     "text, message",
     [

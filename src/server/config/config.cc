@@ -339,21 +339,7 @@ Status check_tls(const Config& c) {
   return {};
 }
 
-Status check_paths(const Config& c) {
-  for (const ConfigKey& key : config_keys()) {
-    for (const auto path :
-         {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
-          &Config::client_ca, &Config::web, &Config::import_directory, &Config::backup_to}) {
-      if (key.text != path) continue;
-      if (const std::string problem = unexpanded_path_problem(c.*path); !problem.empty())
-        return bad_value(fmt::format("'{}' is \"{}\", but {}.", key.name, c.*path, problem));
-    }
-  }
-  return {};
-}
-
 Status check_config(const Config& c) {
-  GRAFT_TRY(check_paths(c));
   if (c.directory.empty()) return bad_value("'directory' is empty: name the folder for this node's data.");
   if (c.host.empty()) return bad_value("'host' is empty: give an address to listen on, or 0.0.0.0 for all.");
   if (c.host != "*" && !env::is_host(c.host))
@@ -453,6 +439,21 @@ Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
   }
   if (Status status = check_config(parsed.config); !status.ok()) return in_file(status.error());
   return parsed;
+}
+
+Status check_paths(const Config& c, env::FileSystem& files) {
+  for (const ConfigKey& key : config_keys()) {
+    for (const auto path :
+         {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
+          &Config::client_ca, &Config::web, &Config::import_directory, &Config::backup_to}) {
+      if (key.text != path) continue;
+      const std::string problem = unexpanded_path_problem(c.*path);
+      if (problem.empty()) continue;
+      GRAFT_TRY_ASSIGN(const bool in_use, files.exists((c.*path).substr(0, (c.*path).find('/'))));
+      if (!in_use) return bad_value(fmt::format("'{}' is \"{}\", but {}.", key.name, c.*path, problem));
+    }
+  }
+  return {};
 }
 
 bool is_tugraph_key(std::string_view name) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "env/file.h"
 #include "replication/members/member.h"
 
 namespace graft::server {
@@ -97,6 +98,9 @@ struct ParsedConfig {
 // key, value and remedy, or the line and column of a JSON error.
 Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
                                   const std::vector<std::pair<std::string, std::string>>& flags);
+
+// Refuses a path that begins with ~ or $HOME, unless a folder of that very name exists: it may hold the data.
+Status check_paths(const Config& config, env::FileSystem& files);
 
 bool is_tugraph_key(std::string_view name);  // one that has no effect here
 
