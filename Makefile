@@ -53,7 +53,7 @@ cluster: server
 clean-cluster:
 	rm -rf cluster
 
-# All suites: tests/README.md lists them with their durations.
+# All suites: tests/README.md lists them.
 test: build
 	@scripts/setup --tests
 	@scripts/run-tests

@@ -1,6 +1,14 @@
 # What `make install` installs beside the programs (see graft_program).
-install(FILES README.md CHANGELOG.md SECURITY.md LICENSE DESTINATION share/doc/graft COMPONENT docs)
-install(DIRECTORY docs monitoring DESTINATION share/doc/graft COMPONENT docs)
+# The documents keep their places, so that the links between them work (tests/tidy/test_links.py).
+get_filename_component(graft_root ${CMAKE_CURRENT_LIST_DIR} DIRECTORY)
+foreach(document README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE bench/README.md tests/README.md
+                 tests/differential/README.md)
+  get_filename_component(folder ${document} DIRECTORY)
+  install(FILES ${graft_root}/${document} DESTINATION share/doc/graft/${folder} COMPONENT docs)
+endforeach()
+install(DIRECTORY ${graft_root}/docs ${graft_root}/examples ${graft_root}/monitoring
+        DESTINATION share/doc/graft COMPONENT docs
+        REGEX "/(node_modules|target|__pycache__|package-lock.json|.gitignore)$" EXCLUDE)
 
 # An existing configuration stays.
 install(CODE "

@@ -150,6 +150,7 @@ def say_how_to_go_on(cluster):
     )
     say("\nThe cluster runs until Ctrl-C and keeps its data. To query it from another terminal:")
     say(f"  GRAFT_PASSWORD={AUTH[1]} {os.path.relpath(SHELL, ROOT)} --uri neo4j://{first.host}")
+    say("docs/tutorial.md goes on from here.")
 
 
 def main():
@@ -175,8 +176,11 @@ def main():
         pass
     finally:
         say("Stopping the nodes.")
-        for server in cluster.alive():
-            server.stop()
+        for server in cluster.servers.values():
+            if server.running():
+                server.stop()
+            elif server.process:  # it was killed, and may have been started again by hand
+                server.command("-d", "stop")
     return 0
 
 

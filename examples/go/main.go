@@ -48,7 +48,7 @@ func friendsOf(ctx context.Context, name string) neo4j.ManagedTransactionWork {
 
 func run(ctx context.Context) error {
 	auth := neo4j.BasicAuth(setting("GRAFT_USER", "admin"), setting("GRAFT_PASSWORD", "73@TuGraph"), "")
-	driver, err := neo4j.NewDriver(setting("GRAFT_URI", "neo4j://127.0.0.1:7687"), auth)
+	driver, err := neo4j.NewDriver(setting("GRAFT_URI", "neo4j://127.0.0.2:7687"), auth)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
 // Writes a few people and reads whom Ada knows.
 import neo4j from "neo4j-driver"
 
-const { GRAFT_URI = "neo4j://127.0.0.1:7687", GRAFT_USER = "admin", GRAFT_PASSWORD = "73@TuGraph" } = process.env
+const { GRAFT_URI = "neo4j://127.0.0.2:7687", GRAFT_USER = "admin", GRAFT_PASSWORD = "73@TuGraph" } = process.env
 const driver = neo4j.driver(GRAFT_URI, neo4j.auth.basic(GRAFT_USER, GRAFT_PASSWORD))
 const session = driver.session({ database: "default" })
 

@@ -4,7 +4,7 @@ import os
 
 from neo4j import GraphDatabase
 
-URI = os.environ.get("GRAFT_URI", "neo4j://127.0.0.1:7687")
+URI = os.environ.get("GRAFT_URI", "neo4j://127.0.0.2:7687")
 AUTH = (os.environ.get("GRAFT_USER", "admin"), os.environ.get("GRAFT_PASSWORD", "73@TuGraph"))
 
 

@@ -1,5 +1,5 @@
-"""The programs in examples/, each with its language's official driver. Languages whose tools are missing are skipped by
-name."""
+"""Further programs with the official drivers, run inside the projects of examples/. Languages whose tools are missing
+are skipped by name. tests/cluster/test_tutorial.py runs the examples themselves."""
 
 import os
 import re
@@ -9,12 +9,6 @@ import subprocess
 import pytest
 from harness import AUTH, ROOT, Server
 
-EXAMPLES = {
-    "python": [[ROOT / ".venv" / "bin" / "python", "friends.py"]],
-    "javascript": [["npm", "install", "--silent", "--no-audit", "--no-fund"], ["node", "friends.mjs"]],
-    "go": [["go", "run", "."]],
-    "java": [["mvn", "-q", "compile", "exec:java"]],
-}
 PROGRAMS = ROOT / "tests" / "drivers" / "programs"
 pytestmark = pytest.mark.timeout(600)  # a fresh machine downloads the drivers first
 
@@ -37,19 +31,14 @@ def run_in_example(language, commands, standalone, tmp_path, added=()):
     return re.sub(r"\x1b\[\d*m", "", done.stdout).splitlines()  # Maven colours its output
 
 
-@pytest.mark.parametrize("language", EXAMPLES)
-def test_example(language, standalone, tmp_path):
-    assert "Ada knows Grace, Edsger" in run_in_example(language, EXAMPLES[language], standalone, tmp_path)
-
-
 def test_a_busy_event_loop_does_not_make_javascript_write_twice(standalone, tmp_path):
-    commands = [EXAMPLES["javascript"][0], ["node", "busy-event-loop.mjs"]]
+    commands = [["npm", "install", "--silent", "--no-audit", "--no-fund"], ["node", "busy-event-loop.mjs"]]
     lines = run_in_example("javascript", commands, standalone, tmp_path, [("busy-event-loop.mjs", ".")])
     assert lines == ["1 attempt, 1 order"]
 
 
 def test_all_of_javas_time_zones(tmp_path):
-    commands = [[*EXAMPLES["java"][0], "-Dexec.mainClass=Zones"]]
+    commands = [["mvn", "-q", "compile", "exec:java", "-Dexec.mainClass=Zones"]]
     # The server reads six hundred files for this one request, which may take long on a busy machine.
     with Server.standalone(tmp_path / "server", receive_timeout_s=120) as server:
         lines = run_in_example("java", commands, server.wait_serving(), tmp_path, [("Zones.java", "src/main/java")])

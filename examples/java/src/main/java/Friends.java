@@ -12,7 +12,7 @@ public class Friends {
 
   public static void main(String[] args) {
     var auth = AuthTokens.basic(setting("GRAFT_USER", "admin"), setting("GRAFT_PASSWORD", "73@TuGraph"));
-    try (var driver = GraphDatabase.driver(setting("GRAFT_URI", "neo4j://127.0.0.1:7687"), auth);
+    try (var driver = GraphDatabase.driver(setting("GRAFT_URI", "neo4j://127.0.0.2:7687"), auth);
         var session = driver.session(SessionConfig.forDatabase("default"))) {
       session.executeWriteWithoutResult(tx -> tx.run(
           """

@@ -1,0 +1,65 @@
+"""No link in a document is dead, in the tree or where `make install` puts the documents."""
+
+import os
+import pathlib
+import re
+import subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+GENERATED = {"build", "node_modules", "target", "dist"}
+
+
+def documents(root):
+    for folder, subfolders, names in os.walk(root):
+        subfolders[:] = [name for name in subfolders if name not in GENERATED and not name.startswith(".")]
+        yield from (pathlib.Path(folder, name) for name in names if name.endswith(".md"))
+
+
+def prose(path):
+    return re.sub(r"^```.*?^```", "", path.read_text(), flags=re.MULTILINE | re.DOTALL)
+
+
+def links(path):
+    text = re.sub(r"(?<=\n\n)(?:    .*\n)+|`[^`]*`|\\.", "", prose(path))  # without code and escaped characters
+    return [link for link in re.findall(r"\]\(([^)\s]+)\)", text) if not re.match(r"\w+:", link)]
+
+
+def anchors(path):
+    """As GitHub makes them."""
+    titles = re.findall(r"^#+ (.*)", prose(path), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
+
+
+def dead_links(root):
+    dead = []
+    for path in documents(root):
+        for link in links(path):
+            file, _, anchor = link.partition("#")
+            target = (path.parent / file).resolve() if file else path
+            if not target.exists() or not target.is_relative_to(root) or (anchor and anchor not in anchors(target)):
+                dead.append(f"{path.relative_to(root)}: {link}")
+    return dead
+
+
+def test_in_the_tree():
+    assert not (dead := dead_links(ROOT)), "\n".join(dead)
+
+
+def test_where_they_are_installed(tmp_path):
+    project = f'cmake_minimum_required(VERSION 3.16)\nproject(docs NONE)\ninclude("{ROOT}/cmake/Install.cmake")\n'
+    (tmp_path / "CMakeLists.txt").write_text(project)
+    for arguments in (["-G", "Ninja", "-B", "out"], ["--install", "out", "--prefix", tmp_path, "--component", "docs"]):
+        subprocess.run(["cmake", *arguments], cwd=tmp_path, check=True, stdout=subprocess.DEVNULL)
+    installed = (tmp_path / "share/doc/graft").resolve()
+    assert (installed / "docs/tutorial.md").exists()
+    assert not (dead := dead_links(installed)), "\n".join(dead)
+
+
+def test_the_readme_lists_every_page():
+    pages = {f"docs/{path.name}" for path in (ROOT / "docs").glob("*.md")}
+    assert pages - set(links(ROOT / "README.md")) == set()
+
+
+def test_a_dead_link_is_noticed(tmp_path):
+    (tmp_path / "a.md").write_text("# At 3 a.m.\n[a](#at-3-am) [b](a.md#noon) [`c`](c.md) `x[0](y)` [d](https://d)\n")
+    assert dead_links(tmp_path.resolve()) == ["a.md: a.md#noon", "a.md: c.md"]
