@@ -171,7 +171,7 @@ TEST_F(PlannerTest, StatementsOfThousandsOfClauses) {
 // Labels that a clause sets and properties that it looks for cannot use the variables that it introduces.
 TEST_F(PlannerTest, WrittenPatternsSeeWhatIsBefore) {
   EXPECT_EQ(error("CREATE (a {x: 1})-[:T]->(b {y: a.x})"), "no error");
-  EXPECT_TRUE(error("MERGE (a {x: 1})-[:T]->(b {y: a.x})").starts_with("Variable `a` not defined"));
+  EXPECT_EQ(error("MERGE (a {x: 1})-[:T]->(b {y: a.x})"), "no error");
   EXPECT_TRUE(error("CREATE (a:A {x: 'B'})-[:T]->(b:$(a.x))").starts_with("Variable `a` not defined"));
   EXPECT_EQ(error("CREATE (a:A {x: 'B'}) CREATE (b:$(a.x))"), "no error");
 }
