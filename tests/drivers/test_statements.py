@@ -8,7 +8,7 @@ import time
 import neo4j
 import neo4j.exceptions
 import pytest
-from bolt import BEGIN, PULL, RESET, RUN, SUCCESS, Bolt, Failure
+from bolt import BEGIN, FAILURE, PULL, RESET, RUN, SUCCESS, Bolt, Failure
 from harness import AUTH, Server, wait_for
 from heavy_statements import GRAPH, HEAVY_STATEMENTS, TEXT, fill
 
@@ -384,7 +384,7 @@ def test_rows_stream_in_constant_memory(server):
         bolt.send(RUN, "UNWIND range(1, 1000000) AS x RETURN x, 'some text' AS t", {}, {})
         assert bolt.receive().tag == SUCCESS
         bolt.send(PULL, {"n": -1})
-        while bolt.receive().tag != SUCCESS:
+        while bolt.receive().tag not in (SUCCESS, FAILURE):
             count += 1
             if count % 100_000 == 0:
                 peak = max(peak, resident(server))

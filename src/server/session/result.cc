@@ -178,7 +178,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
   bool ended = false;
   const env::Clock& clock = setting_.services->clock;
   const env::Duration used = runs_batches() ? clock.processor_time() : env::Duration(0);
-  GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution_->next(max_rows, &ended));
+  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution_->next(max_rows, &ended));
   if (view_->pin_cancelled()) return pin_lost();
   batch_ = execution_->batch_to_commit();
   if (batch_ != nullptr) batch_->processor_time = clock.processor_time() - used;
@@ -188,8 +188,13 @@ Status StatementResult::produce_batch(size_t max_rows) {
   if (ended) {
     if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
     abandon();
+    return {};
   }
-  return {};
+  // The rows count as the statement's memory until they are freed within it.
+  return execution_->run_within([&] {
+    batch = {};
+    return Status();
+  });
 }
 
 Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
