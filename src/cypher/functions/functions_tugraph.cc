@@ -126,11 +126,11 @@ Value datetime_without_zone(QueryContext& context, Arguments args) {
   return without_zones(find_function("datetime")->call(context, args));
 }
 
-bool has_zone(const Value& value) {
+bool is_zoned_value(const Value& value) {
   if (value.type() == ValueType::kMap)
-    return std::ranges::any_of(value.as_map(), [](const auto& entry) { return has_zone(entry.second); });
+    return std::ranges::any_of(value.as_map(), [](const auto& entry) { return is_zoned_value(entry.second); });
   if (value.type() == ValueType::kList)
-    return value.as_range() == nullptr && std::ranges::any_of(value.items(), has_zone);
+    return value.as_range() == nullptr && std::ranges::any_of(value.items(), is_zoned_value);
   return value.type() == ValueType::kDateTime;
 }
 
@@ -249,7 +249,7 @@ std::optional<graph::RelationshipId> parse_relationship_uid(std::string_view tex
 }
 
 Value without_zones(const Value& value) {
-  if (!has_zone(value)) return value;
+  if (!is_zoned_value(value)) return value;
   if (value.type() == ValueType::kDateTime)
     return Value::local_date_time({value.as_date_time().seconds, value.as_date_time().nanos});
   if (value.type() == ValueType::kList) {
