@@ -106,7 +106,7 @@ Value text_random(QueryContext& context, Arguments args) {
   std::vector<uint32_t> valid;
   for (const uint32_t c : characters_of(context, string_at(args, 1, "A-Za-z0-9"))) {
     context.tick();
-    const uint32_t first = c == 'Z' ? 'A' : c == 'z' ? 'a' : '0';  // A-Z, a-z and 0-9 are the only ranges
+    const uint32_t first = c == 'Z' ? U'A' : c == 'z' ? U'a' : U'0';  // A-Z, a-z and 0-9 are the only ranges
     const size_t size = valid.size();
     if ((c == 'Z' || c == 'z' || c == '9') && size >= 2 && valid[size - 2] == first && valid[size - 1] == '-') {
       valid.pop_back();

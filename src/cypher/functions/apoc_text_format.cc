@@ -52,8 +52,10 @@ class JavaFormatter {
   }
   size_t number() {
     size_t value = 0;
-    for (; !rest_.empty() && absl::ascii_isdigit(static_cast<unsigned char>(rest_[0])); rest_.remove_prefix(1))
-      if ((value = value * 10 + static_cast<size_t>(rest_[0] - '0')) > INT32_MAX) fail("a number in it is too large");
+    for (; !rest_.empty() && absl::ascii_isdigit(static_cast<unsigned char>(rest_[0])); rest_.remove_prefix(1)) {
+      value = value * 10 + static_cast<size_t>(rest_[0] - '0');
+      if (value > INT32_MAX) fail("a number in it is too large");
+    }
     return value;
   }
   bool has(char flag) const { return flags_.find(flag) != std::string_view::npos; }

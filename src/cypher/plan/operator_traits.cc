@@ -13,8 +13,8 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kNodeByLabelScan: return {"NodeByLabelScan", kNarrows};
     case PlanOp::kUnionNodeByLabelsScan: return {"UnionNodeByLabelsScan", kNarrows};
     case PlanOp::kNodeByIdSeek: return {"", kNarrows | kDrains};
-    case PlanOp::kNodeIndexSeek: return {"", kNarrows};
-    case PlanOp::kNodeIndexScan: return {"", kNarrows};
+    case PlanOp::kNodeIndexSeek:
+    case PlanOp::kNodeIndexScan:
     case PlanOp::kRelationshipScan: return {"", kNarrows};
     case PlanOp::kRelationshipByIdSeek: return {"", kNarrows | kDrains};
     case PlanOp::kRelationshipIndexSeek: return {"", kNarrows};
@@ -44,12 +44,12 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kEmptyResult: return {"EmptyResult", kNoRepeat};
     case PlanOp::kProjectEndpoints: return {"ProjectEndpoints", kPerRow | kMapsRows | kParallel};
     case PlanOp::kCreate: return {"Create", kUpdates};
-    case PlanOp::kSetProperties: return {"", kUpdates};
+    case PlanOp::kSetProperties:
     case PlanOp::kRemove: return {"", kUpdates};
     case PlanOp::kDelete: return {"", kUpdates | kMapsRows};  // a second deletion changes nothing
     case PlanOp::kMultiwayJoin: return {"Walk", kNarrows | kKeepsOrder | kMapsRows | kParallel};
     case PlanOp::kApply: return {"Apply", kStreams};
-    case PlanOp::kSemiApply: return {"", kStreams | kNoRepeat};
+    case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply: return {"", kStreams | kNoRepeat};
     case PlanOp::kForeach: return {"", kPerRow | kNoRepeat | kWrites};
     case PlanOp::kMerge: return {"Merge", kNarrows | kPerRow | kWrites};

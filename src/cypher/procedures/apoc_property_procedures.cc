@@ -81,7 +81,8 @@ void for_each_sampled_node(const ProcedureCall& call, const SummaryConfig& confi
     const uint64_t step = std::max<uint64_t>(1, view.node_count(*label) / config.sample);
     const auto cursor = view.scan_nodes(*label);
     NodeId some[256];
-    for (uint64_t at = 0; const size_t n = cursor->next(some);) {
+    uint64_t at = 0;
+    for (size_t n = cursor->next(some); n > 0; n = cursor->next(some)) {
       for (const NodeId node : std::span(some, n)) {
         call.query.tick();
         if (at++ % step == 0) visit(node);

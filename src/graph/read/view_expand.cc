@@ -96,7 +96,7 @@ void prefetch_pages(const storage::TableReader& table, std::span<const NodeId> i
 }
 
 AdjacencySection prefetch_section(const char* page, NodeId id) {
-  const AdjacencySection section = adjacency_section({page, 0}, id);
+  const AdjacencySection section = adjacency_section({page, page == nullptr ? 0 : kRunDirectoryBytes}, id);
   __builtin_prefetch(section.begin);
   if (section.end - section.begin > 32) __builtin_prefetch(section.begin + 64);
   return section;
