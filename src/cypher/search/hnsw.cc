@@ -47,7 +47,8 @@ struct HnswGraph::Library {
   }
   Key add(std::string_view bytes) {
     if (points == graph.max_elements_) {
-      delete std::exchange(graph.visited_list_pool_, nullptr);  // the library would free it twice if memory runs out
+      // Before version 0.8 the library holds it by a plain pointer, and would free it twice if memory runs out.
+      std::unique_ptr<hnswlib::VisitedListPool>(std::exchange(graph.visited_list_pool_, nullptr)).reset();
       graph.resizeIndex(graph.max_elements_ * 2);
     }
     graph.addPoint(bytes.data(), points);
