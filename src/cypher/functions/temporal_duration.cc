@@ -59,10 +59,10 @@ Duration approximate(const DurationParts& parts, int sign) {
   if (!fits(seconds_all)) overflow();
   auto seconds = static_cast<int64_t>(std::trunc(seconds_all));
   long double nanos_all = parts.nanos + (seconds_all - static_cast<long double>(seconds)) * kNanosPerSecond;
-  int64_t nanos = static_cast<int64_t>(std::trunc(nanos_all + (nanos_all < 0 ? -1e-3L : 1e-3L)));
+  if (!fits(nanos_all / kNanosPerSecond)) overflow();
+  const auto nanos = static_cast<__int128>(std::trunc(nanos_all + (nanos_all < 0 ? -1e-3L : 1e-3L)));
   const auto signed_part = [sign](int64_t part) { return narrow(static_cast<__int128>(sign) * part); };
-  return make_duration_parts(signed_part(months), signed_part(days), signed_part(seconds),
-                             static_cast<__int128>(sign) * nanos);
+  return make_duration_parts(signed_part(months), signed_part(days), signed_part(seconds), sign * nanos);
 }
 
 namespace {
