@@ -118,7 +118,10 @@ std::unique_ptr<ProcedureRows> schema_as_map(const ProcedureCall& call) {
   graph::List properties;
   for (const graph::SchemaField& f : schema.fields) {
     graph::Map property{{"name", text(f.name)}, {"type", text(f.type)}, {"optional", Value::boolean(f.optional)}};
-    if (const graph::IndexDefinition* index = field_index(view_of(call).catalog(), schema, f.name)) {
+    // Outside the dialect, programs know these maps without their indexes.
+    const graph::IndexDefinition* index = field_index(view_of(call).catalog(), schema, f.name);
+    const bool as_tugraph = call.query.options().procedures->dialect() == Dialect::kTuGraph;
+    if (index != nullptr && (as_tugraph || graph::is_pair_unique(*index))) {
       property.insert(property.end(), {{"index", Value::boolean(true)},
                                        {"unique", Value::boolean(index->unique)},
                                        {"pair_unique", Value::boolean(graph::is_pair_unique(*index))}});

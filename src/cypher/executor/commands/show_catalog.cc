@@ -1,5 +1,7 @@
 // SHOW PROCEDURES, FUNCTIONS, DATABASES.
 
+#include <algorithm>
+
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/functions/registry.h"
 #include "cypher/procedures/registry.h"
@@ -88,26 +90,42 @@ List arguments_of(std::string_view signature, std::string_view* result) {
 
 }  // namespace
 
+namespace {
+
+Map function_row(const FunctionInfo& f, std::string_view signature) {
+  std::string_view result;
+  List arguments = arguments_of(signature, &result);
+  return {
+      {"name", as_text(f.name)},
+      {"category", as_text(f.category)},
+      {"description", as_text(f.description)},
+      {"signature", as_text(signature)},
+      {"isBuiltIn", Value::boolean(true)},
+      {"argumentDescription", Value::list(std::move(arguments))},
+      {"returnDescription", as_text(result)},
+      {"aggregating", Value::boolean(f.aggregating)},
+      {"rolesExecution", Value()},
+      {"rolesBoostedExecution", Value()},
+      {"isDeprecated", Value::boolean(false)},
+      {"deprecatedBy", Value()},
+  };
+}
+
+// Their last parameter is Cypher 25's. The form without it has a row of its own, as an overload has in Neo4j.
+constexpr std::string_view kWithCypher5Form[] = {"date",      "datetime", "duration", "localdatetime",
+                                                 "localtime", "replace",  "time",     "uuid"};
+
+}  // namespace
+
 std::vector<Map> show_functions() {
   std::vector<Map> rows;
   for (std::string_view name : function_names()) {
-    const FunctionInfo* f = find_function(name);
-    std::string_view result;
-    List arguments = arguments_of(f->signature, &result);
-    rows.push_back({
-        {"name", as_text(f->name)},
-        {"category", as_text(f->category)},
-        {"description", as_text(f->description)},
-        {"signature", as_text(f->signature)},
-        {"isBuiltIn", Value::boolean(true)},
-        {"argumentDescription", Value::list(std::move(arguments))},
-        {"returnDescription", as_text(result)},
-        {"aggregating", Value::boolean(f->aggregating)},
-        {"rolesExecution", Value()},
-        {"rolesBoostedExecution", Value()},
-        {"isDeprecated", Value::boolean(false)},
-        {"deprecatedBy", Value()},
-    });
+    const FunctionInfo& f = *find_function(name);
+    if (std::ranges::count(kWithCypher5Form, name) > 0) {
+      const std::string& whole = f.signature;
+      rows.push_back(function_row(f, whole.substr(0, whole.rfind(", ")) + whole.substr(whole.rfind(')'))));
+    }
+    rows.push_back(function_row(f, f.signature));
   }
   return rows;
 }
