@@ -13,6 +13,7 @@ namespace graft::cypher {
 namespace {
 
 constexpr uint64_t kMaxMorsels = 256;  // more would only add to the work of merging them
+constexpr double kNeighbourWork = 8;   // of a row at a random place, in rows of a scan
 constexpr double kSearchWork = 64;     // of a row that starts a search or a subquery, whose rows are not estimated
 
 // The child through which the scan's rows reach the operator; null if the operator needs to see all of them.
@@ -29,7 +30,9 @@ double work_of(const PlanNode& node, const PlanNode& input) {
   bool searches = node.op == PlanOp::kPathSearch || node.op == PlanOp::kMultiwayJoin || node.op == PlanOp::kApply ||
                   node.op == PlanOp::kSemiApply || node.op == PlanOp::kAntiSemiApply;
   each_expression(node, [&](const Expr* e) { searches |= runs_subquery(e); });
-  return std::max(node.estimated_rows, searches ? input.estimated_rows * kSearchWork : 0);
+  const bool expands = node.op == PlanOp::kExpandAll || node.op == PlanOp::kOptionalExpandAll;
+  return std::max(node.estimated_rows * (expands ? kNeighbourWork : 1),
+                  searches ? input.estimated_rows * kSearchWork : 0);
 }
 
 struct PipelineScan {

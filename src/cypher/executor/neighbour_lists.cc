@@ -56,9 +56,21 @@ void ListReader::degrees(std::span<const NodeId> from, std::span<uint64_t> out, 
   }
   view().degrees(from, edge.direction, ids(), out);
   if (edge.direction != Direction::kBoth) return;
+  constexpr uint64_t kShortList = 64;  // is read faster than it is searched
+  graph::NeighbourBatch lists;
+  lists.start(view(), from, Direction::kOutgoing, ids());
+  graph::NeighbourCursor cursor;
+  graph::NeighbourRun run;
   for (size_t i = 0; i < from.size(); ++i) {
-    context.tick();
-    if (out[i] >= 2 && out[i] / 2 < enough) out[i] -= loops(from[i]);
+    if (out[i] < 2 || out[i] / 2 >= enough) continue;
+    if (out[i] > kShortList) {
+      context.tick();
+      out[i] -= loops(from[i]);
+      continue;
+    }
+    for (lists.open(i, &cursor); cursor.next(&run);) {
+      for (uint32_t k = 0; k < run.count; ++k) out[i] -= run.neighbour(k) == from[i] ? 1 : 0;
+    }
   }
 }
 

@@ -178,10 +178,17 @@ void BranchNode::count_pending(std::span<const NodeId> owners) {
 // Which relationship of the run it was does not matter, only its type and ends.
 void BranchNode::subtract_ways_back(BranchNode& child, std::span<const NodeId> owners) {
   const graph::Direction onward = child.edges_[0].edge.direction;
+  // A leaf without a filter loses exactly the way back, if that has one of its types.
+  const std::span<const graph::TypeId> types = child.edges_[0].ids();
+  const bool loses_one = child.plain() && child.edges_[0].known && !child.branch_.no_loop;
   for (size_t i = 0; i < pending_; ++i) {
     const PendingRun& run = runs_[run_of_[i]];
     const NodeId from = owners[run.owner], node = neighbours_[i];
     if (from != node && onward == (run.outgoing ? graph::Direction::kOutgoing : graph::Direction::kIncoming)) continue;
+    if (loses_one) {
+      factors_[i] -= types.empty() || std::ranges::count(types, run.type) > 0 ? 1 : 0;
+      continue;
+    }
     factors_[i] = child.less(factors_[i], node, {0, run.type, run.outgoing ? from : node, run.outgoing ? node : from});
   }
 }
