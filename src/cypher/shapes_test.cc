@@ -198,7 +198,8 @@ class Shapes : public testing::TestWithParam<const char*> {
 
 TEST_P(Shapes, EveryStatementHasItsOutcome) {
   for (const ShapeCase& c : read_cases()) check(c);
-  if (std::string_view(GetParam()) != "chain") return;  // plans differ between shapes: one has to use all operators
+  // Plans differ between shapes and sizes: one has to use all operators.
+  if (std::string_view(GetParam()) != "chain" || std::getenv("GRAFT_SHAPE_SIZE") != nullptr) return;
   const std::vector<std::string> names = operator_names();
   ASSERT_GT(names.size(), *operators_.rbegin());
   for (size_t op = 0; op < names.size(); ++op)

@@ -22,6 +22,7 @@ void DepthFirst::start(const Task& task) {
   nodes_.clear();
   relationships_.clear();
   positions_.clear();
+  route_nodes_.clear();
   links_.clear();
   if (!deferred_.empty()) deferred_ = {};
   last_progress_ = automaton_.search().work;
@@ -93,10 +94,7 @@ inline bool DepthFirst::next_hop(Level* level, Move* move) {
     const graph::NodeId node = nodes_[level->next];
     const graph::RelationshipId relationship = relationships_[level->next++];
     if (automaton_.pattern().trail && position_of(relationship) != kNotOnRoute) continue;
-    if (automaton_.pattern().acyclic) {
-      WorkMeter::steps(route_.nodes.size());
-      if (std::find(route_.nodes.begin(), route_.nodes.end(), node) != route_.nodes.end()) continue;
-    }
+    if (automaton_.pattern().acyclic && is_on_route(node)) continue;
     if (!automaton_.may_take(step, state.node, relationship, node)) continue;
     const Place& p = state.place;
     const Place after = step.segment->nested ? Place{p.step, p.rounds, p.hops + 1} : automaton_.after_step(p);
@@ -132,6 +130,7 @@ inline void DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage
   switch (move.kind) {
     case Move::kHop:
       if (end.hops >= kScannedHops && automaton_.pattern().trail) positions_.emplace(move.relationship, end.hops);
+      if (end.hops >= kScannedHops && automaton_.pattern().acyclic) route_nodes_.insert(move.state.node);
       route_.relationships.push_back(move.relationship);
       [[fallthrough]];
     case Move::kOrigin: route_.nodes.push_back(move.state.node); break;
@@ -145,7 +144,10 @@ inline void DepthFirst::pop() {
   const Level& level = levels_.back();
   switch (level.move.kind) {
     case Move::kHop:
-      if (level.depth > kScannedHops) positions_.erase(level.move.relationship);
+      if (level.depth > kScannedHops) {
+        positions_.erase(level.move.relationship);
+        route_nodes_.erase(level.move.state.node);
+      }
       route_.relationships.pop_back();
       [[fallthrough]];
     case Move::kOrigin: route_.nodes.pop_back(); break;
@@ -165,6 +167,11 @@ inline uint32_t DepthFirst::position_of(graph::RelationshipId relationship) cons
   if (hops <= kScannedHops) return kNotOnRoute;
   const auto found = positions_.find(relationship);
   return found == positions_.end() ? kNotOnRoute : found->second;
+}
+
+inline bool DepthFirst::is_on_route(graph::NodeId node) const {
+  const auto scanned = route_.nodes.begin() + std::min(route_.end().hops, kScannedHops) + 1;
+  return std::find(route_.nodes.begin(), scanned, node) != scanned || route_nodes_.contains(node);
 }
 
 // ---- Moves that are put off ---------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@
 // such a part.
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
 #include <queue>
@@ -75,6 +76,7 @@ class DepthFirst {
   void push(const Move& move, uint32_t link, Level::Stage stage);
   void pop();
   uint32_t position_of(graph::RelationshipId relationship) const;
+  bool is_on_route(graph::NodeId node) const;
 
   void defer(const Move& move, uint64_t estimate);
   uint32_t add_link(const Move& move, uint32_t parent, size_t level);
@@ -90,6 +92,7 @@ class DepthFirst {
   size_t spent_ = 0;  // levels at the bottom that are only the way to a move that was put off
   std::vector<uint64_t> nodes_, relationships_;                     // the neighbours of all levels
   absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, but for its first few
+  absl::flat_hash_set<graph::NodeId> route_nodes_;                  // likewise, if the pattern is acyclic
   std::vector<Link> links_;
   std::priority_queue<Deferred> deferred_;
   std::vector<uint32_t> prefix_;
