@@ -30,16 +30,23 @@ const ColumnHeader* ColumnReader::load(uint64_t id) {
 
 void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
   const uint64_t* entries[kPrefetchIds];
+  uint32_t slots[kPrefetchIds];
   size_t count = 0;
   storage::PageNo last = page_no_;
   ids = ids.first(std::min(ids.size(), kPrefetchIds));
   for (uint64_t id : ids) {
     const storage::PageNo no = column_page(id);
     if (no == last || id > kMaxEntityId) continue;
+    slots[count] = column_slot(id);
     entries[count++] = columns_.entry(no);
     last = no;
   }
-  for (size_t i = 0; i < count; ++i) columns_.fetch(entries[i]);
+  for (size_t i = 0; i < count; ++i) {
+    columns_.fetch(entries[i]);
+    // Where the cell lies if the page holds words. To find that out would be to wait for the page.
+    if (const char* const page = columns_.peek(entries[i]))
+      __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * sizeof(uint64_t));
+  }
   prefetch_long_values(ids);
 }
 
