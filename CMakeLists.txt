@@ -64,8 +64,8 @@ endif()
 find_package(Threads REQUIRED)
 enable_testing()
 add_subdirectory(src)
-if(NOT GRAFT_SANITIZER)  # sanitizer builds are too slow to measure, and the shell is not C++
+include(Shell)
+if(NOT GRAFT_SANITIZER)  # sanitizer builds are too slow to measure
   add_subdirectory(bench)
-  include(Shell)
   include(Install)
 endif()
