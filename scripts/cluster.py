@@ -175,7 +175,8 @@ def main():
     except KeyboardInterrupt:
         pass
     finally:
-        say("Stopping the nodes.")
+        with contextlib.suppress(BrokenPipeError):  # Ctrl-C also ends the `tee` behind it
+            say("Stopping the nodes.")
         for server in cluster.servers.values():
             if server.running():
                 server.stop()
