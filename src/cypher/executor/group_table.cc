@@ -16,7 +16,6 @@ namespace {
 
 constexpr uint32_t kRowsPerProbe = 128;  // hashed and prefetched together
 constexpr size_t kEntriesInCache = size_t{1} << 13;
-constexpr size_t kSmallEntries = size_t{1} << 16;
 
 constexpr uint64_t kGoldenRatio = 0x9E3779B97F4A7C15;
 constexpr size_t kOutlinedBytes = 16;
@@ -218,10 +217,7 @@ inline size_t GroupTable::add_key(Keys keys, uint32_t row, bool plain) {
 void GroupTable::reserve(size_t groups) {
   if (2 * groups <= entries_.size()) return;
   if (groups >= size_t{1} << 30) throw_error(ErrorCode::kQueryMemory, "The query has more than a billion groups");
-  // Growing moves every entry, so a table whose size does not matter yet grows in larger steps.
-  const size_t roomy = std::min(4 * entries_.size(), kSmallEntries);
-  const std::vector<Entry> old =
-      std::exchange(entries_, std::vector<Entry>(std::max(std::bit_ceil(2 * groups), roomy)));
+  const std::vector<Entry> old = std::exchange(entries_, std::vector<Entry>(std::bit_ceil(2 * groups)));
   shift_ = 32 - std::countr_zero(entries_.size());
   const size_t mask = entries_.size() - 1;
   for (size_t i = 0; i < old.size(); ++i) {

@@ -10,7 +10,6 @@ namespace {
 
 // The table stays at most a quarter full, so that a node that is not in it is mostly told by one empty slot.
 constexpr size_t kSlotsPerVisit = 4, kFirstSlots = 512;
-constexpr uint32_t kStepMask = (1u << 30) - 1;
 
 }  // namespace
 
@@ -19,7 +18,7 @@ void BreadthFirst::start(const ProductState& origin, const Blocked* blocked) {
   visits_.clear();
   expanded_ = prefetched_ = 0;
   resize(kFirstSlots);
-  add({origin.node, graph::kNoId, kNone, 0, origin.place.rounds, origin.place.step & kStepMask, 1});
+  add({origin.node, graph::kNoId, kNone, 0, origin.place.rounds, origin.place.step & 0x7FFFFFFFu, 1});
 }
 
 void BreadthFirst::resize(size_t slots) {
@@ -60,10 +59,9 @@ void BreadthFirst::expand_next() {
   nodes_.clear();
   relationships_.clear();
   automaton_.expand(state, &nodes_, &relationships_);
-  for (const graph::NodeId node : nodes_) __builtin_prefetch(&table_[home(node)]);
   const PathAutomaton::Step& step = automaton_.step(from.step);
   const Place after = automaton_.after_step(state.place);
-  Visit visit{graph::kNoId, graph::kNoId, parent, from.depth + 1, after.rounds, after.step & kStepMask, from.exact};
+  Visit visit{graph::kNoId, graph::kNoId, parent, from.depth + 1, after.rounds, after.step & 0x7FFFFFFFu, from.exact};
   QueryContext& context = automaton_.context();
   for (size_t i = 0; i < nodes_.size(); ++i) {
     context.tick();
@@ -96,7 +94,7 @@ inline void BreadthFirst::add(Visit visit) {
     visit.relationship = graph::kNoId;
     visit.parent = size() - 1;
     visit.rounds = 0;
-    visit.step = following & kStepMask;
+    visit.step = following & 0x7FFFFFFFu;
   }
 }
 
@@ -115,7 +113,6 @@ inline bool BreadthFirst::insert(Visit* visit) {
   if (first_depth != kNone && visit->exact && visit->relationship != graph::kNoId && automaton_.pattern().trail &&
       includes_from_depth(visit->parent, visit->relationship, first_depth))
     visit->exact = 0;
-  visit->first = first_depth == kNone ? 1 : 0;
   table_[at] = size();
   visits_.push_back(*visit);
   return true;
@@ -151,7 +148,6 @@ bool BreadthFirst::is_first_end(uint32_t index) const {
     return may_leave_segment(visit) && automaton_.is_end(automaton_.after_segment(visit.state().place));
   };
   if (!is_end(visits_[index])) return false;
-  if (visits_[index].first) return true;
   bool first = true;
   each_visit(visits_[index].node, [&](uint32_t other) { first &= other >= index || !is_end(visits_[other]); });
   return first;

@@ -23,9 +23,8 @@ class BreadthFirst {
     uint32_t parent;
     uint32_t depth;
     uint32_t rounds;
-    uint32_t step : 30;
+    uint32_t step : 31;
     uint32_t exact : 1;  // the walk to it keeps the lower bounds and, in a trail, has no relationship twice
-    uint32_t first : 1;  // of the visits of its node
 
     ProductState state() const { return {node, {step, rounds, 0}}; }
   };
