@@ -1,7 +1,6 @@
 #include "server/bolt_server.h"
 
 #include <deque>
-#include <semaphore>
 
 #include "env/trace.h"
 #include "graph/access/access_records.h"
@@ -103,7 +102,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
          "(total_query_memory_mb). Try again."});
   }
 
-  void drain(env::Duration deadline, std::binary_semaphore* drained) {
+  void drain(env::Duration deadline, const std::function<void()>& done) {
     GRAFT_CHECK(services.io.is_current());
     listener.reset();
     bool busy = false;
@@ -113,8 +112,8 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
       busy |= alive->is_busy();
       if (!alive->is_busy()) alive->close();
     }
-    if (!busy || services.clock.monotonic() >= deadline) return drained->release();
-    services.io.post_after(kDrainInterval, [this, deadline, drained] { drain(deadline, drained); });
+    if (!busy || services.clock.monotonic() >= deadline) return done();
+    services.io.post_after(kDrainInterval, [this, deadline, done] { drain(deadline, done); });
   }
 
   void stop() {
@@ -147,19 +146,13 @@ Result<std::unique_ptr<BoltServer>> BoltServer::start(SessionServices services, 
 
 BoltServer::~BoltServer() { shared_->stop(); }
 
-void BoltServer::drain(env::Duration timeout) {
-  std::binary_semaphore drained{0};
-  shared_->services.io.post([&] { shared_->drain(shared_->services.clock.monotonic() + timeout, &drained); });
-  drained.acquire();
+void BoltServer::drain(env::Duration timeout, const std::function<void()>& done) {
+  shared_->drain(shared_->services.clock.monotonic() + timeout, done);
 }
 
 void BoltServer::stop() {
-  std::binary_semaphore stopped{0};
-  shared_->services.io.post([&] {
-    shared_->stop();
-    stopped.release();
-  });
-  stopped.acquire();
+  GRAFT_CHECK(shared_->services.io.is_current());
+  shared_->stop();
 }
 
 std::shared_ptr<env::ConnectionHandler> BoltServer::accept(std::shared_ptr<env::Connection> connection,

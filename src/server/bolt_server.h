@@ -2,6 +2,7 @@
 
 // Listens for Bolt connections and gives each its session.
 
+#include <functional>
 #include <memory>
 #include <unordered_map>
 
@@ -22,11 +23,10 @@ class BoltServer {
   ~BoltServer();
 
   // Stops accepting connections and closes each open one when its transaction ends. Drivers do not retry a transaction
-  // whose COMMIT hit a closed connection, even a read. Blocks until all are closed or the timeout expires, so do not
-  // call it on the io role.
-  void drain(env::Duration timeout);
-  // Stops accepting connections, closes the open ones and cancels their work. Blocks until the io role has done so:
-  // that role must be running, and must not be the caller.
+  // whose COMMIT hit a closed connection, even a read. Calls `done` when all are closed or the timeout has
+  // expired. Io role.
+  void drain(env::Duration timeout, const std::function<void()>& done);
+  // Stops accepting connections, closes the open ones and cancels their work. Io role.
   void stop();
   // Accepts an in-process connection, or one that another member forwards for its client. Io role.
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false);

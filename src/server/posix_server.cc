@@ -1,0 +1,162 @@
+#include "server/posix_server.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "env/memory_shortage.h"
+#include "env/posix/machine.h"
+#include "env/posix/process.h"
+#include "env/posix/trace.h"
+#include "env/trace.h"
+#include "server/auth/users.h"
+#include "server/config/advertised.h"
+
+namespace graft::server {
+namespace {
+
+constexpr env::Duration kCertificateInterval = std::chrono::seconds(1);
+
+// Client connections leave an eighth of the descriptor limit for other members and the server's own files. Member
+// connections leave half of that.
+uint64_t descriptors_of_clients(uint64_t limit) { return limit - limit / 8; }
+uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
+
+// More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
+size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
+
+// Hashing a password takes 20 ms of CPU time, so logins must never occupy all processors.
+size_t login_threads() { return std::clamp<size_t>(env::processor_count() / 4, 1, 4); }
+
+}  // namespace
+
+PosixServer::PosixServer(const Config& config, uint64_t descriptors)
+    : config_(config),
+      helper_("helper", std::max<size_t>(env::processor_count(), 2) - 1),
+      worker_("worker", worker_threads()),
+      login_("login", login_threads()),
+      raft_transport_("raft-io", 1, descriptors_of_members(descriptors)),
+      bolt_transport_("bolt-io", 1, descriptors_of_clients(descriptors)),
+      web_sockets_(
+          bolt_transport_, advertised_http(config_).port,
+          [this](std::string_view origin, std::string_view host) { return server_.check_page_origin(origin, host); }),
+      server_(config, doors(), roles(), platform(descriptors)) {}
+
+ServerDoors PosixServer::doors() {
+  return {clock_, random_, files_, files_, raft_transport_, web_sockets_, bolt_transport_, &downloader_};
+}
+
+ServerRoles PosixServer::roles() {
+  return {{raft_, log_, lane_, apply_, background_, bolt_transport_.runner(), worker_},
+          raft_transport_.runner(),
+          helper_,
+          control_,
+          login_,
+          watch_,
+          load_,
+          audit_,
+          backup_};
+}
+
+ServerPlatform PosixServer::platform(uint64_t descriptors) {
+  return {env::processor_count(),
+          login_threads(),
+          descriptors,
+          env::available_memory_bytes,
+          [](env::TaskRunner& role) { return dynamic_cast<env::ThreadRunner&>(role).processor_time(); },
+          [this](env::TaskRunner& role) { stop_role(role); }};
+}
+
+void PosixServer::stop_role(env::TaskRunner& role) {
+  for (env::AsioTransport* transport : {&raft_transport_, &bolt_transport_}) {
+    if (&role == &transport->runner()) return transport->stop();
+  }
+  dynamic_cast<env::ThreadRunner&>(role).stop();
+}
+
+Status PosixServer::probe(bool running) {
+  for (const auto& [key, path] : {std::pair("directory", config_.directory), std::pair("log_dir", config_.log_dir)}) {
+    if (Status status = path.empty() ? Status() : env::check_directory_writable(path); !status.ok()) {
+      return Error{ErrorCode::kIo, fmt::format("'{}' is {}: {}. Give a directory that this user may write to.", key,
+                                               path, status.error().message)};
+    }
+  }
+  if (!config_.backup_to.empty()) {
+    const auto store = backup::open_object_store(config_.backup_to, files_, random_);
+    if (!store.ok()) return Error{store.error().code, "'backup_to': " + store.error().message};
+  }
+  if (!running) {
+    GRAFT_TRY(try_port("bolt_raft_port", config_.bolt_raft_port, nullptr));
+    GRAFT_TRY(try_port("bolt_port", config_.bolt_port, nullptr));
+    GRAFT_TRY(try_port("port", config_.port, nullptr));
+  }
+  return try_port("bolt_port", 0, tls_files(config_).get());  // any port will do for host and certificates
+}
+
+Status PosixServer::try_port(const char* key, uint16_t port, const env::TlsFiles* tls) {
+  const auto refuse = [](std::shared_ptr<env::Connection> connection) -> std::shared_ptr<env::ConnectionHandler> {
+    connection->abort();
+    return nullptr;
+  };
+  auto listener = bolt_transport_.listen({config_.host, port}, tls, refuse);
+  if (listener.ok()) return {};
+  if (listener.error().code == ErrorCode::kInvalidArgument && tls != nullptr)
+    return Error{
+        listener.error().code,
+        fmt::format("'server_cert', 'server_key' or 'client_ca' cannot be used: {}. Give PEM files that belong "
+                    "together.",
+                    listener.error().message)};
+  if (listener.error().code == ErrorCode::kNotFound) {
+    return Error{ErrorCode::kNotFound,
+                 fmt::format("'host' is {}: {}. Give one that it has, or 0.0.0.0 for all of them.", config_.host,
+                             listener.error().message)};
+  }
+  return Error{
+      listener.error().code,
+      fmt::format("'{}' is {} on host {}: {}. Give a free port of this machine, or end the program that uses it.", key,
+                  port, config_.host, listener.error().message)};
+}
+
+Status PosixServer::start(std::string_view first_password) {
+  // Their tasks are short and latency-critical: heartbeats, for example.
+  for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&raft_, &log_, &raft_transport_.runner()})
+    role->post(env::raise_thread_priority);
+  bolt_transport_.runner().post(env::wait_briefly_for_memory_here);
+  replication::ReplicaOptions options = replica_options(config_);
+  options.store.retained_budget_bytes = std::min(options.store.retained_budget_bytes, env::memory_bytes() / 4);
+  options.default_password_record = default_user_record(random_, first_password);
+  GRAFT_TRY(server_.start(std::move(options)));
+  watch_.post([this] { grow_pools(8 * worker_threads()); });
+  sum_up_trace();
+  if (tls_files(config_) != nullptr) renew_certificates();
+  return {};
+}
+
+void PosixServer::stop() {
+  server_.stop(env::wake_up);
+  while (env::wait_for_signal(env::Duration(0)) != env::Signal::kWakeUp) {
+  }
+  env::trace_suppressed();
+  env::trace(env::TraceLevel::kInfo, "server", "stopped");
+}
+
+// Repeats on the load role, as it waits for the disk.
+void PosixServer::renew_certificates() {
+  server_.certificates().note(bolt_transport_.renew_certificates());
+  load_.post_after(kCertificateInterval, [this] { renew_certificates(); });
+}
+
+// Watch role. A long statement keeps its thread, so short ones may need more threads.
+void PosixServer::grow_pools(size_t max_workers) {
+  constexpr size_t kMaxControlThreads = 16;
+  worker_.grow_if_stuck(max_workers);
+  control_.grow_if_stuck(kMaxControlThreads);
+  watch_.post_after(std::chrono::milliseconds(50), [this, max_workers] { grow_pools(max_workers); });
+}
+
+void PosixServer::sum_up_trace() {
+  env::trace_suppressed();
+  load_.post_after(std::chrono::minutes(1), [this] { sum_up_trace(); });
+}
+
+}  // namespace graft::server

@@ -1,0 +1,54 @@
+#pragma once
+
+// The server of lgraph_server: on the operating system's doors, with threads for its roles.
+
+#include <cstdint>
+
+#include "env/posix/asio_transport.h"
+#include "env/posix/clock.h"
+#include "env/posix/curl_downloader.h"
+#include "env/posix/file_system.h"
+#include "env/posix/random.h"
+#include "env/posix/thread_runner.h"
+#include "env/posix/web_socket.h"
+#include "server/server.h"
+
+namespace graft::server {
+
+class PosixServer {
+ public:
+  // descriptors: how many files may be open.
+  PosixServer(const Config& config, uint64_t descriptors);
+
+  // Preflight checks, made before anything is written. running: this server already holds its ports.
+  Status probe(bool running = false);
+  // first_password: of the default user, if this start founds the cluster.
+  Status start(std::string_view first_password);
+  std::string status() const { return server_.status(); }  // any thread, after start
+  // Main thread, after env::take_signals. Returns when the server has stopped.
+  void stop();
+
+ private:
+  ServerDoors doors();
+  ServerRoles roles();
+  ServerPlatform platform(uint64_t descriptors);
+  void stop_role(env::TaskRunner& role);
+  Status try_port(const char* key, uint16_t port, const env::TlsFiles* tls);
+  void renew_certificates();
+  void grow_pools(size_t max_workers);
+  void sum_up_trace();
+
+  const Config config_;
+  env::PosixClock clock_;
+  env::KernelRandom random_;
+  env::PosixFileSystem files_;
+  env::CurlDownloader downloader_;
+  env::ThreadRunner raft_{"raft"}, log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
+  env::ThreadRunner helper_, worker_, control_{"control"}, login_, watch_{"watch"}, load_{"load"}, audit_{"audit"},
+      backup_{"backup"};
+  env::AsioTransport raft_transport_, bolt_transport_;
+  env::WebSocketTransport web_sockets_;
+  Server server_;  // last: it stops the threads before anything else is destroyed
+};
+
+}  // namespace graft::server

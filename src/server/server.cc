@@ -1,0 +1,283 @@
+#include "server/server.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "env/trace.h"
+#include "graph/access/access_records.h"
+#include "graph/access/password.h"
+#include "replication/recovery/page_file_in_use.h"
+#include "server/admin/dbms_procedures.h"
+#include "server/admin/jmx_metrics.h"
+#include "server/admin/procedures.h"
+#include "server/admin/reports.h"
+#include "server/auth/users.h"
+#include "server/config/advertised.h"
+#include "server/http/origin.h"
+
+namespace graft::server {
+namespace {
+
+// Timeout for stopping the replica. Its files are consistent in any case.
+constexpr env::Duration kReplicaStopTime = std::chrono::seconds(20);
+constexpr env::Duration kDrainTime = std::chrono::seconds(5);  // for open transactions
+
+constexpr uint64_t kLogKeptForArchive = 256 << 20;
+
+size_t threads_per_query(const Config& config, size_t processors) {
+  return config.query_threads == 0 ? processors : std::min<size_t>(config.query_threads, processors);
+}
+
+// "port=7070, ssl_auth=true"
+std::string given_keys(const Config& config) {
+  std::string text;
+  for (const ConfigKey& key : config_keys()) {
+    if (std::find(config.given.begin(), config.given.end(), key.name) == config.given.end()) continue;
+    text += fmt::format("{}{}={}", text.empty() ? "" : ", ", key.name, value_text(key, config));
+  }
+  return text;
+}
+
+}  // namespace
+
+replication::ReplicaOptions replica_options(const Config& config) {
+  replication::ReplicaOptions options;
+  options.directory = config.directory;
+  options.self = own_member(config);
+  options.initial_peers = config.bolt_raft_init_peers;
+  if (options.initial_peers.empty()) options.initial_peers.push_back(options.self);
+  options.advertised = advertised_to_members(config);
+  options.raft_listen = {config.host, config.bolt_raft_port};
+  options.tick_interval = std::chrono::milliseconds(config.bolt_raft_tick_interval);
+  options.heartbeat_ticks = config.bolt_raft_heartbeat_tick;
+  options.election_ticks = config.bolt_raft_election_tick;
+  options.kept_log_bytes = uint64_t{config.backup_log_keep_mb} << 20;
+  if (options.kept_log_bytes == 0 && config.backup_archive) options.kept_log_bytes = kLogKeptForArchive;
+  options.cluster_secret = config.cluster_secret;
+  return options;
+}
+
+std::unique_ptr<env::TlsFiles> tls_files(const Config& config) {
+  if (config.ssl_auth == "false") return nullptr;
+  return std::make_unique<env::TlsFiles>(env::TlsFiles{config.server_cert, config.server_key, config.client_ca,
+                                                       config.client_cert_required, config.ssl_auth == "required"});
+}
+
+Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles, ServerPlatform platform)
+    : config_(std::move(config)),
+      doors_(doors),
+      roles_(roles),
+      platform_(std::move(platform)),
+      processors_(roles_.helper, doors_.clock,
+                  {platform_.processors, threads_per_query(config_, platform_.processors)}) {}
+
+// No handler or task may be running when a component is destroyed.
+Server::~Server() {
+  if (backup_schedule_) backup_schedule_->cancel();
+  for (env::TaskRunner* role : {&roles_.watch, &roles_.io, &roles_.worker, &roles_.control, &roles_.login, &roles_.load,
+                                &roles_.backup, &roles_.helper})
+    platform_.stop_role(*role);
+  http_.reset();
+  bolt_.reset();
+  platform_.stop_role(roles_.audit);
+  if (audit_log_) audit_log_->stop({AuditEvent::kStop, "", "", "", "ok"});
+  for (env::TaskRunner* role :
+       {&roles_.members_io, &roles_.raft, &roles_.log, &roles_.lane, &roles_.apply, &roles_.background})
+    platform_.stop_role(*role);
+  backup_sessions_.reset();
+  engine_.reset();
+  replica_.reset();
+}
+
+Status Server::start(replication::ReplicaOptions options) {
+  options.disk = &doors_.disk;
+  options.accept_client = [this](std::shared_ptr<env::Connection> connection) {
+    BoltServer* const clients = clients_;
+    return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
+  };
+  GRAFT_TRY_ASSIGN(replica_, replication::Replica::start(options, roles_, doors_.clock, doors_.random, doors_.files,
+                                                         doors_.members));
+  const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
+  auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
+  add_server_procedures(*registry, *replica_, config_, doors_.clock);
+  add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);
+  if (config_.test_procedures) cypher::add_test_procedures(registry);
+  engine_ = cypher::QueryEngine::create(registry);
+  if (config_.enable_audit_log) GRAFT_TRY(start_audit_log());
+  Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
+                                                        platform_.login_threads, audit_log());
+  SessionServices services = session_services(authenticator);
+  IoWatch& io_watch = io_watch_.emplace(roles_.io, roles_.watch, doors_.clock, [this] {
+    replica_->hand_over_because("this member does not answer its clients");
+  });
+  services.io_watch = &io_watch;
+  services.information = &information_.emplace(config_, doors_.clock, services.transactions);
+  add_dbms_procedures(*registry, config_, services.transactions, services.connections);
+  GRAFT_TRY(start_backups(options.metrics->registry));
+  services.backups = backup_sessions_.get();
+  if (!config_.import_directory.empty()) services.imports = &imports_;
+  GRAFT_TRY_ASSIGN(import_hosts_.allowed, env::AllowedHosts::parse(config_.import_hosts));
+  if (!import_hosts_.allowed.empty()) services.import_hosts = &import_hosts_;
+  const std::unique_ptr<env::TlsFiles> tls = tls_files(config_);
+  const MetricSources metrics{*replica_,
+                              *engine_,
+                              query_memory_,
+                              *services.transactions,
+                              options.metrics,
+                              services.metrics,
+                              [this] { return bolt_->connections(); },
+                              certificates_};
+  const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
+  GRAFT_TRY_ASSIGN(bolt_,
+                   BoltServer::start(std::move(services), doors_.bolt, {config_.host, config_.bolt_port}, tls.get()));
+  clients_ = bolt_.get();
+  GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
+  io_watch.start();
+  watch_for_stalls();
+  roles_.load.post([this] { load_pages(); });
+  if (!config_.disable_auth) roles_.login.post([this] { warn_of_default_password(); });
+  return {};
+}
+
+SessionServices Server::session_services(Authenticator& authenticator) {
+  SessionServices services{{doors_.clock, doors_.random, roles_.io, roles_.worker, *replica_, *engine_}, authenticator};
+  services.disable_auth = config_.disable_auth;
+  services.require_password_change = config_.require_password_change;
+  services.check_hosts = config_.enable_ip_check;
+  services.server_side_routing = config_.server_side_routing;
+  services.receive_timeout_s = config_.receive_timeout_s;
+  services.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;
+  services.audit = audit_log();
+  services.route_to_client_address = routes_to_client_address(config_);
+  services.limits.memory_bytes = uint64_t{config_.query_memory_mb} << 20;
+  services.limits.memory_pool = &query_memory_;
+  services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
+  services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
+  services.control = &roles_.control;
+  services.timers = &roles_.watch;
+  services.processors = &processors_;
+  services.max_unauthenticated = std::min<size_t>(services.max_unauthenticated, platform_.descriptors / 4);
+  return services;
+}
+
+void Server::stop(std::function<void()> done) {
+  env::trace(env::TraceLevel::kInfo, "server", "stopping");
+  const auto close_connections = [this, done = std::move(done)] {
+    if (std::exchange(closing_connections_, true)) return;
+    bolt_->drain(kDrainTime, [this, done] {
+      http_->stop();
+      roles_.io.post([this, done] {  // behind the task that closes the HTTP connections
+        bolt_->stop();
+        done();
+      });
+    });
+  };
+  roles_.io.post_after(kReplicaStopTime, close_connections);
+  replica_->stop([this, close_connections] { roles_.io.post(close_connections); });
+}
+
+std::string Server::status() const {
+  return status_report(*replica_) + backup_report(backup_schedule_->report()) +
+         certificate_lines(certificates_.warnings());
+}
+
+Status Server::check_page_origin(std::string_view origin, std::string_view host) const {
+  return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
+}
+
+Status Server::start_backups(prometheus::Registry& metrics) {
+  backup_sessions_ = std::make_unique<backup::Sessions>(*replica_, doors_.clock, doors_.random);
+  backup_sessions_->expire_on(roles_.load);
+  const backup::Schedule::Options options{config_.backup_to, std::chrono::seconds(config_.backup_interval_s),
+                                          config_.backup_keep, config_.backup_archive};
+  backup_schedule_ =
+      std::make_unique<backup::Schedule>(options, *replica_, roles_.backup, doors_.clock, doors_.random, metrics);
+  return backup_schedule_->start(doors_.files);
+}
+
+Status Server::start_audit_log() {
+  AuditLog::Options options;
+  options.file = {config_.audit_log_dir.empty() ? config_.directory + "/audit" : config_.audit_log_dir,
+                  uint64_t{config_.audit_log_file_mb} << 20, config_.audit_log_files};
+  options.member = config_.bolt_raft_node_id;
+  options.statements = config_.audit_log_statements;
+  AuditLog& log = audit_log_.emplace(doors_.files, doors_.clock, roles_.audit, roles_.watch, options);
+  const Status status = log.start({AuditEvent::kStart, "", "", given_keys(config_), "ok"});
+  if (status.ok()) return {};
+  audit_log_.reset();
+  return Error{status.error().code, fmt::format("'audit_log_dir' is {}: {}. Give a directory that this user may write "
+                                                "to, or set enable_audit_log to false.",
+                                                options.file.directory, status.error().message)};
+}
+
+std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
+  const auto newest = [replica = replica_.get()]() -> std::optional<graph::GraphView> {
+    replication::ReadVersion read = replica->applied();
+    if (!read.version) return std::nullopt;
+    return graph::GraphView(std::move(read.version));
+  };
+  return std::make_shared<cypher::VectorIndexes>(roles_.background, newest,
+                                                 uint64_t{config_.vector_index_memory_mb} << 20);
+}
+
+HttpServices Server::http_services(const Site& site) {
+  const env::Address address{own_member(config_).ip, config_.port};
+  QueryApi& query_api = query_api_.emplace(
+      roles_.io, roles_.worker, doors_.clock, doors_.random, &query_memory_, address.to_string(),
+      [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
+      [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); });
+  return {roles_.io, doors_.clock, &query_memory_,
+          [&site](const env::HttpReader& request) { return site.answer(request); },
+          [&query_api](const env::HttpReader& request, HttpReply& reply) { return query_api.respond(request, reply); }};
+}
+
+void Server::watch_for_stalls() {
+  // Raft does not notice a leader whose lane or apply role is blocked.
+  const auto needed_to_lead = [this](const char* name, env::TaskRunner& role, const char* effect) {
+    const std::string reason = fmt::format("thread '{}' is blocked, perhaps by the disk", name);
+    return StallWatch::Role{name, role, effect, [this, &role] { return platform_.processor_time(role); },
+                            [this, reason] { replica_->hand_over_because(reason); }};
+  };
+  stalls_.add({"raft", roles_.raft, "this node neither votes nor replicates"});
+  stalls_.add({"log", roles_.log, "writes to the Raft log wait"});
+  stalls_.add(needed_to_lead("lane", roles_.lane, "writes wait"));
+  stalls_.add(needed_to_lead("apply", roles_.apply, "commits do not become visible here"));
+  stalls_.add({"worker", roles_.worker, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
+  stalls_.start();
+}
+
+// Login role, as it hashes.
+void Server::warn_of_default_password() {
+  const replication::ReadVersion applied = replica_->applied();
+  const std::string record =
+      applied.version ? graph::GraphView(applied.version).system_record(graph::user_key(kDefaultUser)) : "";
+  const std::optional<graph::UserRecord> user = graph::decode_user(record);
+  if (!user) {  // the cluster has not been founded, or this member has not seen it yet
+    roles_.login.post_after(std::chrono::seconds(1), [this] { warn_of_default_password(); });
+  } else if (graph::verify_password(user->password_hash, kDefaultPassword)) {
+    env::trace(env::TraceLevel::kWarning, "auth",
+               "the user {} has the default password, which is publicly known: change it with CALL "
+               "dbms.security.changePassword",
+               kDefaultUser);
+  }
+}
+
+// Load role. Reads the page file into memory while clients are being served.
+void Server::load_pages() {
+  Result<std::unique_ptr<env::File>> pages = replication::open_page_file_in_use(doors_.files, config_.directory);
+  if (!pages.ok()) return;  // the replica reports it
+  loader_.emplace(std::move(*pages), platform_.available_memory_bytes);
+  load_next();
+}
+
+void Server::load_next() {
+  if (!loader_) return;
+  if (loader_->step()) return roles_.load.post([this] { load_next(); });
+  env::trace(env::TraceLevel::kInfo, "server", "{} MB of the page file have been read into memory",
+             loader_->loaded() >> 20);
+  loader_.reset();
+}
+
+}  // namespace graft::server

@@ -1,0 +1,136 @@
+#pragma once
+
+// A whole server, put together from doors and roles that are passed in: the program (posix_server.h) and the simulator
+// run the same object.
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "backup/schedule.h"
+#include "backup/sessions.h"
+#include "cypher/query.h"
+#include "env/downloader.h"
+#include "env/file_loader.h"
+#include "env/processors.h"
+#include "replication/replica.h"
+#include "server/admin/certificate_watch.h"
+#include "server/admin/information.h"
+#include "server/audit/audit_log.h"
+#include "server/bolt_server.h"
+#include "server/config/config.h"
+#include "server/http/query_api.h"
+#include "server/http/site.h"
+#include "server/stall_watch.h"
+
+namespace graft::server {
+
+// All outlive the server.
+struct ServerDoors {
+  env::Clock& clock;
+  env::Random& random;
+  env::FileSystem& files;
+  env::DiskMeter& disk;
+  env::MemberTransport& members;          // its handlers run on the role `members_io`
+  env::Transport& bolt;                   // its handlers run on the role `io`
+  env::Transport& http;                   // likewise
+  env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts
+};
+
+// See docs/architecture.md. All outlive the server.
+struct ServerRoles : replication::Roles {
+  env::TaskRunner& members_io;
+  env::TaskRunner& helper;
+  env::TaskRunner& control;
+  env::TaskRunner& login;
+  env::TaskRunner& watch;
+  env::TaskRunner& load;
+  env::TaskRunner& audit;
+  env::TaskRunner& backup;
+};
+
+// What the server knows of the machine under it.
+struct ServerPlatform {
+  size_t processors = 1;  // the role `helper` has one thread fewer
+  size_t login_threads = 1;
+  uint64_t descriptors = UINT64_MAX;  // how many files may be open
+  std::function<uint64_t()> available_memory_bytes;
+  // What the role `lane` or `apply` has used so far. Called on the watch role.
+  std::function<env::Duration(env::TaskRunner& role)> processor_time;
+  // Waits for the role's running tasks and drops the others. Afterwards no task or handler runs there.
+  std::function<void(env::TaskRunner& role)> stop_role;
+};
+
+// The replica's options as far as the configuration decides them. default_password_record is the caller's to set.
+replication::ReplicaOptions replica_options(const Config& config);
+
+// Null if the configuration offers no TLS.
+std::unique_ptr<env::TlsFiles> tls_files(const Config& config);
+
+class Server {
+ public:
+  // Touches no door or role.
+  Server(Config config, const ServerDoors& doors, const ServerRoles& roles, ServerPlatform platform);
+  // Stops all roles. Not from one of them.
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  // Recovers the data and listens on all ports. Once; after an error, destroy the server.
+  Status start(replication::ReplicaOptions options);
+  // Hands over leadership while clients are still served, and then ends their connections. Any thread, once, after a
+  // successful start. `done` runs on the io role; then destroy the server.
+  void stop(std::function<void()> done);
+
+  // Any thread, after a successful start.
+  std::string status() const;  // for `-d status`
+  replication::Replica& replica() { return *replica_; }
+  CertificateWatch& certificates() { return certificates_; }
+  // Whether a browser's page may connect. With authentication any may: it has to know a password.
+  Status check_page_origin(std::string_view origin, std::string_view host) const;
+
+ private:
+  AuditLog* audit_log() { return audit_log_ ? &*audit_log_ : nullptr; }
+  Status start_backups(prometheus::Registry& metrics);
+  Status start_audit_log();
+  std::shared_ptr<cypher::VectorIndexes> make_vector_indexes();
+  SessionServices session_services(Authenticator& authenticator);
+  HttpServices http_services(const Site& site);
+  void watch_for_stalls();
+  void warn_of_default_password();
+  void load_pages();
+  void load_next();
+
+  const Config config_;
+  const ServerDoors doors_;
+  const ServerRoles roles_;
+  const ServerPlatform platform_;
+  env::Processors processors_;
+  cypher::MemoryPool query_memory_{uint64_t{config_.total_query_memory_mb} << 20};
+  const cypher::ImportDirectory imports_{&doors_.files, config_.import_directory};
+  cypher::ImportHosts import_hosts_{doors_.downloader,
+                                    {},
+                                    uint64_t{config_.import_download_mb} << 20,
+                                    std::chrono::seconds(config_.import_download_timeout_s)};
+  CertificateWatch certificates_{config_, doors_.clock};
+  std::optional<Information> information_;
+  std::unique_ptr<replication::Replica> replica_;
+  std::unique_ptr<cypher::QueryEngine> engine_;
+  std::unique_ptr<backup::Sessions> backup_sessions_;
+  std::unique_ptr<backup::Schedule> backup_schedule_;
+  std::optional<AuditLog> audit_log_;
+  std::optional<Authenticator> authenticator_;
+  std::optional<IoWatch> io_watch_;
+  StallWatch stalls_{roles_.watch, doors_.clock};
+  std::optional<env::FileLoader> loader_;  // load role only
+  std::unique_ptr<BoltServer> bolt_;
+  std::atomic<BoltServer*> clients_{nullptr};  // bolt_ once it is serving, for forwarded clients
+  std::optional<Site> site_;
+  std::optional<QueryApi> query_api_;
+  std::unique_ptr<HttpServer> http_;
+  bool closing_connections_ = false;  // io role only
+};
+
+}  // namespace graft::server
