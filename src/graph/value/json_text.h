@@ -23,5 +23,11 @@ Result<Value> read_json(std::string_view text, const JsonOptions& options);
 
 // Appends the text as it stands between the quotes of a JSON string. Stops soon after *out exceeds max_bytes.
 void append_json_escaped(std::string_view text, size_t max_bytes, std::string* out);
+// Appends the text as a JSON string, with its quotes.
+inline void append_json_string(std::string_view text, std::string* out) {
+  *out += '"';
+  append_json_escaped(text, SIZE_MAX, out);
+  *out += '"';
+}
 
 }  // namespace graft::graph

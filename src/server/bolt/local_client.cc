@@ -6,15 +6,13 @@
 
 #include "base/check.h"
 #include "base/secret.h"
-#include "server/bolt/framing.h"
+#include "server/bolt/conversation.h"
 #include "server/bolt/messages.h"
 
 namespace graft::server {
 namespace {
 
-// Magic, and 5.4 as the only proposal: the last version whose notifications and failures have no GQL statuses.
-constexpr std::string_view kHandshake{"\x60\x60\xB0\x17\0\0\x04\x05\0\0\0\0\0\0\0\0\0\0\0\0", 20};
-constexpr size_t kHandshakeAnswer = 4;
+constexpr BoltVersion kLocalVersion{5, 4};  // the last whose notifications and failures have no GQL statuses
 constexpr size_t kBytesPerDelivery = 256 << 10;
 
 }  // namespace
@@ -28,7 +26,7 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   void open(const Accept& accept) {
     handler_ = accept(shared_from_this());
     ended_ = handler_ == nullptr;
-    ask(std::string(kHandshake));
+    ask(BoltConversation(kLocalVersion).take_output());
   }
   void set_listener(std::function<void()> listener) {
     listener_ = std::move(listener);
@@ -42,7 +40,7 @@ class LocalBoltClient::Wire final : public env::Connection, public std::enable_s
   std::string take() {
     std::string answers = std::exchange(answers_, {});
     unread_ += answers.size();
-    const size_t skip = std::min(answers.size(), kHandshakeAnswer - skipped_);
+    const size_t skip = std::min(answers.size(), BoltConversation::kVersionBytes - skipped_);
     skipped_ += skip;
     return answers.erase(0, skip);
   }

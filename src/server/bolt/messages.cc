@@ -336,6 +336,11 @@ std::string encode_request(std::string_view name, const graph::List& fields) {
   return message;
 }
 
+bool is_request(std::string_view message, std::string_view name) {
+  const auto shape = std::ranges::find(kShapes, PackReader(message).next().tag, &MessageShape::tag);
+  return shape != std::end(kShapes) && shape->name == name;
+}
+
 bool is_reset(std::string_view message) { return message.size() == 2 && message[0] == '\xB0' && message[1] == '\x0F'; }
 
 }  // namespace graft::server

@@ -104,6 +104,9 @@ bool has_secret(const Request& request);
 // Encodes a request as a client would. name: e.g. "RUN". fields: all fields of that request.
 std::string encode_request(std::string_view name, const graph::List& fields);
 
+// Whether an encoded request is the one of this name, by its tag alone.
+bool is_request(std::string_view message, std::string_view name);
+
 // Detects a RESET without decoding. It must be noticed before the messages ahead of it are handled.
 bool is_reset(std::string_view message);
 

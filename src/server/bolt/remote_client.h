@@ -7,21 +7,13 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "env/clock.h"
 #include "env/task_runner.h"
 #include "env/transport.h"
-#include "graph/value/value.h"
-#include "server/bolt/framing.h"
-#include "server/bolt/version.h"
+#include "server/bolt/conversation.h"
 
 namespace graft::server {
-
-// These inspect a server's reply. Malformed input reads as empty.
-bool is_success(std::string_view answer);
-graph::Value metadata_of(std::string_view answer);  // a map
-graph::List values_of(std::string_view record);
 
 class RemoteBoltClient final : public env::ConnectionHandler {
  public:
@@ -31,7 +23,7 @@ class RemoteBoltClient final : public env::ConnectionHandler {
   // on_record: receives each RECORD that precedes a reply.
   RemoteBoltClient(BoltVersion version, const env::TaskRunner& io, const env::Clock& clock,
                    std::function<void(std::string_view)> on_record)
-      : version_(version), io_(io), clock_(clock), on_record_(std::move(on_record)) {}
+      : talk_(version), io_(io), clock_(clock), on_record_(std::move(on_record)) {}
 
   // Requests made before flush() are pipelined after the handshake.
   void open(std::shared_ptr<env::Connection> connection);
@@ -49,17 +41,13 @@ class RemoteBoltClient final : public env::ConnectionHandler {
  private:
   void on_data(std::string_view bytes) override;
   void on_closed(const Error& reason) override;
-  void take(std::string message);
   void end(const std::string& why);
 
-  const BoltVersion version_;
+  BoltConversation talk_;
   const env::TaskRunner& io_;
   const env::Clock& clock_;
   const std::function<void(std::string_view)> on_record_;
   std::shared_ptr<env::Connection> connection_;
-  std::string out_;
-  std::string handshake_;  // the handshake reply, while incomplete
-  MessageReader reader_;
   std::deque<Answered> answers_;  // awaited, in order
   env::Duration last_heard_{0};
   bool paused_ = false;

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "cypher/query.h"
-#include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 #include "server/http/json_values.h"
 
@@ -86,10 +85,6 @@ Result<Value> vector_of_typed(const Value& value) {
 }
 
 }  // namespace
-
-Result<Value> parse_json(std::string_view text, size_t max_values) {
-  return graph::read_json(text, {.subject = "The body", .error = ErrorCode::kRequestInvalid, .max_values = max_values});
-}
 
 Result<Value> value_of_typed(const Value& typed) {
   const Value* type = typed.type() == ValueType::kMap ? typed.find("$type") : nullptr;

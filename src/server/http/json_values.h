@@ -22,12 +22,8 @@ inline constexpr std::string_view kJsonCoordinateTypes[] = {"INT8", "INT16", "IN
 // Appends the next value of `in`, as a RECORD holds it, to *out. JSON can be far longer than PackStream, so this stops
 // soon after *out exceeds max_bytes, which the caller must check. Fails if the value cannot be decoded.
 Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string* out);
-// Appends a quoted JSON string.
-void append_json_text(std::string_view text, std::string* out);
 
-// Parses JSON; objects become maps. kRequestInvalid: the message gives the position, or the limit exceeded.
-Result<graph::Value> parse_json(std::string_view text, size_t max_values = SIZE_MAX);
-// The value that typed JSON stands for, after parse_json. kRequestInvalid.
+// The value that typed JSON stands for, after graph::read_json. kRequestInvalid.
 Result<graph::Value> value_of_typed(const graph::Value& typed);
 
 }  // namespace graft::server

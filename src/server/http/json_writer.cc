@@ -303,10 +303,4 @@ Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string*
   return writer.status();
 }
 
-void append_json_text(std::string_view text, std::string* out) {
-  *out += '"';
-  graph::append_json_escaped(text, SIZE_MAX, out);
-  *out += '"';
-}
-
 }  // namespace graft::server

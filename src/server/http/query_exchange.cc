@@ -211,7 +211,7 @@ void QueryExchange::fail_conversion(Error error) {
 
 void QueryExchange::pass_on(const Status& converted) {
   if (!converted.ok()) return fail_conversion(converted.error());
-  for (const QueryResponse::Answer& answer : response_->take_answers()) {
+  for (const BoltReply& answer : response_->take_answers()) {
     if (over_ || !take_answer(answer)) return;
   }
   if (over_) return;
@@ -223,9 +223,9 @@ void QueryExchange::pass_on(const Status& converted) {
 }
 
 // Returns false after the last reply.
-bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
+bool QueryExchange::take_answer(const BoltReply& answer) {
   if (answer.tag != ReplyTag::kSuccess) {
-    fail(text_in(answer.metadata, "code"), std::string(text_in(answer.metadata, "message")));
+    fail(answer.status(), std::string(answer.text("message")));
     return false;
   }
   const Step step = asked_.front();
@@ -245,7 +245,7 @@ bool QueryExchange::take_answer(const QueryResponse::Answer& answer) {
     }
     case Step::kPull:
     case Step::kEnd:
-      for (auto& member : response_summary(answer.metadata, with_counters_ && step == Step::kPull))
+      for (auto& member : response_summary(answer.body.as_map(), with_counters_ && step == Step::kPull))
         summary_.push_back(std::move(member));
       break;
   }

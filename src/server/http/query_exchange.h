@@ -83,7 +83,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   void pump();
   void pass_on(const Status& converted);
   void fail_conversion(Error error);
-  bool take_answer(const QueryResponse::Answer& answer);
+  bool take_answer(const BoltReply& answer);
   void finish();
   void fail(std::string_view code, const std::string& message);
   void fail(const Error& error) { fail(neo4j_status(error.code), error.message); }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "graph/value/json_text.h"
 #include "server/bolt/value_codec.h"
 
 namespace graft::server {
@@ -111,7 +112,8 @@ class BodyReader {
 Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database) {
   QueryRequest request;
   if (body.find_first_not_of(" \t\r\n") != std::string_view::npos) {
-    GRAFT_TRY_ASSIGN(const Value object, parse_json(body, DecodeLimits().values));
+    const graph::JsonOptions options{"The body", ErrorCode::kRequestInvalid, DecodeLimits().values};
+    GRAFT_TRY_ASSIGN(const Value object, graph::read_json(body, options));
     if (object.type() != ValueType::kMap)
       return Error{ErrorCode::kRequestInvalid, "The body must be a JSON object, with the query as its 'statement'."};
     GRAFT_TRY(BodyReader(object, form).read(&request));

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "graph/value/json_text.h"
 #include "server/bolt/summary.h"
 #include "server/bolt/value_codec.h"
 #include "server/session/statement.h"
@@ -103,8 +104,8 @@ Status QueryResponse::convert(std::string_view answers, Effort effort) {
   for (std::string& message : messages) waiting_bytes_ += waiting_.emplace_back(std::move(message)).size();
   while (has_more() && text_.size() < kJsonBatchBytes) {
     PackReader in(waiting_.front());
-    if (const auto tag = static_cast<ReplyTag>(in.next().tag); tag != ReplyTag::kRecord) {
-      GRAFT_TRY(keep_answer(tag, &in));
+    if (static_cast<ReplyTag>(in.next().tag) != ReplyTag::kRecord) {
+      GRAFT_TRY(keep_answer(waiting_.front()));
     } else if (effort == Effort::kFull) {
       GRAFT_TRY(append_row(&in, text_.size() + kMaxJsonRowBytes));
     } else if (const size_t start = text_.size(); !append_row(&in, kJsonBatchBytes).ok()) {
@@ -140,13 +141,12 @@ Status QueryResponse::append_row(PackReader* in, size_t max_bytes) {
   return {};
 }
 
-Status QueryResponse::keep_answer(ReplyTag tag, PackReader* in) {
-  DecodeLimits limits = kReplyLimits;
-  const Result<Value> metadata = in->done() ? Value::map({}) : decode_value(in, &limits);
-  if (!metadata.ok())
-    return Error{ErrorCode::kRequestInvalid, metadata.error().message + " Use a driver to get this plan or summary."};
-  answers_.push_back({tag, metadata->as_map()});
-  if (const Value* fields = metadata->find("fields")) begin(*fields);
+Status QueryResponse::keep_answer(std::string_view message) {
+  const Result<BoltReply> reply = BoltReply::decode(message);
+  if (!reply.ok())
+    return Error{ErrorCode::kRequestInvalid, reply.error().message + " Use a driver to get this plan or summary."};
+  answers_.push_back(*reply);
+  if (const Value* fields = reply->body.find("fields")) begin(*fields);
   return {};
 }
 
@@ -208,7 +208,7 @@ void QueryResponse::append_value(const Value& value) {
 void QueryResponse::append_members(const Map& members, bool first) {
   for (const auto& [name, value] : members) {
     if (!std::exchange(first, false)) text_ += ',';
-    append_json_text(name, &text_);
+    graph::append_json_string(name, &text_);
     text_ += ':';
     append_value(value);
   }

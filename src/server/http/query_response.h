@@ -10,8 +10,7 @@
 
 #include "cypher/query.h"
 #include "graph/value/value.h"
-#include "server/bolt/framing.h"
-#include "server/bolt/replies.h"
+#include "server/bolt/conversation.h"
 #include "server/http/json_values.h"
 
 namespace graft::server {
@@ -33,11 +32,7 @@ class QueryResponse {
   // the pool until the next call. After an error, end the response with fail().
   Status read(std::string_view answers, Effort effort);
   bool has_more() const { return !waiting_.empty(); }  // for the next read()
-  struct Answer {
-    ReplyTag tag = ReplyTag::kSuccess;
-    graph::Map metadata;
-  };
-  std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
+  std::vector<BoltReply> take_answers() { return std::exchange(answers_, {}); }
 
   // The last call is one of these. summary: further members of the object.
   void end(const graph::Map& summary);
@@ -49,7 +44,7 @@ class QueryResponse {
  private:
   Status convert(std::string_view answers, Effort effort);
   Status append_row(PackReader* in, size_t max_bytes);
-  Status keep_answer(ReplyTag tag, PackReader* in);
+  Status keep_answer(std::string_view message);
   void begin(const graph::Value& fields);
   void begin_event(std::string_view name);
   void append_value(const graph::Value& value);
@@ -61,7 +56,7 @@ class QueryResponse {
   std::deque<std::string> waiting_;  // messages not converted yet
   size_t waiting_bytes_ = 0;
   cypher::MemoryShare memory_;
-  std::vector<Answer> answers_;
+  std::vector<BoltReply> answers_;
   std::string text_;
   bool begun_ = false;  // the names of the fields are written
   bool had_rows_ = false;

@@ -4,43 +4,28 @@
 #include <utility>
 
 #include "base/secret.h"
+#include "server/bolt/messages.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
 namespace {
-
-using graph::Value;
 
 constexpr env::Duration kPatience = std::chrono::seconds(10);  // to find a leader that takes a request
 constexpr env::Duration kSearchAgain = std::chrono::milliseconds(50);
 // A server sends a waiting client several keep-alives within this time.
 constexpr env::Duration kLongestSilence = std::chrono::seconds(3);
 
-constexpr std::string_view kResetMessage{"\xB0\x0F", 2};
-
-enum class RequestTag : uint8_t { kBegin = 0x11, kCommit = 0x12, kRollback = 0x13, kDiscard = 0x2F, kPull = 0x3F };
-
-bool is_request(std::string_view message, RequestTag tag) {
-  return message.size() > 1 && static_cast<RequestTag>(message[1]) == tag;
-}
-
-bool has_more(std::string_view answer) {
-  const Value metadata = metadata_of(answer);
-  const Value* more = metadata.find("has_more");
+bool has_more(std::string_view success) {
+  const Result<BoltReply> reply = BoltReply::decode(success);
+  const graph::Value* more = reply.ok() ? reply->body.find("has_more") : nullptr;
   return more != nullptr && more->type() == graph::ValueType::kBoolean && more->as_boolean();
 }
 
 // A FAILURE of a request that had no effect, because the member is not the leader.
 bool is_from_follower(std::string_view answer) {
-  if (is_success(answer)) return false;
-  const Value metadata = metadata_of(answer);
-  for (const char* key : {"code", "neo4j_code"}) {  // before 5.7, and from then on
-    const Value* code = metadata.find(key);
-    if (code != nullptr && code->type() == graph::ValueType::kString &&
-        code->as_string() == neo4j_status(ErrorCode::kNotLeader))
-      return true;
-  }
-  return false;
+  if (!is_reply(answer, ReplyTag::kFailure)) return false;
+  const Result<BoltReply> reply = BoltReply::decode(answer);
+  return reply.ok() && reply->status() == neo4j_status(ErrorCode::kNotLeader);
 }
 
 }  // namespace
@@ -62,7 +47,7 @@ LeaderClient::~LeaderClient() {
 void LeaderClient::begin(std::string request, Answered done) {
   GRAFT_CHECK(services_->io.is_current());
   begins_ = true;
-  in_transaction_ = is_request(request, RequestTag::kBegin);
+  in_transaction_ = is_request(request, "BEGIN");
   deadline_ = services_->clock.monotonic() + kPatience;
   request_ = std::move(request);
   done_ = std::move(done);
@@ -83,7 +68,7 @@ void LeaderClient::reset() {
     return finish(Error{ErrorCode::kCancelled, "The request was cancelled by RESET."});  // it was not sent yet
   clean_ = true;
   if (!is_connected()) return;
-  remote_->ask(kResetMessage, [](const Result<std::string>&) {});
+  remote_->ask(bolt_request::reset(), [](const Result<std::string>&) {});
   remote_->flush();
 }
 
@@ -135,7 +120,7 @@ void LeaderClient::log_in(const env::KeptSecret& message, std::function<void()> 
     const auto self = weak.lock();
     if (self == nullptr || self->done_ == nullptr) return;
     if (!answer.ok()) return self->try_again(answer.error());
-    is_success(*answer) ? then() : self->finish(Answer{*answer, Answer::Then::kFailed});
+    is_reply(*answer, ReplyTag::kSuccess) ? then() : self->finish(Answer{*answer, Answer::Then::kFailed});
   });
   remote_->flush();
 }
@@ -154,7 +139,7 @@ void LeaderClient::take_answer(Result<std::string> message) {
   if (done_ == nullptr) return;
   if (!message.ok()) {
     if (begins_ && in_transaction_) return try_again(message.error());  // a BEGIN changes nothing
-    const bool may_have_committed = !in_transaction_ || is_request(request_, RequestTag::kCommit);
+    const bool may_have_committed = !in_transaction_ || is_request(request_, "COMMIT");
     return finish(may_have_committed
                       ? Error{ErrorCode::kUnknownOutcome,
                               "The leader was lost during the commit, and it is not known whether the changes have "
@@ -168,12 +153,11 @@ void LeaderClient::take_answer(Result<std::string> message) {
     return try_again(not_leader_error(services_->replica));
   }
   Answer answer{std::move(*message), Answer::Then::kOpen};
-  if (!is_success(answer.message)) {
+  if (!is_reply(answer.message, ReplyTag::kSuccess)) {
     answer.then = Answer::Then::kFailed;
   } else if (in_transaction_) {
-    if (is_request(request_, RequestTag::kCommit) || is_request(request_, RequestTag::kRollback))
-      answer.then = Answer::Then::kOver;
-  } else if (is_request(request_, RequestTag::kPull) || is_request(request_, RequestTag::kDiscard)) {
+    if (is_request(request_, "COMMIT") || is_request(request_, "ROLLBACK")) answer.then = Answer::Then::kOver;
+  } else if (is_request(request_, "PULL") || is_request(request_, "DISCARD")) {
     if (!has_more(answer.message)) answer.then = Answer::Then::kOver;
   }
   if (answer.then == Answer::Then::kOver) clean_ = true;

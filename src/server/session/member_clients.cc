@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "server/bolt/messages.h"
-
 namespace graft::server {
 namespace {
 
@@ -60,8 +58,7 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
       const Value* fields = metadata.find("fields");
       columns_ = fields != nullptr && fields->type() == graph::ValueType::kList ? fields->as_list() : graph::List();
     });
-    ask(encode_request("PULL", {Value::map({{"n", Value::integer(-1)}})}),
-        [this](const Value&) { finish(std::exchange(rows_, {})); });
+    ask(bolt_request::pull(), [this](const Value&) { finish(std::exchange(rows_, {})); });
   }
 
   // then: takes the metadata of a SUCCESS.
@@ -70,18 +67,17 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
       const auto self = weak.lock();
       if (self == nullptr) return;
       if (!answer.ok()) return self->finish(answer.error());
-      const Value metadata = metadata_of(*answer);
-      if (is_success(*answer)) return then(metadata);
-      const Value* message = metadata.find("message");
-      const bool explained = message != nullptr && message->type() == graph::ValueType::kString;
-      self->finish(
-          Error{ErrorCode::kProcedureCallFailed, std::string(explained ? message->as_string() : "it refuses")});
+      const Result<BoltReply> reply = BoltReply::decode(*answer);
+      if (!reply.ok()) return self->finish(reply.error());
+      if (reply->tag == ReplyTag::kSuccess) return then(reply->body);
+      self->finish(Error{ErrorCode::kProcedureCallFailed, std::string(reply->text("message"))});
     });
     remote_->flush();
   }
 
   void take_record(std::string_view record) {
-    const graph::List values = values_of(record);
+    const Result<BoltReply> reply = BoltReply::decode(record);
+    const graph::List values = reply.ok() ? reply->body.as_list() : graph::List();
     graph::Map row;
     for (size_t i = 0; i < std::min(values.size(), columns_.size()); ++i) {
       if (columns_[i].type() == graph::ValueType::kString) row.emplace_back(columns_[i].as_string(), values[i]);
@@ -109,16 +105,13 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
 };
 
 void MemberClients::run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done) {
-  using graph::Value;
   GRAFT_CHECK(services_->io.is_current());
   std::shared_ptr<Link>& link = links_[member];
   if (link == nullptr || !link->is_ready()) {
     link = std::make_shared<Link>(services_, login_);
     link->connect(member, client_);
   }
-  link->run(encode_request("RUN", {Value::string(text), Value::map(std::move(parameters)),
-                                   Value::map({{"mode", Value::string("r")}})}),
-            std::move(done));
+  link->run(bolt_request::run(text, std::move(parameters), {.read_only = true}), std::move(done));
 }
 
 }  // namespace graft::server

@@ -2,14 +2,12 @@
 
 // One blocking connection that speaks Bolt 6.1 (neo4j.com/docs/bolt). After any error it is of no further use.
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
 
 #include "env/posix/client_socket.h"
-#include "graph/value/value.h"
-#include "server/bolt/framing.h"
+#include "server/bolt/conversation.h"
 
 namespace graft::tools {
 
@@ -21,20 +19,20 @@ class BoltConnection {
   static Result<std::unique_ptr<BoltConnection>> open(const env::Address& address, env::ClientTls tls,
                                                       const env::ClientCertificate& own);
 
-  // Sends a request (server::encode_request) and returns the metadata of its SUCCESS. A FAILURE becomes the server's
-  // error; a lost connection is kUnavailable.
-  Result<graph::Value> ask(std::string_view name, const graph::List& fields = {}, const RowHandler& on_row = {});
+  // Sends a request (server::bolt_request) and returns its SUCCESS. A FAILURE becomes the server's error; a lost
+  // connection is kUnavailable.
+  Result<server::BoltReply> ask(std::string_view request, const RowHandler& on_row = {});
   bool is_lost() const { return lost_; }
 
  private:
-  BoltConnection(env::Address address, std::unique_ptr<env::ClientSocket> socket);
-  Result<std::string> next_message();
+  BoltConnection(env::Address address, std::unique_ptr<env::ClientSocket> socket)
+      : address_(std::move(address)), socket_(std::move(socket)) {}
+  Status receive();
   Error lose(const Error& reason);
 
   const env::Address address_;
   const std::unique_ptr<env::ClientSocket> socket_;
-  server::MessageReader reader_;
-  std::deque<std::string> messages_;  // received, not yet handled
+  server::BoltConversation talk_{{6, 1}};
   bool lost_ = false;
 };
 

@@ -8,7 +8,7 @@
 
 namespace graft::tools {
 
-using graph::Value;
+namespace bolt_request = server::bolt_request;
 
 Result<Client> Client::connect(const Target& target, Mode mode) {
   GRAFT_TRY_ASSIGN(Uri uri, parse_uri(target.uri));
@@ -41,12 +41,8 @@ Status Client::reconnect() {
 
 Status Client::log_in(const env::Address& address) {
   GRAFT_TRY_ASSIGN(auto connection, BoltConnection::open(address, uri_.tls, target_.certificate));
-  const Value agent = Value::string("graft/" + std::string(kVersion));
-  GRAFT_TRY(connection->ask("HELLO",
-                            {Value::map({{"user_agent", agent}, {"bolt_agent", Value::map({{"product", agent}})}})}));
-  GRAFT_TRY(connection->ask("LOGON", {Value::map({{"scheme", Value::string("basic")},
-                                                  {"principal", Value::string(target_.user)},
-                                                  {"credentials", Value::string(password_)}})}));
+  GRAFT_TRY(connection->ask(bolt_request::hello("graft/" + std::string(kVersion))));
+  GRAFT_TRY(connection->ask(bolt_request::logon(target_.user, password_)));
   connection_ = std::move(connection);
   return {};
 }
@@ -75,33 +71,30 @@ Status Client::learn_members(env::Address current) {
   return {};
 }
 
-Status Client::ask(std::string_view name, const graph::List& fields, const RowHandler& on_row) {
+Status Client::ask(std::string_view request, const RowHandler& on_row) {
   if (connection_ == nullptr) {
     if (in_transaction_) return Error{ErrorCode::kTransactionTerminated, "an earlier error has ended the transaction"};
     GRAFT_TRY(reconnect());
   }
-  const Result<Value> answer = connection_->ask(name, fields, on_row);
+  const Result<server::BoltReply> answer = connection_->ask(request, on_row);
   if (!answer.ok()) {
-    const bool in_doubt = name == "COMMIT" && mode_ == Mode::kWrite && connection_->is_lost();
+    const bool in_doubt = request == bolt_request::commit() && mode_ == Mode::kWrite && connection_->is_lost();
     connection_ = nullptr;
     if (!in_doubt) return answer.error();
     return Error{ErrorCode::kUnknownOutcome, "the outcome of a commit is unknown: " + answer.error().message};
   }
-  if (const Value* bookmark = answer->find("bookmark")) bookmark_ = bookmark->as_string();
+  if (const std::string_view bookmark = answer->text("bookmark"); !bookmark.empty()) bookmark_ = bookmark;
   return {};
 }
 
-Value Client::transaction_options() const {
-  if (in_transaction_) return Value::map({});
-  graph::Map options{{"db", Value::string(target_.database)},
-                     {"mode", Value::string(mode_ == Mode::kRead ? "r" : "w")}};
-  if (!bookmark_.empty()) options.emplace_back("bookmarks", Value::list({Value::string(bookmark_)}));
-  return Value::map(std::move(options));
+bolt_request::Options Client::transaction_options() const {
+  if (in_transaction_) return {};
+  return {.database = target_.database, .bookmark = bookmark_, .read_only = mode_ == Mode::kRead};
 }
 
 Status Client::run(std::string_view statement, graph::Map parameters, const RowHandler& on_row) {
-  GRAFT_TRY(ask("RUN", {Value::string(statement), Value::map(std::move(parameters)), transaction_options()}));
-  return ask("PULL", {Value::map({{"n", Value::integer(-1)}})}, on_row);
+  GRAFT_TRY(ask(bolt_request::run(statement, std::move(parameters), transaction_options())));
+  return ask(bolt_request::pull(), on_row);
 }
 
 Result<std::vector<graph::List>> Client::rows(std::string_view statement, graph::Map parameters) {
@@ -115,10 +108,10 @@ Result<std::vector<graph::List>> Client::rows(std::string_view statement, graph:
 
 Status Client::transaction(const std::function<Status()>& work) {
   GRAFT_CHECK(!in_transaction_);
-  GRAFT_TRY(ask("BEGIN", {transaction_options()}));
+  GRAFT_TRY(ask(bolt_request::begin(transaction_options())));
   in_transaction_ = true;
   Status done = work();
-  if (done.ok()) done = ask("COMMIT", {});
+  if (done.ok()) done = ask(bolt_request::commit());
   else connection_ = nullptr;  // which rolls back
   in_transaction_ = false;
   return done;

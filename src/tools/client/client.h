@@ -40,8 +40,8 @@ class Client {
   Status reconnect();
   Status log_in(const env::Address& address);
   Status learn_members(env::Address current);  // by value: uri_.addresses grows
-  Status ask(std::string_view name, const graph::List& fields, const RowHandler& on_row = {});
-  graph::Value transaction_options() const;
+  Status ask(std::string_view request, const RowHandler& on_row = {});
+  server::bolt_request::Options transaction_options() const;
 
   Target target_;
   Uri uri_;  // includes members discovered later

@@ -11,7 +11,8 @@
 #include <map>
 
 #include "cypher/query.h"
-#include "server/http/json_values.h"
+#include "graph/value/json_text.h"
+#include "server/bolt/packstream.h"
 #include "tools/formats/bad_input.h"
 
 namespace graft::tools {
@@ -202,7 +203,7 @@ ColumnType column_type_of(const Value& storable) {
 
 Result<Value> parse_field(std::string_view text, ColumnType type, char array_delimiter) {
   if (type.form == ColumnType::Form::kJson) {
-    const Result<Value> value = server::parse_json(text);
+    const Result<Value> value = graph::read_json(text, {});
     return value.ok() ? convert_field(*value, {}, array_delimiter) : wrong_field_type(text, type);
   }
   if (has_elements(type)) return parse_list_field(text, type, array_delimiter);

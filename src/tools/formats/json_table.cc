@@ -4,7 +4,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "server/http/json_values.h"
+#include "graph/value/json_text.h"
 #include "tools/formats/bad_input.h"
 #include "tools/formats/json_text.h"
 #include "tools/formats/table.h"
@@ -165,7 +165,7 @@ class JsonTableWriter final : public TableWriter {
     for (size_t i = 0; i < row.size(); ++i) {
       if (row[i].is_null()) continue;
       if (line_.size() > 1) line_ += ',';
-      server::append_json_text(columns_[i].name, &line_);
+      graph::append_json_string(columns_[i].name, &line_);
       line_ += ':';
       append_json_value(row[i], &line_);
     }
@@ -219,7 +219,7 @@ void append_json_value(const Value& value, std::string* out) {
     *out += '{';
     for (const auto& [key, item] : value.as_map()) {
       if (out->back() != '{') *out += ',';
-      server::append_json_text(key, out);
+      graph::append_json_string(key, out);
       *out += ':';
       append_json_value(item, out);
     }
@@ -227,7 +227,7 @@ void append_json_value(const Value& value, std::string* out) {
   } else if (value.type() != ValueType::kString && is_native_to_json(value)) {
     *out += field_text(value);
   } else {
-    server::append_json_text(field_text(value), out);
+    graph::append_json_string(field_text(value), out);
   }
 }
 

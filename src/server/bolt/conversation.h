@@ -1,0 +1,79 @@
+#pragma once
+
+// A client's side of a Bolt connection, without I/O: the caller carries the bytes. One thread at a time.
+//
+//   talk.send(bolt_request::run("RETURN 1"));       talk.receive(bytes from the server);
+//   talk.send(bolt_request::pull());                while (talk.has_reply()) use(BoltReply::decode(talk.take_reply()));
+//   write(talk.take_output());
+
+#include <deque>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "graph/value/value.h"
+#include "server/bolt/framing.h"
+#include "server/bolt/replies.h"
+
+namespace graft::server {
+
+// Requests as of Bolt 5.1. encode_request (messages.h) makes any other.
+namespace bolt_request {
+
+struct Options {                   // of a transaction
+  std::string database, bookmark;  // empty: not sent
+  bool read_only = false;
+  graph::Map more;  // such as tx_timeout
+};
+// routing_address: how a client that finds the leader itself has reached the server; empty for other clients.
+std::string hello(std::string_view agent, std::string_view routing_address = {});
+std::string logon(std::string_view user, std::string_view password);
+std::string route(std::string_view routing_address, const Options& options = {});
+std::string begin(const Options& options = {});
+std::string run(std::string_view statement, graph::Map parameters = {}, const Options& options = {});
+std::string pull(int64_t rows = -1);
+std::string commit();
+std::string rollback();
+std::string reset();
+
+}  // namespace bolt_request
+
+inline bool is_reply(std::string_view message, ReplyTag tag) {
+  return message.size() > 1 && static_cast<ReplyTag>(message[1]) == tag;
+}
+
+struct BoltReply {
+  // kUnavailable: it is no reply. kRequestInvalid: decode_value refuses a value, such as a node or a path.
+  static Result<BoltReply> decode(std::string_view message);
+  std::string_view text(std::string_view key) const;  // of the metadata; empty if there is none
+  std::string_view status() const;                    // of a FAILURE: "Neo.ClientError..."
+  Error error() const;                                // of a FAILURE, with the first code that has its status
+
+  ReplyTag tag = ReplyTag::kSuccess;
+  graph::Value body;  // a RECORD's list of values, or the map of metadata
+};
+
+class BoltConversation {
+ public:
+  static constexpr size_t kVersionBytes = 4;  // the server's answer to the handshake
+
+  // The output begins with the handshake, which proposes this version alone. Requests need not wait for its answer.
+  explicit BoltConversation(BoltVersion version);
+  void send(std::string_view request) { append_message(request, &output_); }
+  std::string take_output() { return std::exchange(output_, {}); }
+
+  // After an error the connection is of no further use.
+  Status receive(std::string_view bytes);
+  bool is_agreed() const { return version_awaited_.empty(); }  // the server has accepted the version
+  // Each request gets any number of RECORDs and then one other reply, in the order of the requests.
+  bool has_reply() const { return !replies_.empty(); }
+  std::string take_reply();
+
+ private:
+  std::string version_awaited_;  // what has yet to arrive of it
+  std::string output_;
+  MessageReader reader_;
+  std::deque<std::string> replies_;
+};
+
+}  // namespace graft::server
