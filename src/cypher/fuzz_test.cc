@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -56,7 +57,7 @@ std::vector<std::string> files_below(const std::string& directory, const std::st
   return contents;
 }
 
-// All statements of the scripts in tests/cypher, and all queries of the TCK if it is installed.
+// All statements of the scripts in tests/cypher, and all queries of the TCK if GRAFT_TCK names its folder.
 std::vector<std::string> make_corpus() {
   std::vector<std::string> texts(std::begin(kSeeds), std::end(kSeeds));
   for (const auto& file : files_below(std::string(GRAFT_SOURCE_DIR) + "/tests/cypher", ".test")) {
@@ -70,7 +71,8 @@ std::vector<std::string> make_corpus() {
       }
     }
   }
-  for (const auto& file : files_below(std::string(GRAFT_SOURCE_DIR) + "/../shared/tck/features", ".feature")) {
+  const char* tck = std::getenv("GRAFT_TCK");
+  for (const auto& file : files_below(tck != nullptr ? tck : "", ".feature")) {
     for (size_t at = 0, end = 0; (at = file.find("\"\"\"", at)) != std::string::npos &&
                                  (end = file.find("\"\"\"", at + 3)) != std::string::npos;
          at = end + 3) {

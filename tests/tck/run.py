@@ -1,42 +1,72 @@
 #!/usr/bin/env python3
-"""Runs the openCypher TCK over Bolt against a standalone server, if ../shared/tck exists."""
+"""tests/tck/run.py [PATTERN]: runs the openCypher TCK over Bolt against a server of its own.
 
+GRAFT_TCK names the kit's folder, which has features/ and graphs/; tests/README.md says where to get it. PATTERN chooses
+scenarios by file and title.
+"""
+
+import collections
+import datetime
+import os
 import pathlib
-import subprocess
+import re
 import sys
+import zoneinfo
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "cluster"))
-from harness import Server  # noqa: E402
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS / "cluster"), str(TESTS / "drivers")]
+from features import read_scenarios  # noqa: E402
+from harness import AUTH, Server  # noqa: E402
+from steps import Mismatch, ScenarioRun, connect, defines_procedure  # noqa: E402
 
-TCK = ROOT.parent / "shared" / "tck"
+
+def reason_to_skip(scenario):
+    """The time zone database can be built with or without the early history of Stockholm, which is else Berlin's."""
+    expected = "1818-07-21T21:40:32.142+00:53:28"
+    if not any(f"{expected}[Europe/Stockholm]" in cell for s in scenario.steps for row in s.table for cell in row):
+        return None
+    moment = datetime.datetime.fromisoformat(expected)
+    if moment.astimezone(zoneinfo.ZoneInfo("Europe/Stockholm")).utcoffset() == moment.utcoffset():
+        return None
+    return "this machine's time zone database has another offset for Stockholm in 1818"
 
 
-def main():
-    if not (TCK / "tck_run.py").exists():
-        print(f"skipped: no TCK at {TCK}")
-        return 0
+def run_kit(server, kit, pattern=""):
+    """Yields (outcome, scenario's name, reason)."""
+    with connect(server.address, AUTH) as bolt:
+        # A procedure cannot be removed, so the scenarios that expect there to be none come first.
+        for scenario in sorted(read_scenarios(kit / "features"), key=defines_procedure):
+            if not re.search(pattern, scenario.name):
+                continue
+            if reason := reason_to_skip(scenario):
+                yield "skipped", scenario.name, reason
+                continue
+            try:
+                ScenarioRun(bolt, kit / "graphs").run(scenario)
+                yield "passed", scenario.name, ""
+            except (Mismatch, ValueError) as error:
+                yield "failed", scenario.name, str(error)
+            except (AssertionError, OSError) as error:  # the connection is lost
+                yield "failed", scenario.name, f"{error}; the other scenarios were not run\n{server.console()[-4000:]}"
+                return
+
+
+def main(pattern=""):
+    if not os.environ.get("GRAFT_TCK"):
+        print("skipped: GRAFT_TCK does not name the folder of the openCypher TCK; see tests/README.md")
+        return 1 if os.environ.get("GRAFT_NO_SKIPS") else 0
+    kit, counts = pathlib.Path(os.environ["GRAFT_TCK"]), collections.Counter()
     with Server.standalone(test_procedures=True) as server:
-        server.wait_serving()
-        command = [
-            sys.executable,
-            str(TCK / "tck_run.py"),
-            "--features",
-            str(TCK),
-            "--uri",
-            server.bolt_uri,
-            "--user",
-            "admin",
-            "--password",
-            "73@TuGraph",
-            "--strict-phase",
-            "--ignored",
-            "--proc-hook",
-            "CALL graft.test.registerProcedure($signature, $columns, $rows)",
-            *sys.argv[1:],
-        ]
-        return subprocess.run(command).returncode
+        for outcome, name, reason in run_kit(server.wait_serving(), kit, pattern):
+            counts[outcome] += 1
+            if reason:
+                print(f"{outcome}: {name}\n    {reason}")
+    if not counts:
+        print(f"no scenario was found in {kit / 'features'}: check GRAFT_TCK{' and the pattern' if pattern else ''}")
+        return 1
+    print(", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))
+    return 1 if counts["failed"] else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(*sys.argv[1:2]))
