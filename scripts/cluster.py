@@ -1,5 +1,6 @@
 """`make cluster`: three nodes on this machine, a client that survives the leader's death; then the cluster stays up
-until Ctrl-C."""
+until Ctrl-C. GRAFT_SAMPLE_GRAPH may name a folder with the graph to load: nodes.csv has an integer on each line, and
+edges.csv two with a comma between them."""
 
 import contextlib
 import logging
@@ -20,7 +21,6 @@ from harness import AUTH, SHELL, Cluster, wait_for  # noqa: E402
 
 HOME = ROOT / "cluster"
 PORTS = 7687, 7688, 7070  # Bolt, Raft, HTTP
-WIKI_VOTE = ROOT.parent / "shared" / "datasets" / "wiki-vote"
 
 
 def say(text=""):
@@ -58,10 +58,11 @@ def client_example(cluster, driver):
 
 
 def graph_to_load():
-    if (WIKI_VOTE / "edges.csv").exists():
-        nodes = [int(line) for line in (WIKI_VOTE / "nodes.csv").read_text().split()]
-        edges = [tuple(map(int, line.split(","))) for line in (WIKI_VOTE / "edges.csv").read_text().split()]
-        return "wiki-vote (SNAP)", nodes, edges
+    if given := os.environ.get("GRAFT_SAMPLE_GRAPH"):
+        folder = pathlib.Path(given)
+        nodes = [int(line) for line in (folder / "nodes.csv").read_text().split()]
+        edges = [tuple(map(int, line.split(","))) for line in (folder / "edges.csv").read_text().split()]
+        return folder.name, nodes, edges
     choose = random.Random(7)
     nodes = list(range(2000))
     return "a generated graph", nodes, [(choose.choice(nodes), choose.choice(nodes)) for _ in range(20000)]

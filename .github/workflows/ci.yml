@@ -59,7 +59,8 @@ jobs:
           go-version-file: examples/go/go.mod
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 default-jdk-headless maven
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: git clone --depth 1 https://github.com/opencypher/openCypher /tmp/openCypher
+      - run: GRAFT_TCK=/tmp/openCypher/tck .ci/run
 
   sanitizers:
     runs-on: ubuntu-latest
