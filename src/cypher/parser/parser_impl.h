@@ -74,7 +74,6 @@ class Parser {
   Statement statement();
   void query_options();
   void query_option();
-  bool query_starts() const;
   Clause* clause();  // null: none starts here
   Clause* read_or_call();
   UseClause* use_clause();

@@ -2,6 +2,9 @@
 #include <cmath>
 #include <limits>
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+
 #include "base/work_meter.h"
 #include "cypher/functions/functions_tugraph.h"
 #include "cypher/procedures/registry.h"
@@ -58,12 +61,6 @@ bool same_labels(const LabelExpr* a, const LabelExpr* b) {
   return std::equal(a->children.begin(), a->children.end(), b->children.begin(), b->children.end(), same_labels);
 }
 
-std::string lower_case(std::string_view s) {
-  std::string out(s);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  return out;
-}
-
 bool non_deterministic(const Expr* e) {
   if (!e) return false;
   if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever &&
@@ -80,7 +77,7 @@ bool same_expression(const Expr* a, const Expr* b) {
   if (!a || !b || a->kind != b->kind || a->distinct != b->distinct || a->pattern || b->pattern || a->query || b->query)
     return false;
   const bool name_differs = a->kind == ExprKind::kFunction || a->kind == ExprKind::kCountStar
-                                ? lower_case(a->name) != lower_case(b->name)
+                                ? !absl::EqualsIgnoreCase(a->name, b->name)
                                 : a->name != b->name;
   if (name_differs || a->name2 != b->name2 || a->names != b->names || a->all_properties != b->all_properties ||
       a->has_default != b->has_default || a->has_subject != b->has_subject)
@@ -93,11 +90,11 @@ bool same_expression(const Expr* a, const Expr* b) {
 }
 
 std::string nearest_name(std::string_view name, const std::vector<std::string>& known) {
-  const std::string wanted = lower_case(name);
+  const std::string wanted = absl::AsciiStrToLower(std::string(name));
   std::string best;
   size_t best_distance = std::max<size_t>(1, wanted.size() / 3) + 1;
   for (const std::string& candidate : known) {
-    const std::string other = lower_case(candidate);
+    const std::string other = absl::AsciiStrToLower(candidate);
     if (other.size() > wanted.size() + best_distance || wanted.size() > other.size() + best_distance) continue;
     std::vector<size_t> row(other.size() + 1);
     for (size_t j = 0; j <= other.size(); ++j) row[j] = j;
@@ -152,7 +149,7 @@ Type Analyzer::variable(Expr* e, const Scope& scope) {
   }
   if (e->name.starts_with(kGroupPrefix))
     fail("After DISTINCT, ORDER BY and WHERE can only use keys and aggregations that are projected", e->position);
-  const std::string lower = lower_case(e->name);
+  const std::string lower = absl::AsciiStrToLower(e->name);
   if (lower == "nan" || lower == "inf" || lower == "infinity") {
     e->kind = ExprKind::kLiteral;
     e->literal = graph::Value::floating(lower == "nan" ? std::nan("") : std::numeric_limits<double>::infinity());
@@ -407,7 +404,7 @@ Type Analyzer::aggregation(Expr* e, const Scope& scope, const Context& context) 
     if (i < e->function->argument_types.size()) require(type, e->function->argument_types[i], e->children[i]);
     if (i == 0) elements = type.mask;
   }
-  const std::string name = lower_case(e->function->name);
+  const std::string name = absl::AsciiStrToLower(e->function->name);
   if (name == "collect") return type_of(kListMask, elements);
   if (name == "min" || name == "max") return type_of(elements);
   return type_of(e->function->result_type);
@@ -462,7 +459,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
     if (!f.argument_types.empty())
       require(type, f.argument_types[std::min(i, f.argument_types.size() - 1)], e->children[i]);
   }
-  const std::string name = lower_case(f.name);
+  const std::string name = absl::AsciiStrToLower(f.name);
   if (name == "nodes") return type_of(kListMask, kNodeMask);
   if (name == "relationships") return type_of(kListMask, kRelationshipMask);
   if (name == "range") return type_of(kListMask, kIntegerMask);

@@ -1,7 +1,8 @@
 #include "graph/search/search_options.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include <absl/strings/ascii.h>
 
 #include "graph/search/analysis_version.h"
 
@@ -16,12 +17,6 @@ constexpr std::string_view kLinksKey = "vector.hnsw.m", kEffortKey = "vector.hns
                            kQuantizationKey = "vector.quantization.enabled";
 
 Error bad_option(const std::string& message) { return {ErrorCode::kArgument, message}; }
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 Error unknown_key(std::string_view key, IndexKind kind) {
   return bad_option("Unknown index setting '" + std::string(key) + "': " +
@@ -77,7 +72,8 @@ Result<Value> complete_vector(const Map& written) {
         return bad_option("`vector.quantization.enabled` must be a boolean, not " + to_text(value));
       quantized = value;
     } else if (key == kSimilarityKey) {
-      std::string name = value.type() == ValueType::kString ? lower(value.as_string()) : std::string();
+      std::string name =
+          value.type() == ValueType::kString ? absl::AsciiStrToLower(std::string(value.as_string())) : std::string();
       if (name != "cosine" && name != "euclidean" && name != "inner_product")
         return bad_option("`vector.similarity_function` must be 'inner_product', 'cosine' or 'euclidean', not " +
                           to_text(value));
