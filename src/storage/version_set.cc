@@ -194,11 +194,6 @@ void VersionSet::drop_chain() {
   release_all(free);
 }
 
-bool VersionSet::chain_empty() const {
-  std::lock_guard lock(mutex_);
-  return chain_.empty();
-}
-
 // Cancels the pins that retain most until the rest is within the budget. Their pages are freed when they are released.
 void VersionSet::enforce_budget() {
   while (retained_ > budget_) {

@@ -90,7 +90,6 @@ class VersionSet {
   Version* append(std::unique_ptr<Version> version, VersionNo base);
   void advance();
   void drop_chain();
-  bool chain_empty() const;
 
   // Frees about max_pages of dropped tables; true when nothing is left to do.
   bool collect(size_t max_pages);
