@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "replication/commit/commit_errors.h"
 #include "replication/commit/large_commit.h"
 
 namespace graft::replication {
@@ -296,16 +297,12 @@ void ClientWork::check_and_submit(std::unique_ptr<ForkTransaction> fork, std::sh
 void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> write,
                                std::shared_ptr<ClientWrite> again, CommitCallback done) {
   if (transaction->outlived_term()) {
-    return done(Error{ErrorCode::kLeadershipLost,
-                      "leadership moved since the transaction began; it was rolled back and may be run again"});
+    return done(leadership_lost_in_transaction());
   }
   graph::WriteCounters counters = transaction->graph().counters();
   std::string change_set = transaction->graph().take_change_set();
   if (change_set.size() > limits_.max_transaction_bytes) {
-    return done(
-        Error{ErrorCode::kTransactionTooLarge, fmt::format("the transaction changes {} bytes, the limit is {}; split "
-                                                           "it, for instance with CALL {{ ... }} IN TRANSACTIONS",
-                                                           change_set.size(), limits_.max_transaction_bytes)});
+    return done(change_too_large("transaction", change_set.size(), limits_.max_transaction_bytes));
   }
   if (Status room = check_room(change_set.size()); !room.ok()) return done(room.error());
   std::function<void()> beside;

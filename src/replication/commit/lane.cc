@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "replication/commit/commit_errors.h"
+
 namespace graft::replication {
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
@@ -180,10 +182,7 @@ void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transacti
     std::string change_set = transaction.take_change_set();
     if (change_set.size() > max_transaction_bytes_) {
       made->spoilt = true;
-      job->finish(
-          Error{ErrorCode::kTransactionTooLarge, fmt::format("the statement changes {} bytes, the limit is {}; split "
-                                                             "it, for instance with CALL {{ ... }} IN TRANSACTIONS",
-                                                             change_set.size(), max_transaction_bytes_)});
+      job->finish(change_too_large("statement", change_set.size(), max_transaction_bytes_));
       return;
     }
     recent_writes_->add(transaction.take_write_set());
@@ -242,8 +241,7 @@ void Lane::withhold(const Chain::Batch& batch, std::vector<Ran> ran) {
       for (const Ran& r : ran) {
         if (!fate.ok()) {
           // The job wrote nothing: it can run again, regardless of the outcome of the writes before it.
-          r.job->finish(
-              Error{ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"});
+          r.job->finish(leadership_lost_in_statement());
         } else if (r.error) {
           r.job->finish(*r.error);
         } else {

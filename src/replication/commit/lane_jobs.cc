@@ -1,5 +1,7 @@
 #include "replication/commit/lane_jobs.h"
 
+#include "replication/commit/commit_errors.h"
+
 namespace graft::replication {
 
 ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership,
@@ -66,8 +68,7 @@ Error commit_error(Error error) {
 Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                                      const RecentWrites& recent_writes) {
   if (transaction_->leadership() != batch.leadership) {
-    return Error{ErrorCode::kLeadershipLost,
-                 "leadership moved since the transaction began; it was rolled back and may be run again"};
+    return leadership_lost_in_transaction();
   }
   Status replayed = replay(transaction, recent_writes);
   if (replayed.ok()) return Next::kFinish;

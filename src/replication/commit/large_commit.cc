@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "env/trace.h"
+#include "replication/commit/commit_errors.h"
 #include "storage/rebase.h"
 
 namespace graft::replication {
@@ -102,8 +103,7 @@ void LargeCommit::prepare() {
 
 Status LargeCommit::check(const Chain::Batch& batch, const RecentWrites& recent_writes) {
   if (transaction_->leadership() != batch.leadership) {
-    return Error{ErrorCode::kLeadershipLost,
-                 "leadership moved since the transaction began; it was rolled back and may be run again"};
+    return leadership_lost_in_transaction();
   }
   GRAFT_TRY(recent_writes.validate(read_set_, validated_));
   validated_ = batch.head.number();

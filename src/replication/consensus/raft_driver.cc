@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "env/trace.h"
+#include "replication/commit/commit_errors.h"
 
 namespace graft::replication {
 namespace {
@@ -183,7 +184,7 @@ void RaftDriver::read_index(env::Duration deadline, ReadCallback done) {
 void RaftDriver::confirm_leadership(raft::Term term, std::function<void(Status)> done) {
   read_index(clock_.monotonic() + kConfirmTime, [term, done = std::move(done)](const Result<ReadPoint>& point) {
     if (point.ok() && point->leader_term == term) return done(Status());
-    done(Error{ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"});
+    done(leadership_lost_in_statement());
   });
 }
 

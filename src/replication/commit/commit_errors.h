@@ -1,0 +1,31 @@
+#pragma once
+
+// Errors with which several steps of a commit may refuse it. After each of them the commit has had no effect.
+
+#include <cstdint>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "base/error.h"
+
+namespace graft::replication {
+
+inline Error leadership_lost_in_statement() {
+  return {ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"};
+}
+
+inline Error leadership_lost_in_transaction() {
+  return {ErrorCode::kLeadershipLost,
+          "leadership moved since the transaction began; it was rolled back and may be run again"};
+}
+
+// subject: "statement" or "transaction".
+inline Error change_too_large(std::string_view subject, uint64_t bytes, uint64_t limit_bytes) {
+  return {ErrorCode::kTransactionTooLarge,
+          fmt::format("the {} changes {} bytes, the limit is {}; split it, for instance with CALL {{ ... }} IN "
+                      "TRANSACTIONS",
+                      subject, bytes, limit_bytes)};
+}
+
+}  // namespace graft::replication
