@@ -49,11 +49,12 @@ TEST_F(SingleReplicaTest, RecoversFromCheckpointAndLog) {
   leader();
   uint64_t written = 0;
   // Until checkpoints have happened in the middle of the writes.
-  auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
-  while (std::chrono::steady_clock::now() < end) {
-    ASSERT_TRUE(node(0).write(create_node("person", static_cast<int64_t>(written))).ok());
-    ++written;
-  }
+  const auto write = [&] { EXPECT_TRUE(node(0).write(create_node("person", static_cast<int64_t>(written++))).ok()); };
+  ASSERT_TRUE(eventually([&] {
+    write();
+    return node(0).metrics->checkpoint.Collect().histogram.sample_count >= 3;
+  }));
+  write();
   std::string sums = node(0).sums();
   node(0).kill();
   ASSERT_TRUE(node(0).start().ok());

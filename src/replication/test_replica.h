@@ -102,6 +102,7 @@ class TestNode {
     options.initial_peers = peers_;
     options.raft_listen = env::Address{options.self.ip, options.self.bolt_raft_port};
     options.checkpoint_interval = checkpoint_interval;
+    options.metrics = metrics = std::make_shared<MemberMetrics>();
     options.max_in_index_slice = max_in_index_slice;
     options.large_bytes = large_bytes;
     options.state_sums_interval = state_sums_interval;
@@ -175,6 +176,7 @@ class TestNode {
   uint64_t nodes() { return graph::GraphView(replica_->applied().version).node_count(); }
   std::string sums() { return graph::state_sums(graph::GraphView(replica_->applied().version)).to_string(); }
 
+  std::shared_ptr<MemberMetrics> metrics;  // since the last start
   env::Duration checkpoint_interval = std::chrono::seconds(60);
   uint64_t max_in_index_slice = 1 << 20;
   uint64_t large_bytes = 2 << 20;

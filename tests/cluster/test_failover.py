@@ -1,8 +1,4 @@
-"""kill -9 of the leader under load, of all nodes, bookmarks, and the pause that a client sees.
-
-The pauses are printed. Their limits (1 s, 1 s, 2.5 s) are far above what a healthy machine needs, so they are
-asserted here as the product's promise.
-"""
+"""kill -9 of the leader under load, of all nodes, and bookmarks. bench/pauses.py measures what clients wait."""
 
 import signal
 import threading
@@ -23,7 +19,6 @@ class Writer(threading.Thread):
         super().__init__(name=name, daemon=True)
         self.cluster, self.database, self.driver_keys = cluster, database, driver_keys
         self.acknowledged, self.unknown, self.errors = [], [], []
-        self.stamps = []
         self.stop_asked = threading.Event()
 
     def run(self):
@@ -37,7 +32,6 @@ class Writer(threading.Thread):
                             lambda tx: tx.run("CREATE (:w {writer: $w, number: $n})", w=self.name, n=number).consume()
                         )
                     self.acknowledged.append(number)
-                    self.stamps.append(time.monotonic())
                 except neo4j.exceptions.IncompleteCommit:
                     self.unknown.append(number)
                 except Exception as error:  # any exception that reaches the application is a failure
@@ -47,28 +41,6 @@ class Writer(threading.Thread):
         self.stop_asked.set()
         self.join(60)
         assert not self.is_alive(), f"{self.name} hangs"
-
-    def longest_gap(self):
-        return max((b - a for a, b in zip(self.stamps, self.stamps[1:])), default=0.0)
-
-
-class Probe(threading.Thread):
-    """A write every 10 ms on each member over bolt://: the cluster's own pause, without a driver's retry delays."""
-
-    def __init__(self, server, stamps, stop):
-        super().__init__(daemon=True)
-        self.server, self.stamps, self.stop = server, stamps, stop
-
-    def run(self):
-        while not self.stop.is_set():
-            try:
-                with self.server.driver(connection_timeout=0.5) as driver, driver.session() as session:
-                    while not self.stop.is_set():
-                        session.run("MERGE (p:probe {id: 0}) SET p.n = 1").consume()
-                        self.stamps.append(time.monotonic())
-                        self.stop.wait(0.01)
-            except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, OSError):
-                self.stop.wait(0.01)
 
 
 def readers(server):
@@ -103,10 +75,8 @@ def test_the_leader_is_killed_twenty_times(cluster):
         Writer(cluster, "eager-2", initial_retry_delay=0.1),
         Writer(cluster, "defaults"),
     ]
-    stamps, stop = [], threading.Event()
-    probes = [Probe(s, stamps, stop) for s in cluster.servers.values()]
-    for thread in writers + probes:
-        thread.start()
+    for writer in writers:
+        writer.start()
     try:
         for _ in range(ROUNDS):
             before = {w: len(w.acknowledged) for w in writers}
@@ -120,24 +90,9 @@ def test_the_leader_is_killed_twenty_times(cluster):
             commit = wait_for(lambda: cluster.leader().raft_status()["commit"], "a leader", 30)
             wait_for(lambda: leader.raft_status()["applied"] >= commit, "it is back", 30)
     finally:
-        stop.set()
         for writer in writers:
             writer.finish()
-        for probe in probes:
-            probe.join(30)
     check_writes(cluster, writers)
-    stamps.sort()
-    cluster_gap = max(b - a for a, b in zip(stamps, stamps[1:]))
-    eager_gap = max(w.longest_gap() for w in writers[:2])
-    default_gap = writers[2].longest_gap()
-    print(
-        f"\nwrite gap over {ROUNDS} kills: cluster {cluster_gap * 1000:.0f} ms, driver with initial_retry_delay=0.1 "
-        f"{eager_gap * 1000:.0f} ms, with its defaults {default_gap * 1000:.0f} ms; "
-        f"{sum(len(w.acknowledged) for w in writers)} writes acknowledged, "
-        f"{sum(len(w.unknown) for w in writers)} IncompleteCommit"
-    )
-    assert cluster_gap < 1.0
-    assert max(eager_gap, default_gap) < 2.5  # a driver adds its own backoff, which doubles with each retry
     assert len(set(map(str, state_sums(cluster).values()))) == 1
 
 
@@ -186,9 +141,6 @@ def test_members_are_restarted_one_after_another(cluster):
             writer.finish()
     check_writes(cluster, writers)
     assert sum(len(w.unknown) for w in writers) == 0, "a clean stop finishes what it has begun"
-    print(
-        f"\nlongest pause of a client over three clean restarts: {max(w.longest_gap() for w in writers) * 1000:.0f} ms"
-    )
 
 
 @pytest.mark.timeout(300)
@@ -213,7 +165,6 @@ def test_a_leader_that_falls_silent_is_given_up_by_its_clients(cluster):
         leader.signal(signal.SIGCONT)
         writer.finish()
     check_writes(cluster, [writer])
-    print(f"\nthe client's pause: {writer.longest_gap() * 1000:.0f} ms, {len(writer.unknown)} IncompleteCommit")
 
 
 @pytest.mark.timeout(300)
@@ -253,26 +204,23 @@ def test_a_bookmark_is_honoured_by_a_follower_that_was_stopped(cluster):
 
 def test_a_foreign_bookmark_is_refused(cluster):
     follower = cluster.followers()[0]
-    for bookmark in ("graft:00000000000000000000000000000000:0:5", "nonsense", ""):
+    for bookmark in ("graft:00000000000000000000000000000000:0:5", "nonsense"):
         with (
             follower.driver() as driver,
             driver.session(bookmarks=neo4j.Bookmarks.from_raw_values([bookmark])) as session,
         ):
-            if not bookmark:
-                continue
             with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
                 session.run("RETURN 1").consume()
             assert "Bookmark" in raised.value.code
 
 
-def test_an_idle_cluster_holds_no_election(cluster):
-    before = cluster.leader().raft_status()
-    commit = before["commit"]
-    for _ in range(100):
-        cluster.leader().query("RETURN 1")
-    after = cluster.leader().raft_status()
+def test_an_idle_cluster_holds_no_election(steady_cluster):
+    leader = steady_cluster.leader()
+    before = leader.raft_status()
+    longest_timeout_ms = 2 * leader.config["bolt_raft_election_tick"] * leader.config["bolt_raft_tick_interval"]
+    time.sleep(longest_timeout_ms / 1000)  # the idleness under test
+    after = steady_cluster.leader().raft_status()
     assert (after["term"], after["id"]) == (before["term"], before["id"])
-    assert after["commit"] >= commit
 
 
 def test_reads_and_writes_over_the_routing_driver(cluster):

@@ -1,7 +1,6 @@
 """Transactions of up to 60 MB alongside small writes: nobody else waits for them, and no leader is deposed because of
-them."""
+them. bench/pauses.py measures the waits, and counts elections with the default timeout."""
 
-import contextlib
 import itertools
 import re
 import threading
@@ -9,7 +8,7 @@ import threading
 import neo4j
 import pytest
 from harness import CLEAN_EXIT, Server, wait_for
-from write_load import Writes, described
+from write_load import Writes
 
 REPLAYED_ON_LANE = "other writes wait while a transaction"
 FORK_IS_TAKEN = re.compile(r"a transaction of \d{4} bytes is taken as it stands")
@@ -32,19 +31,7 @@ def equal_sums(cluster):
     return len({str(s.raft_status()["stateSums"]) for s in cluster.alive()}) == 1
 
 
-@contextlib.contextmanager
-def measured(cluster, writer, what):
-    """Prints the writer's latencies from the start of the block until all members have applied its changes."""
-    first = len(writer.took)
-    yield
-    cluster.wait_applied(120)
-    last = len(writer.took)
-    wait_for(lambda: len(writer.took) > last, "small writes continue")
-    print(f"\nbeside {what}:", described(writer.took[first:]), end="")
-
-
-@pytest.fixture
-def writers(cluster):
+def start_writers(cluster):
     leader = cluster.leader()
     leader.write("CREATE (:big {of: 'nobody', number: 0, text: ''}), (:small {id: 0})")  # create the names
     ids = itertools.count(1)
@@ -55,19 +42,24 @@ def writers(cluster):
     return threads
 
 
+@pytest.fixture
+def writers(cluster):
+    return start_writers(cluster)
+
+
 @pytest.mark.timeout(300)
-def test_sixty_megabytes_beside_small_writes(cluster, writers):
-    leader = cluster.leader()
+def test_sixty_megabytes_beside_small_writes(steady_cluster):
+    writers = start_writers(steady_cluster)
+    leader = steady_cluster.leader()
     term = leader.raft_status()["term"]
     write_large(leader, 60, "all three")
-    next(s for s in cluster.servers.values() if s is not leader).kill()
+    next(s for s in steady_cluster.servers.values() if s is not leader).kill()
     write_large(leader, 20, "two of three")
     took = [seconds for writer in writers for seconds in writer.finish()]
     assert leader.raft_status()["term"] == term
     assert count(leader, "all three") == 60_000 and count(leader, "two of three") == 20_000
     assert leader.query("MATCH (n:small) RETURN count(n) AS n")[0]["n"] == len(took) + 1
-    assert equal_sums(cluster)
-    print("\nbeside them:", described(took))
+    assert equal_sums(steady_cluster)
 
 
 SHAPES = {
@@ -84,20 +76,22 @@ SHAPES = {
 
 
 @pytest.mark.timeout(300)
-def test_large_transactions_of_other_shapes(cluster, writers):
-    leader = cluster.leader()
+def test_large_transactions_of_other_shapes(steady_cluster):
+    writers = start_writers(steady_cluster)
+    leader = steady_cluster.leader()
     term = leader.raft_status()["term"]
     with leader.driver() as driver, driver.session() as session:
         for shape, statements in SHAPES.items():
-            with measured(cluster, writers[0], shape), session.begin_transaction() as transaction:
+            with session.begin_transaction() as transaction:
                 for statement in statements:
                     transaction.run(statement, n=50_000, of=shape, text=TEXT).consume()
+            steady_cluster.wait_applied(120)
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
     assert count(leader, "50 MB and an index") == 50_000
     assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
-    assert equal_sums(cluster)
+    assert equal_sums(steady_cluster)
     assert REPLAYED_ON_LANE not in leader.console()
 
 
@@ -110,7 +104,8 @@ def test_a_worker_replays_what_needs_the_order_of_the_log(cluster, writers, mean
             "UNWIND range(1, 20000) AS i CREATE (n:late {text: $text}) SET n.number = i", text=TEXT
         ).consume()
         leader.write(meanwhile, {"n": 3000, "of": "meanwhile", "text": TEXT})
-    print("\nbeside a replay:", described([seconds for writer in writers for seconds in writer.finish()]))
+    for writer in writers:
+        writer.finish()
     assert leader.query("MATCH (n:late) WHERE n.number > 0 RETURN count(n) AS n") == [{"n": 20_000}]
     assert equal_sums(cluster)
     assert REPLAYED_ON_LANE not in leader.console()
@@ -129,25 +124,24 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
 
 
 @pytest.mark.timeout(300)
-def test_an_update_of_all_nodes_beside_writers_that_create_nodes(cluster, writers):
-    leader = cluster.leader()
+def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster):
+    writers = start_writers(steady_cluster)
+    leader = steady_cluster.leader()
     term = leader.raft_status()["term"]
     nodes = 30_000 if CLEAN_EXIT else 800_000  # sanitizers are slow
     leader.write(f"UNWIND range(1, {nodes}) AS i CALL (i) {{ CREATE (:old) }} IN TRANSACTIONS OF 20000 ROWS")
-    first = len(writers[0].took)
     with leader.driver() as driver, driver.session() as session:
         result = session.run("MATCH (n) SET n.flag = true, n.at = 'today' RETURN count(*)")
         changed, summary = result.single()[0], result.consume()
     for writer in writers:
         writer.finish()
-    print(f"\nbeside an update of {changed} nodes:", described(writers[0].took[first:]))
     assert summary.counters.properties_set == 2 * changed
     assert leader.query("MATCH (n) RETURN count(n.flag) AS n") == [{"n": changed}]
     # Ids grow in the order of the commits: the update has exactly the nodes before it.
     flags = [row["flag"] for row in leader.query("MATCH (n:small) RETURN n.flag AS flag ORDER BY id(n)")]
     assert flags == sorted(flags, key=lambda flag: flag is None)
     assert leader.raft_status()["term"] == term
-    assert equal_sums(cluster)
+    assert equal_sums(steady_cluster)
 
 
 @pytest.mark.parametrize("kind", ["autocommit", "explicit", "batches"])
@@ -175,19 +169,19 @@ def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
 
 
 @pytest.mark.timeout(300)
-def test_removing_a_huge_value_beside_small_writes(cluster, writers):
-    leader = cluster.leader()
+def test_removing_a_huge_value_beside_small_writes(steady_cluster):
+    writers = start_writers(steady_cluster)
+    leader = steady_cluster.leader()
     term = leader.raft_status()["term"]
     text = "x" * 50_000_000
     for removal in REMOVALS:
         leader.write("CREATE (:huge {text: $text})", {"text": text})
-        cluster.wait_applied(120)
-        with measured(cluster, writers[0], f"{removal} on a huge value"):
-            leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
+        steady_cluster.wait_applied(120)
+        leader.write(f"MATCH (n:huge) REMOVE n:huge {removal}")
     for writer in writers:
         writer.finish()
     assert leader.raft_status()["term"] == term
-    assert equal_sums(cluster)
+    assert equal_sums(steady_cluster)
     assert REPLAYED_ON_LANE not in leader.console()
 
 
@@ -195,7 +189,8 @@ def test_unique_values_beside_writers_of_other_values(cluster, writers):
     leader = cluster.leader()
     leader.write("CREATE CONSTRAINT FOR (n:small) REQUIRE n.id IS UNIQUE")
     leader.write("UNWIND range(1, 100000) AS i MERGE (n:small {id: -i}) SET n.text = $text", {"text": TEXT[:200]})
-    print("\nbeside unique values:", described([seconds for writer in writers for seconds in writer.finish()]))
+    for writer in writers:
+        writer.finish()
     assert leader.query("MATCH (n:small) WHERE n.id < 0 RETURN count(n) AS n") == [{"n": 100_000}]
     assert equal_sums(cluster)
     assert REPLAYED_ON_LANE not in leader.console()
@@ -214,7 +209,8 @@ def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
         leader.write(statement, {"text": text})
         leader.write("CALL db.awaitIndexes(120)")
         assert len(leader.query("CALL db.index.fulltext.queryNodes('docs', 'w7') YIELD score RETURN score")) == found
-    print("\nbeside full-text indexing:", described([seconds for writer in writers for seconds in writer.finish()]))
+    for writer in writers:
+        writer.finish()
     assert equal_sums(cluster)
 
 

@@ -3,7 +3,6 @@
 import json
 import signal
 import threading
-import time
 
 import neo4j
 import neo4j.exceptions
@@ -64,7 +63,7 @@ def test_leadership_does_not_go_to_a_member_that_sleeps(cluster, state):
         with leader.driver() as driver, driver.session() as session:
             while not ended.is_set():
                 session.run("MATCH (c:Counter) SET c.n = c.n + 1").consume()
-                written.append(time.monotonic())
+                written.append(True)
 
     client = threading.Thread(target=write)
     client.start()
@@ -140,19 +139,6 @@ def test_readers_are_not_sent_to_a_member_that_is_being_filled(cluster):
         ended.set()
         reader.join()
     assert not failed, failed[:3]
-
-
-def test_a_removed_member_that_is_left_running_becomes_quiet(cluster):
-    gone = cluster.followers()[0]
-    cluster.leader().write(f"CALL db.bolt.removeRaftNode({gone.node_id})")
-    wait_for(lambda: "was removed from the cluster" in gone.console(), "it knows")
-
-    def refusals():
-        return sum(s.console().count("was removed from the cluster") for s in cluster.servers.values())
-
-    # Nothing to wait for: at its first pace of one a second it would be refused four more times by each member.
-    time.sleep(4)
-    assert refusals() <= 8, gone.console()[-3000:]
 
 
 def test_a_member_that_has_moved_says_how_to_tell(cluster):

@@ -144,5 +144,5 @@ def test_a_label_is_altered_while_others_write(cluster):
     print(f"\na field with a default on {NODES} nodes: {seconds:.1f} s; writes during: {described(took)}")
     with cluster.driver() as driver, driver.session() as session:
         assert session.run("MATCH (t:typed) WHERE t.score = 7 RETURN count(*) AS n").single()["n"] == NODES
-        with pytest.raises(neo4j.exceptions.Neo4jError):
+        with pytest.raises(neo4j.exceptions.ConstraintError, match="score"):
             session.run("CREATE (:typed {id: -1})").consume()

@@ -93,7 +93,7 @@ def test_a_node_dies_another_is_added_and_a_learner(cluster):
             server.kill()
     wait_for(lambda: survivor.raft_status()["lead"] == 0, "the survivor sees no leader")
     assert not any(r["is_leader"] for r in learner.raft_nodes())
-    with pytest.raises(neo4j.exceptions.Neo4jError):
+    with pytest.raises(neo4j.exceptions.Neo4jError, match="NotALeader|DatabaseUnavailable"):
         survivor.write("CREATE (:person {id: 999})")
     assert count_persons(learner) == 200
 
@@ -260,8 +260,8 @@ def test_new_nodes_that_differ_never_found_a_cluster(tmp_path):
         for server in cluster.servers.values():
             server.start()
         wait_for(lambda: "bolt_port" in cluster.servers[1].console(), "node 1 names the field that differs", 20)
-        with pytest.raises((neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError)):
-            cluster.servers[1].write("CREATE (:x)")
+        with pytest.raises(neo4j.exceptions.TransientError):
+            cluster.servers[1].wait_listening().write("CREATE (:x)")
     finally:
         cluster.__exit__()
 

@@ -43,7 +43,7 @@ def test_errors(connect, version):
             assert metadata["diagnostic_record"]["OPERATION_CODE"] == "0" and metadata["description"]
         else:
             assert metadata["code"] == "Neo.ClientError.Statement.SyntaxError" and "gql_status" not in metadata
-        with pytest.raises(Failure):
+        with pytest.raises(Failure, match="ArithmeticError"):
             bolt.run("RETURN 1 / 0")
         assert bolt.run("RETURN 1")[0] == [[1]]
 

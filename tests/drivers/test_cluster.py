@@ -1,8 +1,6 @@
 """Three servers and the official Python driver: routing, NotALeader, bookmarks on followers, failover."""
 
-import json
 import threading
-import time
 
 import neo4j
 import neo4j.exceptions
@@ -125,12 +123,11 @@ def test_members_are_listed_everywhere(cluster):
 
 
 def test_a_driver_follows_the_leader(tmp_path):
-    """kill -9 of the leader during managed writes: none is lost, and the pause is printed."""
+    """kill -9 of the leader during managed writes: none is lost."""
     with Cluster(tmp_path, first_host=20) as cluster, cluster.driver() as driver:
-        acknowledged, ended, gaps = [], threading.Event(), []
+        acknowledged, ended = [], threading.Event()
 
         def work():
-            last = time.monotonic()
             number = 0
             with driver.session() as session:
                 while not ended.is_set():
@@ -140,8 +137,6 @@ def test_a_driver_follows_the_leader(tmp_path):
                     except neo4j.exceptions.IncompleteCommit:
                         pass
                     number += 1
-                    gaps.append(time.monotonic() - last)
-                    last = time.monotonic()
 
         thread = threading.Thread(target=work)
         thread.start()
@@ -151,7 +146,6 @@ def test_a_driver_follows_the_leader(tmp_path):
         wait_for(lambda: len(acknowledged) > before + 20, "writes go on under the new leader")
         ended.set()
         thread.join()
-        print(json.dumps({"longest_gap_s": round(max(gaps), 3), "acknowledged": len(acknowledged)}))
         with driver.session() as session:
             found = {r["n"] for r in session.run("MATCH (w:W) RETURN w.n AS n")}
         assert set(acknowledged) <= found

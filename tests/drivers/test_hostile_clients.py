@@ -91,7 +91,7 @@ def test_the_ends_of_time(standalone, moment, zone):
         value = client.run(f"RETURN {made}")[0][0][0]
         assert client.run(f"RETURN $v = {made}", {"v": value})[0] == [[True]]
         value.fields[0] += 2 if moment.startswith("+") else -2
-        with pytest.raises(Failure):
+        with pytest.raises(Failure, match="Request.Invalid"):
             client.run("RETURN $v", {"v": value})
 
 

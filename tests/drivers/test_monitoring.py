@@ -5,6 +5,7 @@ import pathlib
 import re
 import time
 
+import neo4j
 import promql_parser
 import pytest
 import yaml
@@ -32,7 +33,7 @@ def test_metrics_tell_what_happens(cluster):
         driver.execute_query("CREATE (:Measured)")
         driver.execute_query("MATCH (n:Measured) RETURN count(n)")
         driver.execute_query("MATCH (n:Measured) RETURN count(n)")
-        with pytest.raises(Exception):
+        with pytest.raises(neo4j.exceptions.CypherSyntaxError):
             driver.execute_query("RETURN nothing")
     now = samples(leader)
 

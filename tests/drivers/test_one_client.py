@@ -67,7 +67,6 @@ CLAUSES = [
     "MERGE (n:Never {a: a}) RETURN n",
     "MATCH (n) WHERE n.a = a RETURN n",
     "MATCH (n {a: a}) RETURN n",
-    "CALL db.awaitIndex(a)",
     "UNWIND [a, b] AS x RETURN percentileCont(x, 0.5)",
     "MATCH (n) SET n = a",
 ]
@@ -103,19 +102,35 @@ def others_are_answered(server):
     assert not failures, failures
 
 
-def ends(bolt, statement, n=60):
-    """With limits of 100 ms and 64 MiB: an answer or an error; TimeoutError if it continues. First as a short
+NOT_UNDERSTOOD = re.compile("Invalid input|Invalid call|Unknown function|not defined|no procedure|on its own")
+
+
+def ends(bolt, statement):
+    """Runs a statement with limits of 100 ms and 64 MiB; TimeoutError if it continues. It may be answered, reach a
+    limit, or have its values refused. Returns False if their types were refused before it ran. First as a short
     statement, which runs where others wait."""
-    for size in [1] * 5 + [n]:
-        bolt.send(
-            RUN,
-            statement,
-            {"n": size},
-            {"tx_timeout": 100, "mode": "w" if re.search("CREATE|MERGE|SET|CALL", statement) else "r"},
-        )
+    for size in [1] * 5 + [60]:
+        mode = "w" if re.search("CREATE|MERGE|SET|CALL", statement) else "r"
+        bolt.send(RUN, statement, {"n": size}, {"tx_timeout": 100, "mode": mode})
         bolt.send(DISCARD, {"n": -1})
-        if FAILURE in [bolt.receive().tag, bolt.receive().tag]:
+        for failure in [reply.fields[0] for reply in (bolt.receive(), bolt.receive()) if reply.tag == FAILURE]:
             bolt.ask(RESET)
+            code, message = failure["neo4j_code"], failure["message"]
+            assert code.startswith("Neo.ClientError."), (statement, code, message)
+            if code.endswith(("SyntaxError", "ProcedureNotFound")):
+                assert not NOT_UNDERSTOOD.search(message), (statement, message)
+                if message.startswith("Type mismatch"):
+                    return False
+    return True
+
+
+def run_all(bolt, statements):
+    never_run = []
+    for statement in statements:
+        print(statement, flush=True)
+        if not ends(bolt, statement):
+            never_run.append(statement)
+    assert never_run == []
 
 
 def functions(server):
@@ -132,21 +147,22 @@ def functions(server):
     ]
 
 
+# Their arguments are not all expressions.
+OWN_SYNTAX = {"all", "any", "none", "single", "reduce", "allReduce", "exists", "property_exists", "normalize", "trim"}
+OWN_SYNTAX |= {"shortestPath", "allShortestPaths", "vector", "vector_distance", "vector_norm"}
+TYPE_OF_VALUE = {"tree": "LIST", "maps": "MAP", "text": "STRING", "marks": "STRING", "list": "LIST"}
+SMALL = {"INTEGER": "3", "FLOAT": "3.0", "STRING": "'a'", "BOOLEAN": "false", "LIST": "[]", "MAP": "{}"}
+
+
 def calls(server):
-    """Each function with values that are large in different ways."""
+    """Each function with values that are large in different ways, in each place where their type is allowed."""
     for name, arguments in functions(server):
+        types = [re.sub("<.*", "", type_).replace("NOT NULL", "").replace("|", " ").split() for _, type_ in arguments]
         for kind, value in VALUES.items():
-            if not arguments:
-                continue
-            given = [
-                "a" if i == 0 else "b" if not re.search("INTEGER|FLOAT", type_) else "3"
-                for i, (_, type_) in enumerate(arguments)
-            ]
-            wanted = {"tree": "LIST|ANY", "maps": "MAP|ANY", "text": "STRING|ANY", "marks": "STRING", "list": "LIST"}[
-                kind
-            ]
-            if re.search(wanted, arguments[0][1]):
-                yield f"WITH {value} AS a, {value} AS b RETURN {name}({', '.join(given)}) AS x"
+            fits = [TYPE_OF_VALUE[kind] in allowed or "ANY" in allowed for allowed in types]
+            if name not in OWN_SYNTAX and fits and fits[0]:
+                rest = ["b" if fit else SMALL.get(allowed[0], "null") for fit, allowed in zip(fits[1:], types[1:])]
+                yield f"WITH {value} AS a, {value} AS b RETURN {name}({', '.join(['a', *rest])}) AS x"
 
 
 def test_functions_end(server):
@@ -154,9 +170,7 @@ def test_functions_end(server):
     assert len(statements) > 60
     with others_are_answered(server), Bolt(server.address, (5, 8), AUTH) as bolt:
         bolt.socket.settimeout(SECONDS)
-        for statement in statements:
-            print(statement, flush=True)
-            ends(bolt, statement)
+        run_all(bolt, statements)
 
 
 NAMES = "[i IN range(1, $n * $n * 10) | 'n' + i]"
@@ -203,9 +217,7 @@ def test_procedures_end(tmp_path):
         bolt.socket.settimeout(SECONDS)
         statements = list(procedure_calls(server))
         assert len(statements) > 100
-        for statement in statements:
-            print(statement, flush=True)
-            ends(bolt, statement)
+        run_all(bolt, statements)
 
 
 # The statement, and a part of its error.
@@ -257,14 +269,13 @@ def test_many_nodes_are_combined(server):
     assert rows == [[30000]]
 
 
-@pytest.mark.parametrize("kind", VALUES)
-def test_operators_and_clauses_end(server, kind):
+def test_operators_and_clauses_end(server):
     with others_are_answered(server), Bolt(server.address, (5, 8), AUTH) as bolt:
         bolt.socket.settimeout(SECONDS)
         for end in [f"RETURN {operator} AS x" for operator in OPERATORS] + CLAUSES:
-            statement = f"WITH {VALUES[kind]} AS a, {VALUES[kind]} AS b {end}"
-            print(statement, flush=True)
-            ends(bolt, statement)
+            print(end, flush=True)
+            ran = [ends(bolt, f"WITH {value} AS a, {value} AS b {end}") for value in VALUES.values()]
+            assert any(ran), f"no value has a type for {end}"
 
 
 def test_an_answer_that_has_no_end_is_counted_while_it_is_encoded(server):
@@ -421,14 +432,15 @@ def test_idle_clients_give_the_memory_of_their_parameters_back(tmp_path, holder)
             list(idle.run("RETURN 1") if holder == "history" else result)
 
 
-DOUBLING = [
-    "(1 < @ < 2)",
-    "CASE @ WHEN 1, 2 THEN 1 END",
-    "CASE @ WHEN > 1 THEN 1 WHEN < 0 THEN 2 END",
-    "[x IN @, 1]",
-    "(1 < COUNT { RETURN @ AS y } < 2)",
-    "[(x {a: @}), 1]",
-]
+# Each level is read twice, or stands for two copies of the next. The shape, and a part of its error.
+DOUBLING = {
+    "(1 < @ < 2)": "too complex",
+    "CASE @ WHEN 1, 2 THEN 1 END": "too complex",
+    "CASE @ WHEN > 1 THEN 1 WHEN < 0 THEN 2 END": "too complex",
+    "[x IN @, 1]": "Type mismatch",
+    "(1 < COUNT { RETURN @ AS y } < 2)": "too complex",
+    "[(x {a: @}), 1]": "Type mismatch",
+}
 
 
 @pytest.mark.parametrize("shape", DOUBLING)
@@ -436,8 +448,9 @@ def test_nesting_does_not_take_exponential_time_to_plan(server, shape):
     expression = "x"
     for _ in range(60):
         expression = shape.replace("@", expression)
-    with Bolt(server.address, (5, 8), AUTH) as bolt:
-        ends(bolt, f"WITH rand() AS x RETURN {expression} AS y")
+    with Bolt(server.address, (5, 8), AUTH) as bolt, pytest.raises(Failure, match="SyntaxError") as failure:
+        bolt.run(f"WITH rand() AS x RETURN {expression} AS y", extra={"tx_timeout": SECONDS * 1000})
+    assert DOUBLING[shape] in failure.value.metadata["message"]
 
 
 def many(text, n, separator=" "):

@@ -160,7 +160,7 @@ def test_the_audit_log_has_logins_and_changes(tmp_path):
             with session.begin_transaction() as tx:
                 tx.run("DROP INDEX audited").consume()
                 tx.rollback()
-            with pytest.raises(neo4j.exceptions.ClientError):
+            with pytest.raises(neo4j.exceptions.ClientError, match="voter"):
                 session.run("CALL db.bolt.removeRaftNode(1)").consume()
             session.run("CREATE (:N {x: 1})").consume()
         entries = audit(server)

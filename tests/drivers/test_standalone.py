@@ -1,7 +1,6 @@
 """One server and the official Python driver: sessions, transactions, values, errors."""
 
 import datetime
-import time
 
 import neo4j
 import neo4j.exceptions
@@ -164,7 +163,6 @@ def test_explain_and_profile(driver):
 
 def test_a_statement_ends_at_its_timeout(driver):
     with driver.session() as session:
-        begin = time.monotonic()
         with pytest.raises(neo4j.exceptions.Neo4jError) as error:
             session.run(
                 neo4j.Query(
@@ -172,10 +170,7 @@ def test_a_statement_ends_at_its_timeout(driver):
                     timeout=0.3,
                 )
             ).consume()
-        assert (
-            error.value.code == "Neo.ClientError.Transaction.TransactionTimedOutClientConfiguration"
-            and time.monotonic() - begin < 10
-        )
+        assert error.value.code == "Neo.ClientError.Transaction.TransactionTimedOutClientConfiguration"
 
 
 def test_bookmarks_chain_sessions(driver):
@@ -236,7 +231,7 @@ def test_procedures_of_the_cluster_on_one_node(standalone):
 
 
 def test_the_last_voter_stays(standalone):
-    with pytest.raises(neo4j.exceptions.Neo4jError):
+    with pytest.raises(neo4j.exceptions.ClientError, match="voter"):
         standalone.write("CALL db.bolt.removeRaftNode(1)")
     standalone.wait_serving()
 

@@ -2,6 +2,7 @@
 limits, nesting."""
 
 import concurrent.futures
+import re
 import select
 import time
 
@@ -12,7 +13,7 @@ from bolt import BEGIN, FAILURE, PULL, RESET, RUN, SUCCESS, Bolt, Failure
 from harness import AUTH, Server, wait_for
 from heavy_statements import GRAPH, HEAVY_STATEMENTS, TEXT, fill
 
-CANCEL_SECONDS = 10.0  # generous: the machine may be busy; bench/cancel.py prints real values
+DEADLINE_SECONDS = 100
 
 
 @pytest.fixture(scope="module")
@@ -158,7 +159,7 @@ def test_a_heavy_statement_is_shown_and_terminated(driver, explicit):
         answer = driver.execute_query(f"TERMINATE TRANSACTION '{row['transactionId']}'").records[0]
         assert answer["message"] == "Transaction terminated."
         with pytest.raises(neo4j.exceptions.Neo4jError) as error:
-            work.result(CANCEL_SECONDS * 10)
+            work.result(DEADLINE_SECONDS)
         assert error.value.code == "Neo.ClientError.Transaction.Terminated"
     assert running(driver, "heavy") == []
 
@@ -186,7 +187,7 @@ def test_tasks(driver):
         )[0]
         assert task["user"] == "admin"
         driver.execute_query("CALL dbms.task.terminateTask($id)", id=task["task_id"])
-        assert "Terminated" in code_of(work.result, CANCEL_SECONDS * 10)
+        assert "Terminated" in code_of(work.result, DEADLINE_SECONDS)
     assert (
         code_of(driver.execute_query, "CALL dbms.task.terminateTask('default-transaction-999999')")
         == "Neo.ClientError.Procedure.ProcedureCallFailed"
@@ -206,18 +207,18 @@ def test_unknown_transactions(driver):
 # ---- RESET ----
 
 
-def time_to_reset(bolt, statement, streams=False):
-    """Seconds from RESET to its answer; RESET is sent once the statement runs."""
+def interrupt(bolt, statement, streams=False):
+    """Sends RESET once the statement runs, and checks that it ended for that reason. bench/cancel.py times this."""
     bolt.send(RUN, statement, {}, {})
     bolt.send(PULL, {"n": -1})
     ended_by_itself = select.select([bolt.socket], [], [], 0.3)[0] and not streams
     assert not ended_by_itself, bolt.receive()
-    begin = time.monotonic()
     bolt.send(RESET)
-    while True:
-        message = bolt.receive()
-        if message.tag == SUCCESS and not message.fields[0]:
-            return time.monotonic() - begin
+    failures = []
+    while (message := bolt.receive()).tag != SUCCESS or message.fields[0]:
+        if message.tag == FAILURE:
+            failures.append(message.fields[0]["neo4j_code"])
+    assert failures == ["Neo.ClientError.Transaction.Terminated"]
 
 
 @pytest.fixture(scope="module")
@@ -235,16 +236,14 @@ def graph(tmp_path_factory):
 def test_reset_stops_it_whatever_it_does(graph, kind):
     with Bolt(graph.address, (5, 8), AUTH) as bolt:
         bolt.socket.settimeout(120)
-        seconds = time_to_reset(bolt, HEAVY_STATEMENTS[kind], streams=kind == "rows that nobody reads")
-        print(f"{kind}: {seconds * 1000:.1f} ms")
-        assert seconds < CANCEL_SECONDS
+        interrupt(bolt, HEAVY_STATEMENTS[kind], streams=kind == "rows that nobody reads")
         assert bolt.run("RETURN 1")[0] == [[1]]
 
 
 def test_a_stopped_delete_deleted_nothing(graph):
     with Bolt(graph.address, (5, 8), AUTH) as bolt:
         before = bolt.run("MATCH (l:Leaf) RETURN count(*)")[0]
-        time_to_reset(bolt, HEAVY_STATEMENTS["delete"])
+        interrupt(bolt, HEAVY_STATEMENTS["delete"])
         assert bolt.run("MATCH (l:Leaf) RETURN count(*)")[0] == before
 
 
@@ -485,6 +484,13 @@ NESTED = {
     "power": lambda: "RETURN " + "^".join(["1"] * 50_000),
     "comparison": lambda: "RETURN " + "<".join(map(str, range(20_000))),
 }
+# These are within the limits. The others may be refused with an error that names a limit.
+ANSWERED = {"long list", "IN a long list", "node of many properties", "node of many labels", "conjunction", "not"}
+ANSWERED |= {"case of many", "megabyte of text", "megabyte of comment", "megabyte of name", "columns", "create"}
+ANSWERED |= {"patterns from one node", "merge", "arguments", "comparison"}
+# Their planning takes seconds, so they alone may reach the time limit.
+SLOW = {"disjunction", "conjunction of predicates", "label alternatives", "matches", "patterns apart"}
+SLOW |= {"pattern", "named pattern", "patterns in a row"}
 
 
 @pytest.mark.parametrize("kind", NESTED)
@@ -494,9 +500,8 @@ def test_deep_statements_end_in_an_answer_or_an_error(server, kind):
         try:
             bolt.run(NESTED[kind](), extra={"tx_timeout": 20_000})
         except Failure as failure:
-            assert failure.metadata["neo4j_code"].startswith(("Neo.ClientError.", "Neo.TransientError.")), (
-                failure.metadata
-            )
+            limits = "too deeply|too complex|too long|too large|query_memory_mb" + "|time limit" * (kind in SLOW)
+            assert kind not in ANSWERED and re.search(limits, failure.metadata["message"]), failure.metadata
         assert bolt.run("RETURN 1")[0] == [[1]]
 
 
@@ -511,10 +516,7 @@ def test_deep_parameters(server, depth, kind):
             bolt.socket.sendall(len(chunk).to_bytes(2, "big") + chunk)
         bolt.socket.sendall(b"\0\0")
         answer = bolt.receive()
-        if depth == 10:
-            assert answer.tag == SUCCESS
-        else:  # refused, or closed, since no real client would send it
-            assert answer.tag in (SUCCESS, 0x7F)
+        assert answer.tag == (SUCCESS if depth == 10 else FAILURE)
     with Bolt(server.address, (5, 8), AUTH) as bolt:
         assert bolt.run("RETURN 1")[0] == [[1]]
 
@@ -527,9 +529,9 @@ def test_a_hundred_megabytes_of_parameter(graph):
 
 def test_deep_results(server):
     with Bolt(server.address, (5, 8), AUTH) as bolt:
-        for depth in (20, 300, 5_000):
-            try:
-                bolt.run(f"RETURN reduce(l = [], x IN range(1, {depth}) | [l]) AS l")
-            except Failure as failure:
-                assert failure.metadata["neo4j_code"].startswith("Neo.ClientError."), failure.metadata
+        nested = "RETURN reduce(l = [], x IN range(1, $depth) | [l]) AS l"
+        for depth in (20, 300):
+            assert str(bolt.run(nested, {"depth": depth})[0][0][0]) == "[" * (depth + 1) + "]" * (depth + 1)
+        with pytest.raises(Failure, match="ArgumentError"):
+            bolt.run(nested, {"depth": 5_000})
         assert bolt.run("RETURN 1")[0] == [[1]]

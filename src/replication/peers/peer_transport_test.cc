@@ -90,7 +90,10 @@ class Peer final : public PeerHandler {
     note([&] { ++losses[id]; });
   }
   void on_peer_refused(raft::MemberId id, const Refusal& r) override {
-    note([&] { refusals[id] = r; });
+    note([&] {
+      refusals[id] = r;
+      ++times_refused;
+    });
   }
   void on_peer_congested(raft::MemberId, bool c) override {
     note([&] { congestion += c ? "c" : "f"; });
@@ -127,6 +130,7 @@ class Peer final : public PeerHandler {
   std::map<raft::MemberId, raft::LogIndex> applied;
   std::map<raft::MemberId, int> connects, losses;
   std::map<raft::MemberId, Refusal> refusals;
+  int times_refused = 0;
   std::string congestion;
   std::optional<Refusal> refuse;
   Respond kept;
@@ -185,6 +189,16 @@ TEST(PeerTransport, TheHandlerMayRefuseAndIsAskedAgain) {
   ASSERT_TRUE(a.until([](Peer& p) { return p.refusals[2].code == RefusalCode::kRemoved; }));
   b.note([&] { b.refuse.reset(); });
   EXPECT_TRUE(a.connected_to(2));
+}
+
+// A busy machine only makes timers later, so this lower bound always holds.
+TEST(PeerTransport, ARemovedMemberAsksLessAndLessOften) {
+  Peer a(1, "c"), b(2, "c");
+  b.note([&] { b.refuse = Refusal{RefusalCode::kRemoved, "node 1 was removed"}; });
+  const env::Duration begun = a.doors.clock.monotonic();
+  a.know({b.self});
+  ASSERT_TRUE(a.until([](Peer& p) { return p.times_refused >= 3; }));
+  EXPECT_GE(a.doors.clock.monotonic() - begun, 1s + 2s);
 }
 
 TEST(PeerTransport, ALostConnectionIsToldAtOnceAndComesBack) {
