@@ -109,10 +109,7 @@ Status Server::start(replication::ReplicaOptions options) {
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
   SessionServices services = session_services(authenticator);
-  IoWatch& io_watch = io_watch_.emplace(roles_.io, roles_.watch, doors_.clock, [this] {
-    replica_->hand_over_because("this member does not answer its clients");
-  });
-  services.io_watch = &io_watch;
+  services.io_statement = &io_statement_;
   services.information = &information_.emplace(config_, doors_.clock, services.transactions);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   GRAFT_TRY(start_backups(options.metrics->registry));
@@ -134,7 +131,6 @@ Status Server::start(replication::ReplicaOptions options) {
                    BoltServer::start(std::move(services), doors_.bolt, {config_.host, config_.bolt_port}, tls.get()));
   clients_ = bolt_.get();
   GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
-  io_watch.start();
   watch_for_stalls();
   roles_.load.post([this] { load_pages(); });
   if (!config_.disable_auth) roles_.login.post([this] { warn_of_default_password(); });
@@ -240,6 +236,15 @@ void Server::watch_for_stalls() {
     return StallWatch::Role{name, role, effect, [this, &role] { return platform_.processor_time(role); },
                             [this, reason] { replica_->hand_over_because(reason); }};
   };
+  const auto on_silence = [this](bool begins) {
+    if (begins) {
+      io_statement_.cancel();
+      env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
+                 StallWatch::kLimit / std::chrono::seconds(1));
+    }
+    replica_->hand_over_because("this member does not answer its clients");
+  };
+  stalls_.add({.name = "io", .runner = roles_.io, .on_stalled = on_silence});
   stalls_.add({"raft", roles_.raft, "this node neither votes nor replicates"});
   stalls_.add({"log", roles_.log, "writes to the Raft log wait"});
   stalls_.add(needed_to_lead("lane", roles_.lane, "writes wait"));

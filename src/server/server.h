@@ -122,7 +122,7 @@ class Server {
   std::unique_ptr<backup::Schedule> backup_schedule_;
   std::optional<AuditLog> audit_log_;
   std::optional<Authenticator> authenticator_;
-  std::optional<IoWatch> io_watch_;
+  IoStatement io_statement_;
   StallWatch stalls_{roles_.watch, doors_.clock};
   std::optional<env::FileLoader> loader_;  // load role only
   std::unique_ptr<BoltServer> bolt_;

@@ -36,9 +36,14 @@ void StallWatch::look(env::Duration due) {
       continue;
     }
     *probe.sent += late;  // not the role's fault
-    if (now - *probe.sent < kLimit || std::exchange(probe.reported, true)) continue;
-    env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' has been stalled for {}: {}", probe.role.name,
-                       env::duration_text(now - *probe.sent), probe.role.effect);
+    if (now - *probe.sent < kLimit) continue;
+    const bool begins = !std::exchange(probe.reported, true);
+    if (probe.role.on_stalled) {
+      probe.role.on_stalled(begins);
+    } else if (begins) {
+      env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' has been stalled for {}: {}",
+                         probe.role.name, env::duration_text(now - *probe.sent), probe.role.effect);
+    }
   }
   watch_.post_after(kStallProbeInterval, [this, now] { look(now + kStallProbeInterval); });
 }
@@ -53,7 +58,7 @@ void StallWatch::check_blocked(Probe& probe) {
 
 void StallWatch::came_back(Probe& probe) {
   const std::optional<env::Duration> sent = std::exchange(probe.sent, std::nullopt);
-  if (!sent || !std::exchange(probe.reported, false)) return;
+  if (!sent || !std::exchange(probe.reported, false) || probe.role.on_stalled) return;
   env::trace_limited(env::TraceLevel::kWarning, "server", "thread '{}' runs again after {}", probe.role.name,
                      env::duration_text(clock_.monotonic() - *sent));
 }

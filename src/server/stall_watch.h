@@ -23,6 +23,8 @@ class StallWatch {
     // Both or neither; watch role. on_blocked is called repeatedly once the role has been blocked for kLimit.
     std::function<env::Duration()> processor_time;
     std::function<void()> on_blocked;
+    // If given, it is called instead of tracing a stall: repeatedly, with `begins` the first time. Watch role.
+    std::function<void(bool begins)> on_stalled;
   };
 
   StallWatch(env::TaskRunner& watch, const env::Clock& clock) : watch_(watch), clock_(clock) {}

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/session/io_statement.h"
 #include "testing/manual_runner.h"
 
 namespace graft::server {
@@ -14,7 +15,8 @@ class StallWatchTest : public testing::Test {
   enum class Lane { kIdle, kBusy, kBlocked };
 
   StallWatchTest() {
-    stalls_.add({"lane", lane_, "writes wait", [this] { return used_; }, [this] { ++calls_; }});
+    stalls_.add({"lane", lane_, "writes wait", [this] { return used_; }, [this] { ++calls_; },
+                 [this](bool begins) { stalled_ += begins ? "B" : "."; }});
     stalls_.start();
   }
 
@@ -32,6 +34,7 @@ class StallWatchTest : public testing::Test {
   ManualRunner lane_{clock_}, watch_{clock_};
   env::Duration used_{0};
   int calls_ = 0;
+  std::string stalled_;  // a letter for each call of on_stalled
   StallWatch stalls_{watch_, clock_};
 };
 
@@ -49,6 +52,33 @@ TEST_F(StallWatchTest, APauseOfTheProcessDoesNotCount) {
   calls_during(500ms, Lane::kBlocked);
   clock_.now += 20s;
   EXPECT_EQ(calls_during(500ms, Lane::kBlocked), 0);
+  EXPECT_EQ(stalled_, "");
+}
+
+TEST_F(StallWatchTest, ALongTaskIsAStallWhileItLasts) {
+  for (int time = 0; time < 2; ++time) {
+    calls_during(10s, Lane::kIdle);
+    calls_during(1500ms, Lane::kBusy);
+    EXPECT_EQ(stalled_, "");
+    calls_during(2s, Lane::kBusy);
+    EXPECT_TRUE(stalled_.starts_with("B..") && stalled_.rfind('B') == 0) << stalled_;
+    calls_during(50ms, Lane::kIdle);
+    stalled_.clear();
+  }
+}
+
+TEST(IoStatement, OnlyTheRunningOneIsEndedAndNotRetried) {
+  IoStatement statement;
+  const auto earlier = std::make_shared<Canceller>(), current = std::make_shared<Canceller>();
+  {
+    const IoStatement::Running running(&statement, earlier);
+  }
+  statement.cancel();
+  const IoStatement::Running running(&statement, current);
+  statement.cancel();
+  EXPECT_FALSE(earlier->cancelled());
+  ASSERT_TRUE(current->cancelled());
+  EXPECT_FALSE(is_retryable(current->error()->code));
 }
 
 }  // namespace

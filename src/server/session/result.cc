@@ -74,7 +74,7 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   cypher::ExecutionOptions options =
       execution_options(setting_, statement, *view, nullptr, on_io ? kTimeOnIo : env::Duration(0));
   options.brief = on_io;
-  const IoWatch::Running running(on_io ? services.io_watch : nullptr, canceller_);
+  const IoStatement::Running running(on_io ? services.io_statement : nullptr, canceller_);
   execute(std::move(view), nullptr, std::move(options));
   const Status status = produce(kFirstRows, kFirstBytes);
   const bool whole = status.ok() && done();

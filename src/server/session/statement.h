@@ -19,7 +19,7 @@
 #include "server/session/canceller.h"
 #include "server/session/client_metrics.h"
 #include "server/session/connection_registry.h"
-#include "server/session/io_watch.h"
+#include "server/session/io_statement.h"
 #include "server/session/statement_sources.h"
 #include "server/session/transaction_registry.h"
 
@@ -61,7 +61,7 @@ struct StatementServices {
   env::TaskRunner* control = nullptr;
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
   env::Processors* processors = nullptr;
-  IoWatch* io_watch = nullptr;  // null: no watchdog for the io role
+  IoStatement* io_statement = nullptr;  // null: no watchdog for the io role
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
