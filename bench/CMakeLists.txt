@@ -6,3 +6,7 @@ foreach(source ${benches})
   target_link_libraries(bench_${name} PRIVATE graft_server graft_cypher graft_replication graft_graph graft_raft
     graft_storage graft_testing graft_env graft_base benchmark jemalloc)
 endforeach()
+
+# The load generator of peers/short.py.
+add_executable(bench_load peers/load.cc)
+target_link_libraries(bench_load PRIVATE graft_server jemalloc)

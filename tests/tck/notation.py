@@ -53,7 +53,7 @@ def canonical(value, sort_lists=False):
 
 # ---- from a table's cell
 
-TOKEN = re.compile(r"'(?:\\.|[^\\'])*'|`[^`]*`|-Inf|-?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|\w+|<-|->|\S", re.S)
+TOKEN = re.compile(r"'(?:\\.|[^\\'])*'|`[^`]*`|-Inf|-?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|\w+|<-|->|\S", re.DOTALL)
 WORDS = {"null": None, "true": True, "false": False}
 
 

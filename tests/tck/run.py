@@ -15,9 +15,9 @@ import zoneinfo
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / "cluster"), str(TESTS / "drivers")]
-from features import read_scenarios  # noqa: E402
-from harness import AUTH, Server  # noqa: E402
-from steps import Mismatch, ScenarioRun, connect, defines_procedure  # noqa: E402
+from features import read_scenarios
+from harness import AUTH, Server
+from steps import Mismatch, ScenarioRun, connect, defines_procedure
 
 
 def reason_to_skip(scenario):

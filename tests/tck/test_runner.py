@@ -113,7 +113,7 @@ def test_right_scenarios_pass(server, tmp_path, scenarios, count):
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_wrong_scenario_fails(server, tmp_path, mistake):
     scenario, right, wrong, complaint = MISTAKES[mistake]
-    outcome, _, reason = list(run.run_kit(server, kit(tmp_path, scenario.replace(right, wrong))))[0]
+    outcome, _, reason = next(run.run_kit(server, kit(tmp_path, scenario.replace(right, wrong))))
     assert outcome == "failed" and reason.startswith(complaint), reason
 
 
