@@ -38,14 +38,16 @@ bool RestrictedCatalog::shows(EntityKind entity, uint32_t token) const {
   return entity == EntityKind::kNode ? shows_label(token) : shows_type(token);
 }
 
-// Whether the user can find anything with it. A full-text index needs one of its labels and keys only.
+// Whether the user can find anything with it. A full-text index needs one of its labels and keys only, and
+// a vector index none of its filter keys.
 bool RestrictedCatalog::shows(const IndexDefinition& index) const {
   const auto shown_key = [&](PropertyKeyId key) { return shows_key(key); };
   const auto& tokens = index.labels_or_types;  // none: a look-up index
+  const auto needed_end = index.kind == IndexKind::kVector ? index.keys.begin() + 1 : index.keys.end();
   return (tokens.empty() ||
           std::any_of(tokens.begin(), tokens.end(), [&](uint32_t token) { return shows(index.entity, token); })) &&
          (index.kind == IndexKind::kFulltext ? std::any_of(index.keys.begin(), index.keys.end(), shown_key)
-                                             : std::all_of(index.keys.begin(), index.keys.end(), shown_key));
+                                             : std::all_of(index.keys.begin(), needed_end, shown_key));
 }
 
 bool RestrictedCatalog::shows(const ConstraintDefinition& constraint) const {

@@ -18,6 +18,7 @@ inline constexpr uint8_t kFormatWithAnalysisVersions = 3;
 inline constexpr uint8_t kFormatWithLongKeys = 3;
 inline constexpr uint8_t kFormatWithPairUniqueIndexes = 3;
 inline constexpr uint8_t kFormatWithInnerProduct = 3;
+inline constexpr uint8_t kFormatWithVectorFilters = 3;
 inline constexpr uint8_t kFormatWithShapeFields = 3;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.

@@ -15,6 +15,8 @@ constexpr std::string_view kAnalyzerKey = "fulltext.analyzer", kConsistencyKey =
 constexpr std::string_view kDimensionsKey = "vector.dimensions", kSimilarityKey = "vector.similarity_function";
 constexpr std::string_view kLinksKey = "vector.hnsw.m", kEffortKey = "vector.hnsw.ef_construction",
                            kQuantizationKey = "vector.quantization.enabled";
+constexpr std::string_view kQuantizationTypeKey = "vector.quantization.type",
+                           kExpansionKey = "vector.default_search_expansion_factor";
 
 Error bad_option(const std::string& message) { return {ErrorCode::kArgument, message}; }
 
@@ -23,7 +25,8 @@ Error unknown_key(std::string_view key, IndexKind kind) {
                     (kind == IndexKind::kFulltext
                          ? "a full text index has `fulltext.analyzer` and `fulltext.eventually_consistent`"
                          : "a vector index has `vector.dimensions`, `vector.similarity_function`, `vector.hnsw.m`, "
-                           "`vector.hnsw.ef_construction` and `vector.quantization.enabled`"));
+                           "`vector.hnsw.ef_construction`, `vector.quantization.enabled`, "
+                           "`vector.quantization.type` and `vector.default_search_expansion_factor`"));
 }
 
 Result<Value> complete_fulltext(const Map& written) {
@@ -54,7 +57,21 @@ Status check_count(std::string_view key, const Value& value, int64_t most) {
                     to_text(value));
 }
 
+Result<Value> quantization_type(const Value& value) {
+  const std::string name = value.type() == ValueType::kString ? lower(value.as_string()) : std::string();
+  if (name == "none" || name == "scalar" || name == "binary")
+    return Value::string(name == "none" ? "NONE" : name == "scalar" ? "SCALAR" : "BINARY");
+  return bad_option("`vector.quantization.type` must be 'none', 'scalar' or 'binary', not " + to_text(value));
+}
+
+Result<Value> expansion_factor(const Value& value) {
+  if (value.is_number() && value.as_number() >= 1 && value.as_number() <= 10000)
+    return Value::floating(value.as_number());
+  return bad_option("`vector.default_search_expansion_factor` must be a number from 1 to 10000, not " + to_text(value));
+}
+
 Result<Value> complete_vector(const Map& written) {
+  Map without_default;
   Value dimensions, similarity = Value::string("COSINE"), links = Value::integer(16), effort = Value::integer(100),
                     quantized = Value::boolean(true);
   for (const auto& [key, value] : written) {
@@ -71,6 +88,9 @@ Result<Value> complete_vector(const Map& written) {
       if (value.type() != ValueType::kBoolean)
         return bad_option("`vector.quantization.enabled` must be a boolean, not " + to_text(value));
       quantized = value;
+    } else if (key == kQuantizationTypeKey || key == kExpansionKey) {
+      GRAFT_TRY_ASSIGN(Value checked, key == kExpansionKey ? expansion_factor(value) : quantization_type(value));
+      without_default.emplace_back(key, std::move(checked));
     } else if (key == kSimilarityKey) {
       std::string name =
           value.type() == ValueType::kString ? absl::AsciiStrToLower(std::string(value.as_string())) : std::string();
@@ -87,12 +107,12 @@ Result<Value> complete_vector(const Map& written) {
                {std::string(kQuantizationKey), quantized},
                {std::string(kSimilarityKey), similarity}};
   if (!dimensions.is_null()) complete.insert(complete.begin(), {std::string(kDimensionsKey), dimensions});
+  complete.insert(complete.end(), without_default.begin(), without_default.end());
   return Value::map(std::move(complete));
 }
 
-// A setting of an index; null if absent.
-Value setting(const IndexDefinition& definition, std::string_view key) {
-  Value options = options_of(definition);
+// A setting in an index's options; null if absent.
+Value setting(const Value& options, std::string_view key) {
   if (options.type() != ValueType::kMap) return {};
   const Value* config = options.find("indexConfig");
   if (config == nullptr || config->type() != ValueType::kMap) return {};
@@ -139,7 +159,7 @@ Value options_of(const IndexDefinition& definition) {
 }
 
 const TextAnalyzer& analyzer_of(const IndexDefinition& definition) {
-  Value name = setting(definition, kAnalyzerKey);
+  Value name = setting(options_of(definition), kAnalyzerKey);
   const uint8_t revision = analysis_of(definition).revision;
   const TextAnalyzer* found =
       name.type() == ValueType::kString ? TextAnalyzer::find(name.as_string(), revision) : nullptr;
@@ -148,15 +168,20 @@ const TextAnalyzer& analyzer_of(const IndexDefinition& definition) {
 
 VectorOptions vector_options_of(const IndexDefinition& definition) {
   VectorOptions out;
-  Value dimensions = setting(definition, kDimensionsKey), similarity = setting(definition, kSimilarityKey);
+  const Value options = options_of(definition);
+  Value dimensions = setting(options, kDimensionsKey), similarity = setting(options, kSimilarityKey);
   if (dimensions.type() == ValueType::kInteger) out.dimensions = static_cast<uint32_t>(dimensions.as_integer());
-  Value links = setting(definition, kLinksKey), effort = setting(definition, kEffortKey);
+  Value links = setting(options, kLinksKey), effort = setting(options, kEffortKey);
   if (links.type() == ValueType::kInteger) out.links = static_cast<uint32_t>(links.as_integer());
   if (effort.type() == ValueType::kInteger) out.build_effort = static_cast<uint32_t>(effort.as_integer());
   if (similarity.type() == ValueType::kString && similarity.as_string() == "EUCLIDEAN")
     out.similarity = VectorSimilarity::kEuclidean;
   if (similarity.type() == ValueType::kString && similarity.as_string() == "INNER_PRODUCT")
     out.similarity = VectorSimilarity::kInnerProduct;
+  out.quantized = !identical(setting(options, kQuantizationKey), Value::boolean(false)) &&
+                  !identical(setting(options, kQuantizationTypeKey), Value::string("NONE"));
+  if (const Value factor = setting(options, kExpansionKey); factor.is_number())
+    out.search_expansion = factor.as_number();
   return out;
 }
 

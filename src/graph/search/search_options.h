@@ -19,6 +19,9 @@ struct VectorOptions {
   uint32_t dimensions = 0;  // 0: any
   VectorSimilarity similarity = VectorSimilarity::kCosine;
   uint32_t links = 16, build_effort = 100;  // of the derived index: vector.hnsw.m and .ef_construction
+  bool quantized = true;                    // the derived index may use 8 bits for a coordinate
+  double search_expansion = 1;              // it examines at least this many candidates for each hit
+  bool operator==(const VectorOptions&) const = default;
 };
 
 // Checks the given options (a map with indexConfig and indexProvider, or null) and returns them with missing settings

@@ -1,8 +1,10 @@
 #include "graph/search/vector_pages.h"
 
+#include <algorithm>
 #include <cmath>
 #include <cstring>
 
+#include "graph/pages/btree.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -35,6 +37,17 @@ Sum128 vector_item(IndexId index, uint64_t id, const std::vector<float>& vector)
   return hash128(bytes, 11);
 }
 
+VectorBlock all_vectors(const GraphView& view, const IndexDefinition& index) {
+  const TreeHeader header = read_tree_header(view.reader(), index_table(view.meta().generation, index.id));
+  return {header.sum, header.entries};
+}
+
+bool is_in_vector_index(const GraphView& view, const IndexDefinition& index, uint64_t id) {
+  return std::ranges::any_of(index.labels_or_types, [&](uint32_t token) {
+    return index.entity == EntityKind::kNode ? view.has_label(id, token) : view.relationship(id).type == token;
+  });
+}
+
 void for_each_vector_block(const GraphView& view, const IndexDefinition& index,
                            const std::function<void(uint64_t, const VectorBlock&)>& visit) {
   view.record_index_read(index.id);
@@ -53,9 +66,7 @@ void read_vectors(const GraphView& view, const IndexDefinition& index, uint64_t 
   bool nodes = index.entity == EntityKind::kNode;
   std::vector<uint64_t> ids;
   for (uint64_t id = block << kVectorBlockBits; id >> kVectorBlockBits == block; ++id) {
-    bool member =
-        nodes ? view.has_label(id, index.labels_or_types[0]) : view.relationship(id).type == index.labels_or_types[0];
-    if (member) ids.push_back(id);
+    if (is_in_vector_index(view, index, id)) ids.push_back(id);
   }
   std::vector<Value> values(ids.size());
   if (nodes) view.node_property_batch(ids, index.keys[0], values);

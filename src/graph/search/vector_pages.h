@@ -2,8 +2,9 @@
 
 // The pages of a vector index. They hold no vectors (those are the entities' properties), but for each block of 256 ids
 // the number of indexed vectors and the sum of a hash of each (id, vector). From these the owner of a derived index
-// (see cypher/search/vector_index.h) can tell which blocks of a version differ from its own, whatever happened in
-// between and on whichever member.
+// (see cypher/search/derived_index.h) can tell which blocks of a version differ from its own, whatever happened in
+// between and on whichever member. The vector is the index's first key. Its other keys are filter keys, of which
+// the pages know nothing.
 //
 //   page 0                 TreeHeader: entries and sum are those of the whole index
 //   page 1 + (id >> 14)    64 x VectorBlock
@@ -34,6 +35,10 @@ constexpr storage::PageNo vector_page_of(uint64_t block) { return 1 + block / kV
 std::optional<std::vector<float>> vector_of(const Value& value, const VectorOptions& options);
 Sum128 vector_item(IndexId index, uint64_t id, const std::vector<float>& vector);
 
+// The sum and count of all blocks.
+VectorBlock all_vectors(const GraphView& view, const IndexDefinition& index);
+// Whether the entity has one of the index's labels or types.
+bool is_in_vector_index(const GraphView& view, const IndexDefinition& index, uint64_t id);
 // Calls visit(block, VectorBlock) for each block that has vectors, in order. Records in the read set that all were
 // read.
 void for_each_vector_block(const GraphView& view, const IndexDefinition& index,

@@ -290,8 +290,13 @@ TEST_F(SchemaTest, WhatOlderProgramsDoNotKnowWaitsForFormat3) {
   IndexDefinition vectors{.kind = IndexKind::kVector, .labels_or_types = {person_}, .keys = {id_}};
   const Value config = Value::map({{"vector.similarity_function", Value::string("inner_product")}});
   set_options(complete_options(vectors.kind, Value::map({{"indexConfig", config}})).value(), &vectors);
+  const IndexDefinition two_labels{.kind = IndexKind::kVector, .labels_or_types = {person_, city_}, .keys = {id_}};
+  const IndexDefinition filtered{
+      .kind = IndexKind::kVector, .labels_or_types = {city_}, .keys = {id_, t_->property_key("year")}};
   const LabelSchema shapes{.label_or_type = city_, .fields = {{"area", "POLYGON", true}}};
   t_->set_system_record(kClusterFormatKey, "\2");
+  EXPECT_EQ(code(t_->create_index(two_labels)), ErrorCode::kUnsupported);
+  EXPECT_EQ(code(t_->create_index(filtered)), ErrorCode::kUnsupported);
   EXPECT_EQ(code(t_->create_index(pairs)), ErrorCode::kUnsupported);
   EXPECT_EQ(code(t_->create_index(vectors)), ErrorCode::kUnsupported);
   EXPECT_EQ(code(t_->create_label_schema(shapes)), ErrorCode::kUnsupported);
@@ -299,6 +304,8 @@ TEST_F(SchemaTest, WhatOlderProgramsDoNotKnowWaitsForFormat3) {
   t_->set_system_record(kClusterFormatKey, "\3");
   EXPECT_TRUE(t_->create_index(pairs).ok());
   EXPECT_TRUE(t_->create_index(vectors).ok());
+  EXPECT_TRUE(t_->create_index(two_labels).ok());
+  EXPECT_TRUE(t_->create_index(filtered).ok());
   EXPECT_TRUE(t_->create_label_schema(shapes).ok());
 }
 

@@ -34,10 +34,8 @@ bool same_target(const ConstraintDefinition& a, const ConstraintDefinition& b) {
 Status check_shape(const IndexDefinition& definition) {
   bool several = definition.kind == IndexKind::kFulltext;
   if (definition.labels_or_types.empty() || definition.keys.empty() ||
-      (!several && definition.labels_or_types.size() != 1))
+      (!several && definition.kind != IndexKind::kVector && definition.labels_or_types.size() != 1))
     return Error{ErrorCode::kInvalidArgument, "an index needs one label or relationship type, and property keys"};
-  if (definition.kind == IndexKind::kVector && definition.keys.size() != 1)
-    return Error{ErrorCode::kInvalidArgument, "a vector index is for one property"};
   if (several && definition.keys.size() > kMaxFulltextFields)
     return Error{ErrorCode::kInvalidArgument,
                  "a full text index may have " + std::to_string(kMaxFulltextFields) + " properties"};
@@ -286,6 +284,8 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
   if (pair_unique) GRAFT_TRY(state_->check_format(kFormatWithPairUniqueIndexes, "A pair-unique index"));
   if (vector_options_of(definition).similarity == VectorSimilarity::kInnerProduct)
     GRAFT_TRY(state_->check_format(kFormatWithInnerProduct, "A vector index by inner product"));
+  if (definition.kind == IndexKind::kVector && (definition.keys.size() > 1 || definition.labels_or_types.size() > 1))
+    GRAFT_TRY(state_->check_format(kFormatWithVectorFilters, "A vector index with filter keys or several labels"));
   definition.id = state_->ids.index();
   if (definition.kind == IndexKind::kFulltext)
     set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);

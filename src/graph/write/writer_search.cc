@@ -40,7 +40,7 @@ bool has_search_pages(const IndexDefinition& index) {
 
 bool GraphWriter::change_search_entry(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& value,
                                       bool add) {
-  if (index.kind == IndexKind::kVector) return change_vector(index, id, value, add);
+  if (index.kind == IndexKind::kVector) return key == index.keys[0] && change_vector(index, id, value, add);
   bool changed = false;
   for (size_t field = 0; field < index.keys.size(); ++field)
     if (index.keys[field] == key) changed = change_text(index, static_cast<uint8_t>(field), id, value, add) || changed;
