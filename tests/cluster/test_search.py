@@ -119,6 +119,34 @@ def test_search_answers_the_same_on_all_members(cluster):
     assert text_answers(newcomer) == expected and vector_answers(newcomer) == near
 
 
+def test_a_vector_index_is_read_from_its_file_or_built_again(standalone):
+    server = standalone
+    folder = server.directory / "data" / "vectors"
+    for at in range(0, 1500, 500):
+        server.write("UNWIND $rows AS r CREATE (n:Doc) SET n = r", {"rows": TEXTS[at : at + 500]})
+    server.write("CREATE VECTOR INDEX v FOR (n:Doc) ON n.v WITH [n.i] OPTIONS {indexConfig: {`vector.dimensions`: 16}}")
+    wait_for(lambda: list(folder.glob("*.hnsw")), "the index is built and saved, without a search", 60)
+    near = vector_answers(server)
+    assert near[1][0] == 1234
+
+    def restart(expected_line):
+        server.start()
+        server.wait_serving()
+        wait_for(lambda: expected_line in server.console(), expected_line)
+        assert vector_answers(server) == near
+
+    server.kill()
+    restart("1500 vectors were read from its file")
+    assert server.stop() == 0
+    (file,) = folder.iterdir()
+    file.write_bytes(file.read_bytes()[:-100])
+    restart("its index is built again: it is damaged")
+    assert server.stop() == 0
+    restart("serves")
+    server.write("DROP INDEX v")
+    wait_for(lambda: not list(folder.iterdir()), "the file is gone")
+
+
 def test_a_transaction_that_searched_conflicts_with_what_it_would_have_found(standalone):
     server = standalone
     server.write("CREATE FULLTEXT INDEX t FOR (n:Doc) ON EACH [n.text]")

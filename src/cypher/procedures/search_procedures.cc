@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/search_clause.h"
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
-#include "cypher/search/vector_index.h"
-#include "graph/search/vector_pages.h"
+#include "cypher/search/vector_search.h"
 
 namespace graft::cypher {
 namespace {
@@ -101,30 +101,13 @@ std::unique_ptr<ProcedureRows> nothing_to_wait_for(const ProcedureCall&) {
   return nullptr;
 }  // every commit updates the indexes
 
-// The vector in an argument. Throws for values that no index can hold.
-std::vector<float> vector_argument(const Value& value, const graph::VectorOptions& options) {
-  if (value.type() != ValueType::kList) throw_type("List<Float>", value);
-  if (options.dimensions != 0 && value.as_list().size() != options.dimensions) {
-    throw_error(ErrorCode::kArgument, "Index query vector has " + std::to_string(value.as_list().size()) +
-                                          " dimensions, but indexed vectors have " +
-                                          std::to_string(options.dimensions) + ".");
-  }
-  auto vector = graph::vector_of(value, options);
-  if (!vector)
-    throw_error(
-        ErrorCode::kArgument,
-        "Index query vector must contain finite numbers only" +
-            std::string(options.similarity == graph::VectorSimilarity::kCosine ? ", and have a length above 0." : "."));
-  return std::move(*vector);
-}
-
 template <EntityKind entity>
 ProcedureFunction query_vectors(std::shared_ptr<VectorIndexes> indexes) {
   return [indexes](const ProcedureCall& call) {
     const IndexDefinition& index = index_named(call, call.arguments[0].as_string(), IndexKind::kVector, entity);
     int64_t k = call.arguments[1].as_integer();
     if (k <= 0) throw_error(ErrorCode::kArgument, "'numberOfNearestNeighbours' must be positive");
-    std::vector<float> query = vector_argument(call.arguments[2], graph::vector_options_of(index));
+    std::vector<float> query = query_vector(call.arguments[2], index);
     std::vector<Row> rows;
     for (const VectorHit& hit : nearest_vectors(call.query, indexes.get(), index, query, static_cast<size_t>(k)))
       rows.push_back({entity_value(entity, hit.id), Value::floating(hit.score)});
@@ -192,6 +175,7 @@ class Adder {
 }  // namespace
 
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes) {
+  add_search_clause_procedures(registry, indexes);
   Adder procedures(registry);
   std::vector<ProcedureInput> text{
       {"indexName", "STRING", {}}, {"queryString", "STRING", {}}, {"options", "MAP", Value::map({})}};

@@ -5,7 +5,7 @@
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/tugraph_procedures.h"
-#include "cypher/search/vector_index.h"
+#include "cypher/search/vector_search.h"
 #include "graph/search/vector_pages.h"
 
 namespace graft::cypher {
@@ -17,7 +17,8 @@ using graph::ValueType;
 using graph::VectorSimilarity;
 
 bool is_vertex_vector_index(const IndexDefinition& index) {
-  return index.kind == graph::IndexKind::kVector && index.entity == graph::EntityKind::kNode;
+  return index.kind == graph::IndexKind::kVector && index.entity == graph::EntityKind::kNode &&
+         index.labels_or_types.size() == 1;
 }
 
 // By the first two arguments.

@@ -1,20 +1,12 @@
 #include "cypher/search/hnsw.h"
 
-// The library's prefetches read one number past a full list. That is harmless, since malloc rounds sizes up, but ASan
-// reports it.
-#ifdef __SANITIZE_ADDRESS__
-#define NO_MANUAL_VECTORIZATION
-#endif
 #include <hnswlib/hnswlib.h>
-
-#include <absl/container/btree_set.h>
-#include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
 #include <cmath>
-#include <optional>
-#include <string_view>
-#include <utility>
+#include <cstdlib>
+#include <new>
+#include <span>
 
 #include "base/checksum.h"
 
@@ -22,122 +14,256 @@ namespace graft::cypher {
 
 namespace {
 
-constexpr size_t kMinBuildEffort = 200, kFirstCapacity = 1024, kSeed = 100;
-constexpr size_t kMinLinks = 2;  // the library divides by their logarithm
+using Hnswlib = hnswlib::HierarchicalNSW<double>;
+// The farthest is on top.
+using HnswQueue = std::priority_queue<HnswGraph::Neighbour, std::vector<HnswGraph::Neighbour>, Hnswlib::CompareByFirst>;
 
-std::unique_ptr<hnswlib::SpaceInterface<float>> space_of(const graph::VectorOptions& options) {
-  if (options.similarity == graph::VectorSimilarity::kInnerProduct)
-    return std::make_unique<hnswlib::InnerProductSpace>(options.dimensions);
-  return std::make_unique<hnswlib::L2Space>(options.dimensions);
+constexpr size_t kMinHnswLinks = 2;  // the library divides by their logarithm
+constexpr size_t kMinBuildEffort = 100;
+constexpr int kMaxHnswLevel = 32;
+constexpr double kWellBeyond = 1.3;  // times a squared distance
+
+struct HnswCandidate {
+  double distance;
+  HnswGraph::Point point;
+  bool expanded;
+};
+
+// Inlined by force: GCC drops the call of a function that only prefetches.
+[[gnu::always_inline]] inline void prefetch_bytes(std::string_view bytes) {
+  constexpr size_t kCacheLine = 64, kMost = 8 * kCacheLine;  // the processor notices a longer run by itself
+  const size_t size = std::min(bytes.size(), kMost);
+  for (size_t at = 0; at < size; at += kCacheLine) __builtin_prefetch(&bytes[at]);
+  __builtin_prefetch(&bytes[size - 1]);
+}
+
+std::vector<HnswGraph::Neighbour> nearest_first(HnswQueue queue) {
+  std::vector<HnswGraph::Neighbour> out(queue.size());
+  for (size_t i = out.size(); i-- > 0; queue.pop()) out[i] = queue.top();
+  return out;
+}
+
+std::span<const HnswGraph::Point> links_in_layer(const Hnswlib& graph, HnswGraph::Point point, int layer) {
+  hnswlib::linklistsizeint* const list = graph.get_linklist_at_level(point, layer);
+  return {list + 1, graph.getListCount(list)};
 }
 
 }  // namespace
 
-struct HnswGraph::Library {
-  explicit Library(const graph::VectorOptions& options)
-      : space(space_of(options)),
-        graph(space.get(), kFirstCapacity, std::max<size_t>(options.links, kMinLinks),
-              std::max<size_t>(options.build_effort, kMinBuildEffort), kSeed) {}
-
-  // Points are labelled in the order in which they are added, so a label is also the library's own number.
-  std::string_view bytes_of(Key key) const { return {graph.getDataByInternalId(key), graph.data_size_}; }
-  std::optional<Key> find(std::string_view bytes) const {
-    const auto at = by_hash.find(checksum64(bytes));
-    return at != by_hash.end() && bytes_of(at->second) == bytes ? std::optional(at->second) : std::nullopt;
-  }
-  Key add(std::string_view bytes) {
-    if (points == graph.max_elements_) {
-      // Before version 0.8 the library holds it by a plain pointer, and would free it twice if memory runs out.
-      std::unique_ptr<hnswlib::VisitedListPool>(std::exchange(graph.visited_list_pool_, nullptr)).reset();
-      graph.resizeIndex(graph.max_elements_ * 2);
-    }
-    graph.addPoint(bytes.data(), points);
-    by_hash[checksum64(bytes)] = points;
-    return points++;
-  }
-  bool has_ids(Key key) const {
-    const auto at = ids.lower_bound({key, 0});
-    return at != ids.end() && at->first == key;
+struct HnswGraph::Library final : hnswlib::SpaceInterface<double> {
+  Library(const VectorQuantizer& codes, const graph::VectorOptions& options)
+      : quantizer(codes),
+        graph(this, 1, std::max<size_t>(options.links, kMinHnswLinks),
+              std::max<size_t>(options.build_effort, kMinBuildEffort)) {
+    ++graph.M_;  // so that linking does not prune again what choose_links() has chosen
+    std::vector<std::mutex>().swap(graph.link_list_update_locks_);  // 2.6 MB, for calls that are not used
   }
 
-  std::unique_ptr<hnswlib::SpaceInterface<float>> space;
-  hnswlib::HierarchicalNSW<float> graph;
-  Key points = 0;
-  absl::flat_hash_map<uint64_t, Key> by_hash;  // the live points
-  // An id is there twice while its vector is being replaced by one of the same direction.
-  absl::btree_multiset<std::pair<Key, uint64_t>> ids;
+  size_t get_data_size() override { return quantizer.code_bytes(); }
+  hnswlib::DISTFUNC<double> get_dist_func() override {
+    return [](const void* a, const void* b, const void* codes) {
+      return static_cast<const VectorQuantizer*>(codes)->distance(static_cast<const char*>(a),
+                                                                  static_cast<const char*>(b));
+    };
+  }
+  void* get_dist_func_param() override { return const_cast<VectorQuantizer*>(&quantizer); }
+
+  const VectorQuantizer& quantizer;
+  Hnswlib graph;
 };
 
-HnswGraph::HnswGraph(const graph::VectorOptions& options) : options_(options) {}
+HnswGraph::HnswGraph(const VectorQuantizer& quantizer, const graph::VectorOptions& options)
+    : quantizer_(quantizer), library_(std::make_unique<Library>(quantizer, options)) {}
 HnswGraph::~HnswGraph() = default;
 
-// Among vectors of length 1, distances are in the order of the cosines. Unlike a product of floats, they still tell
-// apart vectors that are almost equal.
-std::vector<float> HnswGraph::point_of(std::span<const float> vector) const {
-  std::vector<float> point(vector.begin(), vector.end());
-  if (options_.similarity != graph::VectorSimilarity::kCosine) return point;
-  double square = 0;
-  for (float f : vector) square += double{f} * double{f};
-  const double length = std::sqrt(square);
-  for (float& f : point) f = length == 0 ? 0 : static_cast<float>(f / length);
+size_t HnswGraph::placed() const { return library_->graph.cur_element_count; }
+size_t HnswGraph::capacity() const { return library_->graph.max_elements_; }
+
+size_t HnswGraph::bytes_per_point() const {
+  constexpr size_t kUpperLayersAndVisits = 32;
+  return library_->graph.size_data_per_element_ + sizeof(std::mutex) + kUpperLayersAndVisits;
+}
+
+std::string_view HnswGraph::code(Point point) const {
+  return {library_->graph.getDataByInternalId(point), quantizer_.code_bytes()};
+}
+
+void HnswGraph::reserve(size_t points) {
+  if (points <= capacity()) return;
+  // Before version 0.8 the library holds it by a plain pointer, and would free it twice if memory runs out.
+  std::unique_ptr<hnswlib::VisitedListPool>(std::exchange(library_->graph.visited_list_pool_, nullptr)).reset();
+  library_->graph.resizeIndex(points);
+}
+
+HnswGraph::Point HnswGraph::place(std::string_view code) {
+  const double uniform = std::ldexp(static_cast<double>((checksum64(code, placed()) >> 11) + 1), -53);
+  return place_at(code, std::min(static_cast<int>(-std::log(uniform) * library_->graph.mult_), kMaxHnswLevel));
+}
+
+HnswGraph::Point HnswGraph::place_at(std::string_view code, int level) {
+  Hnswlib& graph = library_->graph;
+  const auto point = static_cast<Point>(placed());
+  if (level > 0) {
+    void* const lists = std::calloc(static_cast<size_t>(level), graph.size_links_per_element_);  // the library frees it
+    if (lists == nullptr) throw std::bad_alloc();
+    graph.linkLists_[point] = static_cast<char*>(lists);
+  }
+  graph.element_levels_[point] = level;
+  std::memset(graph.get_linklist0(point), 0, graph.size_links_level0_);
+  std::memcpy(graph.getDataByInternalId(point), code.data(), code.size());
+  ++graph.cur_element_count;
   return point;
 }
 
-bool HnswGraph::put(uint64_t id, std::span<const float> vector, Key* key) {
-  if (broken_) return false;
-  try {
-    if (library_ == nullptr) library_ = std::make_unique<Library>(options_);
-    const std::vector<float> point = point_of(vector);
-    const std::string_view bytes(reinterpret_cast<const char*>(point.data()), point.size() * sizeof(float));
-    const std::optional<Key> equal = library_->find(bytes);
-    *key = equal ? *equal : library_->add(bytes);
-    library_->ids.insert({*key, id});
-    live_points_ += equal ? 0 : 1;
-    ++vectors_;
-  } catch (const std::exception&) {  // the library throws when memory runs out, with a point half added
-    broken_ = true;
-    library_ = nullptr;
-    vectors_ = live_points_ = erased_points_ = 0;
+// The nearest point that a greedy walk finds in the layers above `to_layer`.
+HnswGraph::Point HnswGraph::descend(const char* code, int to_layer) const {
+  const Hnswlib& graph = library_->graph;
+  Neighbour best{quantizer_.distance(code, graph.getDataByInternalId(graph.enterpoint_node_)), graph.enterpoint_node_};
+  for (int layer = graph.maxlevel_; layer > to_layer;) {
+    const Point from = best.second;
+    for (const Point next : links_in_layer(graph, from, layer))
+      best = std::min(best, {quantizer_.distance(code, graph.getDataByInternalId(next)), next});
+    if (best.second == from) --layer;
   }
-  return !broken_;
+  return best.second;
 }
 
-void HnswGraph::erase(uint64_t id, Key key) {
-  if (broken_) return;
-  library_->ids.erase(library_->ids.find({key, id}));
-  --vectors_;
-  if (library_->has_ids(key)) return;
-  library_->by_hash.erase(checksum64(library_->bytes_of(key)));
-  library_->graph.markDelete(key);
-  --live_points_;
-  ++erased_points_;
-}
-
-std::vector<uint64_t> HnswGraph::nearest(std::span<const float> vector, size_t count,
-                                         const std::function<bool(uint64_t)>& accept) const {
-  std::vector<uint64_t> out;
-  if (library_ == nullptr) return out;
-  const std::vector<float> point = point_of(vector);
-  for (const auto& [distance, label] :
-       library_->graph.searchKnnCloserFirst(point.data(), std::min(count, live_points_))) {
-    const auto key = static_cast<Key>(label);
-    size_t taken = 0;
-    for (auto at = library_->ids.lower_bound({key, 0}); at != library_->ids.end() && at->first == key && taken < count;
-         ++at) {
-      if (!accept(at->second)) continue;
-      out.push_back(at->second);
-      ++taken;
+// The library's search of a layer waits for memory once for each code, and cannot end early. This one first asks for
+// the codes of all of a point's new neighbours.
+std::vector<HnswGraph::Neighbour> HnswGraph::search_layer(const char* code, Point entry, int layer,
+                                                          const Effort& effort) const {
+  const Hnswlib& graph = library_->graph;
+  const auto give_back = [&](hnswlib::VisitedList* list) { graph.visited_list_pool_->releaseVisitedList(list); };
+  const std::unique_ptr<hnswlib::VisitedList, decltype(give_back)> visited(
+      graph.visited_list_pool_->getFreeVisitedList(), give_back);
+  visited->mass[entry] = visited->curV;
+  std::vector<HnswCandidate> found{{quantizer_.distance(code, graph.getDataByInternalId(entry)), entry, false}};
+  found.reserve(effort.most + 1);
+  std::vector<Point> fresh(graph.maxM0_);
+  for (size_t next = 0; next < found.size();) {
+    if (next >= effort.least && found[next].distance > kWellBeyond * found[effort.wanted - 1].distance) {
+      found.resize(next);
+      break;
     }
-    if (out.size() >= 2 * count) break;  // with a margin for points at the same distance
+    const Point from = found[next].point;
+    if (std::exchange(found[next++].expanded, true)) continue;
+    size_t fresh_count = 0;
+    for (const Point to : links_in_layer(graph, from, layer)) {
+      fresh[fresh_count] = to;
+      fresh_count += std::exchange(visited->mass[to], visited->curV) != visited->curV ? 1 : 0;
+    }
+    for (const Point to : std::span(fresh).first(fresh_count)) prefetch_bytes(this->code(to));
+    for (const Point to : std::span(fresh).first(fresh_count)) {
+      const double distance = quantizer_.distance(code, graph.getDataByInternalId(to));
+      if (found.size() == effort.most && distance >= found.back().distance) continue;
+      prefetch_bytes({reinterpret_cast<const char*>(graph.get_linklist0(to)), graph.size_links_level0_});
+      const auto at =
+          found.insert(std::ranges::upper_bound(found, distance, {}, &HnswCandidate::distance), {distance, to, false});
+      next = std::min(next, static_cast<size_t>(at - found.begin()));
+      if (found.size() > effort.most) found.pop_back();
+    }
   }
-  return out;
+  std::vector<Neighbour> nearest;
+  nearest.reserve(found.size());
+  for (const HnswCandidate& candidate : found) nearest.emplace_back(candidate.distance, candidate.point);
+  return nearest;
 }
 
-uint64_t HnswGraph::bytes() const {
-  if (broken_) return 0;
-  const uint64_t each = options_.dimensions * sizeof(float) + (2 * options_.links + 2) * sizeof(uint32_t) + 144;
-  const uint64_t capacity = library_ == nullptr ? kFirstCapacity : library_->graph.max_elements_;
-  return capacity * each + vectors_ * sizeof(std::pair<Key, uint64_t>);
+HnswGraph::Links HnswGraph::choose_links(Point point) const {
+  Hnswlib& graph = library_->graph;
+  const char* const own = graph.getDataByInternalId(point);
+  const int level = graph.element_levels_[point];
+  Links links(static_cast<size_t>(level) + 1);
+  Point entry = linked_ == 0 ? 0 : descend(own, level);
+  for (int layer = level; layer >= 0; --layer) {
+    std::vector<Neighbour> linked;
+    if (layer <= graph.maxlevel_) {
+      linked = search_layer(own, entry, layer, {1, graph.ef_construction_, graph.ef_construction_});
+      entry = linked.front().second;
+    }
+    HnswQueue found({}, std::move(linked));
+    for (auto earlier = static_cast<Point>(linked_); earlier < point; ++earlier) {
+      if (graph.element_levels_[earlier] < layer) continue;
+      found.emplace(quantizer_.distance(own, graph.getDataByInternalId(earlier)), earlier);
+      if (found.size() > graph.ef_construction_) found.pop();
+    }
+    graph.getNeighborsByHeuristic2(found, graph.maxM_);
+    links[static_cast<size_t>(layer)] = nearest_first(std::move(found));
+  }
+  return links;
+}
+
+void HnswGraph::link(const Links& links) {
+  const auto point = static_cast<Point>(linked_);
+  for (size_t layer = 0; layer < links.size(); ++layer) {
+    if (links[layer].empty()) continue;
+    HnswQueue chosen({}, links[layer]);
+    library_->graph.mutuallyConnectNewElement(code(point).data(), point, chosen, static_cast<int>(layer), false);
+  }
+  count_as_linked();
+}
+
+void HnswGraph::count_as_linked() {
+  Hnswlib& graph = library_->graph;
+  const auto point = static_cast<Point>(linked_++);
+  if (graph.element_levels_[point] <= graph.maxlevel_) return;
+  graph.maxlevel_ = graph.element_levels_[point];
+  graph.enterpoint_node_ = point;
+}
+
+std::vector<HnswGraph::Neighbour> HnswGraph::nearest(std::string_view code, const Effort& effort) const {
+  if (linked_ == 0) return {};
+  return search_layer(code.data(), descend(code.data(), 0), 0, effort);
+}
+
+void HnswGraph::save(RecordWriter* out) const {
+  const Hnswlib& graph = library_->graph;
+  for (Point point = 0; point < linked_; ++point) {
+    ByteWriter record = out->next();
+    record.u8(static_cast<uint8_t>(graph.element_levels_[point]));
+    record.raw(code(point));
+    for (int layer = 0; layer <= graph.element_levels_[point]; ++layer) {
+      const std::span<const Point> links = links_in_layer(graph, point, layer);
+      record.bytes({reinterpret_cast<const char*>(links.data()), links.size_bytes()});
+    }
+  }
+}
+
+bool HnswGraph::load(RecordReader* in, size_t points) {
+  while (linked_ < points) {
+    if (!load_point(in->next(), points)) return false;
+    count_as_linked();
+  }
+  return links_stay_in_layers();
+}
+
+bool HnswGraph::load_point(ByteReader& in, size_t points) {
+  const Hnswlib& graph = library_->graph;
+  const int level = in.u8();
+  const std::string_view code = in.raw(quantizer_.code_bytes());
+  if (!in.ok() || level > kMaxHnswLevel || !VectorQuantizer::is_valid(code)) return false;
+  const Point point = place_at(code, level);
+  for (int layer = 0; layer <= level; ++layer) {
+    const std::string_view links = in.bytes();
+    const size_t count = links.size() / sizeof(Point);
+    if (!in.ok() || count > (layer == 0 ? graph.maxM0_ : graph.maxM_)) return false;
+    hnswlib::linklistsizeint* const list = graph.get_linklist_at_level(point, layer);
+    std::memcpy(list + 1, links.data(), count * sizeof(Point));
+    graph.setListCount(list, static_cast<uint16_t>(count));
+    if (std::ranges::any_of(links_in_layer(graph, point, layer), [&](Point to) { return to >= points; })) return false;
+  }
+  return true;
+}
+
+bool HnswGraph::links_stay_in_layers() const {
+  const Hnswlib& graph = library_->graph;
+  for (Point point = 0; point < linked_; ++point) {
+    for (int layer = 1; layer <= graph.element_levels_[point]; ++layer) {
+      for (const Point to : links_in_layer(graph, point, layer))
+        if (graph.element_levels_[to] < layer) return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace graft::cypher

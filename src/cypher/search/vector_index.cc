@@ -1,289 +1,285 @@
 #include "cypher/search/vector_index.h"
 
-#include <absl/container/flat_hash_map.h>
-
 #include <algorithm>
-#include <atomic>
-#include <shared_mutex>
+#include <exception>
+#include <utility>
 
-#include "base/checksum.h"
-#include "cypher/functions/vector_score.h"
-#include "cypher/search/hnsw.h"
-#include "cypher/search/unindexed.h"
+#include "cypher/search/derived_index.h"
+#include "env/memory_shortage.h"
 #include "env/trace.h"
-#include "graph/read/restricted_reads.h"
 #include "graph/search/vector_pages.h"
 
 namespace graft::cypher {
 
 namespace {
 
-constexpr uint64_t kScannedBeforeSync = 1024;  // comparing up to this many vectors does not trigger a sync
-constexpr size_t kMinEffort = 256;             // the least number of candidates of a search
-constexpr size_t kMaxEffort = 16384;
+constexpr env::Duration kLookForVectorsEvery = std::chrono::milliseconds(250);
+constexpr size_t kVectorBlocksPerTask = 8;          // bounds how long a version is pinned, and how long a stop waits
+constexpr uint64_t kVectorsBehindUnnoticed = 4096;  // comparing so many takes milliseconds
 
-using Blocks = std::vector<std::pair<uint64_t, graph::VectorBlock>>;
+// Indexing a vector costs about as much as saving this many, so fewer changes are cheaper to make again after a start.
+constexpr uint64_t kVectorsSavedPerChange = 128;
+constexpr env::Duration kMinPauseBetweenSaves = std::chrono::seconds(10);
+constexpr int kPausePerSavingTime = 100;
+constexpr env::Duration kPauseAfterVectorFailure = std::chrono::minutes(1);
+// A member that has just started may not have applied the creation of an index whose file it has.
+constexpr env::Duration kSweepVectorFilesEvery = std::chrono::minutes(1);
 
-Blocks blocks_of_version(const graph::GraphView& view, const graph::IndexDefinition& index) {
-  Blocks blocks;
-  graph::for_each_vector_block(view, index,
-                               [&](uint64_t block, const graph::VectorBlock& b) { blocks.emplace_back(block, b); });
-  return blocks;
-}
+VectorIndexKey vector_index_key(const graph::GraphView&, graph::IndexId index) { return {0, index}; }
 
-uint64_t hash_of(const std::vector<float>& vector) {
-  return checksum64({reinterpret_cast<const char*>(vector.data()), vector.size() * sizeof(float)});
-}
-
-std::vector<VectorHit> nearest_unindexed(QueryContext& context, const graph::IndexDefinition& index,
-                                         std::span<const float> query, size_t k) {
-  const graph::VectorOptions options = graph::vector_options_of(index);
-  NearestVectors nearest(k);
-  scan_indexed_properties(context, index, [&](uint64_t id, size_t, const graph::Value& value) {
-    const std::optional<std::vector<float>> vector = graph::vector_of(value, options);
-    if (vector && vector->size() == query.size()) nearest.add({id, vector_score(options.similarity, query, *vector)});
+BlockOfVectors read_block_of_vectors(const graph::GraphView& view, const graph::IndexDefinition& index,
+                                     const VectorBlocks::value_type& block) {
+  BlockOfVectors out{block.first, block.second, {}, {}};
+  if (out.content.count == 0) return out;
+  graph::read_vectors(view, index, out.number, [&](uint64_t id, std::vector<float> vector) {
+    out.ids.push_back(id);
+    out.vectors.push_back(std::move(vector));
   });
-  return nearest.take();
+  return out;
+}
+
+bool is_mostly_dead(const DerivedIndex& index) {
+  return index.dead_points() > index.points() / 2 + VectorIndexes::kMinVectors;
 }
 
 }  // namespace
 
-// One derived index. Searches hold the lock shared. A change holds it exclusively, for one vector at a time.
-class VectorIndex {
- public:
-  explicit VectorIndex(const graph::IndexDefinition& definition) : graph_(graph::vector_options_of(definition)) {}
+IndexedVectors indexed_vectors(const graph::GraphView& view, const graph::IndexDefinition& index) {
+  return {graph::all_vectors(view, index), [&view, &index] {
+            VectorBlocks blocks;
+            graph::for_each_vector_block(
+                view, index, [&](uint64_t number, const graph::VectorBlock& b) { blocks.emplace_back(number, b); });
+            return blocks;
+          }};
+}
 
-  // Adds the ids of the nearest vectors that are visible, from blocks that are the same in the version; *rest gets
-  // all other blocks. False: the index does not help, and *rest has all blocks.
-  template <class Visible>
-  bool candidates(const Blocks& blocks, std::span<const float> query, size_t k, const Visible& visible,
-                  std::vector<uint64_t>* ids, std::vector<uint64_t>* rest) const {
-    std::shared_lock lock(mutex_);
-    uint64_t shared = 0;
-    for (const auto& [block, content] : blocks) {
-      if (is_same(block, content)) shared += content.count;
-      else rest->push_back(block);
-    }
-    absl::flat_hash_map<uint64_t, bool> usable;
-    for (const auto& [block, content] : blocks) usable[block] = true;
-    for (uint64_t block : *rest) usable[block] = false;
-    size_t wanted = std::min<uint64_t>(k, shared);
-    const auto accept = [&](uint64_t id) {
-      auto at = usable.find(graph::vector_block_of(id));
-      return at != usable.end() && at->second && visible(id);
-    };
-    for (size_t effort = std::max(kMinEffort, wanted + wanted / 2);; effort *= 4) {
-      if (effort > kMaxEffort && effort < graph_.live_points()) break;
-      *ids = graph_.nearest(query, effort, accept);
-      if (ids->size() >= wanted) return true;
-      if (effort >= graph_.live_points()) break;  // the library misses some hits: they are counted here
-    }
-    ids->clear();
-    rest->clear();
-    for (const auto& [block, content] : blocks) rest->push_back(block);
-    return false;
-  }
-
-  // The first block that differs in the version. Nothing: all are the same.
-  std::optional<uint64_t> first_difference(const Blocks& blocks) const {
-    std::shared_lock lock(mutex_);
-    size_t known = 0;
-    for (const auto& [block, content] : blocks) {
-      if (!is_same(block, content)) return block;
-      ++known;
-    }
-    if (known == blocks_.size()) return std::nullopt;
-    absl::flat_hash_map<uint64_t, bool> present;
-    for (const auto& [block, content] : blocks) present[block] = true;
-    for (const auto& [block, content] : blocks_)
-      if (!present.contains(block)) return block;
-    return std::nullopt;
-  }
-
-  // Updates one block to the version. False: out of memory.
-  bool bring_up(const graph::GraphView& view, const graph::IndexDefinition& definition, uint64_t block,
-                const graph::VectorBlock& content) {
-    std::vector<Entry> left;
-    {
-      std::unique_lock lock(mutex_);  // from now on, searches compare this block's vectors themselves
-      left = std::move(blocks_[block].entries);
-      blocks_[block] = {};
-    }
-    std::vector<Entry> entries;
-    graph::VectorBlock seen;
-    bool fits = true;
-    graph::read_vectors(view, definition, block, [&](uint64_t id, const std::vector<float>& vector) {
-      seen.sum += graph::vector_item(definition.id, id, vector);
-      ++seen.count;
-      Entry entry{id, hash_of(vector), 0};
-      auto same =
-          std::find_if(left.begin(), left.end(), [&](const Entry& e) { return e.id == id && e.hash == entry.hash; });
-      if (same != left.end()) {
-        entry.key = same->key;
-        left.erase(same);
-      } else {
-        std::unique_lock lock(mutex_);
-        fits = fits && graph_.put(id, vector, &entry.key);
-        if (!fits) return;
-      }
-      entries.push_back(entry);
-    });
-    std::unique_lock lock(mutex_);
-    for (const Entry& e : left) graph_.erase(e.id, e.key);
-    if (entries.empty() && content.count == 0) {
-      blocks_.erase(block);
-    } else {
-      blocks_[block] = {fits && seen == content ? content : graph::VectorBlock{}, std::move(entries)};
-    }
-    return fits && seen == content;
-  }
-
-  bool worn_out() const {
-    std::shared_lock lock(mutex_);
-    return graph_.broken() || graph_.erased_points() > graph_.live_points() + 1000;
-  }
-  size_t live() const {
-    std::shared_lock lock(mutex_);
-    return graph_.vectors();
-  }
-  uint64_t bytes() const {
-    std::shared_lock lock(mutex_);
-    return graph_.bytes();
-  }
-
-  std::atomic<bool> syncing = false;
-
- private:
-  struct Entry {
-    uint64_t id, hash;
-    HnswGraph::Key key;
-  };
-  struct Block {
-    graph::VectorBlock content;  // count 0: it is being changed
-    std::vector<Entry> entries;
-  };
-
-  bool is_same(uint64_t block, const graph::VectorBlock& content) const {
-    auto at = blocks_.find(block);
-    return at != blocks_.end() && at->second.content == content;
-  }
-
-  mutable std::shared_mutex mutex_;
-  HnswGraph graph_;
-  absl::flat_hash_map<uint64_t, Block> blocks_;
+struct VectorIndexes::Build {
+  VectorIndexKey key;
+  graph::VectorOptions options;
+  std::shared_ptr<DerivedIndex> current;
+  std::shared_ptr<DerivedIndex> successor;  // replaces `current` when it has caught up
+  bool file_tried = false, first_build = false, announced = false, out_of_memory = false;
+  uint64_t next_block = 0;  // blocks take turns, so that busy ones do not starve the rest
+  uint64_t unsaved = 0;     // vectors
+  env::Duration next_save{0}, paused_until{0};
 };
 
-VectorIndexes::VectorIndexes(env::TaskRunner& background, CurrentView current, uint64_t memory_budget_bytes)
-    : background_(background), current_(std::move(current)), budget_(memory_budget_bytes) {}
+VectorIndexes::VectorIndexes(Services services) : services_(std::move(services)) {}
 VectorIndexes::~VectorIndexes() = default;
 
-std::shared_ptr<VectorIndex> VectorIndexes::find(graph::IndexId index) const {
-  MutexLock lock(mutex_);
-  auto at = indexes_.find(index);
-  return at == indexes_.end() ? nullptr : at->second;
-}
-
-std::shared_ptr<VectorIndex> VectorIndexes::find_or_make(const graph::IndexDefinition& index) {
-  MutexLock lock(mutex_);
-  auto& found = indexes_[index.id];
-  if (found == nullptr) found = std::make_shared<VectorIndex>(index);
-  return found;
-}
-
-size_t VectorIndexes::indexed(graph::IndexId index) const {
-  auto found = find(index);
-  return found == nullptr ? 0 : found->live();
-}
-
-uint64_t VectorIndexes::bytes() const {
-  MutexLock lock(mutex_);
-  uint64_t total = 0;
-  for (const auto& [id, index] : indexes_) total += index->bytes();
-  return total;
-}
-
-std::vector<VectorHit> VectorIndexes::nearest(QueryContext& context, const graph::IndexDefinition& index,
-                                              std::span<const float> query, size_t k) {
-  Blocks blocks = blocks_of_version(context.view(), index);
-  std::vector<uint64_t> ids, rest;
-  auto derived = find(index.id);
-  if (derived != nullptr) {
-    const graph::RestrictedReads* restriction = context.view().restriction();
-    const auto visible = [&](uint64_t id) {
-      return restriction == nullptr || restriction->sees_property(index.entity, id, index.keys[0]);
-    };
-    derived->candidates(blocks, query, k, visible, &ids, &rest);
-  } else {
-    for (const auto& [block, content] : blocks) rest.push_back(block);
-  }
-  NearestVectors nearest(k);
-  graph::VectorOptions options = graph::vector_options_of(index);
-  for (uint64_t id : ids) {  // scores are computed from the version's own vectors
-    graph::Value value = index.entity == graph::EntityKind::kNode
-                             ? context.view().node_property(id, index.keys[0])
-                             : context.view().relationship_property(id, index.keys[0]);
-    if (auto vector = graph::vector_of(value, options))
-      nearest.add({id, vector_score(options.similarity, query, *vector)});
-  }
-  scan_vectors(context, index, query, rest, &nearest);
-  if (options.dimensions != 0 && rest.size() > kScannedBeforeSync >> graph::kVectorBlockBits) request_sync(index);
-  return nearest.take();
-}
-
-void VectorIndexes::request_sync(const graph::IndexDefinition& index) {
-  if (find_or_make(index)->syncing.exchange(true)) return;
-  post_sync(index.id);
-}
-
-void VectorIndexes::post_sync(graph::IndexId index) {
-  background_.post([self = shared_from_this(), index] {
-    if (self->sync_some(index)) return self->post_sync(index);
-    if (auto derived = self->find(index)) derived->syncing = false;
+void VectorIndexes::start() {
+  wake();
+  services_.builder.post_after(kLookForVectorsEvery, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->start();
   });
 }
 
-bool VectorIndexes::sync_some(graph::IndexId id) {
-  auto derived = find(id);
-  std::optional<graph::GraphView> view = current_();
-  if (derived == nullptr || !view) return false;
-  const auto& definitions = view->catalog().indexes();
-  {
-    MutexLock lock(mutex_);  // indexes that were dropped
-    std::erase_if(indexes_, [&](const auto& entry) {
-      return std::none_of(definitions.begin(), definitions.end(), [&](const auto& d) { return d.id == entry.first; });
-    });
-  }
-  auto definition = std::find_if(definitions.begin(), definitions.end(), [&](const auto& d) { return d.id == id; });
-  if (definition == definitions.end()) return false;
-  Blocks blocks = blocks_of_version(*view, *definition);
-  if (derived->worn_out()) {
-    MutexLock lock(mutex_);
-    derived = indexes_[id] = std::make_shared<VectorIndex>(*definition);
-    derived->syncing = true;
-  }
-  std::optional<uint64_t> block = derived->first_difference(blocks);
-  if (!block) return false;
-  if (bytes() > budget_) {
-    if (!complained_)
-      env::trace(env::TraceLevel::kWarning, "search",
-                 "the memory for vector indexes is used up; vectors beyond it are compared one by one");
-    complained_ = true;
-    return false;
-  }
-  auto content = std::find_if(blocks.begin(), blocks.end(), [&](const auto& b) { return b.first == *block; });
-  return derived->bring_up(*view, *definition, *block,
-                           content == blocks.end() ? graph::VectorBlock{} : content->second);
+void VectorIndexes::wake() {
+  if (awake_.exchange(true)) return;
+  services_.builder.post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->work();
+  });
 }
 
-std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
-                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k) {
-  if (index.state != graph::IndexState::kOnline) return nearest_unindexed(context, index, query, k);
-  if (indexes != nullptr) return indexes->nearest(context, index, query, k);
-  std::vector<uint64_t> blocks;
-  for (const auto& [block, content] : blocks_of_version(context.view(), index)) blocks.push_back(block);
-  NearestVectors nearest(k);
-  scan_vectors(context, index, query, blocks, &nearest);
-  return nearest.take();
+std::shared_ptr<const DerivedIndex> VectorIndexes::find(const graph::GraphView& view, graph::IndexId index) const {
+  const MutexLock lock(mutex_);
+  const auto found = published_.find(vector_index_key(view, index));
+  return found == published_.end() ? nullptr : found->second.index;
+}
+
+double VectorIndexes::built_percent(const graph::GraphView& view, const graph::IndexDefinition& index) const {
+  Published published;
+  {
+    const MutexLock lock(mutex_);
+    if (const auto found = published_.find(vector_index_key(view, index.id)); found != published_.end())
+      published = found->second;
+  }
+  if (published.out_of_memory) return 100;  // nothing more will be built
+  const graph::GraphView unrecorded = view.unrecorded();
+  const IndexedVectors version = indexed_vectors(unrecorded, index);
+  uint64_t behind = 0;
+  for (const auto& [number, content] : published.index ? published.index->differences(version) : version.blocks())
+    behind += content.count;
+  if (behind <= kVectorsBehindUnnoticed) return 100;
+  return 100 * (1 - static_cast<double>(behind) / static_cast<double>(version.total.count));
+}
+
+void VectorIndexes::publish(const Build& build) {
+  Published replaced{build.current, build.out_of_memory};  // an old index is freed without the lock
+  const MutexLock lock(mutex_);
+  std::swap(published_[build.key], replaced);
+}
+
+uint64_t VectorIndexes::free_bytes() const {
+  uint64_t used = 0;
+  for (const auto& [key, build] : builds_) {
+    for (const DerivedIndex* index : {build->current.get(), build->successor.get()})
+      used += index == nullptr ? 0 : index->bytes();
+  }
+  return services_.memory_bytes - std::min(used, services_.memory_bytes);
+}
+
+void VectorIndexes::work() {
+  awake_ = false;
+  const std::vector<graph::GraphView> views = services_.newest();
+  if (views.empty()) return;
+  std::vector<VectorIndexKey> present;
+  bool more = false;
+  for (const graph::GraphView& view : views) {
+    for (const graph::IndexDefinition& index : view.catalog().indexes()) {
+      if (index.kind != graph::IndexKind::kVector) continue;
+      present.push_back(vector_index_key(view, index.id));
+      if (index.state != graph::IndexState::kOnline) continue;
+      std::unique_ptr<Build>& build = builds_[present.back()];
+      // The snapshot of another history may have another index with this id.
+      const graph::VectorOptions options = graph::vector_options_of(index);
+      if (build == nullptr || build->options != options)
+        build = std::make_unique<Build>(Build{.key = present.back(), .options = options});
+      more = maintain(*build, view, index) || more;
+    }
+  }
+  forget_others(present);
+  if (more) wake();
+}
+
+bool VectorIndexes::maintain(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index) {
+  if (services_.clock.monotonic() < build.paused_until) return false;
+  const bool was_out_of_memory = std::exchange(build.out_of_memory, false);
+  bool more = false;
+  try {
+    const env::Expendable expendable;
+    more = build_some(build, view, index);
+    if (services_.clock.monotonic() >= build.next_save) save_if_worth_it(build);
+  } catch (const std::exception&) {  // std::bad_alloc, or the library's own word for it
+    build = {.key = build.key, .options = build.options, .out_of_memory = true};
+    build.paused_until = services_.clock.monotonic() + kPauseAfterVectorFailure;
+  }
+  publish(build);
+  if (build.out_of_memory && !was_out_of_memory) {
+    env::trace(env::TraceLevel::kWarning, "search",
+               "vector index '{}' does not fit into memory, so vectors are compared one by one: see "
+               "vector_index_memory_mb",
+               index.name);
+  }
+  return more;
+}
+
+bool VectorIndexes::build_some(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index) {
+  const uint64_t total = graph::all_vectors(view, index).count;
+  if (!std::exchange(build.file_tried, true)) {
+    build.current = services_.files.load(build.key, build.options, free_bytes());
+    if (build.current != nullptr) {
+      publish(build);
+      env::trace(env::TraceLevel::kInfo, "search", "vector index '{}': {} vectors were read from its file", index.name,
+                 build.current->vectors());
+    }
+  }
+  if (build.current == nullptr) {
+    if (total < kMinVectors) return false;
+    build.out_of_memory = free_bytes() == 0;
+    if (!build.out_of_memory) build.current = make_empty(view, index);
+    if (build.current == nullptr) return false;
+    build.next_save = services_.clock.monotonic() + kMinPauseBetweenSaves;
+    build.first_build = true;
+    build.announced = total > kVectorsBehindUnnoticed;
+    if (build.announced) {
+      env::trace(env::TraceLevel::kInfo, "search",
+                 "vector index '{}' is being built from {} vectors; until then its searches are slow", index.name,
+                 total);
+    }
+  }
+  const bool behind = catch_up(build, *build.current, view, index);
+  build.out_of_memory |= free_bytes() == 0;  // replaced vectors may take it a little beyond
+  if (!behind && !build.out_of_memory && std::exchange(build.first_build, false)) {
+    if (build.announced) env::trace(env::TraceLevel::kInfo, "search", "vector index '{}' is built", index.name);
+    build.next_save = {};
+  }
+  return replace_if_worn(build, view, index) || behind;
+}
+
+// The graph keeps the points of vectors that are gone. When they are the most, or are in the way, it is made anew.
+bool VectorIndexes::replace_if_worn(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index) {
+  const bool in_the_way = build.out_of_memory && build.current->dead_points() > build.current->points() / 8;
+  if (in_the_way || (is_mostly_dead(*build.current) && graph::all_vectors(view, index).count < kMinVectors)) {
+    build.current = std::exchange(build.successor, nullptr);
+    services_.files.remove(build.key);
+    return true;
+  }
+  if (!is_mostly_dead(*build.current)) {  // perhaps the vectors are back: the log was being replayed
+    build.successor = nullptr;
+    return false;
+  }
+  if (build.successor == nullptr) build.successor = make_empty(view, index);
+  if (build.successor == nullptr) return false;
+  if (catch_up(build, *build.successor, view, index)) return true;
+  build.current = std::exchange(build.successor, nullptr);
+  return true;
+}
+
+// Null: the version cannot be read any more.
+std::shared_ptr<DerivedIndex> VectorIndexes::make_empty(const graph::GraphView& view,
+                                                        const graph::IndexDefinition& index) const {
+  const IndexedVectors version = indexed_vectors(view, index);
+  std::vector<std::vector<float>> sample;
+  for (const auto& block : version.blocks()) {
+    std::ranges::move(read_block_of_vectors(view, index, block).vectors, std::back_inserter(sample));
+    if (sample.size() >= kMinVectors) break;
+  }
+  if (sample.empty()) return nullptr;
+  const graph::VectorOptions options = graph::vector_options_of(index);
+  auto derived = std::make_shared<DerivedIndex>(options, VectorQuantizer::centre_of(options, sample));
+  derived->reserve(std::min(version.total.count, free_bytes() / derived->bytes_per_vector()));
+  return derived;
+}
+
+bool VectorIndexes::catch_up(Build& build, DerivedIndex& derived, const graph::GraphView& view,
+                             const graph::IndexDefinition& index) {
+  VectorBlocks todo = derived.differences(indexed_vectors(view, index));
+  std::ranges::rotate(todo, std::ranges::lower_bound(todo, build.next_block, {}, &VectorBlocks::value_type::first));
+  const env::Processors::Occupied occupied(todo.empty() ? nullptr : services_.processors);
+  size_t done = 0;
+  for (const auto& block : todo) {
+    if (done == kVectorBlocksPerTask) return true;
+    const uint64_t growth = block.second.count - std::min(block.second.count, derived.vectors_in(block.first));
+    if (growth * derived.bytes_per_vector() > free_bytes()) {
+      build.out_of_memory = true;
+      continue;
+    }
+    const BlockOfVectors vectors = read_block_of_vectors(view, index, block);
+    if (view.pin_cancelled()) return true;
+    build.unsaved += derived.update(vectors, services_.processors);
+    build.next_block = block.first + 1;
+    ++done;
+  }
+  return false;
+}
+
+void VectorIndexes::save_if_worth_it(Build& build) {
+  if (build.current == nullptr || build.unsaved * kVectorsSavedPerChange <= build.current->vectors()) return;
+  const env::Duration begun = services_.clock.monotonic();
+  const bool saved = services_.files.save(build.key, *build.current);
+  const env::Duration now = services_.clock.monotonic();
+  if (saved) build.unsaved = 0;
+  build.next_save =
+      now + std::max(saved ? kMinPauseBetweenSaves : kPauseAfterVectorFailure, (now - begun) * kPausePerSavingTime);
+}
+
+void VectorIndexes::save_at_stop() {
+  for (const auto& [key, build] : builds_) save_if_worth_it(*build);
+}
+
+void VectorIndexes::forget_others(const std::vector<VectorIndexKey>& present) {
+  std::erase_if(builds_, [&](const auto& entry) {
+    if (std::ranges::count(present, entry.first) != 0) return false;
+    services_.files.remove(entry.first);
+    const MutexLock lock(mutex_);
+    published_.erase(entry.first);
+    return true;
+  });
+  const env::Duration now = services_.clock.monotonic();
+  if (next_sweep_ && now < *next_sweep_) return;
+  if (next_sweep_) services_.files.keep_only(present);
+  next_sweep_ = now + kSweepVectorFilesEvery;
 }
 
 }  // namespace graft::cypher

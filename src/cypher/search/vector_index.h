@@ -1,65 +1,86 @@
 #pragma once
 
-// An index in memory that makes vector search fast. It is derived from the graph, belongs to the process and is not
-// part of replicated state. It may be behind, ahead, incomplete or absent, since only the recall of an answer depends
-// on it:
-//
-//   - for each block of 256 ids it knows the VectorBlock (count and sum) that it has indexed;
-//   - a search uses its hits in blocks that have the same VectorBlock in the reader's version, and compares every
-//     vector of all other blocks itself;
-//   - if those are many, the search asks for a sync: the background role updates one block after another to `current`.
+// The derived indexes of a process (ADR 0024). A role of their own, the builder, loads or makes one for each vector
+// index, brings it up to the newest version block by block, and saves it now and then. They are no part of the
+// replicated state, and a search is right without them: see vector_search.h.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <vector>
 
 #include "base/mutex.h"
-#include "cypher/search/vector_search.h"
+#include "cypher/search/vector_files.h"
+#include "env/clock.h"
+#include "env/processors.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"
 
 namespace graft::cypher {
 
-class VectorIndex;
+class DerivedIndex;
+struct IndexedVectors;
 
-// Thread-safe. Held by shared_ptr: its tasks keep it.
+// Valid as long as the view and the definition.
+IndexedVectors indexed_vectors(const graph::GraphView& view, const graph::IndexDefinition& index);
+
+// Thread-safe. Held by shared_ptr.
 class VectorIndexes : public std::enable_shared_from_this<VectorIndexes> {
  public:
-  // The newest version. Nothing: none can be read at present.
-  using CurrentView = std::function<std::optional<graph::GraphView>()>;
+  static constexpr uint64_t kMinVectors = 256;  // fewer are compared one by one
 
-  // background: a serial role. Vectors beyond the memory budget are not indexed but compared one by one.
-  VectorIndexes(env::TaskRunner& background, CurrentView current, uint64_t memory_budget_bytes);
+  struct Services {
+    env::TaskRunner& builder;  // a serial role
+    const env::Clock& clock;
+    // The newest version of each database. None: nothing can be read at present.
+    std::function<std::vector<graph::GraphView>()> newest;
+    VectorFiles files;
+    uint64_t memory_bytes = 0;              // for all indexes; vectors beyond are compared one by one
+    env::Processors* processors = nullptr;  // null: only the builder's thread works
+  };
+  explicit VectorIndexes(Services services);
   ~VectorIndexes();
 
-  std::vector<VectorHit> nearest(QueryContext& context, const graph::IndexDefinition& index,
-                                 std::span<const float> query, size_t k);
-  // The number of vectors in the derived index.
-  size_t indexed(graph::IndexId index) const;
+  // From now on the builder looks for changes a few times a second.
+  void start();
+  // Makes it look at once.
+  void wake();
+  // Saves what is worth it. Only when the builder's role has been stopped.
+  void save_at_stop();
+
+  // Null: there is none yet.
+  std::shared_ptr<const DerivedIndex> find(const graph::GraphView& view, graph::IndexId index) const;
+  // Below 100 while searches of this member are slow because the builder is behind.
+  double built_percent(const graph::GraphView& view, const graph::IndexDefinition& index) const;
 
  private:
-  std::shared_ptr<VectorIndex> find(graph::IndexId index) const;
-  std::shared_ptr<VectorIndex> find_or_make(const graph::IndexDefinition& index);
-  void request_sync(const graph::IndexDefinition& index);
-  void post_sync(graph::IndexId index);
-  // Updates one block. False: there is nothing more to do.
-  bool sync_some(graph::IndexId index);
-  uint64_t bytes() const;
+  struct Build;
+  struct Published {
+    std::shared_ptr<const DerivedIndex> index;
+    bool out_of_memory = false;
+  };
 
-  env::TaskRunner& background_;
-  CurrentView current_;
-  uint64_t budget_;
-  bool complained_ = false;  // background only
+  // These are the builder's. True: there is more to do.
+  void work();
+  bool maintain(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index);
+  bool build_some(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index);
+  bool replace_if_worn(Build& build, const graph::GraphView& view, const graph::IndexDefinition& index);
+  std::shared_ptr<DerivedIndex> make_empty(const graph::GraphView& view, const graph::IndexDefinition& index) const;
+  bool catch_up(Build& build, DerivedIndex& derived, const graph::GraphView& view, const graph::IndexDefinition& index);
+  void save_if_worth_it(Build& build);
+  void forget_others(const std::vector<VectorIndexKey>& present);
+  void publish(const Build& build);
+  uint64_t free_bytes() const;
+
+  Services services_;
+  std::atomic<bool> awake_ = false;                          // work() is posted
+  std::map<VectorIndexKey, std::unique_ptr<Build>> builds_;  // builder only
+  std::optional<env::Duration> next_sweep_;                  // builder only
   mutable Mutex mutex_;
-  std::map<graph::IndexId, std::shared_ptr<VectorIndex>> indexes_ ABSL_GUARDED_BY(mutex_);
+  std::map<VectorIndexKey, Published> published_ ABSL_GUARDED_BY(mutex_);
 };
-
-// The k nearest vectors in the statement's version. indexes may be null.
-std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
-                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k);
 
 }  // namespace graft::cypher

@@ -1,43 +1,120 @@
 #include "cypher/search/vector_search.h"
 
-#include <algorithm>
+#include <optional>
+#include <string>
 
 #include "cypher/functions/vector_score.h"
+#include "cypher/search/derived_index.h"
+#include "cypher/search/unindexed.h"
+#include "cypher/search/vector_index.h"
+#include "graph/read/restricted_reads.h"
 #include "graph/search/vector_pages.h"
 
 namespace graft::cypher {
 
 namespace {
 
-bool is_better(const VectorHit& a, const VectorHit& b) { return a.score != b.score ? a.score > b.score : a.id < b.id; }
+class NeighbourSearch {
+ public:
+  NeighbourSearch(QueryContext& context, const graph::IndexDefinition& index, std::span<const float> query, size_t k,
+                  const SearchFilter* filter)
+      : context_(context),
+        view_(context.view()),
+        index_(index),
+        options_(graph::vector_options_of(index)),
+        query_(query),
+        filter_(filter),
+        nearest_(k) {}
+
+  // The index's pages are not complete yet.
+  std::vector<VectorHit> without_index() {
+    graph::IndexDefinition vectors_only = index_;
+    vectors_only.keys.resize(1);
+    scan_indexed_properties(context_, vectors_only, [&](uint64_t id, size_t, const graph::Value& value) {
+      if (const std::optional<float> score = passes(id) ? score_of(value) : std::nullopt) nearest_.add({id, *score});
+    });
+    return nearest_.take();
+  }
+
+  std::vector<VectorHit> with_index(VectorIndexes* indexes) {
+    view_.record_index_read(index_.id);
+    const IndexedVectors version = indexed_vectors(view_, index_);
+    std::vector<uint64_t> rest;
+    if (const auto derived = indexes == nullptr ? nullptr : indexes->find(view_, index_.id)) {
+      const VectorProbe probe{query_, [this](uint64_t id) { return accepts(id); },
+                              [this](uint64_t id) { return stored_score(id); }};
+      rest = derived->search(version, probe, &nearest_);
+    } else {
+      for (const auto& [number, content] : version.blocks()) rest.push_back(number);
+    }
+    if (indexes != nullptr && !rest.empty() && version.total.count >= VectorIndexes::kMinVectors) indexes->wake();
+    for (const uint64_t block : rest) compare_block(block);
+    return nearest_.take();
+  }
+
+ private:
+  bool passes(uint64_t id) const { return filter_ == nullptr || filter_->passes(id); }
+
+  bool accepts(uint64_t id) const {
+    const graph::RestrictedReads* restriction = view_.restriction();
+    return passes(id) && graph::is_in_vector_index(view_, index_, id) &&
+           (restriction == nullptr || restriction->sees_property(index_.entity, id, index_.keys[0]));
+  }
+
+  std::optional<float> score_of(const graph::Value& value) const {
+    const std::optional<std::vector<float>> vector = graph::vector_of(value, options_);
+    if (!vector || vector->size() != query_.size()) return std::nullopt;
+    return vector_score(options_.similarity, query_, *vector);
+  }
+
+  std::optional<float> stored_score(uint64_t id) const {
+    WorkMeter::steps(query_.size());
+    return score_of(index_.entity == graph::EntityKind::kNode ? view_.node_property(id, index_.keys[0])
+                                                              : view_.relationship_property(id, index_.keys[0]));
+  }
+
+  void compare_block(uint64_t block) {
+    context_.check();
+    for (uint64_t id = block << graph::kVectorBlockBits; graph::vector_block_of(id) == block; ++id) {
+      if (!graph::is_in_vector_index(view_, index_, id) || !passes(id)) continue;
+      if (const std::optional<float> score = stored_score(id)) nearest_.add({id, *score});
+    }
+  }
+
+  QueryContext& context_;
+  const graph::GraphView& view_;
+  const graph::IndexDefinition& index_;
+  const graph::VectorOptions options_;
+  const std::span<const float> query_;
+  const SearchFilter* const filter_;
+  NearestVectors nearest_;
+};
 
 }  // namespace
 
-void NearestVectors::add(VectorHit hit) {
-  if (heap_.size() == k_) {
-    if (!is_better(hit, heap_.front())) return;
-    std::pop_heap(heap_.begin(), heap_.end(), is_better);
-    heap_.back() = hit;
-  } else {
-    heap_.push_back(hit);
+std::vector<float> query_vector(const graph::Value& value, const graph::IndexDefinition& index) {
+  const graph::VectorOptions options = graph::vector_options_of(index);
+  const graph::Value list = graph::vector_as_list(value);
+  if (list.type() != graph::ValueType::kList) throw_type("List<Float>", value);
+  if (options.dimensions != 0 && list.list_size() != options.dimensions) {
+    throw_error(ErrorCode::kArgument, "Index query vector has " + std::to_string(list.list_size()) +
+                                          " dimensions, but indexed vectors have " +
+                                          std::to_string(options.dimensions) + ".");
   }
-  std::push_heap(heap_.begin(), heap_.end(), is_better);
+  std::optional<std::vector<float>> vector = graph::vector_of(list, options);
+  if (!vector) {
+    const bool cosine = options.similarity == graph::VectorSimilarity::kCosine;
+    throw_error(ErrorCode::kArgument, std::string("Index query vector must contain finite numbers only") +
+                                          (cosine ? ", and have a length above 0." : "."));
+  }
+  return std::move(*vector);
 }
 
-std::vector<VectorHit> NearestVectors::take() {
-  std::sort(heap_.begin(), heap_.end(), is_better);
-  return std::move(heap_);
-}
-
-void scan_vectors(QueryContext& context, const graph::IndexDefinition& index, std::span<const float> query,
-                  std::span<const uint64_t> blocks, NearestVectors* nearest) {
-  graph::VectorSimilarity similarity = graph::vector_options_of(index).similarity;
-  for (uint64_t block : blocks) {
-    context.check();
-    graph::read_vectors(context.view(), index, block, [&](uint64_t id, const std::vector<float>& vector) {
-      if (vector.size() == query.size()) nearest->add({id, vector_score(similarity, query, vector)});
-    });
-  }
+std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
+                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k,
+                                       const SearchFilter* filter) {
+  NeighbourSearch search(context, index, query, k, filter);
+  return index.state == graph::IndexState::kOnline ? search.with_index(indexes) : search.without_index();
 }
 
 }  // namespace graft::cypher

@@ -1,35 +1,26 @@
 #pragma once
 
-// Finds the nearest neighbours of a vector among the entities of a vector index.
+// Finds the nearest neighbours of a vector among the entities of a vector index. What is found, and its score, is read
+// from the statement's version; only the recall depends on the derived index.
 
-#include <cstdint>
 #include <span>
 #include <vector>
 
 #include "cypher/runtime/query_context.h"
+#include "cypher/search/nearest_vectors.h"
+#include "cypher/search/search_filter.h"
 #include "graph/search/search_options.h"
 
 namespace graft::cypher {
 
-struct VectorHit {
-  uint64_t id;
-  float score;
-};
+class VectorIndexes;
 
-// Keeps the k best; equal scores in order of ids.
-class NearestVectors {
- public:
-  explicit NearestVectors(size_t k) : k_(k) {}
-  void add(VectorHit hit);
-  std::vector<VectorHit> take();  // the best first
+// The vector in a statement's value. Throws for one that the index could not hold.
+std::vector<float> query_vector(const graph::Value& value, const graph::IndexDefinition& index);
 
- private:
-  size_t k_;
-  std::vector<VectorHit> heap_;  // a heap with the worst in front
-};
-
-// Compares all vectors of the given blocks (see graph/search/vector_pages.h).
-void scan_vectors(QueryContext& context, const graph::IndexDefinition& index, std::span<const float> query,
-                  std::span<const uint64_t> blocks, NearestVectors* nearest);
+// The k nearest vectors that pass the filter, the best first. k is above 0. indexes and filter may be null.
+std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
+                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k,
+                                       const SearchFilter* filter = nullptr);
 
 }  // namespace graft::cypher

@@ -1,0 +1,21 @@
+#pragma once
+
+// Dot products of small integers: the inner loop of vector search. All kernels give the same, exact result.
+
+#include <cstddef>
+#include <cstdint>
+
+namespace graft::cypher {
+
+inline constexpr size_t kDotProductStep = 32;  // bytes; the operands' length is a multiple of it
+
+// The operands need no alignment. They must not hold the lowest number of their type, nor more than 65,536 numbers.
+using DotProduct = int64_t (*)(const char* a, const char* b, size_t bytes);
+
+struct DotProducts {
+  DotProduct of_int8, of_int16;
+};
+DotProducts portable_dot_products();
+DotProducts fastest_dot_products();  // for this processor
+
+}  // namespace graft::cypher

@@ -1,0 +1,63 @@
+#pragma once
+
+// Scalar quantization. A vector's code is its difference from a common centre, as integers of 8 or 16 bits and a scale
+// of its own. Codes only choose candidates; scores come from the stored vectors.
+
+#include <cstdint>
+#include <cstring>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cypher/search/dot_product.h"
+#include "graph/search/search_options.h"
+
+namespace graft::cypher {
+
+class VectorQuantizer {
+ public:
+  // Embeddings share a large common part, which would use up the few bits. Returns the median of each coordinate, over
+  // those vectors of the sample that have its most common number of dimensions. The sample is not empty.
+  static std::vector<float> centre_of(const graph::VectorOptions& options, std::span<const std::vector<float>> sample);
+
+  // The centre has the number of dimensions of all vectors that will be encoded.
+  VectorQuantizer(const graph::VectorOptions& options, std::vector<float> centre);
+
+  const std::vector<float>& centre() const { return centre_; }
+  size_t code_bytes() const { return sizeof(Header) + number_bytes_; }
+  std::string encode(std::span<const float> vector) const;
+  static bool is_valid(std::string_view code);  // for a code from a file, of the right length
+
+  // Of two codes, lower for higher scores: the squared Euclidean distance, or the negated inner product. The cosine is
+  // ordered like the distance of vectors of length 1.
+  double distance(const char* a, const char* b) const {
+    const Header x = header_of(a), y = header_of(b);
+    const double dot =
+        x.scale * y.scale * static_cast<double>(dot_product_(a + sizeof(Header), b + sizeof(Header), number_bytes_));
+    return similarity_ == graph::VectorSimilarity::kInnerProduct ? -dot : x.square + y.square - 2 * dot;
+  }
+  // The highest score that vectors with these codes can be expected to have. distance: that of the codes.
+  float best_score(const char* a, const char* b, double distance) const;
+
+ private:
+  struct Header {
+    double scale;   // the value of the integer 1
+    double square;  // of the length of the decoded vector
+  };
+  static Header header_of(const char* code) {
+    Header header{};
+    std::memcpy(&header, code, sizeof(header));
+    return header;
+  }
+  template <class Number>
+  std::string encode_as(std::span<const double> coordinates) const;
+
+  graph::VectorSimilarity similarity_;
+  std::vector<float> centre_;
+  bool wide_;  // 16 bits
+  size_t number_bytes_;
+  DotProduct dot_product_;
+};
+
+}  // namespace graft::cypher
