@@ -141,7 +141,9 @@ const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
 
 std::vector<const ProcedureInfo*> ProcedureRegistry::all() const {
   MutexLock lock(mutex_);
-  return sorted_;
+  std::vector<const ProcedureInfo*> listed = sorted_;
+  std::erase_if(listed, [](const ProcedureInfo* p) { return p->internal; });
+  return listed;
 }
 
 std::vector<std::string> ProcedureRegistry::names() const {
@@ -157,7 +159,7 @@ uint64_t ProcedureRegistry::version() const {
 
 void require_executable(const ProcedureInfo& procedure, const ProcedureContext& caller) {
   const graph::AccessRights* rights = caller.rights;
-  if (rights == nullptr || rights->allows_procedure(procedure.name, procedure.admin)) return;
+  if (rights == nullptr || procedure.internal || rights->allows_procedure(procedure.name, procedure.admin)) return;
   throw_error(ErrorCode::kForbidden, procedure.admin
                                          ? "Executing admin procedure '" + procedure.name +
                                                "' permission has not been granted for " + rights->description() + "."
@@ -182,7 +184,7 @@ std::vector<Value> check_arguments(const ProcedureInfo& p, std::vector<Value> ar
 
 std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes,
                                                            Dialect dialect) {
-  auto registry = std::make_shared<ProcedureRegistry>(dialect);
+  auto registry = std::make_shared<ProcedureRegistry>(dialect, vector_indexes);
   add_vertex_vector_procedures(*registry, vector_indexes);
   add_allowed_host_procedures(*registry);
   add_tugraph_procedures(*registry);

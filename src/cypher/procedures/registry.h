@@ -80,6 +80,7 @@ struct ProcedureInfo {
   bool server_side = false;
   bool takes_long = false;  // for the lane: it runs beside it
   bool runs_batches = false;
+  bool internal = false;  // only analysis calls it, for a clause: it is not listed, and needs no privilege
   std::string description;
   ProcedureFunction call;  // empty if only a server can run it
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.
@@ -90,9 +91,12 @@ struct ProcedureInfo {
 // Thread-safe. A ProcedureInfo lives as long as the registry, even if one of the same name replaces it.
 class ProcedureRegistry {
  public:
-  explicit ProcedureRegistry(Dialect dialect = Dialect::kCypher) : dialect_(dialect) {}
+  explicit ProcedureRegistry(Dialect dialect = Dialect::kCypher,
+                             std::shared_ptr<VectorIndexes> vector_indexes = nullptr)
+      : dialect_(dialect), vector_indexes_(std::move(vector_indexes)) {}
   // Of the procedures, and of all statements that an engine with this registry runs.
   Dialect dialect() const { return dialect_; }
+  const VectorIndexes* vector_indexes() const { return vector_indexes_.get(); }  // null: there are no derived indexes
 
   void add(ProcedureInfo procedure);
   // Adds a procedure that only reads and has a fixed number of arguments.
@@ -105,6 +109,7 @@ class ProcedureRegistry {
 
  private:
   const Dialect dialect_;
+  const std::shared_ptr<VectorIndexes> vector_indexes_;
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<ProcedureInfo>> owned_ ABSL_GUARDED_BY(mutex_);
   std::vector<const ProcedureInfo*> sorted_ ABSL_GUARDED_BY(mutex_);

@@ -56,7 +56,7 @@ void Analyzer::call_arguments(CallProcedureClause* c, const ProcedureInfo& info,
 
 void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standalone) {
   const ProcedureInfo* info = procedures_.find(c->name);
-  if (!info) {
+  if (!info || info->internal) {
     const std::string near = nearest_name(c->name, procedures_.names());
     const std::string apoc = missing_apoc_text(c->name, CalledAs::kProcedure, near, procedures_);
     throw QueryError{ErrorCode::kProcedureNotFound,

@@ -1,7 +1,9 @@
 #include <algorithm>
 
 #include "cypher/executor/commands/show_rows.h"
+#include "cypher/procedures/registry.h"
 #include "cypher/procedures/schema_text.h"
+#include "cypher/search/vector_index.h"
 #include "graph/read/pair_unique.h"
 #include "graph/search/search_options.h"
 
@@ -108,6 +110,11 @@ std::string create_index_text(const graph::Catalog& catalog, const IndexDefiniti
   text += index.entity == EntityKind::kNode ? "(n:" + names + ")" : "()-[r:" + names + "]-()";
   std::string properties = properties_text(catalog, index.entity, index.keys);
   if (index.kind == IndexKind::kFulltext) properties = "EACH [" + properties.substr(1, properties.size() - 2) + "]";
+  if (index.kind == IndexKind::kVector && index.keys.size() > 1) {
+    const std::string filters = properties_text(catalog, index.entity, {index.keys.begin() + 1, index.keys.end()});
+    properties = properties_text(catalog, index.entity, {index.keys[0]}) + " WITH [" +
+                 filters.substr(1, filters.size() - 2) + "]";
+  }
   text += " ON " + properties;
   if (index.kind == IndexKind::kFulltext || index.kind == IndexKind::kVector) text += " OPTIONS " + options_text(index);
   return text;
@@ -126,6 +133,15 @@ std::string_view shown_type(const ConstraintDefinition& c, LanguageVersion langu
   return c.entity == EntityKind::kNode ? "NODE_PROPERTY_UNIQUENESS" : "RELATIONSHIP_PROPERTY_UNIQUENESS";
 }
 
+// Of a vector index that is online, how much of it this member has in memory.
+double population_percent(QueryContext& context, const IndexDefinition& index) {
+  const ProcedureRegistry* procedures = context.options().procedures;
+  const VectorIndexes* derived = procedures == nullptr ? nullptr : procedures->vector_indexes();
+  if (derived != nullptr && index.kind == IndexKind::kVector && index.state == IndexState::kOnline)
+    return derived->built_percent(context.view(), index);
+  return context.view().index_populated_percent(index);
+}
+
 void sort_by_name(std::vector<Map>* rows) {
   auto name = [](const Map& row) { return row[1].second.as_string(); };
   std::sort(rows->begin(), rows->end(), [&](const Map& a, const Map& b) { return name(a) < name(b); });
@@ -142,7 +158,7 @@ std::vector<Map> show_indexes(QueryContext& context) {
         {"id", Value::integer(index.id)},
         {"name", row_text(index.name)},
         {"state", row_text(state_name(index.state))},
-        {"populationPercent", Value::floating(context.view().index_populated_percent(index))},
+        {"populationPercent", Value::floating(population_percent(context, index))},
         {"type", row_text(index_type_name(index.kind))},
         {"entityType", row_text(entity_name(index.entity))},
         {"labelsOrTypes", lookup ? Value() : Value::list(token_names(catalog, index.entity, index.labels_or_types))},
