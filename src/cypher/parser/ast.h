@@ -314,6 +314,14 @@ struct Hint {  // USING INDEX n:L(p) | USING SCAN n:L | USING JOIN ON n: checked
   std::vector<std::string> keys;
 };
 
+struct SearchSubclause {  // SEARCH variable IN (VECTOR INDEX index FOR query WHERE ... LIMIT ...) SCORE AS score
+  Position position, score_position;
+  std::string variable, index, score;
+  bool fulltext = false;
+  Expr *index_parameter = nullptr, *query = nullptr, *where = nullptr, *analyzer = nullptr;
+  Expr *skip = nullptr, *limit = nullptr;
+};
+
 struct MatchClause : Clause {
   MatchClause() : Clause(ClauseKind::kMatch) {}
   bool optional = false;
@@ -321,6 +329,7 @@ struct MatchClause : Clause {
   std::vector<PathPattern*> patterns;
   Expr* where = nullptr;
   std::vector<Hint> hints;
+  SearchSubclause* search = nullptr;  // resolved: a CALL in front of this clause does it (semantic/analyze_search.cc)
 };
 
 struct UnwindClause : Clause {

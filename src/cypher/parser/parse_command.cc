@@ -87,12 +87,14 @@ CreateIndexCommand* Parser::create_index(graph::IndexKind kind) {
 void Parser::index_target(CreateIndexCommand* out) {
   expect_symbol("(");
   out->entity = is_symbol(")") ? graph::EntityKind::kRelationship : graph::EntityKind::kNode;
+  const bool vector = out->index_kind == graph::IndexKind::kVector;
   const auto labels = [&] {
     if (out->index_kind == graph::IndexKind::kLookup) return;
     expect_symbol(":");
     do {
       out->labels_or_types.push_back(expect_name("a label or relationship type"));
-    } while (out->index_kind == graph::IndexKind::kFulltext && symbol("|"));
+      if (vector && is_symbol("|")) needs_cypher25("A vector index for several labels or types");
+    } while ((vector || out->index_kind == graph::IndexKind::kFulltext) && symbol("|"));
   };
   if (out->entity == graph::EntityKind::kNode) {
     out->variable = expect_name("a variable");
@@ -141,6 +143,7 @@ void Parser::index_target(CreateIndexCommand* out) {
                                                                        : "vector";
       fail(std::string("Only single property ") + kind + " indexes are supported", position);
     }
+    if (vector) filter_keys(out);
   }
 }
 

@@ -136,7 +136,9 @@ MatchClause* Parser::match_clause(bool optional) {
       match->hints.push_back(hint());
     }
   }
+  match->search = search_subclause();
   if (word("WHERE")) match->where = expression();
+  if (match->search == nullptr) match->search = search_subclause();
   return match;
 }
 

@@ -122,6 +122,10 @@ class Parser {
   Expr* property_exists();
   Expr* interpolated_string();
 
+  // ---- SEARCH (parse_search.cc)
+  SearchSubclause* search_subclause();  // null: none starts here
+  void filter_keys(CreateIndexCommand* out);
+
   // ---- Patterns (parse_pattern.cc)
   std::vector<PathPattern*> pattern_list();
   PathPattern* path_pattern(bool allow_selector);

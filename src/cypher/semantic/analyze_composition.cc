@@ -79,6 +79,10 @@ void Analyzer::append_part(SingleQuery* part, QueryRole end, Chain* chain) {
   check_end(*part, end);
   const bool standalone = out_.standalone_call && chain->role == QueryRole::kStatement;
   for (Clause* c : part->clauses) {
+    if (c->kind == ClauseKind::kMatch && static_cast<MatchClause*>(c)->search != nullptr) {
+      append_search(static_cast<MatchClause*>(c), chain);
+      continue;
+    }
     if (c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn) {
       if (Clause* grouping = split_grouping(static_cast<ProjectionClause*>(c), &chain->scope, chain->fixed))
         chain->clauses.push_back(grouping);

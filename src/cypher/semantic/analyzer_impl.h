@@ -94,6 +94,12 @@ class Analyzer {
   Slot collect_rows(Chain* chain);
   void unwind_rows(Slot rows, const Scope& columns, Chain* chain);
 
+  // ---- SEARCH (analyze_search.cc)
+  void append_search(MatchClause* c, Chain* chain);
+  CallProcedureClause* search_call(const SearchSubclause& search, bool nodes, const Scope& outer);
+  void add_search_tests(Expr* predicate, const std::string& variable, const Scope& scope, Expr* tests);
+  Expr* constant(graph::Value value, Position position);
+
   // ---- GROUP BY, and aggregations that are not projected (analyze_grouping.cc)
   // Moves grouping and aggregation into a resolved WITH, which has to stand before c. Null: c does them itself.
   ProjectionClause* split_grouping(ProjectionClause* c, Scope* scope, const Scope& fixed);
