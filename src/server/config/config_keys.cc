@@ -210,9 +210,9 @@ const std::vector<ConfigKey>& config_keys() {
        .type = KeyType::kInteger,
        .low = 0,
        .high = 1 << 20,
-       .fallback = "1024",
-       .help = "Megabytes that vector search may use for its indexes in memory. Vectors beyond are compared one by "
-               "one. Where the machine has less than 8 GB, an eighth of its memory unless given.",
+       .fallback = "",
+       .help = "MiB that vector search may use for its indexes in memory; vectors beyond are compared one by one. "
+               "Unless given, a quarter of the memory of the machine, or of its control group.",
        .medium = &Config::vector_index_memory_mb},
       {.name = "test_procedures",
        .type = KeyType::kBoolean,
