@@ -55,7 +55,8 @@ ServerRoles PosixServer::roles() {
           watch_,
           load_,
           audit_,
-          backup_};
+          backup_,
+          &vector_};
 }
 
 ServerPlatform PosixServer::platform(uint64_t descriptors) {

@@ -75,6 +75,7 @@ Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles
 
 // No handler or task may be running when a component is destroyed.
 Server::~Server() {
+  if (roles_.vector != nullptr) platform_.stop_role(*roles_.vector);
   if (backup_schedule_) backup_schedule_->cancel();
   for (env::TaskRunner* role : {&roles_.watch, &roles_.io, &roles_.worker, &roles_.control, &roles_.login, &roles_.load,
                                 &roles_.backup, &roles_.helper})
@@ -86,6 +87,7 @@ Server::~Server() {
   for (env::TaskRunner* role :
        {&roles_.members_io, &roles_.raft, &roles_.log, &roles_.lane, &roles_.apply, &roles_.background})
     platform_.stop_role(*role);
+  if (closing_connections_ && vector_indexes_) vector_indexes_->save_at_stop();  // only after a clean stop
   backup_sessions_.reset();
   engine_.reset();
   replica_.reset();
@@ -209,13 +211,20 @@ Status Server::start_audit_log() {
 }
 
 std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
-  const auto newest = [replica = replica_.get()]() -> std::optional<graph::GraphView> {
+  const auto newest = [replica = replica_.get()]() -> std::vector<graph::GraphView> {
     replication::ReadVersion read = replica->applied();
-    if (!read.version) return std::nullopt;
-    return graph::GraphView(std::move(read.version));
+    if (!read.version) return {};
+    return {graph::GraphView(std::move(read.version))};
   };
-  return std::make_shared<cypher::VectorIndexes>(roles_.background, newest,
-                                                 uint64_t{config_.vector_index_memory_mb} << 20);
+  vector_indexes_ = std::make_shared<cypher::VectorIndexes>(
+      cypher::VectorIndexes::Services{.builder = roles_.vector != nullptr ? *roles_.vector : roles_.load,
+                                      .clock = doors_.clock,
+                                      .newest = newest,
+                                      .files = {doors_.files, &doors_.disk, config_.directory + "/vectors"},
+                                      .memory_bytes = uint64_t{config_.vector_index_memory_mb} << 20,
+                                      .processors = &processors_});
+  vector_indexes_->start();
+  return vector_indexes_;
 }
 
 HttpServices Server::http_services(const Site& site) {

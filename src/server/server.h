@@ -49,6 +49,7 @@ struct ServerRoles : replication::Roles {
   env::TaskRunner& load;
   env::TaskRunner& audit;
   env::TaskRunner& backup;
+  env::TaskRunner* vector = nullptr;  // null: the role `load` builds vector indexes too
 };
 
 // What the server knows of the machine under it.
@@ -117,6 +118,7 @@ class Server {
   CertificateWatch certificates_{config_, doors_.clock};
   std::optional<Information> information_;
   std::unique_ptr<replication::Replica> replica_;
+  std::shared_ptr<cypher::VectorIndexes> vector_indexes_;
   std::unique_ptr<cypher::QueryEngine> engine_;
   std::unique_ptr<backup::Sessions> backup_sessions_;
   std::unique_ptr<backup::Schedule> backup_schedule_;
