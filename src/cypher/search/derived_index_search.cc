@@ -14,6 +14,7 @@ namespace {
 // Numbers of candidates. A walk of the graph is not interrupted, and keeps the builder waiting.
 constexpr size_t kMinSearchEffort = 64, kFirstSearchEffort = 256, kMaxSearchEffort = 8192;
 constexpr size_t kCodesPerCandidate = 16;  // that a walk compares, roughly
+constexpr size_t kCandidatesPerRank = 8;   // of the last hit
 
 }  // namespace
 
@@ -36,9 +37,11 @@ class DerivedIndex::Search {
       WorkMeter::steps(candidates.size() * kCodesPerCandidate);
       for (const auto& [distance, point] : candidates)
         if (best_score(point, distance) >= nearest_.threshold()) add_entries(point, stale);
-      const auto& [distance, point] = candidates[candidates.size() * 2 / 3];
-      if (best_score(point, distance) <= nearest_.threshold()) return true;
-      effort.least = effort.most = candidates.size() * std::max<size_t>(3, 2 * k / (nearest_.size() + 1));
+      // Recall falls along the candidates, so hits that come late need more behind them.
+      const size_t early = std::min(std::max(3 * k, candidates.size() / kCandidatesPerRank), candidates.size() * 2 / 3);
+      if (best_score(candidates[early].second, candidates[early].first) <= nearest_.threshold()) return true;
+      const size_t growth = nearest_.size() == k ? 4 : kCandidatesPerRank * k / (nearest_.size() + 1);
+      effort.least = effort.most = candidates.size() * growth;
       nearest_.take();
     }
     return false;

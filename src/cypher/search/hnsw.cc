@@ -115,7 +115,7 @@ HnswGraph::Point HnswGraph::place_at(std::string_view code, int level) {
   return point;
 }
 
-// The nearest point that a greedy walk finds in the layers above `to_layer`.
+// The nearest point that a greedy walk finds in all layers above `to_layer`.
 HnswGraph::Point HnswGraph::descend(const char* code, int to_layer) const {
   const Hnswlib& graph = library_->graph;
   Neighbour best{quantizer_.distance(code, graph.getDataByInternalId(graph.enterpoint_node_)), graph.enterpoint_node_};
