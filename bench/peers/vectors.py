@@ -7,6 +7,7 @@ import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TypeAlias
 
 import faiss
 import neo4j
@@ -14,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 from sides import Server, cpu_seconds, wait_for
 
-Vectors = NDArray[np.float32]
+Vectors: TypeAlias = NDArray[np.float32]
 
 HITS = 10
 WANTED_RECALL = 0.99
