@@ -58,7 +58,8 @@ Status check_count(std::string_view key, const Value& value, int64_t most) {
 }
 
 Result<Value> quantization_type(const Value& value) {
-  const std::string name = value.type() == ValueType::kString ? lower(value.as_string()) : std::string();
+  const std::string name =
+      value.type() == ValueType::kString ? absl::AsciiStrToLower(std::string(value.as_string())) : std::string();
   if (name == "none" || name == "scalar" || name == "binary")
     return Value::string(name == "none" ? "NONE" : name == "scalar" ? "SCALAR" : "BINARY");
   return bad_option("`vector.quantization.type` must be 'none', 'scalar' or 'binary', not " + to_text(value));
