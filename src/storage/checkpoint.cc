@@ -16,14 +16,22 @@ constexpr size_t kRebuildNodesPerStep = 4096;  // 16 MB of map nodes
 }  // namespace
 
 VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version,
-                                     TableList tables, CheckpointMeta meta, std::atomic<bool>& busy)
+                                     const Version& content, RootMap& checkpointed, CheckpointMeta meta, std::atomic<bool>& busy)
     : file_(file),
       heap_(heap),
       versions_(versions),
       busy_(busy),
       version_(std::move(version)),
-      tables_(std::move(tables)),
-      meta_(std::move(meta)) {}
+      others_(content.others),
+      checkpointed_(checkpointed),
+      meta_(std::move(meta)) {
+  changed_[0] = {};
+  for (const RootNo root : others_.differences(checkpointed_)) changed_[root] = {};
+  for (const auto& entry : changed_) {
+    std::ranges::copy(content.root_of(entry.first).list(), std::back_inserter(tables_));
+    root_of_.resize(tables_.size(), entry.first);
+  }
+}
 
 VersionCheckpoint::~VersionCheckpoint() {
   for (const Pending& p : pending_) file_.give_back_unwritten(p.slot, p.length);
@@ -52,15 +60,16 @@ Result<bool> VersionCheckpoint::run(uint64_t max_bytes) {
     GRAFT_TRY(file_.write_back());
     return false;
   }
-  GRAFT_TRY(file_.commit(tables_, version_.number(), meta_));
+  for (auto& entry : changed_) entry.second.clear();  // a commit that found the disk full is tried again
+  for (size_t i = 0; i < tables_.size(); ++i) changed_[root_of_[i]].push_back(tables_[i]);
+  GRAFT_TRY(file_.commit(changed_, version_.number(), meta_));
+  checkpointed_ = others_;
   done_ = true;
   return true;
 }
 
 uint64_t VersionCheckpoint::clean_slot(uint64_t slot) {
-  if (slot == 0 || slot_in_file(slot)) return slot;
-  uint64_t disk = PageHeader::of(slot)->disk.load(std::memory_order_acquire);
-  return disk != 0 && slot_length_field(disk) == slot_length_field(slot) ? disk : 0;
+  return slot_in_file(slot) ? slot : extent_of(slot);
 }
 
 uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
@@ -72,9 +81,13 @@ uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
 }
 
 uint64_t VersionCheckpoint::enqueue_node(const Frame& f) {
-  Pending p{file_slot(file_.allocate(kNodeBytes), kNodeBytes), f.node, kNodeBytes, tables_[table_].id, f.first, {}};
-  p.node.assign(reinterpret_cast<const char*>(f.image.data()), kNodeBytes);
-  pending_bytes_ += kNodeBytes + sizeof(ExtentHeader);
+  // Most of a small root would be nearly empty nodes. Root 0 keeps them whole, as page files of format 1 have them.
+  size_t slots = kFanout;
+  while (root_of_[table_] != 0 && slots > 1 && f.image[slots - 1] == 0) --slots;
+  const uint64_t n = slots * sizeof(uint64_t);
+  Pending p{file_slot(file_.allocate(n), n), f.node, n, tables_[table_].id, f.first, {}};
+  p.node.assign(reinterpret_cast<const char*>(f.image.data()), n);
+  pending_bytes_ += n + sizeof(ExtentHeader);
   pending_.push_back(std::move(p));
   return pending_.back().slot;
 }
@@ -152,7 +165,8 @@ Status VersionCheckpoint::flush() {
 
 void VersionCheckpoint::publish(const Pending& p) {
   uint64_t former = p.page->disk.load(std::memory_order_relaxed);
-  heap_.publish_disk(p.page, p.slot, p.length);
+  if (!p.node.empty() && p.length != kNodeBytes) p.page->short_on_disk = true;
+  heap_.publish_disk(p.page, p.slot, p.node.empty() ? p.length : kNodeBytes);
   // The page had outgrown its extent: from this version on the short one is never read.
   if (former != 0) versions_.retire_extent(former, p.page->born, version_.number());
 }

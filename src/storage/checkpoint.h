@@ -15,8 +15,9 @@ namespace graft::storage {
 // superblock. Walks the version with an explicit path, so that it can stop after any number of bytes.
 class VersionCheckpoint final : public Checkpoint {
  public:
-  VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version, TableList tables,
-                    CheckpointMeta meta, std::atomic<bool>& busy);
+  // content: of `version`. checkpointed: the roots of the durable checkpoint, which are skipped; replaced at the end.
+  VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version, const Version& content, RootMap& checkpointed,
+ CheckpointMeta meta, std::atomic<bool>& busy);
   ~VersionCheckpoint() override;
 
   Result<bool> step(uint64_t max_bytes) override;
@@ -55,7 +56,11 @@ class VersionCheckpoint final : public Checkpoint {
   VersionSet& versions_;
   std::atomic<bool>& busy_;
   VersionRef version_;
-  TableList tables_;  // turned into the tables on disk, one by one
+  const RootMap& others_;  // of version_
+  RootMap& checkpointed_;
+  RootTables changed_;          // filled at the end
+  TableList tables_;            // of the changed roots; turned into the tables on disk, one by one
+  std::vector<RootNo> root_of_;  // for each of tables_
   CheckpointMeta meta_;
   size_t table_ = 0;
   std::vector<Frame> path_;

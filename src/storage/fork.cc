@@ -11,14 +11,38 @@
 
 namespace graft::storage {
 
-VersionRef::VersionRef(const VersionRef& o) : version_(o.version_), file_(o.file_) {
+VersionRef::VersionRef(const VersionRef& o) : version_(o.version_), file_(o.file_), root_(o.root_) {
   if (version_) VersionSet::pin(version_);
 }
 VersionRef::~VersionRef() {
   if (version_) version_->set->unpin(version_);
 }
 VersionNo VersionRef::number() const { return version_->number; }
-PageReader VersionRef::reader() const { return PageReader(&version_->root, file_); }
+PageReader VersionRef::reader_of(RootNo root) const { return PageReader(&version_->root_of(root), file_); }
+
+VersionRef VersionRef::in(RootNo root) const {
+  VersionRef bound = *this;
+  bound.root_ = root;
+  return bound;
+}
+
+std::optional<RootNo> VersionRef::root_after(RootNo root) const {
+  std::optional<RootNo> next;
+  version_->others.for_each(root, [&](RootNo number, const Root&) {
+    if (number != root) next = number;
+    return !next;
+  });
+  return next;
+}
+
+std::vector<RootNo> VersionRef::changed_roots(RootMap* seen) const {
+  return version_->others.differences(std::exchange(*seen, version_->others));
+}
+
+Sum128 VersionRef::sum_over_roots(const std::function<Sum128(RootNo, PageReader)>& term) const {
+  return version_->others.sum([&](RootNo number, const Root& root) { return term(number, PageReader(&root, file_)); });
+}
+
 bool VersionRef::cancelled() const {
   return version_->cancelled.load(std::memory_order_acquire) || static_cast<const PageFile*>(file_)->failed();
 }
@@ -32,7 +56,23 @@ Fork::Fork(VersionRef base, VersionSet& set, PageHeap& heap)
       root_(&version_->root) {
   version_->number = set_.next_number();
   *root_ = base_.version_->root;
+  version_->others = base_.version_->others;
   bytes_copied_ += root_->chunks() * 16;
+  select(base_.root());
+}
+
+void Fork::select(RootNo root) {
+  selected_ = root;
+  root_ = root == 0 ? &version_->root : &version_->others.for_write(root, version_->number);
+}
+
+PageReader Fork::reader_of(RootNo root) const { return PageReader(&version_->root_of(root), file_); }
+
+std::unique_ptr<Version> Fork::seal() {
+  for (const RootNo root : version_->others.differences(base_.version_->others)) {
+    if (version_->root_of(root).empty()) version_->others.erase(root, version_->number);
+  }
+  return std::move(version_);
 }
 
 Fork::~Fork() {
@@ -76,12 +116,10 @@ uint64_t* Fork::own_node(uint64_t* slot) {
   if (owns(*slot)) return reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes());
   PageHeader* node = make(kNodeBytes, kNodeBytes);
   const char* old = file_->resolve(*slot);
-  if (old) {
-    std::memcpy(node->bytes(), old, kNodeBytes);
-    bytes_copied_ += kNodeBytes;
-  } else {
-    std::memset(node->bytes(), 0, kNodeBytes);  // absent, or damaged and reported
-  }
+  const uint64_t stored = old == nullptr ? 0 : slot_length_field(*slot);  // null: absent, or damaged and reported
+  if (old != nullptr) std::memcpy(node->bytes(), old, stored);
+  std::memset(node->bytes() + stored, 0, kNodeBytes - stored);
+  bytes_copied_ += stored;
   retire(*slot);
   *slot = heap_slot(node, kNodeBytes);
   return reinterpret_cast<uint64_t*>(node->bytes());
@@ -115,10 +153,8 @@ uint64_t Fork::slot_of(TableId id, PageNo no) const {
   if (no >> shift) return 0;
   uint64_t slot = t->slot;
   while (shift != 0) {
-    const char* node = file_->resolve(slot);
-    if (!node) return 0;
     shift -= kFanoutBits;
-    slot = reinterpret_cast<const uint64_t*>(node)[(no >> shift) & (kFanout - 1)];
+    slot = file_->child(slot, (no >> shift) & (kFanout - 1));
   }
   return slot;
 }

@@ -35,38 +35,11 @@ std::string superblock_bytes(Superblock s) {
 }
 
 bool valid(const Superblock& s) {
-  return std::memcmp(s.magic, Superblock().magic, sizeof(s.magic)) == 0 && s.checksum == superblock_checksum(s);
+  return std::memcmp(s.magic, Superblock().magic, sizeof(s.magic) - 1) == 0 && s.checksum == superblock_checksum(s);
 }
 
 // The last character of the magic.
 uint64_t page_file_format(const Superblock& s) { return static_cast<uint8_t>(s.magic[sizeof(s.magic) - 1] - '0'); }
-
-std::string encode_root(const TableList& tables, const CheckpointMeta& meta) {
-  std::string out;
-  ByteWriter w(&out);
-  w.varint(tables.size());
-  for (const TableRoot& t : tables) {
-    w.u32(t.id);
-    w.u8(static_cast<uint8_t>(t.depth));
-    w.u64(t.slot);
-  }
-  w.bytes(meta.extra);
-  return out;
-}
-
-bool decode_root(std::string_view in, TableList* tables, std::string* extra) {
-  ByteReader r(in);
-  for (uint64_t n = r.varint(); n > 0 && r.ok(); --n) {
-    TableRoot t;
-    t.id = r.u32();
-    t.depth = r.u8();
-    t.slot = r.u64();
-    if (t.depth > kMaxDepth) return false;
-    tables->push_back(t);
-  }
-  *extra = std::string(r.bytes());
-  return r.ok() && r.done();
-}
 
 }  // namespace
 
@@ -104,8 +77,8 @@ Status PageFile::load() {
   for (uint64_t i = 0; i < 2; ++i) {
     Superblock s;
     GRAFT_TRY(file_->read_at(i * kSuperblockBytes, reinterpret_cast<char*>(&s), sizeof(s)));
-    if (s.checksum == superblock_checksum(s) && page_file_format(s) > page_file_format({}))
-      return newer_format(path_, page_file_format(s), page_file_format({}));
+    if (s.checksum == superblock_checksum(s) && page_file_format(s) > kPageFileWithRoots)
+      return newer_format(path_, page_file_format(s), kPageFileWithRoots);
     if (!valid(s)) {
       other_damaged |= s.magic[0] != 0 || s.sequence != 0;
     } else if (!found || s.sequence > best.sequence) {
@@ -139,7 +112,7 @@ Status PageFile::load() {
 // One superblock is damaged. If it was being written when the machine stopped, the other one's checkpoint is whole
 // (F2); if it was damaged later, extents of that older checkpoint may have been reused. Reads everything.
 Status PageFile::check_not_overwritten() const {
-  for (const TableRoot& t : durable_.tables) GRAFT_TRY(check_same(t.slot, t.depth, t.id, 0));
+  for (const TableRoot& t : durable_tables()) GRAFT_TRY(check_same(t.slot, t.depth, t.id, 0));
   return {};
 }
 
@@ -152,22 +125,9 @@ Status PageFile::check_same(uint64_t slot, uint32_t depth, TableId table, PageNo
     return damaged(slot_address(slot),
                    "a superblock is damaged, and what the older one names here has been written over");
   if (depth == 0) return {};
-  for (uint64_t i = 0; i < kFanout; ++i)
+  for (uint64_t i = 0; i < stored_slots(slot); ++i)
     GRAFT_TRY(check_same(reinterpret_cast<const uint64_t*>(data)[i], depth - 1, table,
                          first + (i << ((depth - 1) * kFanoutBits))));
-  return {};
-}
-
-Status PageFile::load_root(const Superblock& superblock) {
-  durable_.superblock = superblock;
-  durable_.meta.applied_index = superblock.applied_index;
-  durable_.meta.applied_term = superblock.applied_term;
-  if (superblock.root_slot == 0) return {};
-  GRAFT_TRY(check(superblock.root_slot));
-  const char* data = base_ + slot_address(superblock.root_slot);
-  std::string_view record(data, extent_header(data)->length);
-  if (!decode_root(record, &durable_.tables, &durable_.meta.extra))
-    return damaged(slot_address(superblock.root_slot), "the root record is malformed");
   return {};
 }
 
@@ -182,8 +142,19 @@ CheckpointMeta PageFile::durable_meta() const {
   return durable_.meta;
 }
 TableList PageFile::durable_tables() const {
+  TableList all;
+  for (const auto& [number, tables] : durable_roots()) all.insert(all.end(), tables.begin(), tables.end());
+  return all;
+}
+RootTables PageFile::durable_roots() const {
   std::lock_guard lock(mutex_);
-  return durable_.tables;
+  RootTables roots = {{0, durable_.tables}};
+  for (const auto& [number, root] : durable_.others) roots[number] = root.tables;
+  return roots;
+}
+std::set<RootNo> PageFile::take_written_roots() {
+  std::lock_guard lock(mutex_);
+  return std::exchange(written_roots_, {});
 }
 
 Error PageFile::damaged(uint64_t offset, const std::string& what) const {
@@ -339,43 +310,35 @@ Status PageFile::write(uint64_t offset, std::string_view bytes) {
 Status PageFile::write_back() { return file_->write_back(); }
 Status PageFile::sync() { return file_->sync(); }
 
-Status PageFile::commit(const TableList& tables, VersionNo version, const CheckpointMeta& meta) {
-  std::string record = encode_root(tables, meta);
-  uint64_t offset = allocate(record.size());
-  std::string extent(sizeof(ExtentHeader) + record.size(), '\0');
-  ExtentHeader header;
-  header.born = version;
-  header.length = static_cast<uint32_t>(record.size());
-  header.table = kRootTable;
-  seal(extent.data(), offset, header, record);
-  if (Status written = write(offset - sizeof(ExtentHeader), extent); !written.ok()) {
-    give_back_unwritten(file_slot(offset, record.size()), record.size());
+Status PageFile::commit(const RootTables& changed, VersionNo version, const CheckpointMeta& meta) {
+  StoredRoots stored;
+  std::vector<uint64_t> records;
+  Result<Superblock> next = write_roots(changed, version, meta, &stored, &records);
+  Status written = next.ok() ? sync() : Status(next.error());
+  if (written.ok()) written = write(next->sequence % 2 == 1 ? 0 : kSuperblockBytes, superblock_bytes(*next));
+  if (!written.ok()) {
+    for (const uint64_t slot : records) free_extent(slot);
     return written;
   }
   GRAFT_TRY(sync());
-
-  Superblock next;
-  uint64_t former_root;
+  std::vector<uint64_t> replaced;
   {
     std::lock_guard lock(mutex_);
-    next.sequence = durable_.superblock.sequence + 1;
-    former_root = durable_.superblock.root_slot;
+    replaced.push_back(durable_.superblock.root_slot);
+    durable_.superblock = *next;
+    durable_.meta = meta;
+    durable_.tables = changed.at(0);
+    for (auto& [number, root] : stored) {
+      replaced.push_back(durable_.others[number].slot);
+      if (root.slot == 0) durable_.others.erase(number);
+      else durable_.others[number] = std::move(root);
+    }
+    for (const auto& entry : changed) written_roots_.insert(entry.first);
+    written_roots_.erase(0);
   }
-  next.version = version;
-  next.root_slot = file_slot(offset, record.size());
-  next.file_bytes = written_end_.load(std::memory_order_relaxed);
-  next.applied_index = meta.applied_index;
-  next.applied_term = meta.applied_term;
-  if (Status written = write(next.sequence % 2 == 1 ? 0 : kSuperblockBytes, superblock_bytes(next)); !written.ok()) {
-    give_back_unwritten(next.root_slot, record.size());
-    return written;
+  for (const uint64_t slot : replaced) {
+    if (slot != 0) free_extent(slot);
   }
-  GRAFT_TRY(sync());
-  {
-    std::lock_guard lock(mutex_);
-    durable_ = Durable{next, meta, tables};
-  }
-  if (former_root != 0) free_extent(former_root);
   free_waiting(version);
   return {};
 }
@@ -405,17 +368,19 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
       allocator_.begin_rebuild((end + kSegmentBytes - 1) / kSegmentBytes);
     }
     if (durable_.superblock.root_slot != 0) GRAFT_TRY(mark(durable_.superblock.root_slot));
+    for (const auto& [number, root] : durable_.others) GRAFT_TRY(mark(root.slot));
+    rebuild_tables_ = durable_tables();
   }
-  const auto& tables = durable_.tables;
   for (size_t nodes = 0; nodes < max_nodes;) {
     if (rebuild_path_.empty()) {
-      if (rebuild_table_ == tables.size()) {
+      if (rebuild_tables_.empty()) {
         std::lock_guard lock(mutex_);
         allocator_.end_rebuild();
         rebuilt_ = true;
         return true;
       }
-      const TableRoot& t = tables[rebuild_table_++];
+      const TableRoot t = rebuild_tables_.back();
+      rebuild_tables_.pop_back();
       if (t.slot == 0) continue;
       GRAFT_TRY(mark(t.slot));
       if (t.depth != 0) rebuild_path_.push_back({t.slot, t.depth, 0});
@@ -425,7 +390,7 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
     const char* node = resolve(f.slot);
     if (node == nullptr) return health().error();
     uint64_t child = 0;
-    while (f.next < kFanout && child == 0) child = reinterpret_cast<const uint64_t*>(node)[f.next++];
+    while (f.next < stored_slots(f.slot) && child == 0) child = reinterpret_cast<const uint64_t*>(node)[f.next++];
     if (child == 0) {
       rebuild_path_.pop_back();
       ++nodes;

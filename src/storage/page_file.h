@@ -3,6 +3,7 @@
 // The page file: one file of extents, each a page or a map node behind a checksummed header, and two superblocks.
 //
 //   newest superblock ──> root record (tables, meta) ──> map nodes ──> pages       all by file slots
+//                           └──> a record for each other root (tables) ──> map nodes ──> pages
 //
 // Invariants
 //  F1  An extent that a durable checkpoint reaches is never overwritten: it is reused only after a checkpoint that does
@@ -19,7 +20,9 @@
 //      (map nodes only) before it allocates.
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -35,6 +38,8 @@
 
 namespace graft::storage {
 
+using RootTables = std::map<RootNo, TableList>;
+
 class PageFile final : public FileMap, public ExtentSink {
  public:
   // Opens or creates DIRECTORY/pages.graft.
@@ -44,7 +49,9 @@ class PageFile final : public FileMap, public ExtentSink {
 
   VersionNo durable_version() const;
   CheckpointMeta durable_meta() const;
-  TableList durable_tables() const;
+  RootTables durable_roots() const;
+  // The roots other than 0 that checkpoints have written since the last call.
+  std::set<RootNo> take_written_roots();
   const std::string& path() const { return path_; }
 
   // Records the first damage or failed write, permanently. Any thread.
@@ -72,8 +79,9 @@ class PageFile final : public FileMap, public ExtentSink {
   Status write(uint64_t offset, std::string_view bytes);
   Status write_back();  // starts writing to the disk, without a sync
   Status sync();
-  // Root record and superblock; durable when it returns.
-  Status commit(const TableList& tables, VersionNo version, const CheckpointMeta& meta);
+  // Root records and superblock; durable when it returns. changed: root 0, and the others that may differ from the
+  // durable ones; without tables if they are gone.
+  Status commit(const RootTables& changed, VersionNo version, const CheckpointMeta& meta);
 
   uint64_t file_bytes() const;
   uint64_t free_bytes() const;
@@ -85,10 +93,16 @@ class PageFile final : public FileMap, public ExtentSink {
   const char* first_touch(uint64_t slot) const override;
 
  private:
+  struct StoredRoot {
+    uint64_t slot = 0;  // of its record; 0: the root is gone
+    TableList tables;
+  };
+  using StoredRoots = std::map<RootNo, StoredRoot>;
   struct Durable {
     Superblock superblock;
     CheckpointMeta meta;
-    TableList tables;
+    TableList tables;  // of root 0
+    StoredRoots others;
   };
   struct RebuildFrame {
     uint64_t slot = 0;
@@ -101,6 +115,11 @@ class PageFile final : public FileMap, public ExtentSink {
   Status load();
   uint64_t greatest_bytes() const;
   Status load_root(const Superblock& superblock);
+  Result<std::string_view> read_record(uint64_t slot, RootNo root) const;
+  TableList durable_tables() const;  // of all roots
+  Result<uint64_t> write_record(RootNo root, VersionNo version, std::string_view record, std::vector<uint64_t>* written);
+  Result<Superblock> write_roots(const RootTables& changed, VersionNo version, const CheckpointMeta& meta,
+                                 StoredRoots* stored, std::vector<uint64_t>* written);
   Status check_not_overwritten() const;
   Status check_same(uint64_t slot, uint32_t depth, TableId table, PageNo first) const;
   Error damaged(uint64_t offset, const std::string& what) const;
@@ -118,10 +137,11 @@ class PageFile final : public FileMap, public ExtentSink {
   std::unique_ptr<env::File> file_;
   std::atomic<uint64_t> written_end_ = 0;
 
-  mutable std::mutex mutex_;  // durable_, failure_, waiting_, allocator_
+  mutable std::mutex mutex_;  // durable_, written_roots_, failure_, waiting_, allocator_
   mutable Status failure_;
   mutable std::atomic<bool> failed_ = false;
   Durable durable_;
+  std::set<RootNo> written_roots_;
   std::vector<std::pair<VersionNo, uint64_t>> waiting_;
   ExtentAllocator allocator_;
   uint64_t looked_at_ = 0;  // forget_absent's position in the file
@@ -129,7 +149,7 @@ class PageFile final : public FileMap, public ExtentSink {
   // Checkpoint thread.
   bool rebuilt_ = false;
   bool rebuilding_ = false;
-  size_t rebuild_table_ = 0;
+  TableList rebuild_tables_;  // still to mark
   std::vector<RebuildFrame> rebuild_path_;
 };
 

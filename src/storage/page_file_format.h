@@ -12,7 +12,9 @@ inline constexpr const char* kPageFileName = "pages.graft";
 inline constexpr uint64_t kSuperblockBytes = 4096;  // one at 0, one at 4096
 inline constexpr uint64_t kSegmentBytes = 1 << 20;  // segment 0 holds the superblocks only
 inline constexpr uint64_t kGranuleBytes = uint64_t{1} << FileMap::kGranuleShift;
-inline constexpr TableId kRootTable = ~TableId{0};  // ExtentHeader::table of a checkpoint's root record
+inline constexpr TableId kRootTable = ~TableId{0};  // ExtentHeader::table of a root record
+// The last character of a superblock's magic: 2 if the file has, or has had, roots other than 0.
+inline constexpr uint64_t kPageFileWithRoots = 2;
 
 // Directly before an extent's bytes, at a multiple of 256. Little-endian, like everything in the file.
 struct ExtentHeader {
@@ -20,7 +22,7 @@ struct ExtentHeader {
   VersionNo born = 0;     // stamp of its contents
   uint32_t length = 0;    // of the bytes
   TableId table = 0;
-  uint64_t key = 0;  // number of the page, or of the first page below the node
+  uint64_t key = 0;  // number of the page, of the first page below the node, or of the root
 };
 static_assert(sizeof(ExtentHeader) == 32);
 

@@ -14,7 +14,7 @@ bool clean(const PageHeader* page, uint64_t used) {
   uint64_t disk = page->disk.load(std::memory_order_relaxed);
   if (disk == 0) return false;
   uint64_t n = slot_length_field(disk);
-  return n == used || n == kLongLength;
+  return n == used || n == kLongLength || page->short_on_disk;
 }
 
 }  // namespace

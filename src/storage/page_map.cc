@@ -23,14 +23,26 @@ bool visit_tree(const FileMap& file, uint64_t slot, uint32_t depth, PageNo first
   if (node == nullptr) return true;
   uint32_t shift = (depth - 1) * kFanoutBits;
   uint64_t start = from > first ? (from - first) >> shift : 0;
-  for (uint64_t i = start; i < kFanout; ++i) {
+  for (uint64_t i = start; i < stored_slots(slot); ++i) {
     uint64_t child = reinterpret_cast<const uint64_t*>(node)[i];
     if (!visit_tree(file, child, depth - 1, first + (i << shift), from, visit)) return false;
   }
   return true;
 }
 
+uint64_t tree_bytes(const FileMap& file, uint64_t slot, uint32_t depth) {
+  if (depth == 0) return file.length(slot);
+  uint64_t bytes = 0;
+  for (uint64_t i = 0; i < stored_slots(slot); ++i) bytes += tree_bytes(file, file.child(slot, i), depth - 1);
+  return bytes;
+}
+
 }  // namespace
+
+uint64_t PageReader::table_bytes(TableId id) const {
+  const TableRoot* t = root_->find(id);
+  return t == nullptr ? 0 : tree_bytes(*file_, t->slot, t->depth);
+}
 
 void PageReader::for_each_page(TableId id, PageNo from, const std::function<bool(PageNo, PageView)>& visit) const {
   const TableRoot* t = root_->find(id);

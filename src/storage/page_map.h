@@ -33,6 +33,11 @@ class FileMap {
       n = long_length(slot, data);
     return PageView(data, data ? n : 0);
   }
+  // Slot i of a map node; 0 if the node is absent or damaged.
+  uint64_t child(uint64_t node, uint64_t i) const {
+    const char* slots = i < stored_slots(node) ? resolve(node) : nullptr;
+    return slots == nullptr ? 0 : reinterpret_cast<const uint64_t*>(slots)[i];
+  }
   // Address of a slot's bytes, unchecked: for prefetching.
   const char* peek(uint64_t slot) const { return (slot & kSlotFileBit ? base_ : nullptr) + slot_address(slot); }
   // Asks the disk for an extent that has not been read yet, without waiting.
@@ -74,11 +79,8 @@ class TableReader {
       return {};
     uint64_t slot = slot_;
     while (shift != 0) {
-      const char* node = file_->resolve(slot);
-      if (node == nullptr) [[unlikely]]
-        return {};
       shift -= kFanoutBits;
-      slot = reinterpret_cast<const uint64_t*>(node)[(no >> shift) & (kFanout - 1)];
+      slot = file_->child(slot, (no >> shift) & (kFanout - 1));
     }
     return file_->view(slot);
   }
@@ -95,10 +97,11 @@ class TableReader {
     const uint64_t* slot = &slot_;
     while (shift != 0) {
       const char* node = file_->resolve(*slot);
-      if (node == nullptr) [[unlikely]]
-        return nullptr;
       shift -= kFanoutBits;
-      slot = reinterpret_cast<const uint64_t*>(node) + ((no >> shift) & (kFanout - 1));
+      const uint64_t i = (no >> shift) & (kFanout - 1);
+      if (node == nullptr || i >= stored_slots(*slot)) [[unlikely]]
+        return nullptr;
+      slot = reinterpret_cast<const uint64_t*>(node) + i;
     }
     __builtin_prefetch(slot);
     return slot;
@@ -140,6 +143,8 @@ class PageReader {
   void for_each_page(TableId id, PageNo from, const std::function<bool(PageNo, PageView)>& visit) const;
   // The tables that exist, ascending.
   std::vector<TableId> tables() const;
+  // The lengths of a table's pages, added up. Reads its map nodes, not the pages.
+  uint64_t table_bytes(TableId id) const;
 
  private:
   friend class StoreImpl;

@@ -22,7 +22,8 @@ class StoreImpl::Rebase {
     version.retired.clear();
     for (const RetiredTable& table : version.retired_tables) free_own_tree(table.slot, table.depth);
     version.retired_tables.clear();
-    const Root& theirs = head_.version_->root;
+    take_other_roots();
+    const Root& theirs = head_.version_->root_of(fork_.root());
     for (const TableRoot& table : fork_.root_->list()) merge_table(table, theirs.find(table.id));
     for (const TableRoot& table : theirs.list()) {
       if (fork_.root_->find(table.id) == nullptr && table.slot != 0)
@@ -36,6 +37,21 @@ class StoreImpl::Rebase {
     uint64_t slot = 0;
     uint32_t depth = 0;
   };
+
+  void take_other_roots() {
+    Version& version = *fork_.version_;
+    std::vector<RootNo> changed = version.others.differences(fork_.base_.version_->others);
+    changed.push_back(0);
+    std::erase(changed, fork_.root());
+    for (const RootNo root : changed) {
+      for (const TableRoot& table : version.root_of(root).list()) free_own_tree(table.slot, table.depth);
+    }
+    Root selected = *fork_.root_;
+    version.root = head_.version_->root;
+    version.others = head_.version_->others;
+    fork_.select(fork_.root());
+    *fork_.root_ = std::move(selected);
+  }
 
   void merge_table(TableRoot ours, const TableRoot* theirs) {
     Place place = theirs != nullptr ? Place{theirs->slot, theirs->depth} : Place{0, ours.depth};
@@ -83,15 +99,14 @@ class StoreImpl::Rebase {
   uint64_t merge_node(uint64_t ours, uint32_t depth, Place theirs) {
     bool own = fork_.owns(ours);
     bool level = depth == theirs.depth;
-    const auto* children = reinterpret_cast<const uint64_t*>(fork_.file_->resolve(ours));
-    const auto* their_children = level ? reinterpret_cast<const uint64_t*>(fork_.file_->resolve(theirs.slot)) : nullptr;
+    const FileMap& file = *fork_.file_;
     std::array<uint64_t, kFanout> merged{};
-    bool as_theirs = their_children != nullptr;
+    bool as_theirs = level && file.resolve(theirs.slot) != nullptr;
     for (uint32_t i = 0; i < kFanout; ++i) {
       Place place{0, depth - 1};
-      if (level && their_children != nullptr) place.slot = their_children[i];
+      if (level) place.slot = file.child(theirs.slot, i);
       if (!level && i == 0) place = theirs;
-      merged[i] = merge(children != nullptr ? children[i] : 0, depth - 1, place);
+      merged[i] = merge(file.child(ours, i), depth - 1, place);
       as_theirs = as_theirs && merged[i] == place.slot;
     }
     if (!own && as_theirs) return theirs.slot;
@@ -117,10 +132,8 @@ class StoreImpl::Rebase {
 
   void retire_all(Place theirs) {
     if (theirs.slot == 0) return;
-    const char* node = theirs.depth != 0 ? fork_.file_->resolve(theirs.slot) : nullptr;
-    for (uint32_t i = 0; node != nullptr && i < kFanout; ++i) {
-      retire_all({reinterpret_cast<const uint64_t*>(node)[i], theirs.depth - 1});
-    }
+    for (uint32_t i = 0; theirs.depth != 0 && i < stored_slots(theirs.slot); ++i)
+      retire_all({fork_.file_->child(theirs.slot, i), theirs.depth - 1});
     fork_.retire(theirs.slot);
   }
 

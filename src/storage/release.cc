@@ -23,7 +23,7 @@ void CleanPageReleaser::find(TableId table, uint64_t slot, uint32_t depth, PageN
   if (cursor_.table == table && first < cursor_.page) return;
   if (found_ >= max_pages || looked_ >= kLookFactor * max_pages) {
     full_ = true;
-    cursor_ = {table, first};
+    cursor_ = {cursor_.root, table, first};
     return;
   }
   looked_ += depth == 0 ? 1 : kFanout;
@@ -56,14 +56,24 @@ void CleanPageReleaser::switch_leaf(const Leaf& leaf) {
   }
 }
 
-size_t CleanPageReleaser::run(size_t max_pages) {
-  for (const TableRoot& t : fork_.root_->list()) {
+void CleanPageReleaser::release_root(size_t max_pages) {
+  for (const TableRoot& t : fork_.version_->root_of(cursor_.root).list()) {
     if (t.id >= cursor_.table) find(t.id, t.slot, t.depth, 0, max_pages);
     if (full_) break;
   }
-  if (!full_) cursor_ = {};
+  if (!leaves_.empty()) fork_.select(cursor_.root);
   for (const Leaf& leaf : leaves_) switch_leaf(leaf);
-  return found_;
+  leaves_.clear();
+}
+
+size_t CleanPageReleaser::run(size_t max_pages, std::set<RootNo>* others) {
+  for (;;) {
+    release_root(max_pages);
+    if (full_) return found_;
+    others->erase(cursor_.root);
+    cursor_ = {.root = others->empty() ? 0 : *others->begin()};
+    if (others->empty()) return found_;
+  }
 }
 
 }  // namespace graft::storage

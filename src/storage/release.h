@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <vector>
 
 #include "storage/store.h"
@@ -8,15 +9,9 @@
 
 namespace graft::storage {
 
-// The extent that holds exactly what a heap slot names, or 0.
-inline uint64_t extent_of(uint64_t slot) {
-  if (slot == 0 || slot_in_file(slot)) return 0;
-  uint64_t disk = PageHeader::of(slot)->disk.load(std::memory_order_acquire);
-  return disk != 0 && slot_length_field(disk) == slot_length_field(slot) ? disk : 0;
-}
-
 // Where the last slice of releasing stopped.
 struct ReleaseCursor {
+  RootNo root = 0;
   TableId table = 0;
   PageNo page = 0;
 };
@@ -28,7 +23,8 @@ class CleanPageReleaser {
   CleanPageReleaser(Fork& fork, ReleaseCursor& cursor) : fork_(fork), cursor_(cursor) {}
   // Continues from the cursor, at most to the end of the last table; returns how many heap copies were switched. Whole
   // leaves, at least one; also stops after looking at kLookFactor times max_pages.
-  size_t run(size_t max_pages);
+  // others: the roots to visit after root 0; those that are finished are removed.
+  size_t run(size_t max_pages, std::set<RootNo>* others);
   bool at_end() const { return !full_; }
 
  private:
@@ -39,6 +35,7 @@ class CleanPageReleaser {
     PageNo first = 0;
     uint32_t depth = 0;  // of the target: 0 page, 1 node over pages
   };
+  void release_root(size_t max_pages);
   void find(TableId table, uint64_t slot, uint32_t depth, PageNo first, size_t max_pages);
   static size_t clean_children(const uint64_t* children);
   void switch_leaf(const Leaf& leaf);

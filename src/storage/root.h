@@ -1,6 +1,6 @@
 #pragma once
 
-// A version's root: the table directory, sorted by table, in chunks that versions share until one changes them. Making
+// A root: a directory of tables, sorted by table, in chunks that versions share until one changes them. Making
 // a fork copies one pointer per 64 tables, and the first change of a table copies a kilobyte.
 
 #include <algorithm>
@@ -17,6 +17,7 @@ struct TableRoot {
   TableId id = 0;
   uint32_t depth = 0;  // levels of nodes above the pages; 0: the slot is page 0 itself
   uint64_t slot = 0;
+  bool operator==(const TableRoot&) const = default;
 };
 using TableList = std::vector<TableRoot>;  // sorted by table
 
@@ -33,6 +34,7 @@ class Root {
     return c.count != 0 && c.tables[at].id == id ? &c.tables[at] : nullptr;
   }
   TableList list() const;
+  bool empty() const { return entries_.empty() || (entries_.size() == 1 && entries_[0].chunk->count == 0); }
 
   // Found or added, in a chunk owned by the fork with this stamp. Adds the bytes copied to *bytes_copied.
   TableRoot& for_write(TableId id, VersionNo stamp, uint64_t* bytes_copied);

@@ -38,7 +38,7 @@ struct alignas(16) PageHeader {
   std::atomic<uint32_t> used = 0;  // bytes claimed in the buffer: the longest version's length
   uint32_t capacity = 0;
   uint32_t made_index = 0;  // its place in the `made` list of the fork or unapplied version that made it
-  uint32_t unused = 0;
+  bool short_on_disk = false;  // a node whose extent lacks the empty slots at its end; set before `disk`
 
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
   static PageHeader* of(uint64_t slot) { return reinterpret_cast<PageHeader*>(slot_address(slot)) - 1; }
@@ -54,6 +54,15 @@ inline uint64_t heap_slot(PageHeader* page, uint64_t length) {
 inline uint64_t file_slot(uint64_t offset, uint64_t length) {
   return (offset >> 4) | kSlotFileBit | slot_length_bits(length);
 }
+// The extent that holds exactly what a heap slot names, or 0.
+inline uint64_t extent_of(uint64_t slot) {
+  if (slot == 0 || slot_in_file(slot)) return 0;
+  const PageHeader* page = PageHeader::of(slot);
+  const uint64_t disk = page->disk.load(std::memory_order_acquire);
+  return disk != 0 && (slot_length_field(disk) == slot_length_field(slot) || page->short_on_disk) ? disk : 0;
+}
+// The slots that a map node stores; the others are empty.
+inline uint64_t stored_slots(uint64_t node) { return slot_length_field(node) / sizeof(uint64_t); }
 // Length of a heap slot.
 inline uint64_t heap_length(uint64_t slot) {
   uint64_t n = slot_length_field(slot);

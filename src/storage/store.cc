@@ -21,7 +21,10 @@ Result<std::unique_ptr<Store>> Store::open(env::FileSystem& fs, const std::strin
 
 StoreImpl::StoreImpl(std::unique_ptr<PageFile> file, const StoreOptions& options)
     : file_(std::move(file)), versions_(heap_, *file_, *file_, options.retained_budget_bytes) {
-  versions_.start(file_->durable_version(), Root(file_->durable_tables()));
+  Root first;
+  for (const auto& [number, tables] : file_->durable_roots())
+    (number == 0 ? first : checkpointed_.for_write(number, 0)) = Root(tables);
+  versions_.start(file_->durable_version(), std::move(first), checkpointed_);
 }
 
 VersionRef StoreImpl::applied() const { return VersionRef(versions_.pin_applied(), file_.get()); }
@@ -44,7 +47,7 @@ StoreStats StoreImpl::stats() const {
 }
 
 VersionRef StoreImpl::append_head(std::unique_ptr<Fork> fork) {
-  return VersionRef(versions_.append(std::move(fork->version_), fork->base()), file_.get());
+  return VersionRef(versions_.append(fork->seal(), fork->base()), file_.get());
 }
 
 void StoreImpl::advance_applied() {
@@ -71,14 +74,15 @@ Result<std::unique_ptr<Checkpoint>> StoreImpl::begin_checkpoint(const VersionRef
     return Error{ErrorCode::kUnavailable, "checkpoint: another one is in progress"};
   release_anew_.store(true, std::memory_order_relaxed);
   return std::unique_ptr<Checkpoint>(std::make_unique<VersionCheckpoint>(
-      *file_, heap_, versions_, version, version.version_->root.list(), std::move(meta), checkpointing_));
+      *file_, heap_, versions_, version, *version.version_, checkpointed_, std::move(meta), checkpointing_));
 }
 
 Store::Released StoreImpl::release_clean_pages(size_t max_pages) {
   if (release_anew_.exchange(false, std::memory_order_relaxed)) release_cursor_ = {};
+  unreleased_.merge(file_->take_written_roots());
   auto fork = this->fork(head());
   CleanPageReleaser releaser(*fork, release_cursor_);
-  bool version = releaser.run(max_pages) != 0;
+  bool version = releaser.run(max_pages, &unreleased_) != 0;
   if (version) append_head(std::move(fork));
   return {version, !releaser.at_end()};
 }

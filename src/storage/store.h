@@ -4,13 +4,17 @@
 //
 //   applied ──fork──> Fork ──seal──> version ──append_head──> head ──advance_applied──> applied'
 //
-// A Version is an immutable root; a VersionRef pins it. A Fork is a version under construction: private to one thread
+// A Version is immutable; a VersionRef pins it. A Fork is a version under construction: private to one thread
 // at a time, readable through the same calls as a version. Sealing a fork makes it a version; versions appended to the
 // head chain become `applied` in order, or are dropped from the chain's end.
+//
+// A version has any number of roots, each with tables of its own (ADR 0021). A VersionRef or Fork is bound to one of
+// them, at first to root 0, and its pages are that root's. A root without tables does not exist, and reads as empty.
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +22,7 @@
 #include "base/result.h"
 #include "env/file.h"
 #include "storage/page_map.h"
+#include "storage/root_map.h"
 #include "storage/types.h"
 
 namespace graft::storage {
@@ -33,16 +38,25 @@ class VersionRef {
  public:
   VersionRef() = default;
   VersionRef(const VersionRef& o);
-  VersionRef(VersionRef&& o) noexcept : version_(o.version_), file_(o.file_) { o.version_ = nullptr; }
+  VersionRef(VersionRef&& o) noexcept : version_(o.version_), file_(o.file_), root_(o.root_) { o.version_ = nullptr; }
   VersionRef& operator=(VersionRef o) noexcept {
     std::swap(version_, o.version_);
     std::swap(file_, o.file_);
+    std::swap(root_, o.root_);
     return *this;
   }
   ~VersionRef();
 
   VersionNo number() const;
-  PageReader reader() const;
+  PageReader reader() const { return reader_of(root_); }
+  RootNo root() const { return root_; }
+  VersionRef in(RootNo root) const;  // the same version, bound to another root
+  PageReader reader_of(RootNo root) const;
+  std::optional<RootNo> root_after(RootNo root) const;  // the next one that exists
+  // The roots other than 0 that may have changed since *seen was last passed here, with any version of any store.
+  std::vector<RootNo> changed_roots(RootMap* seen) const;
+  // See RootMap::sum. Leaves root 0 out.
+  Sum128 sum_over_roots(const std::function<Sum128(RootNo, PageReader)>& term) const;
   explicit operator bool() const { return version_ != nullptr; }
   // Set when the store cancelled this pin because it retained too much (retained-bytes budget): stop and report it.
   bool cancelled() const;
@@ -53,6 +67,7 @@ class VersionRef {
   VersionRef(Version* pinned, const FileMap* file) : version_(pinned), file_(file) {}  // takes over a pin
   Version* version_ = nullptr;
   const FileMap* file_ = nullptr;
+  RootNo root_ = 0;
 };
 
 // One writer's copy of a version. Not thread-safe; may move between threads. Destroying it frees every page it made.
@@ -66,6 +81,11 @@ class Fork {
   VersionNo base() const { return base_.number(); }
   VersionNo number() const;  // the number that the version will have
   PageReader reader() const { return PageReader(root_, file_); }
+  RootNo root() const { return selected_; }
+  // Binds the fork to another root. Readers of the former one stay valid.
+  void select(RootNo root);
+  PageReader reader_of(RootNo root) const;  // unless it is 0 or has been selected: valid until that happens
+  const VersionRef& base_version() const { return base_; }
   bool cancelled() const { return base_.cancelled(); }  // as VersionRef::cancelled, for the base version
 
   // A page of exactly n bytes for the caller to fill; replaces the old page (views of it become invalid). Valid until
@@ -90,6 +110,7 @@ class Fork {
   friend class CleanPageReleaser;
   Fork(VersionRef base, VersionSet& set, PageHeap& heap);
 
+  std::unique_ptr<Version> seal();
   char* put_in(uint64_t* slot, size_t n);
   uint64_t* slot_for_write(TableId table, PageNo no, uint32_t level = 0);
   uint64_t* own_node(uint64_t* slot);
@@ -105,7 +126,8 @@ class Fork {
   PageHeap& heap_;
   const FileMap* file_;
   std::unique_ptr<Version> version_;  // under construction
-  Root* root_;                        // version_'s
+  Root* root_;                        // version_'s selected one
+  RootNo selected_ = 0;
   uint64_t bytes_copied_ = 0;
   uint64_t bytes_made_ = 0;
 };
@@ -162,7 +184,7 @@ class Store {
   // Any thread.
   virtual VersionRef applied() const = 0;
   virtual VersionRef head() const = 0;  // == applied() when the chain is empty
-  virtual std::unique_ptr<Fork> fork(const VersionRef& base) = 0;
+  virtual std::unique_ptr<Fork> fork(const VersionRef& base) = 0;  // bound like `base`
   virtual StoreStats stats() const = 0;
 
   // One thread at a time each (lane, apply). The fork's base must be the current head, and the fork must have been made
@@ -187,7 +209,7 @@ class Store {
   };
   virtual Released release_clean_pages(size_t max_pages) = 0;
 
-  // Snapshot streaming: all pages of a pinned version in (table, page) order, resumable from any key. resume_key is
+  // Snapshot streaming: all pages of a pinned version in (root, table, page) order, resumable from any key. resume_key is
   // empty at first; each call advances it. Returns encoded, checksummed chunks of about max_bytes; empty at the end.
   // kCorruption: a page is damaged here.
   virtual Result<std::string> read_snapshot_chunk(const VersionRef& version, std::string* resume_key,

@@ -24,7 +24,7 @@ Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth) {
     bytes = page->bytes();
   }
   if (depth == 0) return {};
-  for (uint32_t i = 0; i < kFanout; ++i)
+  for (uint32_t i = 0; i < stored_slots(slot); ++i)
     GRAFT_TRY(verify_tree(file, reinterpret_cast<const uint64_t*>(bytes)[i], depth - 1));
   return {};
 }
@@ -34,7 +34,7 @@ Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth) {
 Status StoreImpl::verify() {
   GRAFT_TRY(health());
   VersionRef version = applied();
-  for (const TableRoot& t : version.version_->root.list()) {
+  for (const TableRoot& t : version.version_->all_tables()) {
     Status s = verify_tree(*file_, t.slot, t.depth);
     if (!s.ok()) {
       file_->fail(s.error());

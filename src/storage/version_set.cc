@@ -6,6 +6,21 @@
 
 namespace graft::storage {
 
+const Root& Version::root_of(RootNo root_number) const {
+  static const Root empty;
+  const Root* found = root_number == 0 ? &root : others.find(root_number);
+  return found == nullptr ? empty : *found;
+}
+
+TableList Version::all_tables() const {
+  TableList all = root.list();
+  others.for_each(0, [&](RootNo, const Root& other) {
+    std::ranges::copy(other.list(), std::back_inserter(all));
+    return true;
+  });
+  return all;
+}
+
 VersionSet::VersionSet(PageHeap& heap, const FileMap& file, ExtentSink& sink, uint64_t retained_budget_bytes)
     : heap_(heap), file_(file), sink_(sink), budget_(retained_budget_bytes) {}
 
@@ -16,7 +31,7 @@ VersionSet::~VersionSet() {
   }
   GRAFT_CHECK(existing_ == 1 && newest_ == applied_ && applied_->pins.load() == 1);
   for (const Retired& r : applied_->attached) free_tree(r.slot, 0);
-  for (const TableRoot& t : applied_->root.list()) free_tree(t.slot, t.depth);
+  for (const TableRoot& t : applied_->all_tables()) free_tree(t.slot, t.depth);
   delete applied_;
 }
 
@@ -30,11 +45,12 @@ void VersionSet::free_tree(uint64_t slot, uint32_t depth) {
   heap_.free(page);
 }
 
-void VersionSet::start(VersionNo number, Root root) {
+void VersionSet::start(VersionNo number, Root root, RootMap others) {
   GRAFT_CHECK(applied_ == nullptr);
   auto* v = new Version;
   v->number = number;
   v->root = std::move(root);
+  v->others = std::move(others);
   v->set = this;
   link(v);
   applied_ = v;
@@ -219,13 +235,12 @@ bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retir
   };
   while (!t.path.empty() && *budget != 0) {
     WalkFrame& f = t.path.back();
-    if (f.slot == 0 || f.depth == 0 || f.next == kFanout) {
+    if (f.slot == 0 || f.depth == 0 || f.next == stored_slots(f.slot)) {
       if (f.slot != 0) retire(f.slot);
       t.path.pop_back();
       continue;
     }
-    const char* node = file_.resolve(f.slot);
-    uint64_t child = node ? reinterpret_cast<const uint64_t*>(node)[f.next] : 0;
+    uint64_t child = file_.child(f.slot, f.next);
     uint32_t depth = f.depth - 1;
     ++f.next;
     if (child != 0) t.path.push_back({child, depth, 0});

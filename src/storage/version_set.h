@@ -29,6 +29,7 @@
 
 #include "storage/page_heap.h"
 #include "storage/page_map.h"
+#include "storage/root_map.h"
 
 namespace graft::storage {
 
@@ -49,7 +50,8 @@ struct RetiredTable {
 
 struct Version {
   VersionNo number = 0;
-  Root root;
+  Root root;  // number 0
+  RootMap others;
   std::atomic<uint64_t> pins = 1;
   std::atomic<bool> cancelled = false;
   VersionSet* set = nullptr;
@@ -61,6 +63,9 @@ struct Version {
   std::vector<PageHeader*> made;
   std::vector<Retired> retired;
   std::vector<RetiredTable> retired_tables;
+
+  const Root& root_of(RootNo root_number) const;  // an empty one if it does not exist
+  TableList all_tables() const;                   // of all roots
 };
 
 // Receives the extents that no version sees any more.
@@ -78,7 +83,7 @@ class VersionSet {
   VersionSet& operator=(const VersionSet&) = delete;
 
   // Must be called first: sets the first version.
-  void start(VersionNo number, Root root);
+  void start(VersionNo number, Root root, RootMap others);
 
   VersionNo next_number() { return counter_.fetch_add(1, std::memory_order_relaxed) + 1; }
   Version* pin_applied();
