@@ -23,9 +23,12 @@ class StateSumsRecount {
   const GraphView& view() const { return view_; }
 
  private:
+  void begin_other_after(DatabaseNo database);
+
   const GraphView view_;
   StateSums sums_;
   std::deque<Part> parts_;
+  std::unique_ptr<StateSumsRecount> other_;  // in database 0, after its own parts: each of the others in turn
 };
 
 }  // namespace graft::graph

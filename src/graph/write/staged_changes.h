@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "storage/page_map.h"
+#include "graph/value/ids.h"
+#include "storage/store.h"
 
 namespace graft::graph {
 
@@ -18,7 +20,7 @@ using StagedId = uint64_t;
 inline constexpr uint64_t kMaxStagedId = (uint64_t{1} << 47) - 1;
 inline constexpr uint64_t kMaxStagedParts = 1 << 16;
 
-// Where the parts are stored: page id << 16 | part. Separate from the tables of layout.h, and not in the state sums.
+// Where the parts are stored, in their database's root: page id << 16 | part. Separate from the tables of layout.h, and not in the state sums.
 inline constexpr storage::TableId kStagedTable = 3;
 
 struct StagedChanges {
@@ -35,5 +37,6 @@ std::string apply_staged(const StagedChanges& staged);
 std::string drop_staged(StagedId from, StagedId to);
 // Whether a transaction before `to` has parts in this version.
 bool has_staged(const storage::PageReader& version, StagedId to);
+std::vector<DatabaseNo> databases_with_staged(const storage::VersionRef& version, StagedId to);
 
 }  // namespace graft::graph

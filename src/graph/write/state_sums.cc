@@ -112,6 +112,15 @@ void add_text(const char* name, const Sum128& sum, std::string* out) {
   *out += buffer;
 }
 
+StateSums sums_of(const Sums& s) {
+  return {s.nodes, s.properties, s.relationships, s.out_adjacency, s.in_adjacency, s.indexes, s.catalog, s.system, {}};
+}
+
+// Zero for an empty database, which may or may not have a root.
+Sum128 database_item(DatabaseNo database, const StateSums& sums) {
+  return sums == StateSums{} ? Sum128{} : hash128(std::to_string(database) + " " + sums.to_string());
+}
+
 }  // namespace
 
 std::string StateSums::to_string() const {
@@ -124,15 +133,18 @@ std::string StateSums::to_string() const {
   add_text("indexes", indexes, &out);
   add_text("catalog", catalog, &out);
   add_text("system", system, &out);
+  if (databases != Sum128{}) add_text("databases", databases, &out);
   return out;
 }
 
 StateSums state_sums(const GraphView& view) {
-  const Sums& s = view.meta().sums;
-  // In a transaction the catalog's sum is written only at the end.
-  return {
-      s.nodes, s.properties, s.relationships, s.out_adjacency, s.in_adjacency, s.indexes, view.catalog_data().hash(),
-      s.system};
+  StateSums sums = sums_of(view.meta().sums);
+  sums.catalog = view.catalog_data().hash();  // in a transaction it is written only at the end
+  if (view.database() != 0) return sums;
+  sums.databases = view.version().sum_over_roots([](DatabaseNo database, const storage::PageReader& pages) {
+    return database_item(database, sums_of(read_meta(pages).sums));
+  });
+  return sums;
 }
 
 StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
@@ -154,12 +166,25 @@ StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
   }
   std::string catalog = view_.catalog_data().empty() ? std::string() : view_.catalog_data().encode();
   if (!catalog.empty()) sums_.catalog = hash128(catalog);
+  if (view_.database() != 0) return;
   for (const auto& [key, value] : view_.system_records("")) sums_.system += system_item(key, value);
+  begin_other_after(0);
+}
+
+void StateSumsRecount::begin_other_after(DatabaseNo database) {
+  const std::optional<DatabaseNo> next = view_.version().root_after(database);
+  other_ = next ? std::make_unique<StateSumsRecount>(GraphView(view_.version().in(*next))) : nullptr;
 }
 
 bool StateSumsRecount::step(size_t items) {
-  if (!parts_.empty() && parts_.front()(items)) parts_.pop_front();
-  return parts_.empty();
+  if (!parts_.empty()) {
+    if (parts_.front()(items)) parts_.pop_front();
+  } else if (other_ != nullptr && other_->step(items)) {
+    const DatabaseNo counted = other_->view().database();
+    sums_.databases += database_item(counted, other_->sums());
+    begin_other_after(counted);
+  }
+  return parts_.empty() && other_ == nullptr;
 }
 
 StateSums recompute_state_sums(const GraphView& view) {

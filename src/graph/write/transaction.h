@@ -206,10 +206,11 @@ class ActingFor {
 // 128-bit sums that each version carries; independent of page layout.
 struct StateSums {
   Sum128 nodes, properties, relationships, out_adjacency, in_adjacency, indexes, catalog, system;
+  Sum128 databases;  // in database 0: of the sums of all others, so that one comparison covers the whole version
   bool operator==(const StateSums&) const = default;
   std::string to_string() const;
 };
-StateSums state_sums(const GraphView& view);            // as carried: O(1)
+StateSums state_sums(const GraphView& view);            // as carried
 StateSums recompute_state_sums(const GraphView& view);  // for the scrub: reads everything
 
 }  // namespace graft::graph

@@ -48,6 +48,14 @@ bool has_staged(const storage::PageReader& version, StagedId to) {
   return found;
 }
 
+std::vector<DatabaseNo> databases_with_staged(const storage::VersionRef& version, StagedId to) {
+  std::vector<DatabaseNo> databases;
+  for (std::optional<DatabaseNo> database = 0; database; database = version.root_after(*database)) {
+    if (has_staged(version.reader_of(*database), to)) databases.push_back(*database);
+  }
+  return databases;
+}
+
 Status GraphTransaction::State::replay_staged(ChangeKind kind, ByteReader* in) {
   uint64_t first = in->varint(), second = in->varint();
   if (kind == ChangeKind::kDropStaged) {

@@ -340,32 +340,6 @@ void GraphWriter::note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool
   else graph_.fork->put(table, column_page(id), {reinterpret_cast<const char*>(keys.data()), keys.size() * 4});
 }
 
-void GraphWriter::set_system_record(std::string_view key, std::string_view value) {
-  std::string old = system_record(key);
-  TreeWriter tree(*graph_.fork, kSystemTable, true);
-  uint64_t number = 0;
-  bool found = tree.find(key, &number);
-  if (found) graph_.meta.sums.system -= system_item(key, old);
-  if (value.empty()) {
-    if (!found) return;
-    graph_.fork->erase(kSystemValues, number);
-    tree.erase(key);
-    return;
-  }
-  if (!found) {
-    number = graph_.meta.next_system_page++;
-    tree.insert(key, number);
-  }
-  graph_.fork->put(kSystemValues, number, value);
-  graph_.meta.sums.system += system_item(key, value);
-}
-
-std::string GraphWriter::system_record(std::string_view key) const {
-  uint64_t number;
-  if (!TreeWriter(*graph_.fork, kSystemTable, true).find(key, &number)) return {};
-  return std::string(reader().page(kSystemValues, number));
-}
-
 GraphWriter::Dropped GraphWriter::drop_all() {
   Dropped before{graph_.meta, graph_.catalog, graph_.label_sets};
   dropped_generations_.push_back(graph_.meta.generation);
@@ -405,14 +379,14 @@ void GraphWriter::flush() {
     graph_.meta.sums.catalog = graph_.catalog->hash();
     if (graph_.catalog->empty()) graph_.fork->erase(kMetaTable, kCatalogPage);
     else graph_.fork->put(kMetaTable, kCatalogPage, graph_.catalog->encode());
-    remember_catalog(graph_.catalog);
+    remember_catalog(graph_.catalog, reader().page(kMetaTable, kCatalogPage).size());
   }
   if (label_sets_changed_) {
     std::string bytes = graph_.label_sets->encode();
     graph_.meta.label_sets_hash = bytes.empty() ? Sum128{} : hash128(bytes);
     if (bytes.empty()) graph_.fork->erase(kMetaTable, kLabelSetsPage);
     else graph_.fork->put(kMetaTable, kLabelSetsPage, bytes);
-    remember_label_sets(graph_.meta.label_sets_hash, graph_.label_sets);
+    remember_label_sets(graph_.meta.label_sets_hash, graph_.label_sets, bytes.size());
   }
   catalog_changed_ = label_sets_changed_ = false;
   graph_.fork->put(kMetaTable, kMetaPage, as_bytes(graph_.meta));
@@ -426,6 +400,7 @@ void GraphWriter::flush() {
 
 std::unique_ptr<storage::Fork> GraphWriter::release_fork() {
   flush();
+  erase_dropped_databases();
   return std::move(graph_.fork);
 }
 

@@ -91,6 +91,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   uint64_t index_progress(IndexId index) const;
   void set_index_progress(IndexId index, uint64_t next);
 
+  // In root 0, whichever database this writes (writer_records.cc).
   void set_system_record(std::string_view key, std::string_view value);
   std::string system_record(std::string_view key) const;
 
@@ -112,6 +113,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
     return reader().page(table_of(graph_.meta.generation, table), no);
   }
   storage::TableId id_of(LocalTable table) const { return table_of(graph_.meta.generation, table); }
+  void erase_dropped_databases();
   void set_block_bit(LocalTable table, uint32_t token, uint64_t block, bool on);
   bool block_has_label(uint64_t block, LabelId label) const;
   void clear_label_bits(uint64_t block, std::span<const LabelId> labels);
@@ -143,6 +145,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   bool catalog_changed_ = false, label_sets_changed_ = false;
   std::vector<storage::TableId> dropped_tables_;
   std::vector<uint32_t> dropped_generations_;
+  std::vector<DatabaseNo> named_databases_;  // whose number has got or lost a name
 };
 
 // Hashes of items for the state sums.

@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "graph/access/database_records.h"
 #include "graph/pages/adjacency.h"
 #include "graph/write/writer.h"
 
@@ -119,7 +120,9 @@ Sum128 index_progress_item(IndexId index, uint64_t next) {
 }
 
 Sum128 system_item(std::string_view key, std::string_view value) {
-  return hash_words({kSystemItem, checksum64(key), checksum64(value), key.size()});
+  Sum128 item = hash_words({kSystemItem, checksum64(key), checksum64(value), key.size()});
+  if (key.starts_with(kDatabaseRecordPrefix)) item.low = 0;  // users' cached rights go by that half: access_version
+  return item;
 }
 
 void GraphWriter::node_sum(NodeId id, LabelSetId labels, bool add) {
