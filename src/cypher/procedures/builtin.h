@@ -33,6 +33,7 @@ void add_statistics_procedures(ProcedureRegistry& registry);     // db.stats.ret
 void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refactor.mergeNodes
 void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
 void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
+void add_graph_procedures(ProcedureRegistry& registry);          // TuGraph's: dbms.graph.createGraph ...
 void add_security_procedures(ProcedureRegistry& registry);       // TuGraph's: dbms.security.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes);

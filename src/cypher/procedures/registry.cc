@@ -195,6 +195,7 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_alteration_procedures(*registry);
   add_upsert_procedures(*registry);
   add_security_procedures(*registry);
+  add_graph_procedures(*registry);
   add_algorithm_procedures(*registry);
   add_overview_procedures(*registry);
   add_apoc_value_procedures(*registry);

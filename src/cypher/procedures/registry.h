@@ -2,6 +2,7 @@
 
 // Procedures by name. make_procedure_registry() has the built-in ones; the server adds its own before it serves.
 
+#include <any>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -85,6 +86,7 @@ struct ProcedureInfo {
   ProcedureFunction call;  // empty if only a server can run it
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.
   std::function<std::unique_ptr<BulkChange>(const graph::Catalog&, const std::vector<graph::Value>&)> bulk_change;
+  std::any server_handler;  // with server_side: what runs it, of a type that the server defines
   std::string signature;  // made by add() when empty: "db.labels() :: (label :: STRING)"
 };
 
@@ -125,6 +127,7 @@ struct ServerCall {
   std::string procedure;                          // as registered
   std::vector<graph::Value> arguments;            // checked, defaults filled in
   std::shared_ptr<const BulkChange> bulk_change;  // null: not a bulk change
+  std::any handler;  // ProcedureInfo::server_handler
   bool waits_for_indexes() const { return procedure.starts_with("db.awaitIndex"); }
 };
 
