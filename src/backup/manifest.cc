@@ -36,7 +36,7 @@ bool parse_slice(const std::string& text, Slice* slice) {
   const std::vector<std::string> words = absl::StrSplit(text, ' ');
   uint64_t table = 0;
   if (words.size() < 6 || !env::parse_text_number(words[0], &table)) return false;
-  slice->first.table = static_cast<storage::TableId>(table);
+  slice->first = stored_key(table, 0);
   slice->list = words[4];
   slice->packs.assign(words.begin() + 5, words.end());
   return env::parse_text_number(words[1], &slice->first.number) && env::parse_text_number(words[2], &slice->bytes) &&
@@ -89,7 +89,7 @@ std::string encode_manifest(const Manifest& manifest) {
   env::TextLines lines{{"name", backup_name(manifest.moment)}, {"sums", manifest.sums}};
   for (const auto& [name, number] : numbers_of(manifest)) lines.emplace_back(name, std::to_string(*number));
   for (const Slice& slice : manifest.slices) {
-    lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", slice.first.table, slice.first.number, slice.bytes,
+    lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number, slice.bytes,
                                             slice.packed_bytes, slice.list, fmt::join(slice.packs, " ")));
   }
   return env::encode_checked_text(kManifestMagic, lines);

@@ -12,12 +12,22 @@ constexpr size_t kContentHashBytes = 16;
 
 }  // namespace
 
+uint64_t stored_table(const PageKey& key) { return (key == kEndKey ? 0 : uint64_t{key.root} << 32) | key.table; }
+
+PageKey stored_key(uint64_t table, storage::PageNo number) {
+  if (table == kEndKey.table && number == kEndKey.number) return kEndKey;
+  return {static_cast<storage::TableId>(table), number, static_cast<storage::RootNo>(table >> 32)};
+}
+
 void write_key(const PageKey& key, ByteWriter* out) {
-  out->varint(key.table);
+  out->varint(stored_table(key));
   out->varint(key.number);
 }
 
-PageKey read_key(ByteReader* in) { return {static_cast<storage::TableId>(in->varint()), in->varint()}; }
+PageKey read_key(ByteReader* in) {
+  const uint64_t table = in->varint();
+  return stored_key(table, in->varint());
+}
 
 std::string content_hash(std::string_view bytes) {
   // Looking the algorithm up takes longer than hashing a small page.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "base/codec.h"
@@ -16,9 +17,15 @@ namespace graft::backup {
 struct PageKey {
   storage::TableId table = 0;
   storage::PageNo number = 0;
-  auto operator<=>(const PageKey&) const = default;
+  storage::RootNo root = 0;
+  bool operator==(const PageKey&) const = default;
+  auto operator<=>(const PageKey& o) const { return std::tie(root, table, number) <=> std::tie(o.root, o.table, o.number); }
 };
-inline constexpr PageKey kEndKey{~storage::TableId{0}, ~storage::PageNo{0}};  // after all pages
+inline constexpr PageKey kEndKey{~storage::TableId{0}, ~storage::PageNo{0}, ~storage::RootNo{0}};  // after all pages
+
+// Root and table are stored as one number. For root 0 and for kEndKey that is the table alone.
+uint64_t stored_table(const PageKey& key);
+PageKey stored_key(uint64_t table, storage::PageNo number);
 
 void write_key(const PageKey& key, ByteWriter* out);
 PageKey read_key(ByteReader* in);

@@ -4,6 +4,7 @@
 
 #include "backup/log_entry.h"
 #include "backup/repository.h"
+#include "graph/access/database_records.h"
 #include "replication/members/member_records.h"
 
 namespace graft::backup {
@@ -56,12 +57,13 @@ Result<std::string> PinnedVersion::dispatch(ByteReader* in) const {
 
 std::string PinnedVersion::header() const {
   const graph::GraphView view(state_.version);
+  const graph::EntityCounts counts = graph::count_all_databases(state_.version);
   return encode_manifest({.moment = {time_, state_.position},
                           .mark = state_.mark,
                           .format = replication::cluster_format(view),
                           .sums = graph::state_sums(view).to_string(),
-                          .nodes = view.node_count(),
-                          .relationships = view.relationship_count(),
+                          .nodes = counts.nodes,
+                          .relationships = counts.relationships,
                           .bytes = state_.estimated_bytes});
 }
 
@@ -70,21 +72,25 @@ std::string PinnedVersion::list(ByteReader* in) const {
   PageKey end = read_key(in);
   const std::string_view known = in->bytes();
   const uint64_t scale = known.empty() ? 1 : kSliceGrowth;
-  const storage::PageReader reader = state_.version.reader();
   std::string list;
   uint64_t pages = 0, bytes = 0;
-  for (const storage::TableId table : reader.tables()) {
-    if (table < from.table || table > end.table) continue;
-    reader.for_each_page(table, table == from.table ? from.number : 0, [&](storage::PageNo no, storage::PageView page) {
-      const PageKey key{table, no};
-      if (pages >= scale * kSlicePages || bytes >= scale * kSliceBytes) end = std::min(end, key);
-      if (key >= end) return false;
-      append_to_list(key, page, &list);
-      ++pages;
-      bytes += page.size();
-      return true;
-    });
-  }
+  const auto list_root = [&](storage::RootNo root) {
+    const storage::PageReader reader = state_.version.reader_of(root);
+    for (const storage::TableId table : reader.tables()) {
+      const bool first = root == from.root && table == from.table;
+      if (!first && PageKey{table, 0, root} < from) continue;
+      reader.for_each_page(table, first ? from.number : 0, [&](storage::PageNo no, storage::PageView page) {
+        const PageKey key{table, no, root};
+        if (pages >= scale * kSlicePages || bytes >= scale * kSliceBytes) end = std::min(end, key);
+        if (key >= end) return false;
+        append_to_list(key, page, &list);
+        ++pages;
+        bytes += page.size();
+        return true;
+      });
+    }
+  };
+  for (std::optional root = from.root; root && *root <= end.root; root = state_.version.root_after(*root)) list_root(*root);
   const bool unchanged = blob_name(list) == known;
   std::string answer;
   ByteWriter out(&answer);
@@ -99,7 +105,7 @@ std::string PinnedVersion::pack(ByteReader* in) const {
   for (uint64_t pages = 0, bytes = 0; in->ok() && !in->done(); ++pages) {
     if (pages >= kSliceGrowth * kSlicePages || bytes >= kSliceGrowth * kSliceBytes) in->fail();
     const PageKey key = read_key(in);
-    const storage::PageView page = state_.version.reader().page(key.table, key.number);
+    const storage::PageView page = state_.version.reader_of(key.root).page(key.table, key.number);
     ByteWriter(&pack).bytes(page);
     bytes += page.size();
   }

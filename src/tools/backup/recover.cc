@@ -98,14 +98,18 @@ class Recovery {
   static Status copy_pages(const storage::Store& store, SeedBuilder& builder) {
     const storage::VersionRef version = store.applied();
     Progress progress("recover", Progress::Unit::kBytes, store.stats().file_bytes);
-    for (const storage::TableId table : version.reader().tables()) {
-      Status added;
-      version.reader().for_each_page(table, 0, [&](storage::PageNo no, storage::PageView page) {
-        added = builder.add_page({table, no}, page);
-        progress.advance(page.size());
-        return added.ok();
-      });
-      GRAFT_TRY(added);
+    for (std::optional<storage::RootNo> next = 0; next; next = version.root_after(*next)) {
+      const storage::RootNo root = *next;
+      const storage::PageReader reader = version.reader_of(root);
+      for (const storage::TableId table : reader.tables()) {
+        Status added;
+        reader.for_each_page(table, 0, [&](storage::PageNo no, storage::PageView page) {
+          added = builder.add_page({table, no, root}, page);
+          progress.advance(page.size());
+          return added.ok();
+        });
+        GRAFT_TRY(added);
+      }
     }
     GRAFT_TRY(store.health());  // damaged pages read as absent
     const graph::GraphView view(version);

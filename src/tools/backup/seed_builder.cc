@@ -6,6 +6,7 @@
 
 #include "backup/log_entry.h"
 #include "base/newer_format.h"
+#include "graph/access/database_records.h"
 
 namespace graft::tools {
 namespace {
@@ -17,6 +18,7 @@ constexpr uint64_t kSeedChangeBatchBytes = 1 << 20;
 
 Status SeedBuilder::add_page(const backup::PageKey& key, storage::PageView page) {
   if (!pages_) pages_ = seed_->fork();
+  pages_->select(key.root);
   pages_->put(key.table, key.number, page);
   return pages_->bytes_made() < kSeedPageBatchBytes ? Status() : commit();
 }
@@ -46,11 +48,8 @@ Status SeedBuilder::apply_envelope(raft::Term term, std::string_view bytes) {
   if (envelope.kind == replication::PayloadKind::kSums) return compare_sums(envelope.sums);
   mark_ = envelope.mark;
   has_time_ = envelope.time_us != 0;
-  if (!changes_) {
-    ids_ = std::make_unique<graph::IdAllocator>(graph::GraphView(seed_->store().applied()));
-    changes_ = std::make_unique<graph::GraphTransaction>(seed_->fork(), *ids_, nullptr);
-  }
-  for (const std::string& change_set : envelope.change_sets) GRAFT_TRY(changes_->replay(change_set, false));
+  if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+  GRAFT_TRY(changes_->replay(envelope));
   change_bytes_ += bytes.size();
   return change_bytes_ < kSeedChangeBatchBytes ? Status() : commit();
 }
@@ -71,8 +70,8 @@ Status SeedBuilder::compare_sums(const std::string& expected) {
 
 Result<SeedContent> SeedBuilder::finish(bool alone) {
   GRAFT_TRY(commit());
-  const graph::GraphView view(seed_->store().applied());
-  SeedContent content{moment_, view.node_count(), view.relationship_count(), has_time_};
+  const graph::EntityCounts counts = graph::count_all_databases(seed_->store().applied());
+  SeedContent content{moment_, counts.nodes, counts.relationships, has_time_};
   GRAFT_TRY(seed_->finish(alone));
   return content;
 }

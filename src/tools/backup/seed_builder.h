@@ -4,7 +4,7 @@
 #include <string>
 
 #include "backup/manifest.h"
-#include "graph/write/transaction.h"
+#include "replication/commit/fork_writer.h"
 #include "replication/recovery/seed.h"
 
 namespace graft::tools {
@@ -36,8 +36,7 @@ class SeedBuilder {
 
   const std::unique_ptr<replication::SeedWriter> seed_;
   std::unique_ptr<storage::Fork> pages_;  // not committed yet
-  std::unique_ptr<graph::IdAllocator> ids_;
-  std::unique_ptr<graph::GraphTransaction> changes_;  // not committed yet
+  std::unique_ptr<replication::ForkWriter> changes_;  // not committed yet
   uint64_t change_bytes_ = 0;
   backup::Moment moment_;
   replication::ChainMark mark_;
