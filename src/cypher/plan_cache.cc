@@ -12,7 +12,7 @@ bool fits(const PlanBasis& basis, const PlanBasis& now) {
 }  // namespace
 
 const PlanCache::Entry* PlanCache::use(std::string_view text, const PlanBasis& now) {
-  auto found = by_key_.find(Key(text, now.access));
+  auto found = by_key_.find(Key(text, now.access, now.owner));
   if (found == by_key_.end() || !fits(found->second->basis, now)) return nullptr;
   entries_.splice(entries_.begin(), entries_, found->second);
   return &*found->second;
@@ -42,10 +42,10 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
   }
   std::list<Entry> removed;
   MutexLock lock(mutex_);
-  if (auto found = by_key_.find(Key(text, basis.access)); found != by_key_.end()) remove(found->second, &removed);
+  if (auto found = by_key_.find(Key(text, basis.access, basis.owner)); found != by_key_.end()) remove(found->second, &removed);
   entries_.push_front({std::string(text), basis, std::move(variants), bytes});
   bytes_ += bytes;
-  by_key_.emplace(Key(entries_.front().text, basis.access), entries_.begin());
+  by_key_.emplace(Key(entries_.front().text, basis.access, basis.owner), entries_.begin());
   GRAFT_CHECK(entries_.size() == by_key_.size());
   while (entries_.size() > kMaxPlans || bytes_ > kMaxBytes) remove(std::prev(entries_.end()), &removed);
 }
@@ -58,7 +58,7 @@ size_t PlanCache::clear() {
 }
 
 void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
-  by_key_.erase(Key(entry->text, entry->basis.access));
+  by_key_.erase(Key(entry->text, entry->basis.access, entry->basis.owner));
   bytes_ -= entry->bytes;
   removed->splice(removed->end(), entries_, entry);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// Prepared statements, keyed by text, catalog, procedures and the user's read access: notifications and the indexes in
+// Prepared statements, keyed by text, database, catalog, procedures and the user's read access: notifications and the indexes in
 // a plan must not reveal hidden data to other users. A statement may have several plans, for rare and for common
 // values of its parameters. Evicts the least recently used statement first. Thread-safe.
 
@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -24,11 +25,15 @@ struct PlanBasis {
   uint64_t catalog = 0;     // Catalog::version()
   uint64_t procedures = 0;  // ProcedureRegistry::version()
   uint64_t access = 0;      // ReadAccess::id(); 0: no restriction
+  uint64_t owner = 0;       // the database
+
+  // Databases with equal catalogs share a statement's first plan, for as long as it suits their counts.
+  PlanBasis shared() const { return {catalog, procedures, access, catalog | uint64_t{1} << 63}; }
 };
 
 class PlanCache {
  public:
-  static constexpr size_t kMaxPlans = 2'000;
+  static constexpr size_t kMaxPlans = 50'000;
   static constexpr size_t kMaxTextBytes = 64 << 10;  // longer statements are not kept
   static constexpr uint64_t kMaxBytes = 128 << 20, kMaxPlanBytes = kMaxBytes / 8;
 
@@ -44,7 +49,7 @@ class PlanCache {
   size_t clear();  // returns the number of plans removed
 
  private:
-  using Key = std::pair<std::string_view, uint64_t>;  // the text, PlanBasis::access
+  using Key = std::tuple<std::string_view, uint64_t, uint64_t>;  // the text, PlanBasis::access and owner
   struct Entry {
     std::string text;
     PlanBasis basis;

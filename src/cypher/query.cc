@@ -5,6 +5,7 @@
 #include "cypher/expression/constant.h"
 #include "cypher/functions/functions_tugraph.h"
 #include "cypher/parser/access_command.h"
+#include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/operator_traits.h"
@@ -15,6 +16,7 @@
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
+#include "cypher/used_database.h"
 #include "env/heap.h"
 #include "env/running_statement.h"
 #include "graph/read/read_access.h"
@@ -79,23 +81,62 @@ bool asks_server_only(const Plan& plan) {
          (calls_server(plan.root) && count_nodes(plan.root) == plan.node_count);
 }
 
-// How a statement affects users and roles. SHOW only reads them, and is recognized by its first word.
-enum class Administration : uint8_t { kNone, kAny, kOwnPassword };
+// How a statement affects users, roles and databases. SHOW only reads them, and is recognized by its first word.
+enum class Administration : uint8_t { kNone, kAny, kOwnPassword, kDatabases };
 
 Administration administration_of(const PlanNode* node) {
   for (; node != nullptr; node = node->left) {
     if (node->op == PlanOp::kSchemaCommand) {
       const Command& command = *static_cast<const PlanSchemaCommand*>(node)->command;
+      if (command.kind == CommandKind::kDatabase) return Administration::kDatabases;
       if (command.kind != CommandKind::kAccess) return Administration::kNone;
       const bool own = static_cast<const AccessCommand&>(command).verb == AccessVerb::kChangeOwnPassword;
       return own ? Administration::kOwnPassword : Administration::kAny;
     }
     if (node->op != PlanOp::kProcedureCall) continue;
     const ProcedureInfo* procedure = static_cast<const PlanProcedureCall*>(node)->procedure;
+    if (procedure != nullptr && procedure->name.starts_with("dbms.graph.") && procedure->mode == ProcedureMode::kWrite)
+      return Administration::kDatabases;
     if (procedure == nullptr || !procedure->name.starts_with("dbms.security.")) return Administration::kNone;
     return procedure->name.ends_with(".changePassword") ? Administration::kOwnPassword : Administration::kAny;
   }
   return Administration::kNone;
+}
+
+// Whether the plan has no operator but these, and those that work on their rows: a command about users or databases,
+// SHOW of something else than the schema, and a procedure about the server.
+bool leaves_graph_alone(const PlanNode* node) {
+  if (node == nullptr) return true;
+  bool alone = node->op == PlanOp::kArgument || node->op == PlanOp::kEmptyResult || node->op == PlanOp::kProduceResults ||
+               node->op == PlanOp::kApply || has_trait(*node, OperatorTraits::kRowsOnly);
+  if (node->op == PlanOp::kSchemaCommand) alone = static_cast<const PlanSchemaCommand*>(node)->command->kind >= CommandKind::kAccess;
+  if (node->op == PlanOp::kShow) {
+    const ShowKind kind = static_cast<const ShowCommand&>(*static_cast<const PlanShow*>(node)->command).show;
+    alone = kind != ShowKind::kIndexes && kind != ShowKind::kConstraints;
+  }
+  if (node->op == PlanOp::kProcedureCall) {
+    const ProcedureInfo* called = static_cast<const PlanProcedureCall*>(node)->procedure;
+    alone = called != nullptr && (called->mode == ProcedureMode::kDbms || called->name.starts_with("dbms.security.") ||
+                                  (called->name.starts_with("dbms.graph.") && !called->name.ends_with("Schema")));
+  }
+  return alone && leaves_graph_alone(node->left) && leaves_graph_alone(node->right);
+}
+
+bool has_call_or_command(const PlanNode* node) {
+  return node != nullptr && (node->op == PlanOp::kShow || node->op == PlanOp::kProcedureCall || node->op == PlanOp::kSchemaCommand ||
+                             has_call_or_command(node->left) || has_call_or_command(node->right));
+}
+
+bool plan_needs_graph(const Plan& plan) {
+  return !has_call_or_command(plan.root) || !leaves_graph_alone(plan.root) || count_nodes(plan.root) < plan.node_count;
+}
+
+std::optional<env::Duration> wait_of(const Statement& statement) {
+  if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
+  constexpr uint64_t kLongestSeconds = 86'400;
+  const std::optional<uint64_t> seconds = static_cast<const DatabaseCommand&>(*statement.command).wait_seconds;
+  if (!seconds) return std::nullopt;
+  return std::chrono::seconds(std::min(*seconds, kLongestSeconds));
 }
 
 bool has_transaction_apply(const PlanNode* node) {
@@ -124,7 +165,11 @@ class Prepared final : public PreparedQuery {
         asks_server_(asks_server_only(*planned_.plan)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
         shows_beside_graph_(has_show(planned_.plan->root) && !only_shows(planned_.plan->root)),
-        administration_(administration_of(planned_.plan->root)) {
+        administration_(administration_of(planned_.plan->root)),
+        needs_graph_(!asks_server_ && plan_needs_graph(*planned_.plan)),
+        used_databases_(statement.used_databases),
+        wait_(wait_of(statement)) {
+    if (wait_) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
       columns_.push_back(column.first);
@@ -144,7 +189,15 @@ class Prepared final : public PreparedQuery {
   bool shows_beside_graph() const override { return shows_beside_graph_; }
   bool administers() const override { return administration_ != Administration::kNone; }
   bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
+  bool changes_databases() const override { return administration_ == Administration::kDatabases; }
+  bool needs_graph() const override { return needs_graph_; }
+  Result<std::string> used_database(const graph::Map& parameters) const override {
+    if (used_databases_.empty() || !used_databases_.front().leading) return std::string();
+    return used_name(used_databases_.front(), parameters);
+  }
+  std::optional<env::Duration> waits_for_members() const override { return wait_; }
 
+  const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
   std::string_view text() const { return text_; }
   LanguageVersion language() const { return language_; }
   const PlanProcedureCall* server_side() const { return server_side_; }
@@ -185,6 +238,9 @@ class Prepared final : public PreparedQuery {
   bool restricted_, in_batches_, begins_with_batches_, asks_server_, depends_on_call_, shows_beside_graph_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
   Administration administration_;
+  bool needs_graph_;
+  std::vector<UsedDatabase> used_databases_;
+  std::optional<env::Duration> wait_;
   std::vector<std::string> columns_;
 };
 
@@ -248,7 +304,9 @@ class Engine final : public QueryEngine, public NestedStatements {
   }
 
   std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) override {
-    auto cached = cache_.find(text, basis_of(view));
+    const PlanBasis basis = basis_of(view);
+    auto cached = cache_.find(text, basis);
+    if (cached == nullptr && view.database() != 0) cached = cache_.find(text, basis.shared());
     const auto* prepared = static_cast<const Prepared*>(cached.get());
     if (prepared == nullptr || !prepared->holds_in(view) || !prepared->use(nullptr)) return nullptr;
     cached_.fetch_add(1, std::memory_order_relaxed);
@@ -262,6 +320,8 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
+    if (Status used = check_used_databases(prepared.used_databases(), options.parameters, view, false); !used.ok())
+      return refused_execution(std::move(used).error());
     options.procedures = procedures_.get();
     options.nested = this;
     options.language = prepared.language();
@@ -283,6 +343,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     check_may_be_nested(*query, allowed);
     const auto& prepared = static_cast<const Prepared&>(*query);
+    if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(), true); !used.ok())
+      throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
                                   context, std::move(parameters));
   }
@@ -298,7 +360,7 @@ class Engine final : public QueryEngine, public NestedStatements {
       std::vector<graph::Value> arguments;
       for (const Expr* argument : call.arguments)
         arguments.push_back(evaluate_constant(*argument, options.parameters, &view, &options));
-      ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr};
+      ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr, call.procedure->server_handler};
       if (call.procedure->bulk_change) out.bulk_change = call.procedure->bulk_change(view.catalog(), out.arguments);
       return out;
     } catch (QueryError& error) {
@@ -309,13 +371,16 @@ class Engine final : public QueryEngine, public NestedStatements {
  private:
   PlanBasis basis_of(const graph::GraphView& view) const {
     const auto access = view.access();
-    return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id()};
+    return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id(), view.database()};
   }
 
   std::shared_ptr<const PreparedQuery> choose_or_make(std::string_view text, const graph::GraphView& view,
                                                       FilterSampler* sampler) {
     PlanCache::Variants others;
-    for (const auto& cached : cache_.variants(text, basis_of(view))) {
+    const PlanBasis basis = basis_of(view);
+    PlanCache::Variants known = cache_.variants(text, basis);
+    if (known.empty() && view.database() != 0) known = cache_.variants(text, basis.shared());
+    for (const auto& cached : known) {
       const auto& prepared = static_cast<const Prepared&>(*cached);
       if (!prepared.holds_in(view)) continue;
       if (prepared.use(sampler)) {
@@ -326,7 +391,10 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     std::shared_ptr<const PreparedQuery> query = make(text, view, sampler);
     made_.fetch_add(1, std::memory_order_relaxed);
-    if (!query->administers()) cache_.put(text, basis_of(view), query, others);  // there may be a password in it
+    if (query->administers()) return query;  // there may be a password in it
+    // EXPLAIN and PROFILE show the counts that a plan was made with.
+    const bool shared = known.empty() && view.database() != 0 && query->mode() == QueryMode::kNormal;
+    cache_.put(text, shared ? basis.shared() : basis, query, others);
     return query;
   }
 

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,7 +65,13 @@ class PreparedQuery {
   virtual bool needs_autocommit() const { return false; }    // has CALL { } IN TRANSACTIONS
   virtual bool asks_server() const { return false; }         // SHOW TRANSACTIONS and the like: see ServerInformation
   virtual bool shows_beside_graph() const { return false; }  // SHOW with clauses that read or write the graph
-  virtual bool administers() const { return false; }         // about users, roles and privileges
+  virtual bool administers() const { return false; }         // about users, roles, privileges or databases
+  virtual bool changes_databases() const { return false; }   // or aliases
+  virtual bool needs_graph() const { return true; }  // false: it runs even in a database that is stopped or read-only
+  // The database that a leading USE names; empty: there is none. Errors: its parameter is missing, or no string.
+  virtual Result<std::string> used_database(const graph::Map& /*parameters*/) const { return std::string(); }
+  // How long WAIT lets the server wait for the members. It then makes the rows, of columns().
+  virtual std::optional<env::Duration> waits_for_members() const { return std::nullopt; }
   virtual bool changes_own_password() const { return false; }
   virtual const std::vector<Notification>& notifications() const = 0;
   virtual PlanDescription plan() const = 0;  // with estimates

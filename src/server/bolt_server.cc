@@ -82,7 +82,10 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
       if (added) found->second = password_stamp(newest.system_record(graph::user_key(user)));
       return found->second;
     };
-    for (const auto& session : open) session->check_login(stamp_of);
+    for (const auto& session : open) {
+      session->check_login(stamp_of);
+      session->check_database(newest);
+    }
   }
 
   // A statement was refused memory: the idle session that holds most of it has to give it back.

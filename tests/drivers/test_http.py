@@ -59,7 +59,7 @@ def test_discovery(standalone):
         "bolt_routing": f"neo4j://{address}",
         "query": f"http://127.0.0.1:{standalone.config['port']}/db/{{databaseName}}/query/v2",
         "neo4j_version": "5.26.0",
-        "neo4j_edition": "community",
+        "neo4j_edition": "enterprise",
     }
 
 

@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 
+import neo4j
+import pytest
 from application import Application
 from harness import AUTH, BUILD, Cluster, Server, wait_for
 
@@ -113,6 +115,8 @@ def test_there_and_back_and_there_under_load(tmp_path, old):
                     application.check_members()
                 assert cluster.formats() == {f"{before}, held"}
 
+            with pytest.raises(neo4j.exceptions.ClientError, match="needs format 3"):
+                cluster.leader().write("CREATE DATABASE early")
             first.shell("CALL db.bolt.releaseFormat()")
             after = first.raft_status()["newestFormat"]
             wait_for(lambda: cluster.formats() == {str(after)}, f"format {after}")

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "cypher/access/database_editor.h"
 #include "cypher/parser/access_command.h"
 #include "graph/access/password.h"
 
@@ -46,18 +47,16 @@ void check_role_name(const std::string& name) {
   }
 }
 
-// Maps any name of the graph to its display name.
-std::string checked_database(const std::string& name, const std::string& failure) {
-  std::string lower = name;
-  std::transform(lower.begin(), lower.end(), lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
-  if (lower == "neo4j" || lower == graph::kGraphName) return std::string(graph::kGraphName);
-  if (lower == "system") return lower;
+// Maps an alias, or a name in another case, to the database's own name.
+std::string checked_database(const graph::GraphView& view, const std::string& name, const std::string& failure) {
+  if (graph::is_system_database(name)) return std::string(graph::kSystemDatabase);
+  if (const auto database = graph::find_database(view, name)) return database->name;
   throw_error(ErrorCode::kDatabaseNotFound, fmt::format("{}: Database '{}' does not exist.", failure, name));
 }
 
-Privilege with_checked_database(Privilege privilege, const std::string& failure) {
+Privilege with_checked_database(const graph::GraphView& view, Privilege privilege, const std::string& failure) {
   if (!privilege.database.empty() && privilege.database != "*" && privilege.database != "HOME")
-    privilege.database = checked_database(privilege.database, failure);
+    privilege.database = checked_database(view, privilege.database, failure);
   return privilege;
 }
 
@@ -95,7 +94,10 @@ void change_access(QueryContext& context, const std::function<void()>& change) {
 
 void require_privilege(const QueryContext& context, PrivilegeAction action, std::string_view command) {
   const graph::AccessRights* rights = context.options().procedure_context.rights;
-  if (rights == nullptr || rights->allows(action)) return;
+  if (rights != nullptr && !rights->allows(action)) refuse_command(command);
+}
+
+void refuse_command(std::string_view command) {
   throw_error(ErrorCode::kForbidden,
               fmt::format("Permission denied for {}. Try executing SHOW USER PRIVILEGES to determine the missing or "
                           "denied privileges. In case of missing privileges, they need to be granted (See GRANT). In "
@@ -116,7 +118,7 @@ void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   if (!settings.home_database) return;
   user->home_database = settings.home_database->empty()
                             ? std::string()
-                            : checked_database(*settings.home_database, "Failed to set the home database");
+                            : checked_database(view(), *settings.home_database, "Failed to set the home database");
 }
 
 void AccessEditor::create_user(const std::string& name, const UserSettings& settings, IfThere if_there) {
@@ -292,6 +294,7 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   const bool deny = privileges.front().deny;
   require(PrivilegeAction::kAssignPrivilege, deny ? "DENY" : "GRANT");
   refuse_immutable(privileges.front());
+  if (privileges.front().action >= PrivilegeAction::kCreateDatabase) require_database_format(context_, "This privilege");
   const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);
@@ -301,7 +304,7 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   for (const Privilege& p : all)
     if (p.deny == deny) present.insert(p);
   for (const Privilege& p : privileges)
-    if (const auto [at, is_new] = present.insert(with_checked_database(p, failure)); is_new) all.push_back(*at);
+    if (const auto [at, is_new] = present.insert(with_checked_database(view(), p, failure)); is_new) all.push_back(*at);
   if (all.size() == before) return;
   if (all.size() > kMaxPrivileges || graph::encode_role(*record).size() > kMaxPrivilegeBytes) {
     reject("{}: A role can have at most {} privileges, of {} MiB in all. Use * or a second role.", failure,
@@ -317,7 +320,7 @@ void AccessEditor::revoke(const std::vector<Privilege>& privileges, const std::s
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);
   PrivilegeTargets named;
-  for (const Privilege& p : privileges) named.insert(with_checked_database(p, failure));
+  for (const Privilege& p : privileges) named.insert(with_checked_database(view(), p, failure));
   const size_t taken = std::erase_if(record->privileges, [&](const Privilege& p) {
     const bool meant =
         named.contains(p) && (p.deny ? denials : grants) && (p.immutable || !privileges.front().immutable);

@@ -17,6 +17,7 @@ namespace graft::cypher {
 
 // kForbidden unless the statement's user may do this.
 void require_privilege(const QueryContext& context, graph::PrivilegeAction action, std::string_view command);
+[[noreturn]] void refuse_command(std::string_view command);
 
 // Runs `change`, a whole command or procedure call. Throws if it has removed the last administrator: an active user who
 // may assign and remove privileges, and so can restore all others.

@@ -68,9 +68,11 @@ OperatorPtr make_operator(Executor& executor, const PlanNode& plan) {
     case PlanOp::kNodeCountFromCountStore:
     case PlanOp::kRelationshipCountFromCountStore: return make_count_store(executor, plan);
     case PlanOp::kSchemaCommand:
-      return static_cast<const PlanSchemaCommand&>(plan).command->kind == CommandKind::kAccess
-                 ? make_access_command(executor, plan)
-                 : make_schema_command(executor, plan);
+      switch (static_cast<const PlanSchemaCommand&>(plan).command->kind) {
+        case CommandKind::kAccess: return make_access_command(executor, plan);
+        case CommandKind::kDatabase: return make_database_command(executor, plan);
+        default: return make_schema_command(executor, plan);
+      }
     case PlanOp::kShow: return make_show(executor, plan);
     default: return make_unary(executor, plan);
   }

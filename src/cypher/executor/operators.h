@@ -16,6 +16,7 @@ OperatorPtr make_relationship_scan(Executor& executor, const PlanNode& plan);
 OperatorPtr make_count_store(Executor& executor, const PlanNode& plan);
 OperatorPtr make_schema_command(Executor& executor, const PlanNode& plan);
 OperatorPtr make_access_command(Executor& executor, const PlanNode& plan);
+OperatorPtr make_database_command(Executor& executor, const PlanNode& plan);
 OperatorPtr make_show(Executor& executor, const PlanNode& plan);
 OperatorPtr make_expand(Executor& executor, const PlanNode& plan);
 OperatorPtr make_expand_into(Executor& executor, const PlanNode& plan);

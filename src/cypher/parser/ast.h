@@ -300,10 +300,14 @@ struct Clause {
   virtual ~Clause() = default;
 };
 
-struct UseClause : Clause {
+struct UseClause : Clause {  // its name is in Statement::used_databases
   UseClause() : Clause(ClauseKind::kUse) {}
-  std::string graph;  // dotted name, or empty with expression set: graph.byName(...)
-  Expr* expression = nullptr;
+};
+
+struct UsedDatabase {  // USE name, USE graph.byName('name'), USE graph.byName($name)
+  std::string name;
+  bool is_parameter = false;
+  bool leading = false;  // it begins the statement, and so chooses its database
 };
 
 struct Hint {  // USING INDEX n:L(p) | USING SCAN n:L | USING JOIN ON n: checked for known variables
@@ -504,6 +508,7 @@ enum class CommandKind : uint8_t {
   kDropConstraint,
   kShow,
   kAccess,  // parser/access_command.h
+  kDatabase,  // parser/database_command.h
 };
 struct Command {
   CommandKind kind;
@@ -564,6 +569,7 @@ enum class ShowKind : uint8_t {
   kUserPrivileges,         // of users: `names`, or the current one
   kPrivilegeCommands,      // ... AS COMMANDS
   kTerminateTransactions,  // TERMINATE TRANSACTIONS: the outcome for each
+  kAliases,
 };
 struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or SHOW ... WHERE
   ShowCommand() : Command(CommandKind::kShow) {}
@@ -586,6 +592,7 @@ struct Statement {
   bool only_cypher5 = false;  // CYPHER 5 is written. Without a prefix, additions of Cypher 25 work as well.
   Query* query = nullptr;     // exactly one of query and command
   Command* command = nullptr;
+  std::vector<UsedDatabase> used_databases;
 };
 
 }  // namespace graft::cypher

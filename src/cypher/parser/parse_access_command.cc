@@ -145,7 +145,7 @@ bool Parser::user_setting(AccessCommand* out) {
     if (!*out->suspended) expect_word("ACTIVE");
   } else if (word("HOME")) {
     expect_word("DATABASE");
-    out->home_database = expect_name("a database");
+    out->home_database = dotted_database_name();
   } else {
     if (is_word("ENCRYPTED")) fail("A password can only be set as it is, not ENCRYPTED", here());
     word("PLAINTEXT");

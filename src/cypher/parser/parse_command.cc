@@ -6,7 +6,8 @@ namespace graft::cypher {
 
 Command* Parser::command() {
   const Position position = here();
-  Command* out = access_command();
+  Command* out = database_command();
+  if (out == nullptr) out = access_command();
   if (out != nullptr) {
   } else if (is_word("CREATE") && token(1).kind == TokenKind::kIdentifier && !is_symbol("=", 2)) {
     out = create_command();
@@ -362,7 +363,7 @@ void Parser::show_yield(ShowCommand* out) {
 ShowCommand* Parser::show_command() {
   expect_word("SHOW");
   ShowCommand* out = arena_->make<ShowCommand>();
-  if (!show_access(out)) show_kind(out);
+  if (!show_aliases(out) && !show_access(out)) show_kind(out);
   if (words("EXECUTABLE", "BY")) {
     out->filter += "EXECUTABLE";
     if (!words("CURRENT", "USER")) expect_name("a user");
@@ -371,9 +372,7 @@ ShowCommand* Parser::show_command() {
   }
   const bool rest = is_word("YIELD") || is_word("WHERE") || is_symbol(";") || token().kind == TokenKind::kEnd;
   if (!rest && out->show == ShowKind::kDatabases) {
-    Expr* name = make(ExprKind::kLiteral, here());
-    name->literal = graph::Value::string(expect_name("a database"));
-    out->names.push_back(name);
+    out->names.push_back(database_name());
   } else if (!rest && (out->show == ShowKind::kTransactions || out->show == ShowKind::kSettings)) {
     out->names = expression_list();
   }

@@ -19,8 +19,9 @@ Statement Parser::statement() {
   query_options();
   out.language = language_;
   out.only_cypher5 = only_cypher5_;
-  out.command = command();
+  out.command = command_after_use();
   if (!out.command) out.query = query();
+  out.used_databases = used_databases_;
   symbol(";");
   if (token().kind != TokenKind::kEnd) {
     if (is_symbol(";", 0) || (next_ > 0 && tokens_[next_ - 1].raw == ";"))
@@ -109,18 +110,6 @@ Clause* Parser::read_or_call() {
   }
   if (Clause* show = show_clause()) return show;
   return cypher25_clause();
-}
-
-UseClause* Parser::use_clause() {
-  UseClause* use = arena_->make<UseClause>();
-  if (!word("GRAPH")) expected("GRAPH");
-  if (is_name() && (is_symbol("(", 1) || (is_symbol(".", 1) && is_name(2) && is_symbol("(", 3)))) {
-    use->expression = expression();
-    return use;
-  }
-  use->graph = expect_name("a database");
-  while (symbol(".")) use->graph += "." + expect_name("a database");
-  return use;
 }
 
 MatchClause* Parser::match_clause(bool optional) {

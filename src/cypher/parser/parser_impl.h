@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cypher/parser/access_command.h"
+#include "cypher/parser/database_command.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/parser/parser.h"
 
@@ -76,7 +77,6 @@ class Parser {
   void query_option();
   Clause* clause();  // null: none starts here
   Clause* read_or_call();
-  UseClause* use_clause();
   MatchClause* match_clause(bool optional);
   void match_mode(MatchClause* match);
   Hint hint();
@@ -237,6 +237,18 @@ class Parser {
   Expr* name_expression(const char* what);
   std::vector<Expr*> name_expressions(const char* what);
 
+  // ---- Databases and aliases (parse_database_command.cc)
+  Command* database_command();  // null: none starts here
+  std::string dotted_database_name();
+  Expr* database_name();
+  void database_clauses(DatabaseCommand* out);
+  bool database_setting(DatabaseCommand* out);
+  void refuse_topology();
+  void alias_clauses(DatabaseCommand* out);
+  bool show_aliases(ShowCommand* out);  // false: it is another SHOW
+  UseClause* use_clause();
+  Command* command_after_use();  // takes a leading USE; null: a query follows
+
   static constexpr size_t kMaxRepeated = 200'000;  // tokens
 
   std::string_view text_;
@@ -251,6 +263,8 @@ class Parser {
   std::set<size_t> no_comprehension_;  // tokens '[' that are known to begin a plain list
   LanguageVersion language_ = LanguageVersion::kCypher5;
   bool only_cypher5_ = false;
+  size_t first_clause_token_ = 0;
+  std::vector<UsedDatabase> used_databases_;
   absl::flat_hash_set<std::string_view> names_;  // read so far: only these can be variables
   std::map<size_t, bool> readings_;              // by token; true: the preferred reading has failed
   mutable std::vector<std::string_view> expected_;

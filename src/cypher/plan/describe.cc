@@ -140,7 +140,7 @@ std::string Describer::operator_name(const PlanNode& node) {
       return static_cast<const PlanIdSeek&>(node).directed ? "DirectedRelationshipByIdSeek"
                                                            : "UndirectedRelationshipByIdSeek";
     case PlanOp::kSchemaCommand:
-      return static_cast<const PlanSchemaCommand&>(node).command->kind == CommandKind::kAccess ? "AdministrationCommand"
+      return static_cast<const PlanSchemaCommand&>(node).command->kind >= CommandKind::kAccess ? "AdministrationCommand"
                                                                                                : "SchemaCommand";
     case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kSetProperties:

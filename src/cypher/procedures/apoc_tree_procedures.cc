@@ -85,7 +85,7 @@ class PathForest {
       if (keys.is_null()) keys = option_of(option_of(options_, "nodes"), label.as_string());
     }
     out->set("_id", Value::integer(static_cast<int64_t>(id)));
-    out->set("_elementId", Value::string(graph::node_element_id(id)));
+    out->set("_elementId", Value::string(graph::node_element_id(context_.view().database(), id)));
     out->set("_type", Value::string(type));
     add_properties(Value::node(id), keys, "", out);
   }
@@ -95,7 +95,7 @@ class PathForest {
     std::string key(string_argument(relationship_type_name(context_, id)));
     if (lower_case_) key = to_lower(key);
     out->set(key + "._id", Value::integer(static_cast<int64_t>(id)));
-    out->set(key + "._elementId", Value::string(graph::relationship_element_id(id)));
+    out->set(key + "._elementId", Value::string(graph::relationship_element_id(context_.view().database(), id)));
     add_properties(Value::relationship(id), option_of(option_of(options_, "rels"), key), key + ".", out);
     return key;
   }

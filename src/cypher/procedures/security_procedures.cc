@@ -1,9 +1,12 @@
-// TuGraph's dbms.security.*: users, roles, and the roles' access to the graph as a whole.
+// TuGraph's dbms.security.*: users, roles, and the roles' access to whole graphs.
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "cypher/access/access_editor.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/parser/access_command.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/tugraph_procedures.h"
 
@@ -74,12 +77,12 @@ Level level_of(std::string_view name) {
   throw_error(ErrorCode::kArgument, "'" + std::string(name) + "' is no access level: use NONE, READ, WRITE or FULL.");
 }
 
-bool is_on_graph(const Privilege& p) { return p.database == "*" || p.database == graph::kGraphName; }
+using Levels = std::map<std::string, Level>;  // by graph; without NONE
 
-Level level_of(const RoleRecord& role) {
+Level level_of(const RoleRecord& role, const std::string& graph) {
   const auto grants = [&](PrivilegeAction action) {
     return std::any_of(role.privileges.begin(), role.privileges.end(), [&](const Privilege& p) {
-      return !p.deny && is_on_graph(p) && p.element.empty() && graph::covers(p.action, action);
+      return !p.deny && (p.database == "*" || p.database == graph) && p.element.empty() && graph::covers(p.action, action);
     });
   };
   if (!grants(PrivilegeAction::kTraverse)) return Level::kNone;
@@ -87,43 +90,81 @@ Level level_of(const RoleRecord& role) {
   return grants(PrivilegeAction::kCreateIndex) ? Level::kFull : Level::kWrite;
 }
 
-Value permissions(Level level) {
+bool names_one_graph(const Privilege& p) {
+  return !p.database.empty() && p.database != "*" && p.database != "HOME" && !graph::is_system_database(p.database);
+}
+
+// Raises *levels to those of the role.
+void add_levels(const ProcedureCall& call, const RoleRecord& role, Levels* levels) {
+  std::set<std::string> graphs;
+  for (const Privilege& p : role.privileges) {
+    if (names_one_graph(p)) graphs.insert(p.database);
+  }
+  if (level_of(role, "*") != Level::kNone) {
+    for (const graph::DatabaseRecord& database : graph::all_databases(call.query.view())) graphs.insert(database.name);
+  }
+  for (const std::string& graph : graphs) {
+    call.query.check();
+    if (const Level level = level_of(role, graph); level != Level::kNone) (*levels)[graph] = std::max((*levels)[graph], level);
+  }
+}
+
+Value permissions(const Levels& levels) {
   Map map;
-  if (level != Level::kNone) map.emplace_back(graph::kGraphName, Value::string(kLevels[static_cast<size_t>(level)]));
+  for (const auto& [graph, level] : levels) map.emplace_back(graph, Value::string(kLevels[static_cast<size_t>(level)]));
   return Value::map(std::move(map));
 }
 
-// Replaces the role's previous access to the graph.
-void set_level(const ProcedureCall& call, const std::string& role, Level level) {
-  require_privilege(call.query, PrivilegeAction::kAssignPrivilege, "GRANT");
-  require_privilege(call.query, PrivilegeAction::kRemovePrivilege, "REVOKE");
-  RoleRecord record = known_role(call, role);
-  std::erase_if(record.privileges, is_on_graph);
+void grant_level(const std::string& graph, Level level, std::vector<Privilege>* privileges) {
   for (const auto& [least, action] : kLevelPrivileges) {
     if (level < least) continue;
-    Privilege privilege{.action = action, .database = std::string(graph::kGraphName)};
-    record.privileges.push_back(privilege);
+    Privilege privilege{.action = action, .database = graph};
+    privileges->push_back(privilege);
     if (action != PrivilegeAction::kMatch && action != PrivilegeAction::kWrite) continue;
     privilege.kind = EntityKind::kRelationship;
-    record.privileges.push_back(std::move(privilege));
+    privileges->push_back(std::move(privilege));
   }
-  AccessEditor(call.query).put_role(role, record);
 }
 
-// {default: 'READ'}. rebuild: a graph that is not named has no level.
-void set_levels(const ProcedureCall& call, bool rebuild) {
-  const std::string role = string_at(call, 0);
-  std::optional<Level> wanted;
-  for (const auto& [name, level] : call.arguments[1].as_map()) {
-    const std::string graph = to_lower(name);
-    if (graph != graph::kGraphName && graph != "neo4j")
-      throw_error(ErrorCode::kDatabaseNotFound, "There is no graph '" + name + "': the only one is 'default'.");
-    if (level.type() != graph::ValueType::kString) throw_type("String", level);
-    wanted = level_of(level.as_string());
+// Replaces privileges on * by the same ones on each graph, so that one graph's can change.
+void name_each_graph(const ProcedureCall& call, RoleRecord* role) {
+  std::vector<Privilege> named, on_all;
+  for (Privilege& p : role->privileges) (p.database == "*" ? on_all : named).push_back(std::move(p));
+  for (Privilege& p : on_all) {
+    for (const graph::DatabaseRecord& database : graph::all_databases(call.query.view())) {
+      call.query.check();
+      p.database = database.name;
+      if (named.size() <= kMaxPrivileges && std::ranges::find(named, p) == named.end()) named.push_back(p);
+    }
   }
-  if (!wanted && rebuild) wanted = Level::kNone;
-  known_role(call, role);
-  if (wanted) set_level(call, role, *wanted);
+  role->privileges = std::move(named);
+}
+
+// {default: 'READ'} replaces the role's previous access to those graphs. rebuild: the others have no level.
+void set_levels(const ProcedureCall& call, bool rebuild) {
+  require_privilege(call.query, PrivilegeAction::kAssignPrivilege, "GRANT");
+  require_privilege(call.query, PrivilegeAction::kRemovePrivilege, "REVOKE");
+  Levels wanted;
+  for (const auto& [name, level] : call.arguments[1].as_map()) {
+    const std::optional<graph::DatabaseRecord> database = graph::find_database(call.query.view(), name);
+    if (!database) throw_error(ErrorCode::kDatabaseNotFound, "There is no graph '" + name + "': dbms.graph.listGraphs() lists them.");
+    if (level.type() != graph::ValueType::kString) throw_type("String", level);
+    wanted[database->name] = level_of(level.as_string());
+  }
+  const std::string name = string_at(call, 0);
+  RoleRecord role = known_role(call, name);
+  if (wanted.empty() && !rebuild) return;
+  if (!rebuild) name_each_graph(call, &role);
+  const bool too_many = role.privileges.size() > kMaxPrivileges;
+  std::erase_if(role.privileges, [&](const Privilege& p) {
+    return rebuild ? p.database == "*" || names_one_graph(p) : wanted.contains(p.database);
+  });
+  for (const auto& [graph, level] : wanted) grant_level(graph, level, &role.privileges);
+  if (too_many || role.privileges.size() > kMaxPrivileges) {
+    throw_error(ErrorCode::kArgument, "A role can have at most " + std::to_string(kMaxPrivileges) +
+                                          " privileges, and a level takes up to 10 of them. Use a second role.");
+  }
+  AccessEditor(call.query).put_role(name, role);
 }
 
 // ---- users
@@ -145,14 +186,14 @@ void delete_user(const ProcedureCall& call) {
 }
 
 // The highest among the user's enabled roles.
-Level level_of(const ProcedureCall& call, const UserRecord& user) {
-  Level level = Level::kNone;
+Levels levels_of(const ProcedureCall& call, const UserRecord& user) {
+  Levels levels;
   for (const std::string& name : user.roles) {
     call.query.check();
     const std::optional<RoleRecord> role = graph::find_role(call.query.view(), name);
-    if (role && !role->disabled) level = std::max(level, level_of(*role));
+    if (role && !role->disabled) add_levels(call, *role, &levels);
   }
-  return level;
+  return levels;
 }
 
 // memory_limit: that of one statement, which is the same for all users.
@@ -163,15 +204,17 @@ Value user_info(const ProcedureCall& call, const UserRecord& user) {
                      {"description", Value::string(user.description)},
                      {"disabled", Value::boolean(user.suspended)},
                      {"memory_limit", Value::integer(static_cast<int64_t>(call.query.options().memory_budget_bytes))},
-                     {"permissions", permissions(level_of(call, user))},
+                     {"permissions", permissions(levels_of(call, user))},
                      {"roles", Value::list(std::move(roles))}});
 }
 
-Value role_info(const RoleRecord& role) {
+Value role_info(const ProcedureCall& call, const RoleRecord& role) {
+  Levels levels;
+  add_levels(call, role, &levels);
   return Value::map({{"description", Value::string(role.description)},
                      {"disabled", Value::boolean(role.disabled)},
                      {"field_permissions", Value()},
-                     {"permissions", permissions(level_of(role))}});
+                     {"permissions", permissions(levels)}});
 }
 
 std::unique_ptr<ProcedureRows> list_users(const ProcedureCall& call) {
@@ -195,9 +238,10 @@ std::unique_ptr<ProcedureRows> get_user(const ProcedureCall& call) {
 // {graph: level}. Outside TuGraph's dialect the map also has the entries of getUserInfo.
 std::unique_ptr<ProcedureRows> get_user_permissions(const ProcedureCall& call) {
   const UserRecord user = user_to_show(call);
-  Map entries = permissions(level_of(call, user)).as_map();
+  Map entries = permissions(levels_of(call, user)).as_map();
   if (dialect_of(call) != Dialect::kTuGraph) {
     const Value info = user_info(call, user);
+    std::erase_if(entries, [&](const auto& entry) { return info.find(entry.first) != nullptr; });
     entries.insert(entries.end(), info.as_map().begin(), info.as_map().end());
   }
   return make_rows({{Value::map(std::move(entries))}});
@@ -207,13 +251,13 @@ std::unique_ptr<ProcedureRows> list_roles(const ProcedureCall& call) {
   require_privilege(call.query, PrivilegeAction::kShowRole, "SHOW ROLE");
   std::vector<Row> rows;
   for (const auto& [name, role] : graph::all_roles(call.query.view()))
-    rows.push_back({Value::string(name), role_info(role)});
+    rows.push_back({Value::string(name), role_info(call, role)});
   return make_rows(std::move(rows));
 }
 
 std::unique_ptr<ProcedureRows> get_role(const ProcedureCall& call) {
   require_privilege(call.query, PrivilegeAction::kShowRole, "SHOW ROLE");
-  return make_rows({{role_info(known_role(call, string_at(call, 0)))}});
+  return make_rows({{role_info(call, known_role(call, string_at(call, 0)))}});
 }
 
 void describe_user(const ProcedureCall& call, const std::string& name, std::string description) {
@@ -320,7 +364,7 @@ void add_role_procedures(SecurityAdder add) {
     change_role(call, [&](RoleRecord& role) { role.description = description_at(call, 1); });
   });
   add.changes("dbms.security.modRoleAccessLevel", {kRole, kAccessLevel},
-              "Sets what a role may do with the graph: {default: 'NONE' | 'READ' | 'WRITE' | 'FULL'}.",
+              "Sets what a role may do with each graph that is named: {default: 'NONE' | 'READ' | 'WRITE' | 'FULL'}.",
               [](const ProcedureCall& call) { set_levels(call, false); });
   add.changes("dbms.security.rebuildRoleAccessLevel", {kRole, kAccessLevel},
               "As modRoleAccessLevel; a graph that is not named gets NONE.",

@@ -29,17 +29,18 @@ std::unique_ptr<ProcedureRows> list_functions(const ProcedureCall&) {
   return make_rows(std::move(rows));
 }
 
-// Tools check these names and the version.
+// Tools check these names and the version, and use several databases only with this edition.
 std::unique_ptr<ProcedureRows> components(const ProcedureCall&) {
   auto row = [](std::string_view name, std::string_view version) -> Row {
-    return {Value::string(name), Value::list({Value::string(version)}), Value::string("community")};
+    return {Value::string(name), Value::list({Value::string(version)}), Value::string("enterprise")};
   };
   return make_rows({row("Neo4j Kernel", kNeo4jVersion), row("Graft", kVersion)});
 }
 
-// There is one database. Its identity is that of the cluster, see db.bolt.getRaftStatus.
+// The identity of database 0 is that of the cluster, see db.bolt.getRaftStatus.
 std::unique_ptr<ProcedureRows> info(const ProcedureCall& call) {
-  return make_rows({{Value::string(""), Value::string(call.query.options().database), Value()}});
+  const graph::DatabaseNo number = call.query.view().database();
+  return make_rows({{Value::string(number == 0 ? "" : std::to_string(number)), Value::string(call.query.options().database), Value()}});
 }
 
 ServerInformation& server_of(const ProcedureCall& call) {

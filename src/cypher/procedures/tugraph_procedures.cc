@@ -149,13 +149,6 @@ std::unique_ptr<ProcedureRows> distance_of_shapes(const ProcedureCall& call) {
   return make_rows({{Value::floating(geometry_distance(call.query, *a, *b))}});
 }
 
-std::unique_ptr<ProcedureRows> list_the_graph(const ProcedureCall&) {
-  constexpr int64_t kTuGraphsDefaultSize = 4096;
-  return make_rows(
-      {{Value::string(graph::kGraphName),
-        Value::map({{"description", Value::string("")}, {"max_size_GB", Value::integer(kTuGraphsDefaultSize)}})}});
-}
-
 }  // namespace
 
 void add_tugraph_procedures(ProcedureRegistry& r) {
@@ -166,8 +159,6 @@ void add_tugraph_procedures(ProcedureRegistry& r) {
                 extract_property);
   r.add_reading("spatial.distance", {{"first", "ANY", {}}, {"second", "ANY", {}}}, {{"distance", "FLOAT"}},
                 "The least distance between two points, line strings or polygons.", distance_of_shapes);
-  r.add_reading("dbms.graph.listGraphs", {}, {{"graph_name", "STRING"}, {"configuration", "MAP"}},
-                "The one graph. Its size has no limit.", list_the_graph);
   const auto nothing_to_do = [](const ProcedureCall&) { return make_rows({}); };
   r.add_reading("db.flushDB", {}, {}, "Returns at once: every commit is on disk.", nothing_to_do);
   r.add_reading("dbms.meta.refreshCount", {}, {}, "Returns at once: counts are always exact.", nothing_to_do);
@@ -189,7 +180,7 @@ void adapt_to_tugraph_dialect(ProcedureRegistry& registry) {
   };
   for (const char* name : {"db.dropDB", "db.dropAllVertex"}) change(name, [](ProcedureInfo& p) { p.admin = true; });
   for (const char* name :
-       {"db.getVertexSchema", "db.getEdgeSchema", "db.showVertexVectorIndex", "dbms.graph.listGraphs",
+       {"db.getVertexSchema", "db.getEdgeSchema", "db.showVertexVectorIndex", "dbms.graph.listGraphs", "dbms.graph.listUserGraphs", "dbms.graph.getGraphInfo",
         "dbms.security.getRoleInfo", "dbms.security.getUserInfo", "dbms.security.getUserPermissions",
         "dbms.security.listRoles", "dbms.security.listUsers", "dbms.task.listTasks"}) {
     change(name, [](ProcedureInfo& p) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/parser/access_command.h"
+#include "cypher/parser/database_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/missing_apoc.h"
@@ -190,6 +191,12 @@ void Analyzer::command(Command* c) {
     case CommandKind::kShow: {
       Scope scope;
       return show(static_cast<ShowCommand*>(c), &scope, Scope{});
+    }
+    case CommandKind::kDatabase: {
+      const auto* database = static_cast<DatabaseCommand*>(c);
+      for (Expr* e : {database->name, database->target, database->options}) check(e);
+      for (const auto& [key, value] : database->changed_options) check(value);
+      return;
     }
     case CommandKind::kAccess: {
       const auto* access = static_cast<AccessCommand*>(c);

@@ -4,7 +4,6 @@
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/tugraph_syntax.h"
-#include "graph/access/access_rights.h"
 
 namespace graft::cypher {
 
@@ -227,15 +226,7 @@ void Analyzer::check_end(const SingleQuery& part, QueryRole role) {
 void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalone) {
   WorkMeter::steps(scope->size());
   switch (c->kind) {
-    case ClauseKind::kUse: {
-      auto* use = static_cast<UseClause*>(c);
-      if (use->expression) plain(use->expression, *scope, "USE");
-      if (!use->graph.empty() && use->graph != "neo4j" && use->graph != graph::kGraphName) {
-        throw QueryError{ErrorCode::kDatabaseNotFound,
-                         "Graph not found: " + use->graph + " (there is one, called neo4j or default)", use->position};
-      }
-      return;
-    }
+    case ClauseKind::kUse: return;
     case ClauseKind::kMatch: return match(static_cast<MatchClause*>(c), scope);
     case ClauseKind::kUnwind: return unwind(static_cast<UnwindClause*>(c), scope);
     case ClauseKind::kWith:

@@ -163,6 +163,7 @@ std::map<std::string, RoleRecord> all_roles(const GraphView& view) {
   return out;
 }
 
-Sum128 access_version(const GraphView& view) { return view.meta().sums.system; }
+// The records of databases leave the low half of the sum alone: see system_item.
+Sum128 access_version(const GraphView& view) { return {view.system_sum().low, 0}; }
 
 }  // namespace graft::graph

@@ -12,19 +12,10 @@ using enum PrivilegeAction;
 
 Error forbidden(std::string message) { return {ErrorCode::kForbidden, std::move(message)}; }
 
-bool concerns_graph(const Privilege& privilege) {
-  return privilege.database.empty() || privilege.database == "*" || privilege.database == "HOME" ||
-         privilege.database == kGraphName;
-}
-
 bool is_named(const Privilege& privilege, std::string_view name) {
   const PrivilegeDetail detail = info_of(privilege.action).detail;
   if (privilege.detail.empty() || detail == PrivilegeDetail::kNone) return true;
   return detail == PrivilegeDetail::kNames ? matches_pattern(name, privilege.detail) : privilege.detail == name;
-}
-
-std::string on_graph(std::string_view what, std::string_view verdict, std::string_view user) {
-  return fmt::format("{} on database '{}' is {} for {}.", what, kGraphName, verdict, user);
 }
 
 constexpr PrivilegeAction kElementWrites[] = {kCreateElement, kDeleteElement, kSetProperty};
@@ -68,11 +59,12 @@ constexpr PrivilegeAction kAllActions[] = {
 
 }  // namespace
 
-AccessRights::AccessRights(const GraphView& view, std::string user)
-    : user_(std::move(user)), version_(access_version(view)) {
+AccessRights::AccessRights(const GraphView& view, std::string user, std::string_view database)
+    : user_(std::move(user)), database_(database), version_(access_version(view)) {
   if (const std::optional<UserRecord> record = find_user(view, user_)) {
     password_change_required_ = record->password_change_required;
     active_ = !record->suspended;
+    if (!record->home_database.empty() && !is_system_database(record->home_database)) home_ = record->home_database;
     if (active_) read_roles(view, *record);
   }
   read_access_ = ReadAccess::of(read_rules(privileges_));
@@ -86,12 +78,23 @@ void AccessRights::read_roles(const GraphView& view, const UserRecord& user) {
   for (const std::string& name : roles_) {
     const std::optional<RoleRecord> role = find_role(view, name);
     if (!role || role->disabled) continue;
-    std::copy_if(role->privileges.begin(), role->privileges.end(), std::back_inserter(privileges_), concerns_graph);
+    for (const Privilege& p : role->privileges) {
+      if (!is_system_database(p.database)) (concerns(p, database_) ? privileges_ : elsewhere_).push_back(p);
+    }
   }
 }
 
+bool AccessRights::concerns(const Privilege& privilege, std::string_view database) const {
+  const std::string& named = privilege.database == "HOME" ? home_ : privilege.database;
+  return named.empty() || named == "*" || named == database;
+}
+
+std::string AccessRights::on_graph(std::string_view what, std::string_view verdict) const {
+  return fmt::format("{} on database '{}' is {} for {}.", what, database_, verdict, description());
+}
+
 bool AccessRights::allows_everything() const {
-  if (std::any_of(privileges_.begin(), privileges_.end(), [](const Privilege& p) { return p.deny; })) return false;
+  if (std::ranges::any_of(privileges_, &Privilege::deny) || std::ranges::any_of(elsewhere_, &Privilege::deny)) return false;
   const auto writes = [&](PrivilegeAction action, EntityKind kind) {
     return std::any_of(privileges_.begin(), privileges_.end(), [&](const Privilege& p) {
       return p.kind == kind && covers(p.action, action) && p.element.empty() && p.detail.empty();
@@ -130,6 +133,23 @@ bool AccessRights::allows(PrivilegeAction action, std::string_view name) const {
   });
 }
 
+bool AccessRights::allows_in(std::string_view database, PrivilegeAction action, std::string_view name) const {
+  bool granted = false;
+  for (const std::vector<Privilege>* list : {&privileges_, &elsewhere_}) {
+    for (const Privilege& p : *list) {
+      if (!concerns(p, database) || !covers(p.action, action) || !is_named(p, name)) continue;
+      if (p.deny) return false;
+      granted = true;
+    }
+  }
+  return granted;
+}
+
+bool AccessRights::may_know_of(std::string_view database) const {
+  return database == home_ || allows_in(database, kAccess) || allows_in(database, kStart) || allows_in(database, kStop) ||
+         allows(kCreateDatabase) || allows(kDropDatabase) || allows(kSetDatabaseAccess);
+}
+
 bool AccessRights::allows_procedure(std::string_view name, bool admin) const {
   if (!admin) return allows(kExecuteProcedure, name);
   if (is_denied(kExecuteProcedure, name) || is_denied(kExecuteBoostedProcedure, name)) return false;
@@ -162,7 +182,7 @@ Status AccessRights::check_create(EntityKind kind, Names names) const {
   const std::string what = kind == EntityKind::kNode
                                ? fmt::format("Create node with labels '{}'", fmt::join(names, ","))
                                : fmt::format("Create relationship with type '{}'", fmt::join(names, ","));
-  return forbidden(on_graph(what, "not allowed", description()));
+  return forbidden(on_graph(what, "not allowed"));
 }
 
 Status AccessRights::check_delete(EntityKind kind, Names names) const {
@@ -170,13 +190,13 @@ Status AccessRights::check_delete(EntityKind kind, Names names) const {
   const std::string what = kind == EntityKind::kNode
                                ? fmt::format("Delete node with labels '{}'", fmt::join(names, ","))
                                : fmt::format("Delete relationship with type '{}'", fmt::join(names, ","));
-  return forbidden(on_graph(what, "not allowed", description()));
+  return forbidden(on_graph(what, "not allowed"));
 }
 
 Status AccessRights::check_delete_all() const {
   const bool spared = std::any_of(privileges_.begin(), privileges_.end(),
                                   [](const Privilege& p) { return p.deny && covers(p.action, kDeleteElement); });
-  if (spared) return forbidden(on_graph("Delete of everything", "denied", description()));
+  if (spared) return forbidden(on_graph("Delete of everything", "denied"));
   GRAFT_TRY(check_delete(EntityKind::kNode, {}));
   return check_delete(EntityKind::kRelationship, {});
 }
@@ -190,19 +210,19 @@ Status AccessRights::check_set_property(EntityKind kind, Names names, std::strin
     });
   };
   if (!has(true) && has(false)) return {};
-  return forbidden(on_graph(fmt::format("Set property for property '{}'", key), "not allowed", description()));
+  return forbidden(on_graph(fmt::format("Set property for property '{}'", key), "not allowed"));
 }
 
 Status AccessRights::check_label(std::string_view label, bool add) const {
   if (allows(add ? kSetLabel : kRemoveLabel, label)) return {};
   return forbidden(
-      on_graph(fmt::format("{0} label for label '{1}'", add ? "Set" : "Remove", label), "not allowed", description()));
+      on_graph(fmt::format("{0} label for label '{1}'", add ? "Set" : "Remove", label), "not allowed"));
 }
 
 Status AccessRights::check_schema(PrivilegeAction action) const {
   if (allows(action)) return {};
   return forbidden(on_graph(fmt::format("Schema operation '{}'", info_of(action).name),
-                            is_denied(action, {}) ? "denied" : "not allowed", description()));
+                            is_denied(action, {}) ? "denied" : "not allowed"));
 }
 
 Status AccessRights::check_new_name(PrivilegeAction action) const {
@@ -211,8 +231,8 @@ Status AccessRights::check_new_name(PrivilegeAction action) const {
                                 : action == kCreateType ? "relationship type"
                                                         : "property name";
   return forbidden(
-      on_graph(fmt::format("Creating new {}", what), is_denied(action, {}) ? "denied" : "not allowed", description()) +
-      fmt::format(" See GRANT {} ON DATABASE `{}`...", words_of(info_of(action)), kGraphName));
+      on_graph(fmt::format("Creating new {}", what), is_denied(action, {}) ? "denied" : "not allowed") +
+      fmt::format(" See GRANT {} ON DATABASE `{}`...", words_of(info_of(action)), database_));
 }
 
 Status AccessRights::check_access() const {

@@ -1,6 +1,6 @@
 #pragma once
 
-// One user's rights, compiled from the privileges of the user's roles in one version. Immutable. An action is allowed
+// One user's rights in one database, compiled from the privileges of the user's roles in one version. Immutable. An action is allowed
 // if a privilege grants it and none denies it.
 
 #include <memory>
@@ -12,6 +12,7 @@
 #include "base/checksum.h"
 #include "base/result.h"
 #include "graph/access/access_records.h"
+#include "graph/access/database_records.h"
 #include "graph/read/access_rule.h"
 #include "graph/read/read_access.h"
 
@@ -20,13 +21,16 @@ namespace graft::graph {
 class AccessRights {
  public:
   // Reads the rights from `view`. A missing or suspended user has no roles and no rights.
-  AccessRights(const GraphView& view, std::string user);
+  // database: its name, not an alias; it need not exist.
+  AccessRights(const GraphView& view, std::string user, std::string_view database = kDefaultDatabase);
 
   // Whether they still hold in `view`.
   bool hold_in(const GraphView& view) const { return access_version(view) == version_; }
 
   const std::string& user() const { return user_; }
   const std::vector<std::string>& roles() const { return roles_; }  // sorted
+  const std::string& database() const { return database_; }
+  const std::string& home_database() const { return home_; }
   // Neither missing nor suspended.
   bool is_active() const { return active_; }
   bool password_change_required() const { return password_change_required_; }
@@ -38,6 +42,10 @@ class AccessRights {
 
   // An action on the database or the DBMS. name: whose transactions, which procedure or function.
   bool allows(PrivilegeAction action, std::string_view name = {}) const;
+  // The same in any database.
+  bool allows_in(std::string_view database, PrivilegeAction action, std::string_view name = {}) const;
+  // Whether the user may know that this database exists, or that it does not.
+  bool may_know_of(std::string_view database) const;
   // An admin procedure has to be allowed as such, or by its name with elevated privileges.
   bool allows_procedure(std::string_view name, bool admin) const;
 
@@ -57,22 +65,23 @@ class AccessRights {
 
  private:
   void read_roles(const GraphView& view, const UserRecord& user);
+  bool concerns(const Privilege& privilege, std::string_view database) const;
+  std::string on_graph(std::string_view what, std::string_view verdict) const;
   bool allows_everything() const;
   bool allows_element(PrivilegeAction action, EntityKind kind, Names names) const;
   bool is_denied(PrivilegeAction action, std::string_view name) const;
 
-  const std::string user_;
+  const std::string user_, database_;
+  std::string home_ = std::string(kDefaultDatabase);
   const Sum128 version_;
   std::vector<std::string> roles_;
-  std::vector<Privilege> privileges_;  // those that concern the graph or the DBMS
+  std::vector<Privilege> privileges_;  // those that concern the database or the DBMS
+  std::vector<Privilege> elsewhere_;   // those that concern only other databases
   bool active_ = false, password_change_required_ = false, unlimited_ = false;
   std::shared_ptr<const ReadAccess> read_access_;
 };
 
 // The read rules implied by these privileges.
 AccessRules read_rules(std::span<const Privilege> privileges);
-
-// The graph name reported to clients; "neo4j" is an alias.
-inline constexpr std::string_view kGraphName = "default";
 
 }  // namespace graft::graph

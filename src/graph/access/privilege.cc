@@ -76,6 +76,16 @@ constexpr auto kInfos = std::to_array<PrivilegeInfo>({
     {kRemovePrivilege, Scope::kDbms, Detail::kNone, "remove_privilege", "REMOVE PRIVILEGE|PRIVILEGES"},
     {kPrivilegeManagement, Scope::kDbms, Detail::kNone, "privilege_management", "PRIVILEGE MANAGEMENT"},
     {kShowSettings, Scope::kDbms, Detail::kNames, "show_settings", "SHOW SETTING|SETTINGS"},
+    {kCreateDatabase, Scope::kDbms, Detail::kNone, "create_database", "CREATE DATABASE"},
+    {kDropDatabase, Scope::kDbms, Detail::kNone, "drop_database", "DROP DATABASE"},
+    {kAlterDatabase, Scope::kDbms, Detail::kNone, "alter_database", "ALTER DATABASE"},
+    {kSetDatabaseAccess, Scope::kDbms, Detail::kNone, "set_database_access", "SET DATABASE ACCESS"},
+    {kDatabaseManagement, Scope::kDbms, Detail::kNone, "database_management", "DATABASE MANAGEMENT"},
+    {kCreateAlias, Scope::kDbms, Detail::kNone, "create_alias", "CREATE ALIAS"},
+    {kDropAlias, Scope::kDbms, Detail::kNone, "drop_alias", "DROP ALIAS"},
+    {kAlterAlias, Scope::kDbms, Detail::kNone, "alter_alias", "ALTER ALIAS"},
+    {kShowAlias, Scope::kDbms, Detail::kNone, "show_alias", "SHOW ALIAS"},
+    {kAliasManagement, Scope::kDbms, Detail::kNone, "alias_management", "ALIAS MANAGEMENT"},
     {kAllOnDbms, Scope::kDbms, Detail::kNone, "dbms_actions", "ALL DBMS? PRIVILEGES?"},
     {kLoad, Scope::kAllData, Detail::kNone, "load", "LOAD"},
 });
@@ -141,7 +151,10 @@ bool covers(PrivilegeAction wide, PrivilegeAction action) {
     case kUserManagement: return is_between(action, kCreateUser, kShowUser);
     case kRoleManagement: return is_between(action, kCreateRole, kShowRole);
     case kPrivilegeManagement: return is_between(action, kShowPrivilege, kRemovePrivilege);
-    case kAllOnDbms: return is_between(action, kExecuteProcedure, kShowSettings);
+    case kAlterDatabase: return action == kSetDatabaseAccess;
+    case kDatabaseManagement: return is_between(action, kCreateDatabase, kSetDatabaseAccess);
+    case kAliasManagement: return is_between(action, kCreateAlias, kShowAlias);
+    case kAllOnDbms: return is_between(action, kExecuteProcedure, kShowSettings) || is_between(action, kCreateDatabase, kAliasManagement);
     default: return false;
   }
 }

@@ -75,6 +75,17 @@ enum class PrivilegeAction : uint8_t {
   kShowSettings = 121,
   kAllOnDbms = 122,
   kLoad = 123,
+  // On the DBMS, from kFormatWithDatabases on
+  kCreateDatabase = 124,
+  kDropDatabase = 125,
+  kAlterDatabase = 126,
+  kSetDatabaseAccess = 127,
+  kDatabaseManagement = 128,
+  kCreateAlias = 129,
+  kDropAlias = 130,
+  kAlterAlias = 131,
+  kShowAlias = 132,
+  kAliasManagement = 133,
 };
 
 enum class PrivilegeScope : uint8_t { kGraph, kDatabase, kDbms, kAllData };

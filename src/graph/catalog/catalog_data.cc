@@ -5,6 +5,8 @@
 #include <cstring>
 #include <deque>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "base/check.h"
 #include "base/mutex.h"
 #include "graph/pages/layout.h"
@@ -172,22 +174,28 @@ class DecodedCache {
  public:
   std::shared_ptr<const T> find(const Sum128& hash) {
     MutexLock lock(mutex_);
-    for (auto& [h, object] : entries_)
-      if (h == hash) return object;
-    return nullptr;
+    const auto found = objects_.find({hash.low, hash.high});
+    return found == objects_.end() ? nullptr : found->second;
   }
-  void add(const Sum128& hash, std::shared_ptr<const T> object) {
+  // bytes: of the encoded object.
+  void add(const Sum128& hash, std::shared_ptr<const T> object, size_t bytes) {
     MutexLock lock(mutex_);
-    for (auto& [h, o] : entries_)
-      if (h == hash) return;
-    entries_.emplace_front(hash, std::move(object));
-    if (entries_.size() > kEntries) entries_.pop_back();
+    if (!objects_.emplace(Key(hash.low, hash.high), std::move(object)).second) return;
+    bytes_ += order_.emplace_back(Key(hash.low, hash.high), bytes + kBytesPerEntry).second;
+    for (; order_.size() > kAlwaysKept && bytes_ > kMaxBytes; order_.pop_front()) {
+      objects_.erase(order_.front().first);
+      bytes_ -= order_.front().second;
+    }
   }
 
  private:
-  static constexpr size_t kEntries = 32;
+  using Key = std::pair<uint64_t, uint64_t>;
+  // Room for the small catalogs of some ten thousand databases, or for a few large ones.
+  static constexpr size_t kAlwaysKept = 32, kMaxBytes = 4 << 20, kBytesPerEntry = 64;
   Mutex mutex_;
-  std::deque<std::pair<Sum128, std::shared_ptr<const T>>> entries_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<Key, std::shared_ptr<const T>> objects_ ABSL_GUARDED_BY(mutex_);
+  std::deque<std::pair<Key, size_t>> order_ ABSL_GUARDED_BY(mutex_);  // oldest first, with their bytes
+  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 DecodedCache<CatalogData>& catalogs() {
@@ -209,7 +217,7 @@ std::shared_ptr<const CatalogData> load_catalog(const storage::PageReader& reade
   auto decoded = CatalogData::decode(reader.page(kMetaTable, kCatalogPage));
   GRAFT_CHECK(decoded.ok());  // pages are checksummed: an undecodable catalog was written wrong
   std::shared_ptr<const CatalogData> catalog = std::move(decoded).value();
-  catalogs().add(hash, catalog);
+  catalogs().add(hash, catalog, reader.page(kMetaTable, kCatalogPage).size());
   return catalog;
 }
 
@@ -220,17 +228,17 @@ std::shared_ptr<const LabelSets> load_label_sets(const storage::PageReader& read
   if (reader.page(kMetaTable, kLabelSetsPage).data() == nullptr) return empty;
   std::shared_ptr<const LabelSets> sets = LabelSets::decode(reader.page(kMetaTable, kLabelSetsPage));
   GRAFT_CHECK(sets != nullptr);
-  label_sets().add(hash, sets);
+  label_sets().add(hash, sets, reader.page(kMetaTable, kLabelSetsPage).size());
   return sets;
 }
 
-void remember_catalog(std::shared_ptr<const CatalogData> catalog) {
+void remember_catalog(std::shared_ptr<const CatalogData> catalog, size_t bytes) {
   Sum128 hash = catalog->hash();
-  catalogs().add(hash, std::move(catalog));
+  catalogs().add(hash, std::move(catalog), bytes);
 }
 
-void remember_label_sets(const Sum128& hash, std::shared_ptr<const LabelSets> sets) {
-  label_sets().add(hash, std::move(sets));
+void remember_label_sets(const Sum128& hash, std::shared_ptr<const LabelSets> sets, size_t bytes) {
+  label_sets().add(hash, std::move(sets), bytes);
 }
 
 }  // namespace graft::graph

@@ -140,7 +140,7 @@ class LabelSets {
 // process.
 std::shared_ptr<const CatalogData> load_catalog(const storage::PageReader& reader, const Sum128& hash);
 std::shared_ptr<const LabelSets> load_label_sets(const storage::PageReader& reader, const Sum128& hash);
-void remember_catalog(std::shared_ptr<const CatalogData> catalog);
-void remember_label_sets(const Sum128& hash, std::shared_ptr<const LabelSets> sets);
+void remember_catalog(std::shared_ptr<const CatalogData> catalog, size_t encoded_bytes);
+void remember_label_sets(const Sum128& hash, std::shared_ptr<const LabelSets> sets, size_t encoded_bytes);
 
 }  // namespace graft::graph

@@ -1,6 +1,7 @@
 #pragma once
 
 // How a graph is stored in pages: table numbers, page numbers and the fixed parts of pages.
+// Each database is such a set of tables, in the root of its number. Only root 0 has system records.
 // All structures are little-endian and 8-byte aligned.
 //
 //   table                     page number                page
@@ -25,10 +26,11 @@
 //   vector index              id >> 14                   sums of its contents: see vector_pages.h
 
 #include <cstdint>
+#include <cstring>
 
 #include "base/checksum.h"
 #include "graph/value/ids.h"
-#include "storage/types.h"
+#include "storage/page_map.h"
 
 namespace graft::graph {
 
@@ -108,6 +110,13 @@ struct Meta {
   Sum128 label_sets_hash;  // of the encoded label sets
 };
 static_assert(sizeof(Meta) % 8 == 0);
+
+inline Meta read_meta(const storage::PageReader& reader) {
+  Meta meta;
+  const storage::PageView page = reader.page(kMetaTable, kMetaPage);
+  if (page.data() != nullptr) std::memcpy(&meta, page.data(), sizeof(meta));
+  return meta;
+}
 
 inline constexpr uint32_t kDegreesBits = 9;
 inline constexpr uint32_t kDegreesPerPage = 1u << kDegreesBits;

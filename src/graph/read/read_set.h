@@ -79,6 +79,7 @@ class ReadSet {
   void keep_indexes();  // conflicts with the removal of any index
   void read_rules();    // constraints and typed schemas
   void read_system_records();
+  bool has_read_system_records() const { return system_records_read_; }
 
   // The reads since the last call; empty if there were more than kMaxUses.
   std::vector<Use> take_uses();
@@ -92,6 +93,7 @@ class ReadSet {
   std::vector<IndexRangeRead> ranges_;
   std::vector<Use> uses_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
+  bool system_records_read_ = false;
   bool rules_read_ = false;
 };
 
@@ -112,6 +114,7 @@ class WriteSet {
   void write_dropped_index(IndexId index);
   void write_rules();
   void write_system_records();
+  bool has_written_system_records() const { return system_records_written_; }
   void write_everything() { terms_.add_everything(); }
   bool empty() const { return terms_.empty(); }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
@@ -123,6 +126,7 @@ class WriteSet {
 
   TermSet terms_;
   std::vector<std::pair<IndexId, std::string>> index_keys_;
+  bool system_records_written_ = false;
   bool index_keys_lost_ = false;
 };
 

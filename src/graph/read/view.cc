@@ -257,19 +257,31 @@ void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t>
   }
 }
 
+DatabaseNo GraphView::database() const { return open_ == nullptr ? version_.root() : open_->fork->root(); }
+
+const storage::VersionRef& GraphView::version() const { return open_ == nullptr ? version_ : open_->fork->base_version(); }
+
+storage::PageReader GraphView::system_reader() const {
+  return open_ == nullptr ? version_.reader_of(0) : open_->fork->reader_of(0);
+}
+
+Sum128 GraphView::system_sum() const { return (database() == 0 ? meta_ : meta_of(system_reader()))->sums.system; }
+
 std::string GraphView::system_record(std::string_view key) const {
   if (read_set_ != nullptr) read_set_->read_system_records();
-  TreeCursor cursor(reader_, kSystemTable);
+  const storage::PageReader records = system_reader();
+  TreeCursor cursor(records, kSystemTable);
   if (!cursor.seek(key) || cursor.key() != key) return {};
-  return std::string(reader_.page(kSystemValues, cursor.value()));
+  return std::string(records.page(kSystemValues, cursor.value()));
 }
 
 std::vector<std::pair<std::string, std::string>> GraphView::system_records(std::string_view prefix) const {
   if (read_set_ != nullptr) read_set_->read_system_records();
   std::vector<std::pair<std::string, std::string>> out;
-  TreeCursor cursor(reader_, kSystemTable);
+  const storage::PageReader records = system_reader();
+  TreeCursor cursor(records, kSystemTable);
   for (bool more = cursor.seek(prefix); more && cursor.key().starts_with(prefix); more = cursor.next())
-    out.emplace_back(cursor.key(), reader_.page(kSystemValues, cursor.value()));
+    out.emplace_back(cursor.key(), records.page(kSystemValues, cursor.value()));
   return out;
 }
 

@@ -130,7 +130,7 @@ using PropertyList = std::vector<std::pair<PropertyKeyId, Value>>;
 
 class GraphView {  // many methods: every read passes here, so that read sets and restrictions miss none
  public:
-  // Reads `version`, pinning it. No read set.
+  // Reads the database that `version` is bound to, pinning it. No read set.
   explicit GraphView(storage::VersionRef version);
   // Reads a transaction's own state so far: see GraphTransaction::view.
   GraphView(const OpenGraph& graph, std::shared_ptr<ReadSet> read_set);
@@ -146,6 +146,9 @@ class GraphView {  // many methods: every read passes here, so that read sets an
 
   // False: a transaction's state, whose pages change and whose reads may be recorded. Only one thread may read that.
   bool is_version() const { return open_ == nullptr; }
+  DatabaseNo database() const;
+  // The version that is read, or on which the transaction began. It may be bound to another database.
+  const storage::VersionRef& version() const;
   // Above all ids, except those of entities that this transaction has created.
   uint64_t id_limit(EntityKind entity) const {
     return (entity == EntityKind::kNode ? meta_->next_node_block : meta_->next_relationship_block) << kSlotBits;
@@ -241,9 +244,11 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   void record_index_read(IndexId index) const;  // the whole index
   void record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const;
 
-  // Replicated records outside the graph data: members, users, cluster id, epoch. Empty when absent.
+  // Replicated records outside the graph data: members, users, databases, cluster id, epoch. They are the same in all
+  // databases. Empty when absent.
   std::string system_record(std::string_view key) const;
   std::vector<std::pair<std::string, std::string>> system_records(std::string_view prefix) const;  // sorted by key
+  Sum128 system_sum() const;  // changes with any of them
 
   // True when the store cancelled this reader's pin (it retained too much): the query ends with kTransactionTerminated.
   bool pin_cancelled() const;
@@ -257,6 +262,7 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   const RestrictedReads* restriction() const { return restriction_.get(); }  // null: none
 
  private:
+  storage::PageReader system_reader() const;
   storage::PageView page(LocalTable table, storage::PageNo no) const {
     return reader_.page(table_of(meta_->generation, table), no);
   }

@@ -5,16 +5,20 @@
 namespace graft::graph {
 namespace {
 
-constexpr std::string_view kNodePrefix = "4:graft:";
-constexpr std::string_view kRelationshipPrefix = "5:graft:";
+std::string element_id_prefix(DatabaseNo database, bool relationship) {
+  std::string prefix = relationship ? "5:graft" : "4:graft";
+  if (database != 0) prefix.append("-").append(std::to_string(database));
+  prefix += ':';
+  return prefix;
+}
 
 }  // namespace
 
-std::string node_element_id(NodeId id) { return std::string(kNodePrefix) + std::to_string(id); }
-std::string relationship_element_id(RelationshipId id) { return std::string(kRelationshipPrefix) + std::to_string(id); }
+std::string node_element_id(DatabaseNo database, NodeId id) { return element_id_prefix(database, false) + std::to_string(id); }
+std::string relationship_element_id(DatabaseNo database, RelationshipId id) { return element_id_prefix(database, true) + std::to_string(id); }
 
-std::optional<uint64_t> parse_element_id(std::string_view text, bool relationship) {
-  const std::string_view prefix = relationship ? kRelationshipPrefix : kNodePrefix;
+std::optional<uint64_t> parse_element_id(DatabaseNo database, std::string_view text, bool relationship) {
+  const std::string prefix = element_id_prefix(database, relationship);
   if (!text.starts_with(prefix)) return std::nullopt;
   text.remove_prefix(prefix.size());
   uint64_t id = 0;

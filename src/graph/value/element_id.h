@@ -8,11 +8,12 @@
 
 namespace graft::graph {
 
-// The result of elementId(), also sent by Bolt 5: "4:graft:<id>" for nodes, "5:graft:<id>" for relationships.
-std::string node_element_id(NodeId id);
-std::string relationship_element_id(RelationshipId id);
+// The result of elementId(), also sent by Bolt 5: "4:graft:<id>" for nodes, "5:graft:<id>" for relationships. In
+// databases other than 0, "graft-<database>" stands for "graft".
+std::string node_element_id(DatabaseNo database, NodeId id);
+std::string relationship_element_id(DatabaseNo database, RelationshipId id);
 
-// The id in an element id of the given kind; nullopt if it is malformed or of the other kind.
-std::optional<uint64_t> parse_element_id(std::string_view text, bool relationship);
+// The id in an element id of the given kind; nullopt if it is malformed, of the other kind or of another database.
+std::optional<uint64_t> parse_element_id(DatabaseNo database, std::string_view text, bool relationship);
 
 }  // namespace graft::graph

@@ -4,6 +4,9 @@
 
 namespace graft::graph {
 
+// A database, and the root of the store that holds it. Never reused. 0: the first `default`.
+using DatabaseNo = uint32_t;
+
 // Entity ids: generation (upper 16 bits, 0 so far) | block (38 bits) | slot (10 bits). An entity keeps its id for life.
 // See ADR 0003.
 using NodeId = uint64_t;

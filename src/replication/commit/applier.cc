@@ -77,8 +77,7 @@ void Applier::finish(const raft::LogEntry& last) {
 }
 
 void Applier::drop_replay() {
-  transaction_.reset();
-  base_ = {};
+  replay_.reset();
   replay_bytes_ = 0;
   chain_.drop_replay();
   std::erase_if(changes_, [applied = chain_.applied().index](const AppliedChange& change) {
@@ -113,16 +112,9 @@ Status Applier::apply_envelope(const raft::LogEntry& entry, std::string_view byt
 }
 
 Status Applier::replay(const raft::LogEntry& entry, const Envelope& envelope) {
-  if (!transaction_) {
-    base_ = chain_.applied().version;
-    // One per version: it caches the version's tokens.
-    ids_ = std::make_unique<graph::IdAllocator>(graph::GraphView(base_));
-    transaction_ = std::make_unique<graph::GraphTransaction>(chain_.store()->fork(base_), *ids_, nullptr);
-  }
-  for (const std::string& change_set : envelope.change_sets) {
-    GRAFT_TRY(transaction_->replay(change_set, false));
-    replay_bytes_ += change_set.size();
-  }
+  if (!replay_) replay_ = std::make_unique<ForkWriter>(chain_.store()->fork(chain_.applied().version));
+  GRAFT_TRY(replay_->replay(envelope));
+  for (const std::string& change_set : envelope.change_sets) replay_bytes_ += change_set.size();
   replay_index_ = entry.index;
   replay_term_ = entry.term;
   if (replay_bytes_ >= kMaxBatchBytes) seal();
@@ -142,10 +134,9 @@ void Applier::compare_sums(const raft::LogEntry& entry, const Envelope& envelope
 }
 
 void Applier::seal() {
-  if (!transaction_) return;
-  chain_.seal_replay(transaction_->release_fork(), replay_index_, replay_term_);
-  transaction_.reset();
-  base_ = {};
+  if (!replay_) return;
+  chain_.seal_replay(replay_->release_fork(), replay_index_, replay_term_);
+  replay_.reset();
   replay_bytes_ = 0;
 }
 

@@ -15,6 +15,7 @@
 #include "graph/write/transaction.h"
 #include "raft/raft_node.h"
 #include "replication/commit/chain.h"
+#include "replication/commit/fork_writer.h"
 
 namespace graft::replication {
 
@@ -73,11 +74,9 @@ class Applier {
 
   // apply role
   bool stopped_ = false;                                  // at an entry that cannot be applied
-  storage::VersionRef base_;                              // of the replay in progress
-  std::unique_ptr<graph::IdAllocator> ids_;               // never asked for ids: a change set brings its own
-  std::unique_ptr<graph::GraphTransaction> transaction_;  // replay that is not sealed yet
+  std::unique_ptr<ForkWriter> replay_;  // not sealed yet
   size_t replay_bytes_ = 0;
-  raft::LogIndex replay_index_ = 0;  // last entry in transaction_
+  raft::LogIndex replay_index_ = 0;  // last entry in replay_
   raft::Term replay_term_ = 0;
   std::vector<AppliedChange> changes_;
 };

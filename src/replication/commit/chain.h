@@ -32,6 +32,7 @@
 #include "graph/write/transaction.h"
 #include "raft/raft_node.h"
 #include "replication/commit/envelope.h"
+#include "replication/commit/id_allocators.h"
 #include "replication/commit/open_forks.h"
 #include "storage/store.h"
 
@@ -48,7 +49,7 @@ struct AppliedPoint {
 // One period in which the lane runs. It ends when the chain closes, and with it every transaction that began in it.
 struct Leadership {
   raft::Term term = 0;
-  std::unique_ptr<graph::IdAllocator> ids;
+  IdAllocators ids;
   OpenForks forks;
   std::atomic<bool> alive{true};
 };

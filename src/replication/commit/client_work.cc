@@ -139,8 +139,8 @@ Status ClientWork::check_room(size_t bytes) const {
 }
 
 // Converts a lane job's result into the client's response.
-JobCallback ClientWork::deliver(std::shared_ptr<ClientWrite> write, CommitCallback done) {
-  return [this, write = std::move(write), done = std::move(done)](const Result<raft::LogIndex>& index,
+JobCallback ClientWork::deliver(graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done) {
+  return [this, database, write = std::move(write), done = std::move(done)](const Result<raft::LogIndex>& index,
                                                                   const graph::WriteCounters& counters) {
     if (!index.ok()) return done(index.error());
     if (counters.unfinished.empty()) return done(CommitOutcome{position_at(*index), counters});
@@ -156,7 +156,9 @@ JobCallback ClientWork::deliver(std::shared_ptr<ClientWrite> write, CommitCallba
           Error{ErrorCode::kUnknownOutcome,
                 "leadership moved while existing data was being checked; that goes on under the next leader"});
     }
-    schema_builder_.await(counters.unfinished, SchemaBuilder::kForever, std::move(given_up), finished);
+    std::vector<graph::SchemaTask> tasks = counters.unfinished;
+    for (graph::SchemaTask& task : tasks) task.database = database;
+    schema_builder_.await(std::move(tasks), SchemaBuilder::kForever, std::move(given_up), finished);
   };
 }
 
@@ -175,13 +177,14 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (Status room = check_room(); !room.ok()) return done(room.error());
   auto beside = [this, write, done] { worker_.post([this, write, done] { run_beside_lane(write, done, 1); }); };
   lane_.submit(
-      std::make_shared<AutocommitJob>(write, std::move(beside), limits_.large_bytes, deliver(write, std::move(done))));
+      std::make_shared<AutocommitJob>(write, std::move(beside), limits_.large_bytes, deliver(write->database(), write, std::move(done))));
 }
 
-Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(std::shared_ptr<Turn> turn) {
+Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(graph::DatabaseNo database, std::shared_ptr<Turn> turn) {
   const uint64_t began = turns_->ended();
   Chain::Standing now = chain_.standing();
   if (!now.leadership) return board_.not_leader_error();
+  now.applied.version = now.applied.version.in(database);
   return std::make_unique<ForkTransaction>(std::move(now.store), std::move(now.leadership), now.applied,
                                            position_at(now.applied.index), std::move(turn), began);
 }
@@ -201,7 +204,7 @@ void ClientWork::run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallb
 }
 
 void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt) {
-  auto transaction = fork_transaction();
+  auto transaction = fork_transaction(write->database());
   if (!transaction.ok()) return done(transaction.error());
   env::Duration begun = clock_.monotonic();
   raft::Term term = (*transaction)->leadership()->term;
@@ -225,7 +228,7 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
                   if (attempt < kAttemptsBesideLane) {
                     worker_.post([this, write, done, attempt] { run_beside_lane(write, done, attempt + 1); });
                   } else if (quick) {
-                    lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write, done)));
+                    lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write->database(), write, done)));
                   } else {
                     done(kept_conflicting(result.error().message));
                   }
@@ -237,7 +240,7 @@ void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback d
   if (!leads()) return done(board_.not_leader_error());
   auto version = std::make_shared<LeadersVersion>([this, done = std::move(done)](Result<ReadVersion> read) {
     if (!read.ok()) return done(read.error());
-    auto transaction = fork_transaction(std::make_shared<Turn>(turns_));
+    auto transaction = fork_transaction(0, std::make_shared<Turn>(turns_));
     if (!transaction.ok()) return done(transaction.error());
     done(std::unique_ptr<ExplicitTransaction>(std::move(*transaction)));
   });
@@ -251,7 +254,7 @@ void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback d
 
 Result<std::unique_ptr<ExplicitTransaction>> ClientWork::begin_at_applied() {
   GRAFT_TRY(board_.check_serving());
-  GRAFT_TRY_ASSIGN(std::unique_ptr<ForkTransaction> transaction, fork_transaction());
+  GRAFT_TRY_ASSIGN(std::unique_ptr<ForkTransaction> transaction, fork_transaction(0));
   return std::unique_ptr<ExplicitTransaction>(std::move(transaction));
 }
 
@@ -259,12 +262,13 @@ void ClientWork::renew(const ExplicitTransaction& transaction, TransactionCallba
   std::shared_ptr<Turn> turn = static_cast<const ForkTransaction&>(transaction).turn();
   GRAFT_CHECK(turn != nullptr);
   const uint64_t number = turn->number();
+  const graph::DatabaseNo database = static_cast<const ForkTransaction&>(transaction).database();
   const uint64_t wait =
-      turns_->wait(number, [this, worker = worker_, weak = std::weak_ptr(turn), done = std::move(done)] {
-        worker.post([this, weak, done] {
+      turns_->wait(number, [this, database, worker = worker_, weak = std::weak_ptr(turn), done = std::move(done)] {
+        worker.post([this, database, weak, done] {
           std::shared_ptr<Turn> turn = weak.lock();
           if (!turn) return done(Error{ErrorCode::kTransactionTerminated, "the transaction ended while it waited"});
-          auto renewed = fork_transaction(std::move(turn));
+          auto renewed = fork_transaction(database, std::move(turn));
           if (!renewed.ok()) return done(renewed.error());
           done(std::unique_ptr<ExplicitTransaction>(std::move(*renewed)));
         });
@@ -310,7 +314,7 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
     again = std::make_shared<Repetition>(std::move(again), transaction->graph().given_ids());
     beside = [this, again, done] { worker_.post([this, again, done] { run_beside_lane(again, done, 1); }); };
   }
-  JobCallback deliver_to = deliver(std::move(write), std::move(done));
+  JobCallback deliver_to = deliver(transaction->database(), std::move(write), std::move(done));
   const bool large = change_set.size() > limits_.large_bytes || entities_changed(counters) > kMaxEntitiesOnLane ||
                      transaction->processor_time > kMaxProcessorTimeOnLane ||
                      transaction->graph().replaced_bytes() > graph::GraphTransaction::kBriefReplacedBytes ||
@@ -348,11 +352,11 @@ void ClientWork::commit_large(std::unique_ptr<ForkTransaction> transaction, std:
 
 void ClientWork::drop_unfinished(const AppliedPoint& point, raft::Term term) {
   graph::StagedId first = term << kLargeCountBits;
-  if (!graph::has_staged(point.version.reader(), first)) return;
   auto drop = [first](graph::GraphTransaction& transaction) {
     return transaction.replay(graph::drop_staged(0, first), true);
   };
-  lane_.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}), true);
+  for (const graph::DatabaseNo database : graph::databases_with_staged(point.version, first))
+    lane_.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}, database), true);
 }
 
 }  // namespace graft::replication

@@ -50,7 +50,7 @@ class ClientWork {
   ReadVersion version_of(const AppliedPoint& point) const;
   void wait_applied(raft::LogIndex index, env::Duration deadline, bool for_bookmark,
                     std::function<void(Result<ReadVersion>)> done);
-  Result<std::unique_ptr<ForkTransaction>> fork_transaction(std::shared_ptr<Turn> turn = nullptr);
+  Result<std::unique_ptr<ForkTransaction>> fork_transaction(graph::DatabaseNo database, std::shared_ptr<Turn> turn = nullptr);
   void run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
   void run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
   void check_and_submit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again,
@@ -61,7 +61,7 @@ class ClientWork {
   void commit_large(std::unique_ptr<ForkTransaction> transaction, std::string change_set, graph::ChangeTargets targets,
                     graph::WriteCounters counters, JobCallback done);
   Status check_room(size_t bytes = 0) const;
-  JobCallback deliver(std::shared_ptr<ClientWrite> write, CommitCallback done);
+  JobCallback deliver(graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done);
 
   const Limits limits_;
   const StatusBoard& board_;

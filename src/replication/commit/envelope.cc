@@ -26,7 +26,9 @@ void read_changes(ByteReader* reader, Envelope* envelope) {
     if (envelope->format >= 2) {
       CommitOrigin& origin = envelope->origins.emplace_back();
       origin.user = reader->bytes();
-      origin.graph = reader->varint();
+      const uint64_t database = reader->varint();
+      origin.graph = static_cast<graph::DatabaseNo>(database);
+      if (origin.graph != database) reader->fail();
     }
     envelope->change_sets.emplace_back(reader->bytes());
   }

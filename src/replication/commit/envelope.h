@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "graph/value/ids.h"
 #include "raft/raft_node.h"
 #include "replication/members/format.h"
 
@@ -27,10 +28,10 @@ Result<ChainMark> decode_checkpoint_extra(std::string_view bytes);
 
 enum class PayloadKind : uint8_t { kChanges = 1, kSums = 2 };
 
-// Who made a commit, and in which graph.
+// Who made a commit, and in which database.
 struct CommitOrigin {
   std::string user;    // empty: the cluster itself
-  uint64_t graph = 0;  // 0: the default graph, the only one so far
+  graft::graph::DatabaseNo graph = 0;  // always 0 before format 3
   bool operator==(const CommitOrigin&) const = default;
 };
 
@@ -43,6 +44,8 @@ struct Envelope {
   std::vector<std::string> change_sets;  // kChanges: one per commit, in order
   std::vector<CommitOrigin> origins;     // from format 2 on: one per change set
   std::string sums;                      // kSums: the state sums of the predecessor's version, as text
+
+  graph::DatabaseNo database_of(size_t change_set) const { return origins.empty() ? 0 : origins[change_set].graph; }
 };
 
 std::string encode_envelope(const Envelope& envelope);

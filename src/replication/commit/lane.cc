@@ -4,9 +4,21 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/database_records.h"
 #include "replication/commit/commit_errors.h"
 
 namespace graft::replication {
+namespace {
+
+// A job may be older than the drop of its database, also one in the same batch.
+bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const ForkWriter& writer) {
+  if (database == 0) return false;  // its root stays, for the system records
+  const std::string key = graph::database_number_key(database);
+  const graph::GraphTransaction* latest = writer.current();
+  return (latest != nullptr ? latest->view().system_record(key) : graph::GraphView(batch.head).system_record(key)).empty();
+}
+
+}  // namespace
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
            uint64_t max_transaction_bytes)
@@ -21,8 +33,9 @@ void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
   bool full = false;
   {
     MutexLock lock(mutex_);
-    full = !first && queue_.size() >= kMaxQueued;
-    if (!full) queue_.insert(first ? queue_.begin() : queue_.end(), job);
+    full = !first && queue_.size_of(job->database) >= kMaxQueued;
+    if (first) queue_.push_first(job);
+    else if (!full) queue_.push(job->database, job);
   }
   if (!full) return kick();
   job->finish(Error{ErrorCode::kOverloaded, fmt::format("{} writes are waiting already; try again later", kMaxQueued)});
@@ -42,20 +55,18 @@ void Lane::kick() {
 }
 
 void Lane::abandon(const Error& error) {
-  std::deque<std::shared_ptr<LaneJob>> queue;
+  LaneQueue queue;
   {
     MutexLock lock(mutex_);
-    queue.swap(queue_);
+    std::swap(queue, queue_);
   }
-  for (auto& job : queue) job->finish(error);
+  while (queue.size() > 0) queue.pop()->finish(error);
 }
 
 std::shared_ptr<LaneJob> Lane::take(bool batch_is_empty) {
   MutexLock lock(mutex_);
-  if (queue_.empty() || (!batch_is_empty && queue_.front()->stands_alone())) return nullptr;
-  std::shared_ptr<LaneJob> job = std::move(queue_.front());
-  queue_.pop_front();
-  return job;
+  if (queue_.size() == 0 || (!batch_is_empty && queue_.front()->stands_alone())) return nullptr;
+  return queue_.pop();
 }
 
 void Lane::request_sums() {
@@ -102,14 +113,15 @@ void Lane::run_batch() {
   if (leadership_ != batch.leadership) {
     leadership_ = batch.leadership;
     recent_writes_ = std::make_unique<RecentWrites>(batch.head.number(), leadership_->forks);
+    guard_ = {};
   }
   if (sums_wanted_.exchange(false)) propose_sums(batch);
   Made made;
-  std::optional<graph::GraphTransaction> own;
+  std::optional<ForkWriter> own;
   std::shared_ptr<LaneJob> first = take(true);
   std::unique_ptr<storage::Fork> fork = first ? take_ready(batch, first, &made) : nullptr;
   if (fork == nullptr) {
-    own.emplace(batch.store->fork(batch.head), *batch.leadership->ids, nullptr);
+    own.emplace(batch.store->fork(batch.head), [&](graph::DatabaseNo database) -> graph::IdAllocator& { return batch.leadership->ids.of(batch.head.in(database)); });
     fill(batch, *own, std::move(first), &made);
   }
   if (Status health = batch.store->health(); !health.ok()) {
@@ -136,10 +148,15 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
                                                 Made* made) {
   std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0);
   if (!ready) return nullptr;
+  guard_.note_growth(job->database, ready->fork->bytes_made());
+  if (Status admitted = guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters); !admitted.ok()) {
+    made->ran.push_back(Ran{job, std::move(admitted).error()});
+    return std::move(ready->fork);
+  }
   for (LaneJob::Ready::Changes& changes : ready->changes) {
-    recent_writes_->add(std::move(changes.write_set));
+    recent_writes_->add(std::move(changes.write_set), job->database);
     made->change_sets.push_back(std::move(changes.change_set));
-    made->origins.push_back({job->user, 0});
+    made->origins.push_back({job->user, job->database});
   }
   made->ran.push_back(Ran{job, std::nullopt});
   return std::move(ready->fork);
@@ -148,23 +165,26 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
 // One job was too large, so the batch's fork is dropped. The other jobs have no results yet.
 void Lane::run_again(std::vector<Ran> ran) {
   MutexLock lock(mutex_);
-  for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_front(std::move(it->job));
+  for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_first(std::move(it->job));
 }
 
-void Lane::fill(const Chain::Batch& batch, graph::GraphTransaction& transaction, std::shared_ptr<LaneJob> job,
+void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
                 Made* made) {
   env::Duration end = clock_.monotonic() + kMaxBatchTime;
   while (job) {
     bool alone = job->stands_alone();
-    run_job(batch, transaction, std::move(job), made);
+    run_job(batch, writer, std::move(job), made);
     bool full = made->ran.size() >= kMaxBatchJobs || made->bytes >= kMaxBatchBytes;
     if (alone || full || made->spoilt || clock_.monotonic() >= end) return;
     job = take(made->ran.empty());
   }
 }
 
-void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transaction, std::shared_ptr<LaneJob> job,
+void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
                    Made* made) {
+  if (is_dropped(job->database, batch, writer)) return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
+  graph::GraphTransaction& transaction = writer.in(job->database);
+  const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
   Result<LaneJob::Next> next = job->run(transaction, batch, *recent_writes_);
   if (next.ok() && *next == LaneJob::Next::kHandedOn) {
@@ -172,6 +192,13 @@ void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transacti
     return;
   }
   Status done = next.ok() ? transaction.check_constraints() : Status(std::move(next).error());
+  if (done.ok() && transaction.has_changes()) {
+    // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
+    constexpr uint64_t kCopiesOfAChange = 8;
+    guard_.note_growth(job->database, std::max(writer.fork().bytes_made(), made_before) - made_before +
+                                          kCopiesOfAChange * transaction.change_bytes());
+    if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
+  }
   if (!done.ok()) {
     transaction.rollback_to(savepoint);
     made->ran.push_back(Ran{std::move(job), std::move(done).error()});
@@ -185,10 +212,10 @@ void Lane::run_job(const Chain::Batch& batch, graph::GraphTransaction& transacti
       job->finish(change_too_large("statement", change_set.size(), max_transaction_bytes_));
       return;
     }
-    recent_writes_->add(transaction.take_write_set());
+    recent_writes_->add(transaction.take_write_set(), job->database);
     made->bytes += change_set.size();
     made->change_sets.push_back(std::move(change_set));
-    made->origins.push_back({job->user, 0});
+    made->origins.push_back({job->user, job->database});
     made->change = job->configuration_change();
   }
   made->ran.push_back(Ran{std::move(job), std::nullopt});

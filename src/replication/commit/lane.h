@@ -5,7 +5,6 @@
 // committed.
 
 #include <atomic>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -19,6 +18,9 @@
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
 #include "replication/commit/consensus.h"
+#include "replication/commit/database_guard.h"
+#include "replication/commit/fork_writer.h"
+#include "replication/commit/lane_queue.h"
 #include "replication/commit/recent_writes.h"
 #include "replication/members/status_board.h"
 
@@ -41,6 +43,7 @@ class LaneJob {
     };
     std::unique_ptr<storage::Fork> fork;
     std::vector<Changes> changes;  // what leads from the head to the fork, in order
+    graph::WriteCounters counters;
   };
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/) {
     return std::nullopt;
@@ -53,11 +56,13 @@ class LaneJob {
 
   graph::WriteCounters counters;  // set by the lane
   std::string user;               // the job's user; empty: the cluster itself
+  graph::DatabaseNo database = 0;  // the one that `run` gets
+  bool for_client = false;         // refused by a database that is stopped, read-only or full
 };
 
 class Lane {
  public:
-  static constexpr size_t kMaxQueued = 20'000;
+  static constexpr size_t kMaxQueued = 20'000;  // for each database
   static constexpr size_t kMaxBatchJobs = 256;
   static constexpr size_t kMaxBatchBytes = 1 << 20;
   static constexpr env::Duration kMaxBatchTime = std::chrono::milliseconds(2);
@@ -92,8 +97,8 @@ class Lane {
   void propose_sums(const Chain::Batch& batch);
   std::shared_ptr<LaneJob> take(bool batch_is_empty);
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
-  void fill(const Chain::Batch& batch, graph::GraphTransaction& transaction, std::shared_ptr<LaneJob> job, Made* made);
-  void run_job(const Chain::Batch& batch, graph::GraphTransaction& transaction, std::shared_ptr<LaneJob> job,
+  void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
+  void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
                Made* made);
   void seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made);
   void withhold(const Chain::Batch& batch, std::vector<Ran> ran);
@@ -106,15 +111,16 @@ class Lane {
   const uint64_t max_transaction_bytes_;
 
   mutable Mutex mutex_;
-  std::deque<std::shared_ptr<LaneJob>> queue_ ABSL_GUARDED_BY(mutex_);
+  LaneQueue queue_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> scheduled_{false};
   std::atomic<bool> sums_wanted_{false};
 
   // lane role
   uint64_t last_time_us_ = 0;               // of the newest entry; never decreases
   storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
-  std::shared_ptr<Leadership> leadership_;  // that recent_writes_ belongs to
+  std::shared_ptr<Leadership> leadership_;  // that recent_writes_ and guard_ belong to
   std::unique_ptr<RecentWrites> recent_writes_;
+  DatabaseGuard guard_;
 };
 
 }  // namespace graft::replication

@@ -14,11 +14,19 @@ ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::sha
       position_(std::move(position)),
       read_set_(std::make_shared<graph::ReadSet>()),
       transaction_(
-          std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), *leadership_->ids, read_set_)) {
+          std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), leadership_->ids.of(base_.version), read_set_)) {
   leadership_->forks.add(this->base());
 }
 
 ForkTransaction::~ForkTransaction() { leadership_->forks.remove(base()); }
+
+void ForkTransaction::use(graph::DatabaseNo database) {
+  if (database == this->database()) return;
+  base_.version = base_.version.in(database);
+  read_set_ = std::make_shared<graph::ReadSet>();
+  transaction_ = std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), leadership_->ids.of(base_.version), read_set_);
+  if (turn_ != nullptr) turn_->use(database);
+}
 
 bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
   std::vector<graph::Use> uses = read_set_->take_uses();
@@ -82,7 +90,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
 }
 
 Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes) {
-  GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base()));
+  GRAFT_TRY(recent_writes.validate(transaction_->read_set(), transaction_->base(), database));
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   if (!replayed.ok()) return commit_error(std::move(replayed).error());
@@ -102,6 +110,7 @@ std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const 
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
   Ready ready;
+  ready.counters = written_;
   ready.changes.push_back({std::move(change_set_), transaction_->graph().take_write_set()});
   ready.fork = transaction_->graph().release_fork();
   return ready;

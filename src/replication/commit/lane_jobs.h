@@ -20,12 +20,14 @@ using JobCallback = std::function<void(const Result<raft::LogIndex>&, const grap
 // Works on a fork of `applied` and records a read set. Ends with the leadership in which it began.
 class ForkTransaction final : public ExplicitTransaction {
  public:
-  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen.
+  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen. It works in the database that the base is bound to.
   ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership, AppliedPoint base,
                   Position position, std::shared_ptr<Turn> turn, uint64_t began);
   ~ForkTransaction() override;
 
   graph::GraphTransaction& graph() override { return *transaction_; }
+  void use(graph::DatabaseNo database) override;
+  graph::DatabaseNo database() const { return base_.version.root(); }
   Position read_position() const override { return position_; }
   bool outlived_term() const override { return !leadership_->alive; }
   bool take_turn(std::string_view statement, bool shown) override;
@@ -67,6 +69,8 @@ class AutocommitJob final : public LaneJob {
   AutocommitJob(std::shared_ptr<ClientWrite> write, std::function<void()> beside, size_t max_bytes, JobCallback done)
       : write_(std::move(write)), beside_(std::move(beside)), max_bytes_(max_bytes), done_(std::move(done)) {
     user = write_->user();
+    database = write_->database();
+    for_client = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
@@ -88,6 +92,7 @@ class Repetition final : public ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return write_->cancelled(); }
   std::string user() const override { return write_->user(); }
+  graph::DatabaseNo database() const override { return write_->database(); }
 
  private:
   const std::shared_ptr<ClientWrite> write_;
@@ -109,6 +114,8 @@ class CommitJob final : public LaneJob {
         beside_(std::move(beside)),
         done_(std::move(done)) {
     user = transaction_->user;
+    database = transaction_->database();
+    for_client = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
@@ -135,8 +142,8 @@ class SystemJob final : public LaneJob {
  public:
   using Work = std::function<Status(graph::GraphTransaction&)>;
   SystemJob(Work work, std::optional<ConfigurationChange> change,
-            std::function<void(const Result<raft::LogIndex>&)> done)
-      : work_(std::move(work)), change_(change), done_(std::move(done)) {}
+            std::function<void(const Result<raft::LogIndex>&)> done, graph::DatabaseNo in = 0)
+      : work_(std::move(work)), change_(change), done_(std::move(done)) { database = in; }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
   std::optional<ConfigurationChange> configuration_change() const override { return change_; }

@@ -11,7 +11,10 @@ namespace graft::replication {
 // Stores one part in the graph's state. An early conflict saves sending the rest.
 class LargeCommit::PartJob final : public LaneJob {
  public:
-  explicit PartJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {}
+  explicit PartJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {
+    database = commit_->transaction_->database();
+    for_client = true;
+  }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override {
     LargeCommit& c = *commit_;
@@ -31,6 +34,8 @@ class LargeCommit::LastJob final : public LaneJob {
  public:
   explicit LastJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {
     user = commit_->transaction_->user;
+    database = commit_->transaction_->database();
+    for_client = true;
   }
   bool stands_alone() const override { return true; }
 
@@ -105,7 +110,7 @@ Status LargeCommit::check(const Chain::Batch& batch, const RecentWrites& recent_
   if (transaction_->leadership() != batch.leadership) {
     return leadership_lost_in_transaction();
   }
-  GRAFT_TRY(recent_writes.validate(read_set_, validated_));
+  GRAFT_TRY(recent_writes.validate(read_set_, validated_, transaction_->database()));
   validated_ = batch.head.number();
   return {};
 }
@@ -143,7 +148,8 @@ void LargeCommit::wait_for_head() {
 
 // LastJob reports errors, a lost leadership too.
 void LargeCommit::replay_on_new_fork() {
-  const Chain::Standing now = around_.chain.standing();
+  Chain::Standing now = around_.chain.standing();
+  now.applied.version = now.applied.version.in(transaction_->database());
   if (now.leadership == transaction_->leadership()) {
     new_fork_ = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, transaction_->read_position(),
                                                   nullptr, 0);
@@ -182,9 +188,13 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
     more = !change_sets->empty();
   }
   if (!later_->at_head(batch)) return std::nullopt;  // the chain was closed just now
+  // Commits in other databases may have changed the system records, which share the root of database 0.
+  on_fork_ = transaction_->database() != 0 || fork().view().system_sum() == graph::GraphView(batch.head).system_sum();
+  if (!on_fork_) return std::nullopt;
   repaired_ = transaction_->repair(fork(), &counters_);
   if (!repaired_.ok()) return std::nullopt;
   LaneJob::Ready ready;
+  ready.counters = counters_;
   ready.changes.push_back({graph::apply_staged(staged_), std::move(write_set_)});
   if (fork().has_changes()) ready.changes.push_back({fork().take_change_set(), fork().take_write_set()});
   ready.fork = fork().release_fork();
@@ -200,7 +210,7 @@ void LargeCommit::finish(const Result<raft::LogIndex>& result) {
     auto drop = [id = staged_.id](graph::GraphTransaction& transaction) {
       return transaction.replay(graph::drop_staged(id, id + 1), true);
     };
-    around_.lane.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}));
+    around_.lane.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}, transaction_->database()));
   }
   std::exchange(done_, nullptr)(result, counters_);
 }

@@ -1,7 +1,5 @@
 #include "replication/commit/later_changes.h"
 
-#include <iterator>
-
 namespace graft::replication {
 
 Status LaterChanges::take(raft::Term term, std::string_view bytes, std::vector<std::string>* out) {
@@ -10,8 +8,9 @@ Status LaterChanges::take(raft::Term term, std::string_view bytes, std::vector<s
   // An entry that does not follow the last one has been returned already, or is a no-op.
   if (envelope.kind != PayloadKind::kChanges || !fits(mark_, term, envelope)) return {};
   mark_ = envelope.mark;
-  out->insert(out->end(), std::make_move_iterator(envelope.change_sets.begin()),
-              std::make_move_iterator(envelope.change_sets.end()));
+  for (size_t i = 0; i < envelope.change_sets.size(); ++i) {
+    if (envelope.database_of(i) == database_) out->push_back(std::move(envelope.change_sets[i]));
+  }
   return {};
 }
 

@@ -10,13 +10,13 @@
 
 namespace graft::replication {
 
-// Reads the changes since a given version on the leader, committed or in flight: from the log, and from the chain where
+// Reads the changes of one database since a given version on the leader, committed or in flight: from the log, and from the chain where
 // they are not applied yet. Any role, one at a time.
 class LaterChanges {
  public:
-  // since: a version of the current leadership.
+  // since: a version of the current leadership, bound to the database.
   LaterChanges(const raft::LogFile& log, const Chain& chain, const AppliedPoint& since)
-      : log_(log), chain_(chain), index_(since.index), mark_(since.mark) {}
+      : log_(log), chain_(chain), database_(since.version.root()), index_(since.index), mark_(since.mark) {}
 
   // The next change sets in log order, about max_bytes of them; empty when none are left. in_flight: up to the head.
   // kNotFound: the log has been compacted meanwhile.
@@ -31,6 +31,7 @@ class LaterChanges {
 
   const raft::LogFile& log_;
   const Chain& chain_;
+  const graph::DatabaseNo database_;
   raft::LogIndex index_;  // everything up to this entry, or this mark, has been returned
   ChainMark mark_;
 };

@@ -14,9 +14,9 @@ Error conflict_error() {
 
 void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   GRAFT_CHECK(sealed_.empty() || sealed_.back().version < version);
-  for (graph::WriteSet& write_set : batch_) {
-    sealed_bytes_ += write_set.heap_bytes();
-    sealed_.push_back(Sealed{version, now, std::move(write_set)});
+  for (Commit& commit : batch_) {
+    sealed_bytes_ += commit.write_set.heap_bytes();
+    sealed_.push_back(Sealed{version, now, std::move(commit)});
   }
   batch_.clear();
   const storage::VersionNo oldest_base = forks_.oldest_base();
@@ -24,14 +24,22 @@ void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
     return now - sealed.at > kAlwaysKept && sealed.version <= oldest_base;
   };
   while (!sealed_.empty() && (unneeded(sealed_.front()) || sealed_.size() > kMaxCommits || sealed_bytes_ > kMaxBytes)) {
-    floor_ = sealed_.front().version;
-    sealed_bytes_ -= sealed_.front().write_set.heap_bytes();
+    const Commit& oldest = sealed_.front().commit;
+    floors_[oldest.database] = sealed_.front().version;
+    if (oldest.write_set.has_written_system_records()) records_floor_ = sealed_.front().version;
+    sealed_bytes_ -= oldest.write_set.heap_bytes();
     sealed_.pop_front();
   }
 }
 
-Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base) const {
-  if (base < floor_) {
+Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base, graph::DatabaseNo database) const {
+  const auto floor = floors_.find(database);
+  const bool read_records = read_set.has_read_system_records();
+  const auto is_in_the_way = [&](const Commit& commit) {
+    if (commit.database == database) return conflicts(read_set, commit.write_set);
+    return read_records && commit.write_set.has_written_system_records();
+  };
+  if (base < (floor == floors_.end() ? since_ : floor->second) || (read_records && base < records_floor_)) {
     return Error{ErrorCode::kConflict,
                  "the transaction is too old to be checked against the writes since it began; it was rolled back and "
                  "may be run again"};
@@ -40,11 +48,9 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
       std::upper_bound(sealed_.begin(), sealed_.end(), base,
                        [](storage::VersionNo version, const Sealed& sealed) { return version < sealed.version; });
   for (auto it = later; it != sealed_.end(); ++it) {
-    if (conflicts(read_set, it->write_set)) return conflict_error();
+    if (is_in_the_way(it->commit)) return conflict_error();
   }
-  for (const graph::WriteSet& write_set : batch_) {
-    if (conflicts(read_set, write_set)) return conflict_error();
-  }
+  if (std::ranges::any_of(batch_, is_in_the_way)) return conflict_error();
   return {};
 }
 

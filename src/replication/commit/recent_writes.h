@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <unordered_map>
 #include <vector>
 
 #include "base/result.h"
@@ -20,27 +21,35 @@ class RecentWrites {
   static constexpr size_t kMaxBytes = 256 << 20;
 
   // forks: outlives this.
-  RecentWrites(storage::VersionNo since, const OpenForks& forks) : forks_(forks), floor_(since) {}
+  RecentWrites(storage::VersionNo since, const OpenForks& forks) : forks_(forks), since_(since) {}
 
   // Adds a commit of the current batch.
-  void add(graph::WriteSet write_set) { batch_.push_back(std::move(write_set)); }
+  void add(graph::WriteSet write_set, graph::DatabaseNo database = 0) { batch_.push_back({database, std::move(write_set)}); }
   void drop_batch() { batch_.clear(); }
   void seal_batch(storage::VersionNo version, env::Duration now);
 
-  // kConflict: something in the read set, read from version `base`, has been written since.
-  Status validate(const graph::ReadSet& read_set, storage::VersionNo base) const;
+  // kConflict: something in the read set, read from version `base`, has been written since. Databases share
+  // only the system records.
+  Status validate(const graph::ReadSet& read_set, storage::VersionNo base, graph::DatabaseNo database = 0) const;
 
  private:
+  struct Commit {
+    graph::DatabaseNo database;
+    graph::WriteSet write_set;
+  };
   struct Sealed {
     storage::VersionNo version;
     env::Duration at;
-    graph::WriteSet write_set;
+    Commit commit;
   };
   const OpenForks& forks_;
-  storage::VersionNo floor_;  // all writes after this version are here
+  // All writes after these versions are here: to a database (absent: since_), and to the system records.
+  const storage::VersionNo since_;
+  std::unordered_map<graph::DatabaseNo, storage::VersionNo> floors_;
+  storage::VersionNo records_floor_ = 0;
   std::deque<Sealed> sealed_;
   size_t sealed_bytes_ = 0;
-  std::vector<graph::WriteSet> batch_;
+  std::vector<Commit> batch_;
 };
 
 }  // namespace graft::replication

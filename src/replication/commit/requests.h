@@ -47,6 +47,7 @@ class ClientWrite {
   virtual bool cancelled() const { return false; }
   // The user who runs it, for the log entry.
   virtual std::string user() const { return {}; }
+  virtual graph::DatabaseNo database() const { return 0; }
 };
 
 struct CommitOutcome {
@@ -60,6 +61,8 @@ class ExplicitTransaction {
  public:
   virtual ~ExplicitTransaction() = default;  // rolls back
   virtual graph::GraphTransaction& graph() = 0;
+  // It begins in database 0. This begins it anew, on the same version, in another one; the former graph() is gone.
+  virtual void use(graph::DatabaseNo database) = 0;
   virtual Position read_position() const = 0;
   std::string user;                        // for the log entry; set before the commit
   env::Duration processor_time{0};         // of its writes: about the most that a replay takes

@@ -18,19 +18,25 @@ using graph::TaskState;
 constexpr size_t kMaxFailuresKept = 256;
 constexpr env::Duration kRetryPause = std::chrono::milliseconds(50);
 
-std::string failure_key(const SchemaTask& task) {
+std::string task_name(const SchemaTask& task) {
   if (!task.constraint.empty()) return "constraint " + task.constraint;
   if (task.kind == SchemaTask::Kind::kBuildIndex) return "index " + std::to_string(task.index);
   return (task.entity == graph::EntityKind::kNode ? "label " : "type ") + std::to_string(task.label_or_type);
 }
 
+std::string failure_key(const SchemaTask& task) {
+  return task.database == 0 ? task_name(task) : task_name(task) + " of database " + std::to_string(task.database);
+}
+
 // Rebuilds come last: nobody waits for them.
 std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
-  if (cluster_format(view) < graph::kFormatWithAnalysisVersions) return tasks;
-  const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
-  for (const graph::IndexDefinition& index : view.catalog().indexes())
-    if (graph::successor_of(index) || graph::needs_successor(index, wanted)) tasks.push_back({.index = index.id});
+  if (cluster_format(view) >= graph::kFormatWithAnalysisVersions) {
+    const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
+    for (const graph::IndexDefinition& index : view.catalog().indexes())
+      if (graph::successor_of(index) || graph::needs_successor(index, wanted)) tasks.push_back({.index = index.id});
+  }
+  for (SchemaTask& task : tasks) task.database = view.database();
   return tasks;
 }
 
@@ -39,7 +45,7 @@ std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
 class SchemaBuilder::SliceJob final : public LaneJob {
  public:
   SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
-      : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {}
+      : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) { database = task_.database; }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
     env::Duration begun = builder_.clock_.monotonic();
@@ -87,17 +93,47 @@ SchemaBuilder::SchemaBuilder(Chain& chain, Lane& lane, env::RoleHandle backgroun
 SchemaBuilder::~SchemaBuilder() = default;
 
 void SchemaBuilder::on_applied(const AppliedPoint& point) {
-  graph::GraphView view(point.version);
-  uint64_t version = view.catalog().version();
-  const Sum128 system_sum = graph::state_sums(view).system;
-  if (!seen_catalog_ || version != catalog_version_ || system_sum != system_sum_) {
-    seen_catalog_ = true;
-    catalog_version_ = version;
-    system_sum_ = system_sum;
-    work_left_ = !tasks_left(view).empty();
-    settle(view.catalog());
+  const graph::GraphView view(point.version);
+  std::string analysis = view.system_record(graph::kClusterFormatKey) + view.system_record(graph::kClusterAnalysisKey);
+  const bool all = analysis != seen_analysis_;
+  seen_analysis_ = std::move(analysis);
+  std::vector<graph::DatabaseNo> databases = point.version.changed_roots(&seen_roots_);
+  databases.push_back(0);
+  if (all) {
+    for (const auto& [database, hash] : seen_catalogs_) databases.push_back(database);
   }
-  if (work_left_ && chain_.leadership() != nullptr) background_.post([this] { drive(); });
+  bool changed = false;
+  for (const graph::DatabaseNo database : databases) changed |= look_at(point.version.in(database), all);
+  if (changed) settle(point.version);
+  bool work_left = false;
+  {
+    MutexLock lock(mutex_);
+    work_left = !with_work_.empty();
+  }
+  if (work_left && chain_.leadership() != nullptr) background_.post([this] { drive(); });
+}
+
+// Notes whether the database has work left. False: its catalog is as before, and nothing was done.
+bool SchemaBuilder::look_at(const storage::VersionRef& version, bool anyway) {
+  const Sum128 hash = graph::read_meta(version.reader()).sums.catalog;
+  const auto seen = seen_catalogs_.find(version.root());
+  if (!anyway && hash == (seen == seen_catalogs_.end() ? Sum128{} : seen->second)) return false;
+  if (hash == Sum128{}) seen_catalogs_.erase(version.root());
+  else seen_catalogs_[version.root()] = hash;
+  const bool has_work = !tasks_left(graph::GraphView(version)).empty();
+  MutexLock lock(mutex_);
+  if (has_work) with_work_.insert(version.root());
+  else with_work_.erase(version.root());
+  return true;
+}
+
+// Databases take turns, except that a check is finished first.
+std::optional<graph::DatabaseNo> SchemaBuilder::next_database() {
+  MutexLock lock(mutex_);
+  if (with_work_.empty()) return std::nullopt;
+  const auto next = check_ ? with_work_.lower_bound(check_->task.database) : with_work_.upper_bound(last_served_);
+  last_served_ = next == with_work_.end() ? *with_work_.begin() : *next;
+  return last_served_;
 }
 
 void SchemaBuilder::drive() {
@@ -105,11 +141,11 @@ void SchemaBuilder::drive() {
   std::shared_ptr<Leadership> leadership = chain_.leadership();
   if (leadership == nullptr) check_.reset();
   if (busy_ || leadership == nullptr) return;
-  std::vector<SchemaTask> tasks = tasks_left(graph::GraphView(chain_.applied().version));
-  if (tasks.empty()) {
-    check_.reset();
-    return;
-  }
+  const std::optional<graph::DatabaseNo> database = next_database();
+  std::vector<SchemaTask> tasks;
+  if (database) tasks = tasks_left(graph::GraphView(chain_.applied().version.in(*database)));
+  if (tasks.empty() || tasks[0].kind == SchemaTask::Kind::kBuildIndex) check_.reset();
+  if (tasks.empty()) return;  // the apply role has yet to look at that version, and then calls again
   busy_ = true;
   if (tasks[0].kind == SchemaTask::Kind::kBuildIndex) lane_.submit(std::make_shared<SliceJob>(*this, tasks[0], slice_));
   else drive_check(tasks[0], leadership);
@@ -138,9 +174,9 @@ void SchemaBuilder::begin_check(const SchemaTask& task, const std::shared_ptr<Le
   Chain::Standing now = chain_.standing();
   check_->store = std::move(now.store);
   check_->leadership = leadership;
-  check_->version = std::move(now.applied.version);
+  check_->version = now.applied.version.in(task.database);
   check_->probe =
-      std::make_unique<graph::GraphTransaction>(check_->store->fork(check_->version), *leadership->ids, nullptr);
+      std::make_unique<graph::GraphTransaction>(check_->store->fork(check_->version), leadership->ids.of(check_->version), nullptr);
 }
 
 void SchemaBuilder::drive_check(const SchemaTask& task, const std::shared_ptr<Leadership>& leadership) {
@@ -169,7 +205,7 @@ void SchemaBuilder::submit_verdict(const SchemaTask& task, bool kept) {
   auto done = [this, life](const Result<raft::LogIndex>& result) {
     life.post([this, ok = result.ok()] { go_on(ok ? env::Duration(0) : kRetryPause); });
   };
-  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done)));
+  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database));
 }
 
 void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {
@@ -179,8 +215,11 @@ void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {
   failures_[failure_key(task)] = std::move(why);
 }
 
-std::optional<Status> SchemaBuilder::outcome_locked(const graph::Catalog& catalog,
+std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& version,
                                                     const std::vector<SchemaTask>& tasks) const {
+  if (tasks.empty()) return Status();
+  const graph::GraphView view(version.in(tasks[0].database));
+  const graph::Catalog& catalog = view.catalog();
   bool all_done = true;
   for (const SchemaTask& task : tasks) {
     std::string failure;
@@ -192,7 +231,7 @@ std::optional<Status> SchemaBuilder::outcome_locked(const graph::Catalog& catalo
     bool index_alone = task.kind == SchemaTask::Kind::kBuildIndex && task.constraint.empty();
     if (failure.empty() && index_alone) failure = "the index was dropped before it came online";
     if (failure.empty())
-      failure = "the " + failure_key(task) + " was dropped, or could not be created because existing data violates it";
+      failure = "the " + task_name(task) + " was dropped, or could not be created because existing data violates it";
     return Status(Error{index_alone ? ErrorCode::kProcedureCallFailed : ErrorCode::kConstraintCreationFailed, failure});
   }
   if (all_done) return Status();
@@ -206,7 +245,7 @@ void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline,
     MutexLock lock(mutex_);
     if (abandoned_) outcome = Status(*abandoned_);
     // Under the lock, so that every later version settles this waiter.
-    else outcome = outcome_locked(graph::GraphView(chain_.applied().version).catalog(), tasks);
+    else outcome = outcome_locked(chain_.applied().version, tasks);
     if (!outcome) {
       waiters_.push_back(Waiter{std::move(tasks), deadline, std::move(given_up), std::move(done)});
       return;
@@ -215,12 +254,12 @@ void SchemaBuilder::await(std::vector<SchemaTask> tasks, env::Duration deadline,
   done(*outcome);
 }
 
-void SchemaBuilder::settle(const graph::Catalog& catalog) {
+void SchemaBuilder::settle(const storage::VersionRef& version) {
   std::vector<std::pair<std::function<void(Status)>, Status>> settled;
   {
     MutexLock lock(mutex_);
     std::erase_if(waiters_, [&](Waiter& waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-      std::optional<Status> outcome = outcome_locked(catalog, waiter.tasks);
+      std::optional<Status> outcome = outcome_locked(version, waiter.tasks);
       if (outcome) settled.emplace_back(std::move(waiter.done), *outcome);
       return outcome.has_value();
     });
@@ -267,7 +306,7 @@ void SchemaBuilder::drop(const std::vector<SchemaTask>& tasks) {
     }
     return {};
   };
-  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, [](const Result<raft::LogIndex>&) {}));
+  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, [](const Result<raft::LogIndex>&) {}, tasks.at(0).database));
 }
 
 void SchemaBuilder::abandon(const Error& error) {

@@ -13,6 +13,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
+#include <unordered_map>
 #include <string>
 #include <vector>
 
@@ -40,7 +42,7 @@ class SchemaBuilder {
   void on_applied(const AppliedPoint& point);
   // Calls back when all tasks have succeeded in the state that this member has applied, when one has failed, or at the
   // deadline (monotonic time; kForever). given_up (may be null) is polled: true ends the wait with kCancelled, and the
-  // leader drops the awaited schema objects. Any role.
+  // leader drops the awaited schema objects. The tasks are of one database. Any role.
   void await(std::vector<graph::SchemaTask> tasks, env::Duration deadline, std::function<bool()> given_up,
              std::function<void(Status)> done);
   void expire();                     // any role; call periodically
@@ -63,6 +65,8 @@ class SchemaBuilder {
     std::function<void(Status)> done;
   };
   void drop(const std::vector<graph::SchemaTask>& tasks);
+  bool look_at(const storage::VersionRef& version, bool anyway);
+  std::optional<graph::DatabaseNo> next_database();
   void drive();
   void drive_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
   void begin_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
@@ -71,9 +75,9 @@ class SchemaBuilder {
   void go_on(env::Duration pause);
   void remember_failure(const graph::SchemaTask& task, std::string why);
   // Returns nullopt while some tasks are still running.
-  std::optional<Status> outcome_locked(const graph::Catalog& catalog, const std::vector<graph::SchemaTask>& tasks) const
+  std::optional<Status> outcome_locked(const storage::VersionRef& version, const std::vector<graph::SchemaTask>& tasks) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void settle(const graph::Catalog& catalog);
+  void settle(const storage::VersionRef& version);
 
   Chain& chain_;
   Lane& lane_;
@@ -82,17 +86,18 @@ class SchemaBuilder {
   const uint64_t max_in_slice_;
 
   // apply role
-  bool seen_catalog_ = false;
-  uint64_t catalog_version_ = 0;
-  Sum128 system_sum_;  // of the system records
-  bool work_left_ = false;
+  storage::RootMap seen_roots_;
+  std::unordered_map<graph::DatabaseNo, Sum128> seen_catalogs_;  // their hashes; absent: an empty one
+  std::string seen_analysis_;                                    // the records on which rebuilds depend
 
   mutable Mutex mutex_;
+  std::set<graph::DatabaseNo> with_work_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_ ABSL_GUARDED_BY(mutex_);  // reason per failed task, if seen here
   std::optional<Error> abandoned_ ABSL_GUARDED_BY(mutex_);
 
   // background role
+  graph::DatabaseNo last_served_ = 0;
   bool busy_ = false;
   uint64_t slice_;
   std::unique_ptr<Check> check_;

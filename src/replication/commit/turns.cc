@@ -268,7 +268,8 @@ Turns::Answer Turn::take(std::string_view statement, bool shown, std::vector<gra
   }
   const uint64_t text = checksum64(statement);
   bool writes = !places.empty();
-  for (const graph::Use& use : uses) {
+  for (graph::Use& use : uses) {
+    use.place ^= salt_;
     const uint64_t reading = reading_of(text, use.kind);
     const bool changed = written.wrote(use.term);
     if (reads_.size() < kMaxReads && !changed) reads_.push_back({use.term, reading, use.place, shown, false});
@@ -277,7 +278,7 @@ Turns::Answer Turn::take(std::string_view statement, bool shown, std::vector<gra
     places.push_back({use.place, reading, (changed && use.exact) || (shown && !beside), changed || beside});
     writes = writes || changed || beside;
   }
-  return places.empty() ? Turns::Answer::kFree : turns_->take(number_, places, shown && !writes ? text : 0, began);
+  return places.empty() ? Turns::Answer::kFree : turns_->take(number_, places, shown && !writes ? text ^ salt_ : 0, began);
 }
 
 }  // namespace graft::replication

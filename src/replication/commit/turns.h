@@ -111,6 +111,8 @@ class Turn {
   Turns::Answer take(std::string_view statement, bool shown, std::vector<graph::Use> uses,
                      const graph::WriteSet& written, uint64_t began);
   uint64_t number() const { return number_; }
+  // Before the first statement. Keeps the places and statements of different databases apart.
+  void use(graph::DatabaseNo database) { salt_ = database * 0x9e3779b97f4a7c15; }
 
  private:
   struct Read {
@@ -119,6 +121,7 @@ class Turn {
   };
   const std::shared_ptr<Turns> turns_;
   const uint64_t number_;
+  uint64_t salt_ = 0;
   std::vector<Read> reads_;  // of earlier statements
 };
 

@@ -13,7 +13,7 @@ namespace graft::replication {
 // The state sums tell cheaply whether the records have changed.
 bool ClusterWatch::refresh(const AppliedPoint& point) {
   graph::GraphView view(point.version);
-  const Sum128 sum = graph::state_sums(view).system;
+  const Sum128 sum = view.system_sum();
   if (last_sum_ == sum) return false;
   ClusterView cluster{cluster_record(view), cluster_format(view), members_of(view), removed_members(view),
                       format_held(view)};

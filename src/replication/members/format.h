@@ -6,7 +6,8 @@
 //
 //   1  the initial format
 //   2  entries carry a timestamp, and commits their user and graph; large change sets come in parts
-//   3  full-text indexes record the version of their analysis and are rebuilt in place; text indexes take long strings
+//   3  full-text indexes record the version of their analysis and are rebuilt in place; text indexes take long strings;
+//      there are several databases
 
 #include <cstdint>
 

@@ -205,7 +205,7 @@ Status MemberFiles::open_store() {
     return newer_format("directory " + options_.directory, format, options_.newest_format);
   // Reads what the member needs to take part. Damage elsewhere is found when it is read.
   graph::GraphView view(store_->applied());
-  static_cast<void>(graph::state_sums(view));
+  static_cast<void>(view.system_sum());
   static_cast<void>(cluster_record(view));
   static_cast<void>(members_of(view));
   static_cast<void>(removed_members(view));

@@ -6,6 +6,7 @@
 
 #include "env/checked_text.h"
 #include "graph/write/staged_changes.h"
+#include "replication/commit/fork_writer.h"
 #include "replication/members/member_records.h"
 #include "replication/snapshot/store_generations.h"
 #include "storage/store_flush.h"
@@ -88,12 +89,12 @@ Status SeedWriter::commit(std::unique_ptr<storage::Fork> fork) {
 
 Status SeedWriter::finish(bool alone) {
   {
-    graph::IdAllocator ids{graph::GraphView(store_->applied())};
-    graph::GraphTransaction transaction(fork(), ids, nullptr);
-    forget_cluster(transaction);
+    ForkWriter writer(fork());
+    forget_cluster(writer.in(0));
     // Parts of unfinished transactions are numbered by term, and terms start over.
-    GRAFT_TRY(transaction.replay(graph::drop_staged(0, graph::kMaxStagedId), false));
-    GRAFT_TRY(commit(transaction.release_fork()));
+    for (const graph::DatabaseNo database : graph::databases_with_staged(store_->applied(), graph::kMaxStagedId))
+      GRAFT_TRY(writer.in(database).replay(graph::drop_staged(0, graph::kMaxStagedId), false));
+    GRAFT_TRY(commit(writer.release_fork()));
   }
   GRAFT_TRY(storage::write_checkpoint(*store_, {}));
   GRAFT_TRY(write_seed_note(fs_, directory_, {seed_id(store_->applied()), alone}));

@@ -49,14 +49,14 @@ DbmsRows list_config(const ProcedureCall& call) {
   return cypher::make_rows(std::move(rows));
 }
 
-// A user sees the connections of those whose transactions they may see.
+// A user sees the connections of those whose transactions in `default` they may see.
 DbmsRows list_connections(const ProcedureCall& call, const ConnectionRegistry& connections,
                           const std::string& address) {
   const graph::AccessRights* rights = call.caller.rights;
   std::vector<std::vector<Value>> rows;
   for (const OpenConnection& c : connections.all()) {
     if (rights != nullptr && c.user != call.caller.user &&
-        !rights->allows(graph::PrivilegeAction::kShowTransaction, c.user))
+        !rights->allows_in(graph::kDefaultDatabase, graph::PrivilegeAction::kShowTransaction, c.user))
       continue;
     rows.push_back({Value::string(fmt::format("bolt-{}", c.number)), Value::string(iso_time(c.wall)),
                     Value::string("bolt"), Value::string(c.user), Value::string(c.user_agent), Value::string(address),
@@ -96,7 +96,7 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
   registry.add({.name = "dbms.listCapabilities",
                 .outputs = {{"name", "STRING"}, {"description", "STRING"}, {"value", "ANY"}},
                 .mode = kDbms,
-                .description = "No rows, as in Neo4j's community edition.",
+                .description = "No rows.",
                 .call = [](const ProcedureCall&) { return cypher::make_rows({}); }});
   registry.add({.name = "dbms.listConfig",
                 .inputs = {{"searchString", "STRING", Value::string("")}},

@@ -19,8 +19,9 @@ using graph::Value;
 Value shown_text(std::string_view s) { return Value::string(s); }
 
 // Every user may see and terminate their own transactions.
-bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const std::string& owner) {
-  return caller.rights == nullptr || owner == caller.user || caller.rights->allows(action, owner);
+bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const RunningTransaction& transaction) {
+  const std::string& owner = transaction.origin().user;
+  return caller.rights == nullptr || owner == caller.user || caller.rights->allows_in(transaction.database(), action, owner);
 }
 
 Value instant(env::Duration wall) { return shown_text(iso_time(wall)); }
@@ -48,7 +49,7 @@ Map Information::describe(const RunningTransaction& transaction) const {
   const env::Duration now = clock_.monotonic();
   const bool terminated = transaction.terminated();
   Map row = {
-      {"database", shown_text(graph::kGraphName)},
+      {"database", shown_text(transaction.database())},
       {"transactionId", shown_text(transaction.name())},
       {"currentQueryId", shown_text(query.number == 0 ? "" : fmt::format("query-{}", query.number))},
       {"outerTransactionId", shown_text("")},
@@ -84,7 +85,7 @@ Map Information::describe(const RunningTransaction& transaction) const {
 std::vector<Map> Information::transactions(const cypher::ProcedureContext& caller) {
   std::vector<Map> rows;
   for (const auto& transaction : transactions_->all()) {
-    if (may(caller, graph::PrivilegeAction::kShowTransaction, transaction->origin().user))
+    if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction))
       rows.push_back(describe(*transaction));
   }
   return rows;
@@ -103,7 +104,7 @@ std::vector<Map> Information::terminate(const std::vector<std::string>& names, c
   for (size_t i = 0; i < names.size(); ++i) {
     const auto transaction = transactions_->find(numbers[i]);
     if (transaction == nullptr ||
-        !may(caller, graph::PrivilegeAction::kTerminateTransaction, transaction->origin().user)) {
+        !may(caller, graph::PrivilegeAction::kTerminateTransaction, *transaction)) {
       rows.push_back({{"transactionId", shown_text(names[i])},
                       {"username", Value()},
                       {"message", shown_text("Transaction not found.")}});

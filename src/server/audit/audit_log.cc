@@ -30,6 +30,7 @@ const char* event_name(AuditEvent event) {
     case AuditEvent::kMembers: return "members";
     case AuditEvent::kSchema: return "schema";
     case AuditEvent::kBackup: return "backup";
+    case AuditEvent::kDatabases: return "databases";
     case AuditEvent::kStatement: return "statement";
   }
   return "unknown";
@@ -70,6 +71,7 @@ std::string AuditLog::line_of(const AuditEntry& entry, uint64_t unlisted) const 
   json["event"] = event_name(entry.event);
   if (!entry.user.empty()) json["user"] = entry.user;
   if (!entry.client.empty()) json["client"] = entry.client;
+  if (!entry.database.empty()) json["database"] = entry.database;
   if (!entry.text.empty()) {
     json[entry.event == AuditEvent::kStart ? "configuration" : "statement"] = entry.text.substr(0, kMaxTextBytes);
     if (entry.text.size() > kMaxTextBytes) json["statement_bytes"] = entry.text.size();

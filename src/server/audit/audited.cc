@@ -10,6 +10,7 @@ namespace graft::server {
 std::optional<AuditEvent> audited_as(const AuditLog* log, const cypher::PreparedQuery* query,
                                      std::string_view procedure) {
   const bool runs = query != nullptr && query->mode() != cypher::QueryMode::kExplain;
+  if (runs && query->changes_databases()) return AuditEvent::kDatabases;
   if (runs && query->administers()) return AuditEvent::kUsers;
   if (runs && procedure.starts_with("db.bolt.")) return AuditEvent::kMembers;
   if (runs && procedure == "dbms.backup.begin") return AuditEvent::kBackup;

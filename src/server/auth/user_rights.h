@@ -12,11 +12,11 @@ namespace graft::server {
 // The rights of logged-in users, shared by their sessions. Thread-safe.
 class UserRights {
  public:
-  // The user's rights as of `newest`.
-  std::shared_ptr<const graph::AccessRights> of(const std::string& user, const graph::GraphView& newest);
+  // The user's rights in a database, as of `newest`.
+  std::shared_ptr<const graph::AccessRights> of(const std::string& user, const graph::GraphView& newest, std::string_view database = graph::kDefaultDatabase);
 
  private:
-  static constexpr size_t kMost = 4096;
+  static constexpr size_t kMost = 32'768;  // pairs of a user and a database
   Mutex mutex_;
   std::unordered_map<std::string, std::shared_ptr<const graph::AccessRights>> known_ ABSL_GUARDED_BY(mutex_);
 };

@@ -174,7 +174,7 @@ class Encoder {
     if (!format_.element_ids) return;
     out_.string(r.element_id());
     for (const graph::NodeId end : {r.start, r.end})
-      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end)) : graph::node_element_id(end));
+      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end)) : graph::node_element_id(database(), end));
   }
 
   void node(graph::NodeId id) {
@@ -191,7 +191,7 @@ class Encoder {
       out_.list_header(0);
       out_.map_header(0);
     }
-    if (format_.element_ids) out_.string(graph::node_element_id(id));
+    if (format_.element_ids) out_.string(graph::node_element_id(database(), id));
   }
 
   graph::RelationshipRecord record(graph::RelationshipId id) const {
@@ -218,9 +218,9 @@ class Encoder {
     out_.integer(static_cast<int64_t>(r.end));
     type_and_properties(id, r);
     if (format_.element_ids) {
-      out_.string(graph::relationship_element_id(id));
-      out_.string(graph::node_element_id(r.start));
-      out_.string(graph::node_element_id(r.end));
+      out_.string(graph::relationship_element_id(database(), id));
+      out_.string(graph::node_element_id(database(), r.start));
+      out_.string(graph::node_element_id(database(), r.end));
     }
   }
 
@@ -228,7 +228,7 @@ class Encoder {
     out_.structure_header(format_.element_ids ? 4 : 3, 'r');
     out_.integer(static_cast<int64_t>(id));
     type_and_properties(id, r);
-    if (format_.element_ids) out_.string(graph::relationship_element_id(id));
+    if (format_.element_ids) out_.string(graph::relationship_element_id(database(), id));
   }
 
   // Distinct nodes, distinct relationships, then the walk as indices into them: relationships from 1, negative when
@@ -319,6 +319,8 @@ class Encoder {
   }
 
   const ValueFormat& format_;
+  graph::DatabaseNo database() const { return view_ == nullptr ? 0 : view_->database(); }
+
   const graph::GraphView* view_;
   const graph::MadeEntities* made_;
   PackWriter& out_;

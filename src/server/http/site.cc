@@ -69,7 +69,7 @@ HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) {
                            {"bolt_direct", "bolt://" + bolt},
                            {"query", http + "/db/{databaseName}/query/v2"},
                            {"neo4j_version", kNeo4jVersion},
-                           {"neo4j_edition", "community"}});
+                           {"neo4j_edition", "enterprise"}});
 }
 
 HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const {

@@ -29,9 +29,10 @@ class ReplicaBatches final : public cypher::BatchTransactions {
   Result<std::unique_ptr<cypher::BatchTransaction>> begin() override {
     const StatementServices& services = *setting_.services;
     GRAFT_TRY_ASSIGN(auto transaction, services.replica.begin_at_applied());
+    transaction->use(setting_.database->number());
     transaction->graph().act_for(setting_.limits());
     return std::unique_ptr<cypher::BatchTransaction>(
-        std::make_unique<ReplicaBatch>(std::move(transaction), services.transactions->next_name()));
+        std::make_unique<ReplicaBatch>(std::move(transaction), services.transactions->next_name(setting_.database->record.name)));
   }
 
  private:
@@ -54,6 +55,7 @@ class RepeatedBatch final : public replication::ClientWrite {
     return over_budget_or(std::move(status).error(), limit);
   }
   std::string user() const override { return setting_->user; }
+  graph::DatabaseNo database() const override { return setting_->database->number(); }
 
  private:
   const std::shared_ptr<const StatementSetting> setting_;
@@ -76,7 +78,7 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
     auto batches = std::make_unique<ReplicaBatches>(self->setting_);
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: fail before running
     auto view =
-        std::make_shared<graph::GraphView>(graph::GraphView(version.version).restricted(self->setting_.read_access()));
+        std::make_shared<graph::GraphView>(graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
     if (view->catalog().version() != self->catalog_version_) {
       GRAFT_TRY_ASSIGN(self->prepared_, prepare(self->setting_, self->statement_, *view));
     }
@@ -103,7 +105,7 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
     if (outcome.ok()) {
       self->result_->batch_committed(
-          std::make_shared<const graph::GraphView>(self->services_.replica.applied().version), outcome->counters,
+          std::make_shared<const graph::GraphView>(self->setting_.bound(self->services_.replica.applied().version)), outcome->counters,
           outcome->position);
     } else {
       self->result_->batch_committed(outcome.error(), {}, {});

@@ -4,11 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "env/host.h"
 #include "server/session/autocommit_statement.h"
-#include "server/session/cluster_transactions.h"
 #include "server/session/index_wait.h"
 #include "server/session/refusals.h"
+#include "server/session/server_call.h"
 
 namespace graft::server {
 namespace {
@@ -22,6 +21,7 @@ class BulkChangeStep final : public replication::ClientWrite {
   BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting)
       : change_(std::move(change)), from_(from), setting_(std::move(setting)) {}
   std::string user() const override { return setting_.user; }
+  graph::DatabaseNo database() const override { return setting_.database->number(); }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     const graph::ActingFor acting(transaction, setting_.limits());
     GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
@@ -39,9 +39,10 @@ class BulkChangeStep final : public replication::ClientWrite {
 // Cleans up after a failed bulk change.
 class BulkChangeCleanup final : public replication::ClientWrite {
  public:
-  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, std::string user)
-      : change_(std::move(change)), user_(std::move(user)) {}
+  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, const StatementSetting& setting)
+      : change_(std::move(change)), user_(setting.user), database_(setting.database->number()) {}
   std::string user() const override { return user_; }
+  graph::DatabaseNo database() const override { return database_; }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     GRAFT_TRY(cypher::give_up_bulk_change(*change_, transaction));
     return Outcome::kDone;
@@ -50,49 +51,19 @@ class BulkChangeCleanup final : public replication::ClientWrite {
  private:
   const std::shared_ptr<const cypher::BulkChange> change_;
   const std::string user_;
+  const graph::DatabaseNo database_;
 };
-
-Error bad_argument(std::string message) { return {ErrorCode::kArgument, std::move(message)}; }
-
-Result<uint64_t> member_id(const Value& value) {
-  if (value.as_integer() < 1)
-    return bad_argument(fmt::format("node_id is {}: a member's number is 1 or more.", value.as_integer()));
-  return static_cast<uint64_t>(value.as_integer());
-}
-
-Result<uint16_t> port(const char* name, const Value& value) {
-  if (value.as_integer() < 1 || value.as_integer() > 65535) {
-    return bad_argument(fmt::format("{} is {}: a port is a number from 1 to 65535.", name, value.as_integer()));
-  }
-  return static_cast<uint16_t>(value.as_integer());
-}
-
-Result<replication::Member> new_member(const std::vector<Value>& arguments, bool learner) {
-  replication::Member member;
-  GRAFT_TRY_ASSIGN(member.id, member_id(arguments[0]));
-  member.ip = arguments[1].as_string();
-  if (!env::is_host(member.ip))
-    return bad_argument(fmt::format("ip is \"{}\": give the member's address, a name, IPv4 or IPv6.", member.ip));
-  if (env::is_wildcard_address(member.ip)) {
-    return bad_argument(fmt::format(
-        "ip is \"{}\", which is only for listening: give the address at which others reach the member.", member.ip));
-  }
-  GRAFT_TRY_ASSIGN(member.bolt_port, port("bolt_port", arguments[2]));
-  GRAFT_TRY_ASSIGN(member.bolt_raft_port, port("bolt_raft_port", arguments[3]));
-  member.learner = learner;
-  return member;
-}
 
 }  // namespace
 
 void AutocommitStatement::run_server_call() {
   const std::string& name = call_->procedure;
   if (std::any_of(call_->arguments.begin(), call_->arguments.end(), [](const Value& v) { return v.is_null(); }))
-    return finish(bad_argument(fmt::format("An argument of {} is null.", name)));
+    return finish(Error{ErrorCode::kArgument, fmt::format("An argument of {} is null.", name)});
   if (name.starts_with("dbms.backup.")) return run_backup_call();
   if (call_->waits_for_indexes()) return await_indexes();
-  if (is_transaction_procedure(name)) return ask_members();
-  if (call_->bulk_change == nullptr) return run_member_call();
+  if (const auto* handler = std::any_cast<ServerCallHandler>(&call_->handler)) return run_handler(*handler);
+  if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, name + " has no handler."});
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
   when_leader_known([self = shared_from_this()] { self->run_bulk_change({}); });
 }
@@ -108,48 +79,27 @@ std::function<void(Status)> AutocommitStatement::call_ended(RequestFlow::Wait wa
 
 void AutocommitStatement::await_indexes() {
   const replication::ReadVersion applied = services_.replica.applied();
-  Result<IndexWait> wait = index_wait(*call_, graph::GraphView(applied.version).catalog());
+  Result<IndexWait> wait = index_wait(*call_, graph::GraphView(setting_.bound(applied.version)));
   if (!wait.ok()) return finish(wait.error());
   services_.replica.await_schema(std::move(wait->tasks), wait->timeout, call_ended(RequestFlow::Wait::kVersion));
 }
 
-void AutocommitStatement::ask_members() {
+void AutocommitStatement::run_handler(const ServerCallHandler& handler) {
   auto then = [self = shared_from_this()](const Result<cypher::RowBatch>& rows) {
     if (!rows.ok()) return self->finish(rows.error());
-    self->answer_call(*rows, CommitOutcome{.position = self->position_});
+    self->answer_call(*rows, CommitOutcome{.position = self->services_.replica.applied().position});
   };
-  run_transaction_procedure(setting_, *call_, *prepared_,
-                            flow_.callback<cypher::RowBatch>(RequestFlow::Wait::kVersion, std::move(then)));
+  handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
 
 void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const CommitOutcome& outcome) {
+  if (rows.rows() == 0) return committed(outcome);
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version) return finish(unavailable_error(services_.replica));
   RecordBuffer records;
-  if (Status status = records.append(rows, setting_.format, graph::GraphView(applied.version)); !status.ok())
+  if (Status status = records.append(rows, setting_.format, graph::GraphView(setting_.bound(applied.version))); !status.ok())
     return finish(std::move(status));
   committed(outcome, std::move(records));
-}
-
-void AutocommitStatement::run_member_call() {
-  constexpr auto kCommit = RequestFlow::Wait::kCommit;
-  const std::string& name = call_->procedure;
-  const std::vector<Value>& arguments = call_->arguments;
-  replication::Replica& replica = services_.replica;
-  const bool adds = name == "db.bolt.addRaftNode" || name == "db.bolt.addRaftLearnerNode";
-  if (adds || name == "db.bolt.updateRaftNode") {
-    Result<replication::Member> member = new_member(arguments, name == "db.bolt.addRaftLearnerNode");
-    if (!member.ok()) return finish(member.error());
-    return adds ? replica.add_member(std::move(member).value(), call_ended(kCommit))
-                : replica.change_address(std::move(member).value(), call_ended(kCommit));
-  }
-  if (name == "db.bolt.holdFormat") return replica.hold_format(true, call_ended(kCommit));
-  if (name == "db.bolt.releaseFormat") return replica.hold_format(false, call_ended(kCommit));
-  const Result<uint64_t> id = member_id(arguments[0]);
-  if (!id.ok()) return finish(id.error());
-  if (name == "db.bolt.removeRaftNode")
-    return replica.remove_member(id.value(), arguments[1].as_boolean(), call_ended(kCommit));
-  replica.transfer_leadership(id.value(), call_ended(kCommit));
 }
 
 void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
@@ -161,7 +111,7 @@ void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
     if (!outcome.ok()) {
       if (from.phase > 0 || from.visiting) {
         self->services_.replica.autocommit(
-            std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, self->setting_.user),
+            std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, self->setting_),
             [](const Result<CommitOutcome>&) {});
       }
       return self->finish(outcome.error());

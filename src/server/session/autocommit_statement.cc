@@ -1,8 +1,9 @@
 #include "server/session/autocommit_statement.h"
 
-#include "server/session/cluster_transactions.h"
+#include "server/session/admission.h"
 #include "server/session/index_wait.h"
 #include "server/session/lane_statement.h"
+#include "server/session/member_wait.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
@@ -27,23 +28,31 @@ void AutocommitStatement::start(replication::ReadVersion version) {
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // the client's callback may release it
   if (hold_for_indexes(version)) return;
   const Result<bool> here = plan_and_try_read(version, RunOn::kIo);
-  if (!here.ok()) return finish(here.error());
+  if (!here.ok()) return refuse(here.error());
   if (*here) return dispatch();
   const bool brief = is_server_command(statement_.text) && (prepared_ == nullptr || !prepared_->shows_beside_graph());
   env::TaskRunner& runner = services_.control != nullptr && brief ? *services_.control : services_.worker;
   flow_.on_runner(
       runner, statement_.canceller,
       [self, version = std::move(version)] { return self->plan_and_try_read(version, RunOn::kWorker); },
-      [self](const Result<bool>& result) { result.ok() ? self->dispatch() : self->finish(result.error()); });
+      [self](const Result<bool>& result) { result.ok() ? self->dispatch() : self->refuse(result.error()); });
+}
+
+// The database may have been created, started or opened to the user by a commit that this member has yet to apply.
+void AutocommitStatement::refuse(Error why) {
+  const bool must_be_current = extra_.mode == AccessMode::kWrite || !extra_.bookmarks.empty();
+  if (may_be_behind_ && must_be_current && !awaited_) return await_version();
+  finish(std::move(why));
 }
 
 // True: the statement starts again later.
 bool AutocommitStatement::hold_for_indexes(const replication::ReadVersion& version) {
-  if (held_ || !may_search_text(statement_)) return false;
+  if (held_ || !may_search_text(statement_) || !version.version) return false;
+  if (!choose_database(graph::GraphView(version.version), extra_.database, &setting_).ok()) return false;
   auto then = [self = shared_from_this()](const Status& status) {
     status.ok() ? self->start(self->services_.replica.applied()) : self->finish(status);
   };
-  held_ = await_searched_indexes(flow_, services_, version.version, &statement_, std::move(then));
+  held_ = await_searched_indexes(flow_, services_, setting_.bound(version.version), &statement_, std::move(then));
   return held_;
 }
 
@@ -56,7 +65,11 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
     may_read = extra_.mode == AccessMode::kRead && newest <= version.position.index;
   }
   auto view = std::make_shared<graph::GraphView>(version.version);
-  GRAFT_TRY(renew_rights(*view, extra_.database, &setting_));
+  const std::string& name = used_.empty() ? extra_.database : used_;
+  may_be_behind_ = may_be_new(name);
+  GRAFT_TRY(choose_database(*view, name, &setting_));
+  may_be_behind_ = false;
+  if (database().number() != 0) view = std::make_shared<graph::GraphView>(setting_.bound(version.version));
   if (auto access = setting_.read_access()) view = std::make_shared<graph::GraphView>(view->restricted(access));
   if (const uint64_t now = view->catalog().version(); prepared_ == nullptr || catalog_version_ != now) {
     GRAFT_TRY_ASSIGN(prepared_, prepare(setting_, statement_, *view, role));
@@ -64,21 +77,25 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
     catalog_version_ = now;
   }
   const cypher::PreparedQuery& query = *prepared_;
+  if (used_.empty()) {
+    GRAFT_TRY_ASSIGN(used_, query.used_database(statement_.parameters));
+    if (!used_.empty()) {
+      prepared_ = nullptr;
+      return plan_and_try_read(version, role);
+    }
+  }
   // Queries about the server never wait, so that an administrator can diagnose an outage.
   if (version.doubtful && !query.asks_server()) return unavailable_error(services_.replica);
-  if (is_system_database(extra_.database)) GRAFT_TRY(check_runs_on_system(query, statement_.text));
+  may_be_behind_ = database().record.stopped || database().record.read_only || database().homeless;
+  GRAFT_TRY(admit(setting_, statement_, query, *view, &call_));
+  may_be_behind_ = false;
   position_ = version.position;
   if (query.mode() == cypher::QueryMode::kExplain) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
     result_->explain();
     return true;
   }
-  if (query.is_server_call()) {
-    auto call = services_.engine.server_call(query, *view, execution_options(setting_, statement_, *view, nullptr));
-    if (auto* error = std::get_if<cypher::QueryError>(&call)) return to_error(*error);
-    call_ = std::get<cypher::ServerCall>(std::move(call));
-    return true;
-  }
+  if (call_) return true;
   if (query.type() != cypher::QueryType::kRead || (!may_read && !query.asks_server())) return true;
   if (query.shows_beside_graph() && !awaited_) return true;  // may take long, so it has to leave the control role
   GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, statement_, prepared_, std::move(view), role));
@@ -88,7 +105,6 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
 }
 
 void AutocommitStatement::dispatch() {
-  if (const Status status = check_allowed(); !status.ok()) return finish(status);
   if (result_ != nullptr) return finish({});
   if (call_) return run_server_call();
   if (prepared_->type() == cypher::QueryType::kRead) return await_version();
@@ -97,28 +113,15 @@ void AutocommitStatement::dispatch() {
       [self = shared_from_this()] { self->prepared_->commits_in_batches() ? self->run_batches() : self->write(); });
 }
 
-std::optional<AuditEvent> AutocommitStatement::audited() const {
-  const bool may_change = call_ && !is_transaction_procedure(call_->procedure);
-  return audited_as(services_.audit, prepared_.get(), may_change ? std::string_view(call_->procedure) : "");
-}
-
-// Checks that the server's settings allow the statement.
-Status AutocommitStatement::check_allowed() const {
-  if (setting_.must_change_password() && !prepared_->changes_own_password()) return password_expired_error();
-  if (services_.audit == nullptr) return {};
-  const std::optional<AuditEvent> event = audited();
-  return event && is_change(*event) ? services_.audit->check_writable() : Status();
-}
-
 // Replies to the client once any required audit entry is recorded.
 void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
-  const std::optional<AuditEvent> event = audited();
+  const std::optional<AuditEvent> event = audited_as(setting_, prepared_.get(), call_);
   // Statements meant for the leader are audited there.
   if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader && !has_committed()))
     return done(std::move(status));
-  const AuditEntry entry = audit_entry(*event, setting_.user, setting_.client, statement_.text, status);
+  const AuditEntry entry = audit_entry(*event, setting_, statement_, status);
   if (is_change(*event)) trace_change(entry);
   if (services_.audit == nullptr) return done(std::move(status));
   if (!is_change(*event)) {
@@ -160,10 +163,20 @@ void AutocommitStatement::write() {
                                       std::shared_ptr<const Statement>(self, &statement_), prepared_, catalog_version_);
   auto then = [self, work](const Result<replication::CommitOutcome>& outcome) {
     self->prepared_ = work->prepared();
+    const std::optional<env::Duration> wait = self->prepared_->waits_for_members();
+    if (wait && outcome.ok()) return self->await_members(*outcome, *wait);
     self->committed(outcome, work->take_rows(), work->take_profile());
   };
   services_.replica.autocommit(work, flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit,
                                                                                 std::move(then), statement_.canceller));
+}
+
+void AutocommitStatement::await_members(const replication::CommitOutcome& outcome, env::Duration time) {
+  auto then = [self = shared_from_this(), outcome](const Result<cypher::RowBatch>& rows) {
+    self->answer_call(*rows, outcome);
+  };
+  wait_for_members(setting_, outcome.position.bookmark(), time,
+                   flow_.callback<cypher::RowBatch>(RequestFlow::Wait::kCommit, std::move(then)));
 }
 
 void AutocommitStatement::committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows,

@@ -15,7 +15,6 @@
 #include <string>
 
 #include "cypher/query.h"
-#include "server/audit/audited.h"
 #include "server/bolt/messages.h"
 #include "server/session/request_flow.h"
 #include "server/session/result.h"
@@ -23,6 +22,7 @@
 namespace graft::server {
 
 class LaneStatement;
+struct ServerCallHandler;
 
 class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatement> {
  public:
@@ -39,6 +39,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   const std::shared_ptr<StatementResult>& result() const { return result_; }
   // The user's rights when the statement began.
   const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
+  const DatabaseChoice& database() const { return *setting_.database; }
   // The bookmark of the version read or committed.
   std::string bookmark() const { return result_->committed().value_or(position_).bookmark(); }
   bool has_committed() const { return result_ != nullptr && result_->committed(); }  // a batch
@@ -54,11 +55,11 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Result<bool> plan_and_try_read(const replication::ReadVersion& version, RunOn role);
   void dispatch();
   void finish(Status status);
-  std::optional<AuditEvent> audited() const;
-  Status check_allowed() const;
+  void refuse(Error why);
   void await_version();
   void when_leader_known(std::function<void()> then);
   void write();
+  void await_members(const replication::CommitOutcome& outcome, env::Duration time);
   void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),
                  std::optional<cypher::PlanDescription> profile = std::nullopt);
 
@@ -74,8 +75,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   // autocommit_call.cc
   void run_server_call();
   std::function<void(Status)> call_ended(RequestFlow::Wait wait);
-  void run_member_call();
-  void ask_members();
+  void run_handler(const ServerCallHandler& handler);
   void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
   void await_indexes();
   void run_bulk_change(const cypher::BulkPosition& from);
@@ -88,6 +88,8 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Done done_;
 
   bool awaited_ = false;  // has already waited for its version
+  bool may_be_behind_ = false;  // what was found out about its database may be out of date
+  std::string used_;  // the database that its USE names
   bool held_ = false;     // has already waited for indexes
   Prepared prepared_;
   uint64_t catalog_version_ = 0;  // the catalog version it was prepared with

@@ -15,7 +15,9 @@ ClientMetrics::ClientMetrics()
     : failures_(prometheus::BuildCounter()
                     .Name("graft_failures_total")
                     .Help("Requests that ended with an error, by the code that the client was given.")
-                    .Register(registry_)) {
+                    .Register(registry_)),
+      by_database_(prometheus::BuildCounter().Name("graft_database_statements_total").Help("Statements that were answered, by the databaseID of SHOW DATABASES.").Register(registry_)) {
+  databases_[0] = &by_database_.Add({{"database_id", "0"}});
   auto& statements = prometheus::BuildHistogram()
                          .Name("graft_statement_seconds")
                          .Help("How long statements took: reads until their first rows, writes until their commit.")
@@ -24,6 +26,17 @@ ClientMetrics::ClientMetrics()
   // Create the series used by alerts and dashboards up front, so that their first increment is seen.
   for (ErrorCode code : {ErrorCode::kConflict, ErrorCode::kUnauthorized, ErrorCode::kAuthRateLimit})
     failures_.Add({{"code", std::string(neo4j_status(code))}});
+}
+
+void ClientMetrics::answered_in(graph::DatabaseNo database) {
+  constexpr size_t kMaxSeries = 20'000;  // the series of dropped databases stay until there are this many
+  MutexLock lock(mutex_);
+  if (databases_.size() >= kMaxSeries && !databases_.contains(database)) {
+    for (const auto& [number, counter] : std::exchange(databases_, {})) by_database_.Remove(counter);
+  }
+  prometheus::Counter*& counter = databases_[database];
+  if (counter == nullptr) counter = &by_database_.Add({{"database_id", std::to_string(database)}});
+  counter->Increment();
 }
 
 void ClientMetrics::failed(ErrorCode code) { failures_.Add({{"code", std::string(neo4j_status(code))}}).Increment(); }

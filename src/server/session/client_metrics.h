@@ -7,8 +7,10 @@
 #include <prometheus/registry.h>
 
 #include <array>
+#include <unordered_map>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "cypher/query.h"
 #include "env/clock.h"
 
@@ -22,6 +24,8 @@ class ClientMetrics {
   void answered(cypher::QueryType type, env::Duration took) {
     statements_[static_cast<size_t>(type)]->Observe(std::chrono::duration<double>(took).count());
   }
+  // By number, not by name: metrics need no login.
+  void answered_in(graph::DatabaseNo database);
   void failed(ErrorCode code);  // an error was returned to a client
 
   const prometheus::Collectable& registry() const { return registry_; }
@@ -30,6 +34,9 @@ class ClientMetrics {
   prometheus::Registry registry_;
   std::array<prometheus::Histogram*, 4> statements_{};  // by QueryType
   prometheus::Family<prometheus::Counter>& failures_;
+  prometheus::Family<prometheus::Counter>& by_database_;
+  Mutex mutex_;
+  std::unordered_map<graph::DatabaseNo, prometheus::Counter*> databases_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::server

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
-#include "server/audit/audited.h"
+#include <fmt/format.h>
+
+#include "server/session/admission.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
@@ -68,7 +70,6 @@ void ClientTransaction::begin_write() {
     if (!writer.ok()) return self->begun_(writer.error());
     auto graph = std::make_shared<Graph>();
     graph->writer = std::move(writer).value();
-    self->history_ = std::make_shared<TransactionHistory>(self->setting_);
     replication::Position position = graph->writer->read_position();
     self->begun(std::move(graph), std::move(position));
   };
@@ -102,17 +103,54 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
   graph_ = std::move(graph);
   position_ = std::move(position);
   deadline_ = services_.clock.monotonic() + limit_.time;
+  StatementSetting setting = setting_;
+  const Status chosen = choose_database(graph_->view().unrecorded(), extra_.database, &setting);
+  // A user without access to the home or default database is refused at the first statement.
+  const bool later = !chosen.ok() && setting.database != setting_.database && !may_be_new(extra_.database);
+  if (!chosen.ok() && !later) return begun_(chosen.error());
+  bind(setting);
   begun_(shared_from_this());
+}
+
+// Begins anew in the setting's database, on the same version.
+void ClientTransaction::bind(const StatementSetting& setting) {
+  setting_ = setting;
+  if (graph_->writer != nullptr) {
+    graph_->writer->use(database().number());
+    history_ = std::make_shared<TransactionHistory>(setting_);
+  } else if (graph_->reader->database() != database().number()) {
+    graph_->reader = std::make_shared<graph::GraphView>(setting_.bound(graph_->reader->version()));
+  }
+}
+
+// The first statement may choose the database. True: it has, and must be planned again.
+Result<bool> ClientTransaction::follow_use(const Statement& statement, const cypher::PreparedQuery& query) {
+  GRAFT_TRY_ASSIGN(const std::string used, query.used_database(statement.parameters));
+  if (used.empty() && !used_) return false;
+  StatementSetting wanted = setting_;
+  const replication::ReadVersion newest = services_.replica.applied();
+  if (!newest.version) return unavailable_error(services_.replica);
+  GRAFT_TRY(choose_database(graph::GraphView(newest.version), used.empty() ? extra_.database : used, &wanted));
+  if (wanted.database->same_as(database()) || !query.needs_graph()) return false;
+  if (next_result_ != 0) {
+    return Error{ErrorCode::kSemantic,
+                 fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
+                             database().name(), wanted.database->name())};
+  }
+  bind(wanted);
+  used_ = true;
+  return true;
 }
 
 // ---- statements ----
 
-// The transaction keeps its version of the graph, but privileges revoked since it began take effect.
-Status ClientTransaction::renew_rights() {
-  if (setting_.rights == nullptr) return {};
+// The transaction keeps its version of the graph, but later changes of privileges and of its database take effect.
+Status ClientTransaction::renew_setting() {
   const replication::ReadVersion newest = services_.replica.applied();
   if (!newest.version) return unavailable_error(services_.replica);
-  return server::renew_rights(graph::GraphView(newest.version), extra_.database, &setting_);
+  const graph::GraphView view(newest.version);
+  GRAFT_TRY(renew_database(view, &setting_));
+  return renew_rights(view, &setting_);
 }
 
 // The graph as visible to the user. The view keeps the graph alive.
@@ -129,7 +167,7 @@ std::shared_ptr<const graph::GraphView> ClientTransaction::seen() const {
 }
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done) {
-  if (Status allowed = renew_rights(); !allowed.ok()) return done(allowed.error());
+  if (Status allowed = renew_setting(); !allowed.ok()) return done(allowed.error());
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
   if (history_ != nullptr) statement->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
   if (limit_.time > env::Duration(0)) {
@@ -169,7 +207,7 @@ bool ClientTransaction::hold_for_indexes(const std::shared_ptr<Statement>& state
     self->begin(begun_again);
   };
   held_ =
-      await_searched_indexes(flow_, services_, services_.replica.applied().version, statement.get(), std::move(then));
+      await_searched_indexes(flow_, services_, setting_.bound(services_.replica.applied().version), statement.get(), std::move(then));
   return held_;
 }
 
@@ -179,18 +217,19 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   const std::shared_ptr<const graph::GraphView> view = seen();
   const env::Duration begun = services_.clock.monotonic();
   GRAFT_TRY_ASSIGN(const Prepared prepared, prepare(setting_, statement, *view, role));
-  if (prepared != nullptr && setting_.must_change_password() && !prepared->changes_own_password())
-    return password_expired_error();
   const bool reads = prepared != nullptr && prepared->type() == cypher::QueryType::kRead;
   if (role == RunOn::kIo && !reads) return false;
-  if (is_system_database(extra_.database)) GRAFT_TRY(check_runs_on_system(*prepared, statement.text));
+  GRAFT_TRY_ASSIGN(const bool moved, follow_use(statement, *prepared));
+  if (moved) return run_step(step, role);
+  std::optional<cypher::ServerCall> call;
   if (leaderless_ && !prepared->asks_server()) return Error(*leaderless_);
   step.result = std::make_shared<StatementResult>(setting_, prepared, statement.canceller);
+  GRAFT_TRY(admit(setting_, statement, *prepared, *view, &call));
   if (prepared->mode() == cypher::QueryMode::kExplain) {
     step.result->explain();
     return true;
   }
-  if (prepared->is_server_call()) GRAFT_TRY(run_call(step, prepared));
+  if (call) GRAFT_TRY(run_call(step, *call));
   if (step.wait) return true;
   if (reads) {
     GRAFT_TRY_ASSIGN(step.result, StatementResult::read(setting_, statement, prepared, view, role));
@@ -205,16 +244,11 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
 }
 
 // Waits for indexes, or runs a bulk change as an ordinary write.
-Status ClientTransaction::run_call(Step& step, const Prepared& prepared) {
-  const graph::GraphView& view = graph_->view();
-  auto call =
-      services_.engine.server_call(*prepared, view, execution_options(setting_, *step.statement, view, nullptr));
-  if (auto* error = std::get_if<cypher::QueryError>(&call)) return to_error(*error);
-  const auto& server_call = std::get<cypher::ServerCall>(call);
+Status ClientTransaction::run_call(Step& step, const cypher::ServerCall& server_call) {
   if (server_call.waits_for_indexes()) {
     // The state of indexes created by this transaction is unknown until it commits.
     const replication::ReadVersion applied = services_.replica.applied();
-    GRAFT_TRY_ASSIGN(step.wait, index_wait(server_call, graph::GraphView(applied.version).catalog()));
+    GRAFT_TRY_ASSIGN(step.wait, index_wait(server_call, graph::GraphView(setting_.bound(applied.version))));
     return {};
   }
   if (server_call.bulk_change != nullptr) return {};
@@ -226,8 +260,6 @@ Status ClientTransaction::run_write(Step& step) {
   if (step.result->prepared()->needs_autocommit()) return batches_in_transaction();
   if (extra_.mode == AccessMode::kRead) return write_in_read_mode();
   if (graph_->writer == nullptr) return not_leader_error(services_.replica);
-  const auto event = audited_as(services_.audit, step.result->prepared().get(), "");
-  if (services_.audit != nullptr && event && is_change(*event)) GRAFT_TRY(services_.audit->check_writable());
   // Open results must not see this write.
   for (auto& [number, open] : results_) GRAFT_TRY(open->produce_all(step.statement->canceller.get()));
   const env::Duration used = services_.clock.processor_time();
@@ -259,9 +291,9 @@ void ClientTransaction::opened(const Step& step) {
 
 void ClientTransaction::record(const Step& step, const Status& status) {
   const cypher::PreparedQuery* query = step.result == nullptr ? nullptr : step.result->prepared().get();
-  const std::optional<AuditEvent> event = audited_as(services_.audit, query, "");
+  const std::optional<AuditEvent> event = audited_as(setting_, query, std::nullopt);
   if (!event) return;
-  AuditEntry entry = audit_entry(*event, setting_.user, setting_.client, step.statement->text, status);
+  AuditEntry entry = audit_entry(*event, setting_, *step.statement, status);
   if (status.ok() && is_change(*event)) return entries_.add(std::move(entry));
   if (is_change(*event)) trace_change(entry);
   if (services_.audit != nullptr) services_.audit->write(entry);
@@ -353,7 +385,7 @@ std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
 
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
   if (graph_->writer == nullptr) return done(position_);
-  if (Status allowed = renew_rights(); !allowed.ok()) return done(allowed.error());
+  if (Status allowed = renew_setting(); !allowed.ok()) return done(allowed.error());
   done = recorded(std::move(done));
   graph_->writer->user = setting_.user;
   // The checks read the graph; ending the results frees what they hold.

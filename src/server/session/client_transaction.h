@@ -38,6 +38,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   std::shared_ptr<StatementResult> result(int64_t number) const;
   // The user's rights when the last statement began.
   const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
+  const DatabaseChoice& database() const { return *setting_.database; }
   int64_t last_result() const { return next_result_ - 1; }
   // False if there are no rows to fetch and no error to report.
   bool has_results() const { return over_ || !results_.empty(); }
@@ -75,7 +76,9 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     uint64_t changes_before = 0;  // bytes
   };
 
-  Status renew_rights();
+  Status renew_setting();
+  void bind(const StatementSetting& setting);
+  Result<bool> follow_use(const Statement& statement, const cypher::PreparedQuery& query);
   std::shared_ptr<const graph::GraphView> seen() const;
   void begin_write();
   void begin_read(bool linearizable);
@@ -84,7 +87,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
 
   bool hold_for_indexes(const std::shared_ptr<Statement>& statement, const std::function<void(Result<int64_t>)>& done);
   Result<bool> run_step(Step& step, RunOn role);
-  Status run_call(Step& step, const Prepared& prepared);
+  Status run_call(Step& step, const cypher::ServerCall& call);
   Status run_write(Step& step);
   void ran(std::shared_ptr<Step> step, const Status& status);
   bool can_renew(const Step& step) const;
@@ -107,6 +110,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
+  bool used_ = false;  // USE has chosen the database
   bool held_ = false;                            // its first statement has already waited for indexes
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer

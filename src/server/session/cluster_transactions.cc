@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/session/member_clients.h"
+#include "server/session/server_call.h"
 
 namespace graft::server {
 namespace {
@@ -96,28 +97,6 @@ void terminate_transaction(MemberClients& clients, int64_t node_id, const Value&
   });
 }
 
-}  // namespace
-
-void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
-  const auto add = [&](std::string_view name, std::vector<cypher::ProcedureInput> inputs, const char* description) {
-    cypher::ProcedureInfo info;
-    info.name = name;
-    info.inputs = std::move(inputs);
-    info.outputs = transaction_outputs(name);
-    info.mode = cypher::ProcedureMode::kDbms;
-    info.server_side = true;
-    info.description = description;
-    registry.add(std::move(info));
-  };
-  add(kListTransactions, {}, "The transactions that run on all members, as far as the user may see them.");
-  add(kTerminateTransaction, {{"node_id", "INTEGER", {}}, {"transaction_id", "STRING", {}}},
-      "Ends a transaction on any member.");
-}
-
-bool is_transaction_procedure(std::string_view name) {
-  return name == kListTransactions || name == kTerminateTransaction;
-}
-
 void run_transaction_procedure(const StatementSetting& setting, const cypher::ServerCall& call,
                                const cypher::PreparedQuery& query, std::function<void(Result<cypher::RowBatch>)> done) {
   GRAFT_CHECK(setting.services->io.is_current());
@@ -130,6 +109,29 @@ void run_transaction_procedure(const StatementSetting& setting, const cypher::Se
   if (call.procedure == kListTransactions)
     return list_transactions(*clients, setting.services->replica.health(), answered);
   terminate_transaction(*clients, call.arguments[0].as_integer(), call.arguments[1], answered);
+}
+
+}  // namespace
+
+void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
+  const auto add = [&](std::string_view name, std::vector<cypher::ProcedureInput> inputs, const char* description) {
+    cypher::ProcedureInfo info;
+    info.name = name;
+    info.inputs = std::move(inputs);
+    info.outputs = transaction_outputs(name);
+    info.mode = cypher::ProcedureMode::kDbms;
+    info.server_side = true;
+    info.server_handler = ServerCallHandler{run_transaction_procedure};
+    info.description = description;
+    registry.add(std::move(info));
+  };
+  add(kListTransactions, {}, "The transactions that run on all members, as far as the user may see them.");
+  add(kTerminateTransaction, {{"node_id", "INTEGER", {}}, {"transaction_id", "STRING", {}}},
+      "Ends a transaction on any member.");
+}
+
+bool is_transaction_procedure(std::string_view name) {
+  return name == kListTransactions || name == kTerminateTransaction;
 }
 
 }  // namespace graft::server

@@ -16,8 +16,4 @@ namespace graft::server {
 void add_transaction_procedures(cypher::ProcedureRegistry& registry);
 bool is_transaction_procedure(std::string_view name);
 
-// Runs one of them, with the columns that `query` yields. Io role; done comes on that role, within some seconds.
-void run_transaction_procedure(const StatementSetting& setting, const cypher::ServerCall& call,
-                               const cypher::PreparedQuery& query, std::function<void(Result<cypher::RowBatch>)> done);
-
 }  // namespace graft::server

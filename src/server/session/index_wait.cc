@@ -22,10 +22,12 @@ bool mentions(const Statement& statement, const std::string& name) {
 
 }  // namespace
 
-Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::Catalog& catalog) {
+Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::GraphView& view) {
   try {
     const int64_t seconds = std::clamp<int64_t>(call.arguments.back().as_integer(), 0, kMaxSeconds);
-    return IndexWait{cypher::awaited_tasks(call, catalog), std::chrono::seconds(seconds)};
+    IndexWait wait{cypher::awaited_tasks(call, view.catalog()), std::chrono::seconds(seconds)};
+    for (graph::SchemaTask& task : wait.tasks) task.database = view.database();
+    return wait;
   } catch (const cypher::QueryError& error) {
     return to_error(error);
   }
@@ -41,7 +43,7 @@ bool await_searched_indexes(RequestFlow& flow, const StatementServices& services
   for (const graph::IndexDefinition& index : view.catalog().indexes()) {
     if (index.kind == graph::IndexKind::kFulltext && index.state == graph::IndexState::kPopulating &&
         mentions(*statement, index.name))
-      tasks.push_back({.index = index.id, .may_be_dropped = true});
+      tasks.push_back({.index = index.id, .may_be_dropped = true, .database = view.database()});
   }
   if (tasks.empty()) return false;
   const bool limited = statement->timeout > env::Duration(0);

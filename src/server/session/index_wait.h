@@ -17,7 +17,7 @@ struct IndexWait {
   env::Duration timeout{0};
 };
 // Invalid arguments are reported as Cypher errors.
-Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::Catalog& catalog);
+Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::GraphView& view);
 
 // Holds a statement back while a full-text index that it seems to search is being built, and takes the time off its
 // limit. That only saves work: whenever the statement runs earlier, each search reads the entities instead of the

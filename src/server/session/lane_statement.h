@@ -26,6 +26,7 @@ class LaneStatement final : public replication::ClientWrite {
   Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
   std::string user() const override { return setting_->user; }
+  graph::DatabaseNo database() const override { return setting_->database->number(); }
 
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer take_rows() { return std::move(rows_); }

@@ -24,8 +24,8 @@ class MemberClients {
       : services_(std::move(services)), client_(std::move(client)), login_(std::move(login)) {}
 
   // Calls back within a few seconds, never from inside this call. Does not call back if this object is destroyed, or if
-  // the member is sent another statement before it replies.
-  void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done);
+  // the member is sent another statement before it replies. The statement runs in `system`, after the bookmark.
+  void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done, std::string_view bookmark = {});
 
  private:
   class Link;

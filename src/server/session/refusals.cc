@@ -3,9 +3,6 @@
 #include <algorithm>
 
 #include <absl/strings/match.h>
-#include <fmt/format.h>
-
-#include "graph/access/access_rights.h"
 
 namespace graft::server {
 namespace {
@@ -36,15 +33,6 @@ Error password_expired_error() {
   return {ErrorCode::kCredentialsExpired,
           "The credentials you provided were valid, but must be changed before you can use this instance: CALL "
           "dbms.security.changePassword('...', '...')."};
-}
-
-bool is_system_database(std::string_view name) { return same_word(name, "system"); }
-
-Status check_database(std::string_view name) {
-  if (name.empty() || same_word(name, graph::kGraphName) || same_word(name, "neo4j") || is_system_database(name))
-    return {};
-  return Error{ErrorCode::kDatabaseNotFound,
-               fmt::format("There is no database '{}': the only one is 'default', also called 'neo4j'.", name)};
 }
 
 bool is_server_command(std::string_view text) {

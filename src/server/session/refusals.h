@@ -1,6 +1,6 @@
 #pragma once
 
-// The errors for refused statements, and database names.
+// The errors for refused statements.
 
 #include <string>
 #include <string_view>
@@ -19,10 +19,6 @@ Error write_in_read_mode();
 // Uses Neo4j's wording: the user may do nothing but change the password.
 Error password_expired_error();
 
-// There is one graph, `default`. `system` exists because drivers and tools ask for it when they connect; it answers
-// queries about the server.
-Status check_database(std::string_view name);
-bool is_system_database(std::string_view name);
 // Detects SHOW, TERMINATE and a lone CALL db.bolt.* from the text. Use on a valid statement, or to guess where to run
 // one.
 bool is_server_command(std::string_view text);

@@ -70,6 +70,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Closes the session if its user's password has changed since the login, except by this session. stamp_of: the stamp
   // of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
+  // Ends a statement or transaction whose database has been stopped or dropped.
+  void check_database(const graph::GraphView& newest);
   bool is_stranger() const { return state_ != State::kClosed && state_ < State::kReady; }  // not logged in
   // The memory of a transaction or result that has been idle for longer than `idle`; 0: there is none.
   uint64_t bytes_held_idle(env::Duration now, env::Duration idle) const;
@@ -119,11 +121,12 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_run(RunRequest& request);
   void run_autocommit(RunRequest& request);
   void run_in_transaction(RunRequest& request);
-  void answer_run(const StatementResult& result, std::optional<int64_t> qid);
+  void answer_run(const StatementResult& result, const DatabaseChoice& database, std::optional<int64_t> qid);
   void handle_begin(BeginRequest& request);
   void handle_commit();
-  void handle_route(RouteRequest& request);
-  Status choose_database(const TransactionExtra& extra);
+  void handle_route(const RouteRequest& request, bool caught_up = false);
+  void answer_route(const RouteRequest& request);
+  Status take_extra(const TransactionExtra& extra);
   std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
   bool is_idle(env::Duration now, env::Duration limit) const;
 
@@ -168,7 +171,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  std::string_view database_ = graph::kGraphName;  // as reported to clients
+  std::string database_;  // as reported to clients
   bool gives_password_ = false;                    // it may change the session user's password
   env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry

@@ -300,7 +300,7 @@ TEST_F(SessionTest, OtherDatabasesAreNotFound) {
     settle();
     EXPECT_EQ(heard(), "SUCCESS*2") << name;
   }
-  say(run("ROWS 0", {{"db", Value::string("movies")}}));
+  say(run("ROWS 0", {{"db", Value::string("movies")}, {"mode", Value::string("r")}}));
   settle();
   EXPECT_EQ(heard(), "FAILURE");
   EXPECT_EQ(answers_[0].code(), "Neo.ClientError.Database.DatabaseNotFound");

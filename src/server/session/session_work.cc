@@ -12,6 +12,7 @@ namespace {
 
 // Limit on statements queued for a worker; beyond it, clients are asked to retry later.
 constexpr size_t kMaxWaitingForWorkers = 4096;
+constexpr size_t kLongestDatabaseName = 64;
 
 bool is_ahead(const std::vector<std::string>& bookmarks, const replication::Replica& replica) {
   const replication::Position applied = replica.applied().position;
@@ -28,11 +29,9 @@ bool expects_leader(const replication::ReplicaStatus& status) {
 
 }  // namespace
 
-Status Session::choose_database(const TransactionExtra& extra) {
-  GRAFT_TRY(check_database(extra.database));
+Status Session::take_extra(const TransactionExtra& extra) {
   if (!extra.impersonated_user.empty() && extra.impersonated_user != setting_.user)
     return Error{ErrorCode::kForbidden, "Acting for another user (imp_user) is not supported."};
-  database_ = is_system_database(extra.database) ? "system" : graph::kGraphName;
   notifications_ = extra.notifications.over(connection_notifications_);
   return {};
 }
@@ -46,7 +45,7 @@ void Session::handle_run(RunRequest& request) {
 }
 
 void Session::run_autocommit(RunRequest& request) {
-  if (Status status = choose_database(request.extra); !status.ok()) return fail(status.error());
+  if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   if (services_.worker.backlog() > kMaxWaitingForWorkers) {
     return fail({ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run. Try again."});
   }
@@ -59,7 +58,12 @@ void Session::run_autocommit(RunRequest& request) {
   statement.timeout = limit.time;
   statement.timeout_code = limit.code;
   entry_ = enter_registry(request.extra);
+  // Until it is planned, which may take long.
+  const bool home = request.extra.database.empty() && setting_.rights != nullptr;
+  if (home || (may_be_new(request.extra.database) && request.extra.database.size() <= kLongestDatabaseName))
+    entry_->note_database({.name = home ? setting_.rights->home_database() : request.extra.database}, false);
   statement.transaction_number = entry_->number();
+  statement.entry = entry_;
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
@@ -71,7 +75,7 @@ void Session::run_autocommit(RunRequest& request) {
     if (!status.ok()) return refuse(status.error());
     if (gives_password_) gave_password();
     state_ = State::kStreaming;
-    answer_run(*statement_->result(), std::nullopt);
+    answer_run(*statement_->result(), statement_->database(), std::nullopt);
   });
 }
 
@@ -83,17 +87,20 @@ void Session::run_in_transaction(RunRequest& request) {
   statement->secrets = std::move(request.secrets);
   statement->memory = std::move(request.memory);
   statement->transaction_number = entry_->number();
+  statement->entry = entry_;
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->changes_bytes());
     setting_.rights = transaction_->rights();
     if (!qid.ok()) return refuse(qid.error());
-    answer_run(*transaction_->result(*qid), *qid);
+    answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
   });
 }
 
-void Session::answer_run(const StatementResult& result, std::optional<int64_t> qid) {
+void Session::answer_run(const StatementResult& result, const DatabaseChoice& database, std::optional<int64_t> qid) {
   using graph::Value;
+  database_ = database.name();
+  services_.metrics->answered_in(database.number());
   graph::List fields;
   for (const std::string& column : result.prepared()->columns()) fields.push_back(Value::string(column));
   graph::Map metadata;
@@ -110,7 +117,7 @@ void Session::answer_run(const StatementResult& result, std::optional<int64_t> q
 // ---- BEGIN and COMMIT ----
 
 void Session::handle_begin(BeginRequest& request) {
-  if (Status status = choose_database(request.extra); !status.ok()) return fail(status.error());
+  if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
   const bool writes = request.extra.mode == AccessMode::kWrite;
   if (writes && knows_leader_elsewhere()) return begin_on_leader();
   auto begun = [this, writes](Result<std::shared_ptr<ClientTransaction>> transaction) {
@@ -119,6 +126,8 @@ void Session::handle_begin(BeginRequest& request) {
     wipe(&for_leader_);
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra());
+    entry_->note_database(transaction_->database().record, false);
+    database_ = transaction_->database().name();
     if (const TimeLimit& limit = transaction_->time_limit(); limit.time > env::Duration(0)) {
       timer_ = services_.io.post_after(limit.time, [weak = std::weak_ptr(self()), mine = std::weak_ptr(transaction_)] {
         const std::shared_ptr<Session> session = weak.lock();
@@ -151,8 +160,28 @@ void Session::handle_commit() {
 
 // ---- ROUTE ----
 
-void Session::handle_route(RouteRequest& request) {
-  if (Status status = check_database(request.database); !status.ok()) return fail(status.error());
+// All databases have the same table. Its name for the home database is the one that the driver then sends.
+void Session::handle_route(const RouteRequest& request, bool caught_up) {
+  const replication::ReadVersion applied = services_.replica.applied();
+  if (!applied.version || (!request.database.empty() && !may_be_new(request.database))) return answer_route(request);
+  StatementSetting setting = setting_;
+  const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
+  if (request.database.empty()) {
+    RouteRequest named = request;
+    named.database = setting.rights == nullptr ? graph::kDefaultDatabase : setting.rights->home_database();
+    return answer_route(named);
+  }
+  if (chosen.ok()) return answer_route(request);
+  if (caught_up) return fail(chosen.error());
+  // It may have been created just now.
+  auto then = [this, request](const Result<replication::ReadVersion>& version) {
+    version.ok() ? handle_route(request, true) : fail(version.error());
+  };
+  services_.replica.read({.linearizable = true, .timeout = 2 * kLeaderWait},
+                         callback<replication::ReadVersion>(Wait::kVersion, std::move(then)));
+}
+
+void Session::answer_route(const RouteRequest& request) {
   auto answer = [this, request](const replication::ReplicaStatus& status) {
     using replication::ReplicaState;
     // A member that has stopped serving still leads its clients to the others.
@@ -196,6 +225,14 @@ std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExt
   auto entry = services_.transactions->enter(std::move(origin), std::move(terminated));
   *mine = entry;
   return entry;
+}
+
+void Session::check_database(const graph::GraphView& newest) {
+  const std::optional<graph::DatabaseNo> used = entry_ == nullptr ? std::nullopt : entry_->used_graph();
+  if (!used || *used > graph::database_counts(newest).last_number) return;
+  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(newest, *used);
+  const Status online = database ? graph::check_online(*database) : Status(graph::dropped_database());
+  if (!online.ok()) end_work({ErrorCode::kTransactionTerminated, online.error().message});
 }
 
 void Session::end_work(const Error& why) {

@@ -5,7 +5,6 @@
 #include <absl/cleanup/cleanup.h>
 
 #include "graph/access/access_rights.h"
-#include "server/session/refusals.h"
 
 namespace graft::server {
 namespace {
@@ -32,14 +31,6 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
   request.linearizable = linearizable;
   if (extra.timeout > env::Duration(0)) request.timeout = std::min(request.timeout, extra.timeout);
   return request;
-}
-
-Status renew_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
-  if (setting->rights == nullptr) return {};
-  if (!setting->rights->hold_in(newest)) setting->rights = setting->services->rights->of(setting->user, newest);
-  const graph::AccessRights& rights = *setting->rights;
-  if (rights.unlimited() || (rights.is_active() && is_system_database(database))) return {};
-  return rights.check_access();
 }
 
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
@@ -72,7 +63,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
   options.processors = services.processors;
-  options.memory_budget_bytes = services.limits.memory_bytes;
+  options.memory_budget_bytes = std::min(services.limits.memory_bytes, setting.database->record.options.query_memory_bytes.value_or(UINT64_MAX));
   options.memory_pool = services.limits.memory_pool;
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;
@@ -85,7 +76,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.clock = statement.sources.get();
     options.random = statement.sources.get();
   }
-  options.database = graph::kGraphName;
+  options.database = setting.database->record.name;
   options.procedure_context = {&view, transaction, setting.user, setting.rights.get()};
   return options;
 }

@@ -19,6 +19,7 @@
 #include "server/session/canceller.h"
 #include "server/session/client_metrics.h"
 #include "server/session/connection_registry.h"
+#include "server/session/database_choice.h"
 #include "server/session/io_statement.h"
 #include "server/session/statement_sources.h"
 #include "server/session/transaction_registry.h"
@@ -78,6 +79,8 @@ struct StatementSetting {
   bool password_expired = false;                      // the configuration forbids the default password
   std::shared_ptr<const graph::AccessRights> rights;  // null: there is no authentication
   std::weak_ptr<MemberClients> members;               // io role; valid while the client is logged in
+  std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
+  storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->number()); }
   bool must_change_password() const {
     return password_expired || (rights != nullptr && rights->password_change_required());
   }
@@ -91,10 +94,6 @@ struct StatementSetting {
   }
 };
 
-// Refreshes a statement's rights from its user's current privileges. newest: the newest applied version. Errors: the
-// user is gone, or may not use the database at all.
-Status renew_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting);
-
 struct Statement {
   std::string text;
   Parameters parameters;
@@ -105,6 +104,7 @@ struct Statement {
   std::shared_ptr<StatementSources> sources;          // null: the server's clock and random numbers
   std::shared_ptr<const cypher::MemoryShare> memory;  // of text and parameters; null: they are small
   uint64_t transaction_number = 0;                    // in the TransactionRegistry
+  std::weak_ptr<RunningTransaction> entry;  // there
 };
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.

@@ -42,7 +42,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? kTimeOnLane : 2 * kLongest;
   cypher::MemoryShare held(setting_.services->limits.memory_pool);
   StatementSetting setting = setting_;
-  GRAFT_TRY(renew_rights(transaction.view(), {}, &setting));
+  GRAFT_TRY(renew_rights(transaction.view(), &setting));
   const graph::ActingFor acting(transaction, setting.limits());
   for (const Entry& entry : entries_) {
     const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);

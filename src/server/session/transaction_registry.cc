@@ -20,7 +20,23 @@ RunningTransaction::RunningTransaction(std::shared_ptr<TransactionRegistry> regi
 
 RunningTransaction::~RunningTransaction() { registry_->leave(number_); }
 
-std::string RunningTransaction::name() const { return TransactionRegistry::name(number_); }
+std::string RunningTransaction::name() const { return TransactionRegistry::name(database(), number_); }
+
+void RunningTransaction::note_database(const graph::DatabaseRecord& database, bool uses_graph) {
+  MutexLock lock(mutex_);
+  database_ = database.name;
+  if (uses_graph) used_graph_ = database.number;
+}
+
+std::string RunningTransaction::database() const {
+  MutexLock lock(mutex_);
+  return database_;
+}
+
+std::optional<graph::DatabaseNo> RunningTransaction::used_graph() const {
+  MutexLock lock(mutex_);
+  return used_graph_;
+}
 
 graph::Map RunningTransaction::metadata() const {
   MutexLock lock(mutex_);
@@ -99,9 +115,9 @@ std::shared_ptr<RunningTransaction> TransactionRegistry::find(uint64_t number) c
   return found == running_.end() ? nullptr : found->second.lock();
 }
 
-std::string TransactionRegistry::next_name() {
+std::string TransactionRegistry::next_name(std::string_view database) {
   MutexLock lock(mutex_);
-  return name(++transactions_);
+  return name(database, ++transactions_);
 }
 
 uint64_t TransactionRegistry::next_query() {
@@ -109,7 +125,7 @@ uint64_t TransactionRegistry::next_query() {
   return ++queries_;
 }
 
-std::string TransactionRegistry::name(uint64_t number) { return fmt::format("default{}{}", kInfix, number); }
+std::string TransactionRegistry::name(std::string_view database, uint64_t number) { return fmt::format("{}{}{}", database, kInfix, number); }
 
 uint64_t TransactionRegistry::number(std::string_view name) {
   const size_t at = name.rfind(kInfix);

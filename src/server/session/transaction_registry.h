@@ -14,6 +14,7 @@
 
 #include "base/mutex.h"
 #include "env/clock.h"
+#include "graph/access/database_records.h"
 #include "graph/value/value.h"
 #include "server/session/canceller.h"
 
@@ -38,6 +39,11 @@ class RunningTransaction {
   const TransactionOrigin& origin() const { return origin_; }
   uint64_t number() const { return number_; }
   std::string name() const;
+
+  // Each statement tells its database. uses_graph: the transaction has to end if that is stopped or dropped.
+  void note_database(const graph::DatabaseRecord& database, bool uses_graph);
+  std::string database() const;
+  std::optional<graph::DatabaseNo> used_graph() const;
 
   // That of its origin, unless tx.setMetaData has replaced it.
   graph::Map metadata() const;
@@ -72,6 +78,8 @@ class RunningTransaction {
   const std::function<void()> on_terminate_;
   mutable Mutex mutex_;
   std::optional<graph::Map> metadata_ ABSL_GUARDED_BY(mutex_);
+  std::string database_ ABSL_GUARDED_BY(mutex_) = std::string(graph::kDefaultDatabase);
+  std::optional<graph::DatabaseNo> used_graph_ ABSL_GUARDED_BY(mutex_);
   Query query_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
@@ -85,9 +93,9 @@ class TransactionRegistry : public std::enable_shared_from_this<TransactionRegis
   std::vector<std::shared_ptr<RunningTransaction>> all() const;  // oldest first
   std::shared_ptr<RunningTransaction> find(uint64_t number) const;
 
-  std::string next_name();  // for a transaction that is not listed: a batch of IN TRANSACTIONS
+  std::string next_name(std::string_view database);  // for a transaction that is not listed: a batch of IN TRANSACTIONS
   uint64_t next_query();
-  static std::string name(uint64_t number);
+  static std::string name(std::string_view database, uint64_t number);
   // The number in "default-transaction-12"; 0: it is not such a name.
   static uint64_t number(std::string_view name);
 

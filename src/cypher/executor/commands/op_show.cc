@@ -11,7 +11,6 @@ using graph::Map;
 using graph::Value;
 
 bool passes_filter(const ShowCommand& command, const Map& row) {
-  if (command.default_database || command.home_database) return Value::map(row).find("home")->as_boolean();
   bool all = command.filter.empty() && command.names.empty();
   if (all || command.filter == "ALL" || command.filter == "EXECUTABLE") return true;
   Value map = Value::map(row);
@@ -32,12 +31,6 @@ bool passes_filter(const ShowCommand& command, const Map& row) {
       return true;
     }
     case ShowKind::kFunctions: return command.filter != "USER DEFINED";
-    case ShowKind::kDatabases:
-      return command.names.empty() || std::any_of(command.names.begin(), command.names.end(), [&](const Expr* name) {
-               std::string_view wanted = name->literal.as_string();
-               return wanted == map.find("name")->as_string() ||
-                      (map.find("home")->as_boolean() && (wanted == "neo4j" || wanted == graph::kGraphName));
-             });
     default: return true;
   }
 }
@@ -74,7 +67,8 @@ class Show final : public Operator {
         break;
       case ShowKind::kProcedures: rows_ = show_procedures(context()); break;
       case ShowKind::kFunctions: rows_ = show_functions(); break;
-      case ShowKind::kDatabases: rows_ = show_databases(context()); break;
+      case ShowKind::kDatabases: rows_ = show_databases(context(), command, wanted_names()); return;
+      case ShowKind::kAliases: rows_ = show_aliases(context(), wanted_names()); return;
       case ShowKind::kTransactions:
       case ShowKind::kTerminateTransactions:
       case ShowKind::kSettings: load_from_server(command); break;
@@ -86,7 +80,7 @@ class Show final : public Operator {
   void require_shown(graph::PrivilegeAction action, const std::string& what) {
     const graph::AccessRights* rights = context().options().procedure_context.rights;
     if (rights == nullptr || rights->allows(action)) return;
-    throw_error(ErrorCode::kForbidden, "Show " + what + " on database '" + std::string(graph::kGraphName) +
+    throw_error(ErrorCode::kForbidden, "Show " + what + " on database '" + rights->database() +
                                            "' is not allowed for " + rights->description() + ".");
   }
 

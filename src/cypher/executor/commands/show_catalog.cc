@@ -1,4 +1,4 @@
-// SHOW PROCEDURES, FUNCTIONS, DATABASES.
+// SHOW PROCEDURES and FUNCTIONS.
 
 #include <algorithm>
 
@@ -128,28 +128,6 @@ std::vector<Map> show_functions() {
     rows.push_back(function_row(f, f.signature));
   }
   return rows;
-}
-
-// The graph and the system database, which server/session/refusals.cc answers for.
-std::vector<Map> show_databases(QueryContext& context) {
-  const auto row = [](std::string_view name, std::string_view type, bool home) -> Map {
-    return {
-        {"name", as_text(name)},
-        {"type", as_text(type)},
-        {"aliases", Value::list({})},
-        {"access", as_text("read-write")},
-        {"address", as_text("")},
-        {"role", as_text("primary")},
-        {"writer", Value::boolean(true)},
-        {"requestedStatus", as_text("online")},
-        {"currentStatus", as_text("online")},
-        {"statusMessage", as_text("")},
-        {"default", Value::boolean(home)},
-        {"home", Value::boolean(home)},
-        {"constituents", Value::list({})},
-    };
-  };
-  return {row(context.options().database, "standard", true), row("system", "system", false)};
 }
 
 }  // namespace graft::cypher

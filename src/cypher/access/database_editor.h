@@ -1,0 +1,54 @@
+#pragma once
+
+// Changes databases and aliases in a statement's transaction, for commands and for TuGraph's procedures. Checks that
+// the caller may do it. Throws QueryError.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cypher/access/access_editor.h"
+#include "graph/access/database_records.h"
+
+namespace graft::cypher {
+
+// kUnsupported, with the remedy, while the cluster's format has no databases.
+void require_database_format(const QueryContext& context, std::string_view what);
+// A new name as it is stored: by Neo4j's rules, which fold it to lower case, or by TuGraph's, which do not.
+std::string checked_database_name(std::string_view name);
+std::string checked_graph_name(std::string_view name);
+
+// Existing databases may be named by an alias.
+class DatabaseEditor {
+ public:
+  using IfThere = AccessEditor::IfThere;
+  explicit DatabaseEditor(QueryContext& context) : context_(context) {}
+
+  // name: a checked one. A database that is replaced keeps its aliases.
+  void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
+  void drop(const std::string& name, bool if_exists, bool with_aliases);
+  void set_stopped(const std::string& name, bool stopped);
+  // change_options: null if they stay.
+  void alter(const std::string& name, bool if_exists, std::optional<bool> read_only,
+             const std::function<void(graph::DatabaseOptions*)>& change_options);
+
+  void create_alias(const std::string& alias, const std::string& target, IfThere if_there);
+  void alter_alias(const std::string& alias, const std::string& target, bool if_exists);
+  void drop_alias(const std::string& alias, bool if_exists);
+
+ private:
+  const graph::GraphView& view() const { return context_.view(); }
+  std::optional<graph::DatabaseRecord> find(const std::string& name, bool if_exists) const;
+  graph::DatabaseRecord known(const std::string& name) const;
+  bool has_alias(const std::string& alias, bool if_exists) const;
+  uint64_t now_ms() const;
+  void set_record(std::string_view key, std::string_view value);
+  void put(const graph::DatabaseRecord& database);
+  void erase(const graph::DatabaseRecord& database);
+  void erase_alias(const std::string& alias);
+
+  QueryContext& context_;
+};
+
+}  // namespace graft::cypher

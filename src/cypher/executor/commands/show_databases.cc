@@ -1,0 +1,95 @@
+// SHOW DATABASES and SHOW ALIASES.
+
+#include <algorithm>
+
+#include "cypher/access/access_editor.h"
+#include "cypher/executor/commands/show_rows.h"
+#include "cypher/procedures/database_options.h"
+
+namespace graft::cypher {
+
+using graph::DatabaseRecord;
+using graph::List;
+using graph::Map;
+using graph::Value;
+
+namespace {
+
+Value database_time(uint64_t ms) {
+  if (ms == 0) return {};
+  return Value::date_time({static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000, 0, ""});
+}
+
+Map database_row(const DatabaseRecord& database, List aliases, bool home) {
+  const bool system = database.name == graph::kSystemDatabase;
+  const Value status = Value::string(database.stopped ? "offline" : "online");
+  return {
+      {"name", Value::string(database.name)},
+      {"type", Value::string(system ? "system" : "standard")},
+      {"aliases", Value::list(std::move(aliases))},
+      {"access", Value::string(database.read_only ? "read-only" : "read-write")},
+      {"databaseID", system ? Value() : Value::string(std::to_string(database.number))},
+      {"address", Value::string("")},
+      {"role", Value::string("primary")},
+      {"writer", Value::boolean(!database.read_only && !database.stopped)},
+      {"requestedStatus", status},
+      {"currentStatus", status},
+      {"statusMessage", Value::string("")},
+      {"default", Value::boolean(database.name == graph::kDefaultDatabase)},
+      {"home", Value::boolean(home)},
+      {"creationTime", database_time(database.created_ms)},
+      {"lastStartTime", database_time(database.started_ms)},
+      {"lastStopTime", database_time(database.stopped_ms)},
+      {"constituents", Value::list({})},
+      {"options", shown_database_options(database.options)},
+  };
+}
+
+// With `system`.
+std::vector<DatabaseRecord> databases_named(const graph::GraphView& view, const std::vector<std::string>& names) {
+  std::vector<DatabaseRecord> databases;
+  if (names.empty()) databases = graph::all_databases(view);
+  else if (auto found = graph::find_database(view, names.front())) databases.push_back(std::move(*found));
+  if (names.empty() || graph::is_system_database(names.front())) databases.push_back({.name = std::string(graph::kSystemDatabase)});
+  std::ranges::sort(databases, {}, &DatabaseRecord::name);
+  return databases;
+}
+
+}  // namespace
+
+std::vector<Map> show_databases(QueryContext& context, const ShowCommand& command, std::vector<std::string> names) {
+  context.refuse_briefly();  // there may be many
+  const graph::AccessRights* rights = context.options().procedure_context.rights;
+  const std::string home = rights == nullptr ? std::string(graph::kDefaultDatabase) : rights->home_database();
+  if (command.home_database) names = {home};
+  if (command.default_database) names = {std::string(graph::kDefaultDatabase)};
+  std::map<std::string, List> aliases;
+  for (const auto& [alias, target] : graph::all_aliases(context.view())) {
+    const bool built_in = alias == graph::kDefaultAlias && target == graph::kDefaultDatabase;
+    if (!built_in) aliases[target].push_back(Value::string(alias));
+  }
+  std::vector<Map> rows;
+  for (const DatabaseRecord& database : databases_named(context.view(), names)) {
+    context.tick();
+    if (rights == nullptr || database.name == graph::kSystemDatabase || rights->may_know_of(database.name))
+      rows.push_back(database_row(database, aliases[database.name], database.name == home));
+  }
+  return rows;
+}
+
+std::vector<Map> show_aliases(QueryContext& context, const std::vector<std::string>& names) {
+  context.refuse_briefly();
+  require_privilege(context, graph::PrivilegeAction::kShowAlias, "SHOW ALIAS");
+  std::vector<Map> rows;
+  for (const auto& [alias, target] : graph::all_aliases(context.view())) {
+    if (names.empty() || graph::alias_key(names.front()) == graph::alias_key(alias)) {
+      rows.push_back({{"name", Value::string(alias)},
+                      {"database", Value::string(target)},
+                      {"location", Value::string("local")},
+                      {"properties", Value::map({})}});
+    }
+  }
+  return rows;
+}
+
+}  // namespace graft::cypher

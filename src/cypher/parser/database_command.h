@@ -1,0 +1,32 @@
+#pragma once
+
+// Commands that change databases and aliases, as Neo4j 5 has them.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cypher/parser/ast.h"
+
+namespace graft::cypher {
+
+enum class DatabaseVerb : uint8_t { kCreate, kDrop, kStart, kStop, kAlter, kCreateAlias, kAlterAlias, kDropAlias };
+
+struct DatabaseCommand : Command {
+  DatabaseCommand() : Command(CommandKind::kDatabase) {}
+  DatabaseVerb verb = DatabaseVerb::kCreate;
+  // Names are literals or parameters.
+  Expr* name = nullptr;
+  Expr* target = nullptr;  // of an alias
+  bool replace = false;    // CREATE OR REPLACE
+  bool tolerant = false;   // IF EXISTS, IF NOT EXISTS
+  bool cascade = false;    // CASCADE ALIASES
+  Expr* options = nullptr;
+  std::optional<bool> read_only;                               // SET ACCESS
+  std::vector<std::pair<std::string, Expr*>> changed_options;  // SET OPTION; null: REMOVE OPTION
+  std::optional<uint64_t> wait_seconds;                        // WAIT
+};
+
+}  // namespace graft::cypher

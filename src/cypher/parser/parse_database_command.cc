@@ -1,0 +1,136 @@
+// CREATE, DROP, ALTER, START and STOP DATABASE, the commands for aliases, and USE.
+
+#include "cypher/parser/parser_impl.h"
+
+namespace graft::cypher {
+
+Command* Parser::database_command() {
+  const size_t replace = is_word("CREATE") && is_word("OR", 1) && is_word("REPLACE", 2) ? 2 : 0;
+  const bool alias = is_word("ALIAS", 1 + replace);
+  if (is_word("COMPOSITE", 1 + replace) && is_word("DATABASE", 2 + replace))
+    fail("Composite databases are not supported: a statement works in one database", here());
+  if ((!alias && !is_word("DATABASE", 1 + replace)) || is_symbol("=", 2)) return nullptr;
+  DatabaseVerb verb = DatabaseVerb::kCreate;
+  if (is_word("CREATE")) verb = alias ? DatabaseVerb::kCreateAlias : DatabaseVerb::kCreate;
+  else if (is_word("DROP")) verb = alias ? DatabaseVerb::kDropAlias : DatabaseVerb::kDrop;
+  else if (is_word("ALTER")) verb = alias ? DatabaseVerb::kAlterAlias : DatabaseVerb::kAlter;
+  else if (is_word("START") && !alias) verb = DatabaseVerb::kStart;
+  else if (is_word("STOP") && !alias) verb = DatabaseVerb::kStop;
+  else return nullptr;
+  DatabaseCommand* out = arena_->make<DatabaseCommand>();
+  out->verb = verb;
+  out->replace = replace != 0;
+  const bool creates = is_word("CREATE");
+  next_ += 2 + replace;
+  out->name = database_name();
+  if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop) out->tolerant = creates ? if_not_exists() : if_exists();
+  if (out->replace && out->tolerant) fail("OR REPLACE and IF NOT EXISTS exclude each other", here());
+  alias ? alias_clauses(out) : database_clauses(out);
+  return out;
+}
+
+std::string Parser::dotted_database_name() {
+  std::string name = expect_name("a database");
+  while (symbol(".")) name += "." + expect_name("a database");
+  if (is_symbol("-")) fail("A name with '-' needs backticks, as in `my-database`", here());
+  return name;
+}
+
+Expr* Parser::database_name() {
+  if (token().kind == TokenKind::kParameter) return atom();
+  Expr* name = make(ExprKind::kLiteral, here());
+  name->literal = graph::Value::string(dotted_database_name());
+  return name;
+}
+
+void Parser::alias_clauses(DatabaseCommand* out) {
+  const bool alters = out->verb == DatabaseVerb::kAlterAlias;
+  expect_word(alters ? "SET" : "FOR");
+  expect_word("DATABASE");
+  if (alters) expect_word("TARGET");
+  if (out->verb != DatabaseVerb::kDropAlias) out->target = database_name();
+  if (is_word("AT")) fail("Remote aliases are not supported: an alias names a database of this cluster", here());
+}
+
+void Parser::refuse_topology() {
+  if (is_word("TOPOLOGY")) fail("TOPOLOGY is not supported: every member holds every database", here());
+}
+
+void Parser::database_clauses(DatabaseCommand* out) {
+  if (out->verb == DatabaseVerb::kCreate) {
+    refuse_topology();
+    out->options = options();
+  } else if (out->verb == DatabaseVerb::kAlter) {
+    if (!database_setting(out)) unexpected();
+    while (database_setting(out)) {
+    }
+  } else if (out->verb == DatabaseVerb::kDrop) {
+    out->cascade = !word("RESTRICT") && word("CASCADE");
+    if (out->cascade && !word("ALIAS")) expect_word("ALIASES");
+    if (is_word("DUMP")) fail("DUMP DATA is not supported: make a backup before dropping the database", here());
+    if (word("DESTROY")) expect_word("DATA");
+  }
+  if (word("NOWAIT") || !word("WAIT")) return;
+  constexpr uint64_t kDefaultWaitSeconds = 300;
+  const bool limited = token().kind == TokenKind::kInteger;
+  out->wait_seconds = limited ? expect_unsigned("a number of seconds") : kDefaultWaitSeconds;
+  if (limited && !word("SECONDS") && !word("SECOND")) word("SEC");
+}
+
+// One SET or REMOVE. False: none starts here.
+bool Parser::database_setting(DatabaseCommand* out) {
+  if (word("REMOVE")) {
+    expect_word("OPTION");
+    out->changed_options.emplace_back(expect_name("an option"), nullptr);
+    return true;
+  }
+  if (!word("SET")) return false;
+  refuse_topology();
+  if (word("OPTION")) {
+    std::string key = expect_name("an option");
+    out->changed_options.emplace_back(std::move(key), expression());
+    return true;
+  }
+  expect_word("ACCESS");
+  expect_word("READ");
+  out->read_only = word("ONLY");
+  if (out->read_only == false) expect_word("WRITE");
+  return true;
+}
+
+bool Parser::show_aliases(ShowCommand* out) {
+  if (!word("ALIASES") && !word("ALIAS")) return false;
+  out->show = ShowKind::kAliases;
+  if (!is_word("FOR") || is_word("FOR", 1)) out->names.push_back(database_name());
+  expect_word("FOR");
+  if (!word("DATABASES")) expect_word("DATABASE");
+  return true;
+}
+
+// After USE.
+UseClause* Parser::use_clause() {
+  UsedDatabase used{.leading = next_ == first_clause_token_ + 1};
+  if (is_word("GRAPH") && is_name(1)) ++next_;
+  if (is_word("GRAPH") && is_symbol(".", 1) && is_symbol("(", 3)) {
+    next_ += 2;
+    expect_word("BYNAME");
+    expect_symbol("(");
+    used.is_parameter = token().kind == TokenKind::kParameter;
+    used.name = used.is_parameter ? tokens_[next_++].value : expect_string("a name in quotes, or a parameter");
+    expect_symbol(")");
+  } else {
+    used.name = dotted_database_name();
+  }
+  used_databases_.push_back(std::move(used));
+  return arena_->make<UseClause>();
+}
+
+// A leading USE belongs to the statement, not to its first clause: a command or a standalone CALL may follow.
+Command* Parser::command_after_use() {
+  first_clause_token_ = next_;
+  used_databases_.clear();
+  if (word("USE")) use_clause();
+  return command();
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,140 @@
+#include "cypher/procedures/database_options.h"
+
+#include <charconv>
+#include <span>
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include "cypher/functions/temporal_parse.h"
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+using graph::Value;
+using graph::ValueType;
+
+namespace {
+
+struct OptionUnit {
+  std::string_view name;
+  uint64_t factor;
+};
+constexpr uint64_t kOptionDay = 86'400, kLargestOption = uint64_t{1} << 60;
+constexpr OptionUnit kOptionTimeUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", kOptionDay}};
+constexpr OptionUnit kOptionSizeUnits[] = {{"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", uint64_t{1} << 40}};
+constexpr std::string_view kEnrichmentNames[] = {"OFF", "DIFF", "FULL"};
+constexpr size_t kLongestDatabaseDescription = 512;
+constexpr uint64_t kLeastQueryMemory = 1 << 20;
+
+[[noreturn]] void refuse_option_value(std::string_view key, std::string_view wanted) {
+  throw_error(ErrorCode::kArgument, fmt::format("The option {} must be {}.", key, wanted));
+}
+
+// "12 h"
+std::optional<uint64_t> number_with_unit(std::string_view text, std::span<const OptionUnit> units) {
+  uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc()) return std::nullopt;
+  text.remove_prefix(static_cast<size_t>(end - text.data()));
+  if (text.starts_with(' ')) text.remove_prefix(1);
+  for (const OptionUnit& unit : units) {
+    if (unit.name == text && number <= kLargestOption / unit.factor) return number * unit.factor;
+  }
+  return std::nullopt;
+}
+
+uint64_t option_bytes(std::string_view key, const Value& value) {
+  std::string text = value.type() == ValueType::kInteger ? std::to_string(value.as_integer()) : std::string();
+  if (value.type() == ValueType::kString) text = absl::AsciiStrToLower(std::string(value.as_string()));
+  if (text.ends_with("ib")) text.resize(text.size() - 2);
+  else if (text.ends_with('b')) text.pop_back();
+  const std::optional<uint64_t> bytes = number_with_unit(text, kOptionSizeUnits);
+  if (!bytes) refuse_option_value(key, "a number of bytes, or a size such as '512MB' or '10GB'");
+  return *bytes;
+}
+
+uint64_t option_seconds(Value value) {
+  if (value.type() == ValueType::kInteger && value.as_integer() == 0) return 0;
+  if (value.type() == ValueType::kString) {
+    const std::string text = absl::AsciiStrToLower(std::string(value.as_string()));
+    if (text == "0") return 0;
+    if (const auto seconds = number_with_unit(text, kOptionTimeUnits)) return *seconds;
+    if (text.starts_with('p')) value = parse_duration(absl::AsciiStrToUpper(text));
+  }
+  if (value.type() == ValueType::kDuration) {
+    const graph::Duration& d = value.as_duration();
+    const __int128 days = static_cast<__int128>(d.months) * 30 + d.days;
+    const __int128 seconds = days * static_cast<__int128>(kOptionDay) + d.seconds + (d.nanos > 0 ? 1 : 0);
+    if (seconds >= 0 && seconds <= static_cast<__int128>(kLargestOption)) return static_cast<uint64_t>(seconds);
+  }
+  refuse_option_value("history", "a duration such as 'PT1H' or '1h', 0 for none, or a map {time: '1h', size: '1GB'}");
+}
+
+graph::HistoryWindow option_history(const Value& value) {
+  if (value.is_null()) return {};
+  if (value.type() != ValueType::kMap) return {.seconds = option_seconds(value)};
+  graph::HistoryWindow window;
+  for (const auto& [key, part] : value.as_map()) {
+    if (key == "time") window.seconds = option_seconds(part);
+    else if (key == "size") window.bytes = option_bytes("history.size", part);
+    else refuse_option_value("history", "a map with no other keys than time and size");
+  }
+  return window;
+}
+
+std::optional<graph::Enrichment> option_enrichment(const Value& value) {
+  if (value.is_null()) return std::nullopt;
+  const std::string name =
+      value.type() == ValueType::kString ? absl::AsciiStrToUpper(std::string(value.as_string())) : std::string();
+  for (size_t i = 0; i < std::size(kEnrichmentNames); ++i) {
+    if (name == kEnrichmentNames[i]) return static_cast<graph::Enrichment>(i);
+  }
+  refuse_option_value("txLogEnrichment", "'OFF', 'DIFF' or 'FULL'");
+}
+
+// 0 is no limit.
+std::optional<uint64_t> option_limit(std::string_view key, const Value& value) {
+  const uint64_t bytes = value.is_null() ? 0 : option_bytes(key, value);
+  return bytes == 0 ? std::nullopt : std::optional(bytes);
+}
+
+}  // namespace
+
+void set_database_option(std::string_view key, const Value& value, graph::DatabaseOptions* options) {
+  const std::string lower = absl::AsciiStrToLower(std::string(key));
+  if (lower == "maxsize") {
+    options->max_bytes = option_limit(key, value);
+  } else if (lower == "querymemory") {
+    options->query_memory_bytes = option_limit(key, value);
+    if (options->query_memory_bytes.value_or(kLeastQueryMemory) < kLeastQueryMemory) refuse_option_value(key, "at least '1MB'");
+  } else if (lower == "description") {
+    const bool fits = value.type() == ValueType::kString && value.as_string().size() <= kLongestDatabaseDescription;
+    if (!fits && !value.is_null()) refuse_option_value(key, fmt::format("a string of at most {} bytes", kLongestDatabaseDescription));
+    options->description = fits ? value.as_string() : "";
+  } else if (lower == "txlogenrichment") {
+    options->enrichment = option_enrichment(value);
+  } else if (lower == "history") {
+    options->history = option_history(value);
+  } else {
+    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, history, maxSize, "
+                                                  "queryMemory or txLogEnrichment.", key));
+  }
+}
+
+Value shown_database_options(const graph::DatabaseOptions& options) {
+  const auto integer = [](uint64_t n) { return Value::integer(static_cast<int64_t>(n)); };
+  graph::Map shown, history;
+  if (options.history.seconds)
+    history.emplace_back("time", Value::duration({0, 0, static_cast<int64_t>(*options.history.seconds), 0}));
+  if (options.history.bytes) history.emplace_back("size", integer(*options.history.bytes));
+  if (!history.empty()) shown.emplace_back("history", Value::map(std::move(history)));
+  if (!options.description.empty()) shown.emplace_back("description", Value::string(options.description));
+  if (options.max_bytes) shown.emplace_back("maxSize", integer(*options.max_bytes));
+  if (options.query_memory_bytes) shown.emplace_back("queryMemory", integer(*options.query_memory_bytes));
+  if (options.enrichment)
+    shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));
+  return Value::map(std::move(shown));
+}
+
+}  // namespace graft::cypher

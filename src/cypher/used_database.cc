@@ -1,0 +1,49 @@
+#include "cypher/used_database.h"
+
+#include <algorithm>
+
+#include "graph/access/database_records.h"
+
+namespace graft::cypher {
+namespace {
+
+class RefusedExecution final : public Execution {
+ public:
+  explicit RefusedExecution(Error why) : why_(std::move(why)) {}
+  Result<RowBatch> next(size_t, bool*) override { return why_; }
+  PlanDescription profile() const override { return {}; }
+  void cancel(ErrorCode) override {}
+
+ private:
+  const Error why_;
+};
+
+}  // namespace
+
+Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters) {
+  if (!used.is_parameter) return used.name;
+  const auto found = std::ranges::find_if(parameters, [&](const auto& entry) { return entry.first == used.name; });
+  if (found == parameters.end()) return Error{ErrorCode::kParameterMissing, "Expected parameter(s): " + used.name};
+  if (found->second.type() != graph::ValueType::kString)
+    return Error{ErrorCode::kType, "The name of a database must be a string, and $" + used.name + " is none."};
+  return std::string(found->second.as_string());
+}
+
+// Another database gets the same error as one that does not exist: the user may have no right to know the difference.
+Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
+                            const graph::GraphView& view, bool nested) {
+  for (const UsedDatabase& used : all) {
+    GRAFT_TRY_ASSIGN(const std::string name, used_name(used, parameters));
+    if (used.leading && !nested && graph::is_system_database(name)) continue;
+    const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), name);
+    if (database && database->number == view.database()) continue;
+    return Error{ErrorCode::kDatabaseNotFound,
+                 "Graph not found: " + name + " is not the database of this transaction. A transaction works in one "
+                 "database: that of its session, or of the USE with which it begins."};
+  }
+  return {};
+}
+
+std::unique_ptr<Execution> refused_execution(Error why) { return std::make_unique<RefusedExecution>(std::move(why)); }
+
+}  // namespace graft::cypher

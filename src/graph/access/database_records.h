@@ -1,0 +1,97 @@
+#pragma once
+
+// Databases and their aliases in the replicated state (ADR 0021). The system records:
+//
+//   database/NAME      a DatabaseRecord; NAME is in lower case
+//   database-number/N  the name of database N
+//   database-alias/A   the name of the database for which A stands
+//   database-counts    DatabaseCounts
+//
+// Database 0, `default`, and its alias `neo4j` exist without records. Once dropped, they have kDroppedRecord as theirs.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+inline constexpr std::string_view kDefaultDatabase = "default", kDefaultAlias = "neo4j";
+// Has no graph. It runs the statements that are about the server.
+inline constexpr std::string_view kSystemDatabase = "system";
+
+// How much change streams tell of a change.
+enum class Enrichment : uint8_t { kOff, kDiff, kFull };
+
+// How much of the past is kept: whichever limit is reached first. nullopt: the server's default.
+struct HistoryWindow {
+  std::optional<uint64_t> seconds, bytes;
+  bool operator==(const HistoryWindow&) const = default;
+};
+
+// nullopt: not set.
+struct DatabaseOptions {
+  std::optional<uint64_t> max_bytes;           // maxSize
+  std::optional<uint64_t> query_memory_bytes;  // queryMemory
+  std::string description;
+  std::optional<Enrichment> enrichment;  // txLogEnrichment
+  HistoryWindow history;
+  bool operator==(const DatabaseOptions&) const = default;
+};
+
+struct DatabaseRecord {
+  std::string name = std::string(kDefaultDatabase);  // as shown, and as privileges have it
+  DatabaseNo number = 0;
+  bool stopped = false, read_only = false;
+  uint64_t created_ms = 0, started_ms = 0, stopped_ms = 0;  // since 1970; 0: never, or not known
+  DatabaseOptions options;
+  bool operator==(const DatabaseRecord&) const = default;
+};
+
+struct DatabaseCounts {
+  DatabaseNo last_number = 0;
+  uint64_t databases = 1;
+};
+
+// ---- reading. Names are compared without regard to ASCII case.
+
+bool is_system_database(std::string_view name);
+// By its name or an alias. `system` has no record.
+std::optional<DatabaseRecord> find_database(const GraphView& view, std::string_view name);
+// nullopt: it has been dropped.
+std::optional<DatabaseRecord> database_by_number(const GraphView& view, DatabaseNo number);
+// The record of the database that the view reads. Not noted in the read set.
+std::optional<DatabaseRecord> database_of(const GraphView& view);
+std::vector<DatabaseRecord> all_databases(const GraphView& view);  // sorted by name
+std::optional<std::string> alias_target(const GraphView& view, std::string_view alias);
+std::map<std::string, std::string> all_aliases(const GraphView& view);  // with their targets
+DatabaseCounts database_counts(const GraphView& view);
+
+struct EntityCounts {
+  uint64_t nodes = 0, relationships = 0;
+};
+EntityCounts count_all_databases(const storage::VersionRef& version);
+
+Error no_such_database(std::string_view name);
+Error dropped_database();
+Status check_online(const DatabaseRecord& database);
+Status check_writable(const DatabaseRecord& database);  // and online
+
+// ---- keys and values, for those who write them
+
+inline constexpr std::string_view kDatabaseRecordPrefix = "database";  // of all these keys
+inline constexpr std::string_view kDatabaseCountsKey = "database-counts";
+inline constexpr std::string_view kDroppedRecord = "-";
+std::string database_key(std::string_view name);
+std::string database_number_key(DatabaseNo number);
+std::optional<DatabaseNo> number_in_database_key(std::string_view key);  // nullopt: it is no database_number_key
+std::string alias_key(std::string_view alias);
+std::string encode_database(const DatabaseRecord& database);
+std::string encode_database_counts(const DatabaseCounts& counts);
+
+}  // namespace graft::graph

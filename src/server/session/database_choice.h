@@ -1,0 +1,39 @@
+#pragma once
+
+// The one resolver of database names: those of sessions, of USE and of ROUTE, aliases, the home database and `system`.
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "graph/access/database_records.h"
+
+namespace graft::server {
+
+struct StatementSetting;
+
+// The database in which a statement runs.
+struct DatabaseChoice {
+  graph::DatabaseRecord record;  // `system` is served by database 0, whether or not that still has a graph
+  bool system = false;
+  // The user's home database does not exist. Statements about the server run nevertheless, as in `system`.
+  std::optional<Error> homeless;
+
+  graph::DatabaseNo number() const { return record.number; }
+  std::string_view name() const { return system ? graph::kSystemDatabase : record.name; }  // as reported to clients
+  bool same_as(const DatabaseChoice& other) const { return number() == other.number() && system == other.system; }
+  static const std::shared_ptr<const DatabaseChoice>& first();  // database 0
+};
+
+// Sets the database of a statement, and its user's rights there, as of `newest`. name: empty for the home database.
+// Errors: kForbidden, also for a missing database that the user may not know of; kDatabaseNotFound.
+Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting);
+// Whether a refusal of that name may be due to a version that lacks the latest commits.
+bool may_be_new(std::string_view name);
+
+// Bring the rights, or the record of the chosen database, up to `newest`. Errors: the user is gone, or may not use the
+// database at all; the database has been dropped.
+Status renew_rights(const graph::GraphView& newest, StatementSetting* setting);
+Status renew_database(const graph::GraphView& newest, StatementSetting* setting);
+
+}  // namespace graft::server
