@@ -16,6 +16,7 @@
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 #include "server/http/origin.h"
+#include "server/vector_databases.h"
 
 namespace graft::server {
 namespace {
@@ -211,10 +212,10 @@ Status Server::start_audit_log() {
 }
 
 std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
-  const auto newest = [replica = replica_.get()]() -> std::vector<graph::GraphView> {
-    replication::ReadVersion read = replica->applied();
+  const auto newest = [replica = replica_.get(), databases = std::make_shared<VectorDatabases>()]() -> std::vector<graph::GraphView> {
+    const replication::ReadVersion read = replica->applied();
     if (!read.version) return {};
-    return {graph::GraphView(std::move(read.version))};
+    return databases->views(read.version);
   };
   vector_indexes_ = std::make_shared<cypher::VectorIndexes>(
       cypher::VectorIndexes::Services{.builder = roles_.vector != nullptr ? *roles_.vector : roles_.load,

@@ -25,7 +25,7 @@ constexpr env::Duration kPauseAfterVectorFailure = std::chrono::minutes(1);
 // A member that has just started may not have applied the creation of an index whose file it has.
 constexpr env::Duration kSweepVectorFilesEvery = std::chrono::minutes(1);
 
-VectorIndexKey vector_index_key(const graph::GraphView&, graph::IndexId index) { return {0, index}; }
+VectorIndexKey vector_index_key(const graph::GraphView& view, graph::IndexId index) { return {view.database(), index}; }
 
 BlockOfVectors read_block_of_vectors(const graph::GraphView& view, const graph::IndexDefinition& index,
                                      const VectorBlocks::value_type& block) {
