@@ -105,7 +105,9 @@ def measure(uri: str, pid: int, names: list[str], arguments: argparse.Namespace)
         for process in busy:
             process.start()
         time.sleep(1)
-        print(f"p99 of a write: {alone * 1e3:.1f} ms alone, {p99(driver, arguments.seconds) * 1e3:.1f} ms beside a busy tenant")
+        print(
+            f"p99 of a write: {alone * 1e3:.1f} ms alone, {p99(driver, arguments.seconds) * 1e3:.1f} ms beside a busy tenant"
+        )
         for process in busy:
             process.join()
     before = processor_seconds(pid)

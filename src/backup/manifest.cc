@@ -89,8 +89,8 @@ std::string encode_manifest(const Manifest& manifest) {
   env::TextLines lines{{"name", backup_name(manifest.moment)}, {"sums", manifest.sums}};
   for (const auto& [name, number] : numbers_of(manifest)) lines.emplace_back(name, std::to_string(*number));
   for (const Slice& slice : manifest.slices) {
-    lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number, slice.bytes,
-                                            slice.packed_bytes, slice.list, fmt::join(slice.packs, " ")));
+    lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number,
+                                            slice.bytes, slice.packed_bytes, slice.list, fmt::join(slice.packs, " ")));
   }
   return env::encode_checked_text(kManifestMagic, lines);
 }

@@ -19,7 +19,9 @@ struct PageKey {
   storage::PageNo number = 0;
   storage::RootNo root = 0;
   bool operator==(const PageKey&) const = default;
-  auto operator<=>(const PageKey& o) const { return std::tie(root, table, number) <=> std::tie(o.root, o.table, o.number); }
+  auto operator<=>(const PageKey& o) const {
+    return std::tie(root, table, number) <=> std::tie(o.root, o.table, o.number);
+  }
 };
 inline constexpr PageKey kEndKey{~storage::TableId{0}, ~storage::PageNo{0}, ~storage::RootNo{0}};  // after all pages
 

@@ -90,7 +90,8 @@ std::string PinnedVersion::list(ByteReader* in) const {
       });
     }
   };
-  for (std::optional root = from.root; root && *root <= end.root; root = state_.version.root_after(*root)) list_root(*root);
+  for (std::optional root = from.root; root && *root <= end.root; root = state_.version.root_after(*root))
+    list_root(*root);
   const bool unchanged = blob_name(list) == known;
   std::string answer;
   ByteWriter out(&answer);

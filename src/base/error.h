@@ -53,9 +53,9 @@ enum class ErrorCode : uint8_t {
   kConstraintNotFound,
   kLabelNotFound,
   kDatabaseNotFound,
-  kDatabaseExists,      // the name belongs to a database or an alias
+  kDatabaseExists,  // the name belongs to a database or an alias
   kDatabaseReadOnly,
-  kDatabaseFull,  // it has reached its maxSize
+  kDatabaseFull,   // it has reached its maxSize
   kUnauthorized,   // wrong user or password
   kAuthRateLimit,  // too many wrong passwords
   kForbidden,      // the user may not do this

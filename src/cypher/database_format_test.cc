@@ -20,8 +20,9 @@ TEST(DatabaseFormat, CommandsSayWhyTheyWait) {
   set_stored_format(database, 2);
   EXPECT_TRUE(database.run("CREATE DATABASE neo4j IF NOT EXISTS").ok());
   EXPECT_EQ(database.run("SHOW DATABASES").value().rows.size(), 2u);
-  const auto commands = {"CREATE DATABASE abc", "CREATE ALIAS def FOR DATABASE default", "CALL dbms.graph.createGraph('g')",
-                         "ALTER DATABASE neo4j SET OPTION maxSize 1", "GRANT CREATE DATABASE ON DBMS TO reader"};
+  const auto commands = {"CREATE DATABASE abc", "CREATE ALIAS def FOR DATABASE default",
+                         "CALL dbms.graph.createGraph('g')", "ALTER DATABASE neo4j SET OPTION maxSize 1",
+                         "GRANT CREATE DATABASE ON DBMS TO reader"};
   for (const char* command : commands) {
     const Result<QueryAnswer> answer = database.run(command);
     ASSERT_FALSE(answer.ok()) << command;

@@ -42,7 +42,8 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
   }
   std::list<Entry> removed;
   MutexLock lock(mutex_);
-  if (auto found = by_key_.find(Key(text, basis.access, basis.owner)); found != by_key_.end()) remove(found->second, &removed);
+  if (auto found = by_key_.find(Key(text, basis.access, basis.owner)); found != by_key_.end())
+    remove(found->second, &removed);
   entries_.push_front({std::string(text), basis, std::move(variants), bytes});
   bytes_ += bytes;
   by_key_.emplace(Key(entries_.front().text, basis.access, basis.owner), entries_.begin());

@@ -1,8 +1,8 @@
 #pragma once
 
-// Prepared statements, keyed by text, database, catalog, procedures and the user's read access: notifications and the indexes in
-// a plan must not reveal hidden data to other users. A statement may have several plans, for rare and for common
-// values of its parameters. Evicts the least recently used statement first. Thread-safe.
+// Prepared statements, keyed by text, database, catalog, procedures and the user's read access: notifications and the
+// indexes in a plan must not reveal hidden data to other users. A statement may have several plans, for rare and for
+// common values of its parameters. Evicts the least recently used statement first. Thread-safe.
 
 #include <absl/container/flat_hash_map.h>
 

@@ -107,9 +107,11 @@ Administration administration_of(const PlanNode* node) {
 // SHOW of something else than the schema, and a procedure about the server.
 bool leaves_graph_alone(const PlanNode* node) {
   if (node == nullptr) return true;
-  bool alone = node->op == PlanOp::kArgument || node->op == PlanOp::kEmptyResult || node->op == PlanOp::kProduceResults ||
-               node->op == PlanOp::kApply || has_trait(*node, OperatorTraits::kRowsOnly);
-  if (node->op == PlanOp::kSchemaCommand) alone = static_cast<const PlanSchemaCommand*>(node)->command->kind >= CommandKind::kAccess;
+  bool alone = node->op == PlanOp::kArgument || node->op == PlanOp::kEmptyResult ||
+               node->op == PlanOp::kProduceResults || node->op == PlanOp::kApply ||
+               has_trait(*node, OperatorTraits::kRowsOnly);
+  if (node->op == PlanOp::kSchemaCommand)
+    alone = static_cast<const PlanSchemaCommand*>(node)->command->kind >= CommandKind::kAccess;
   if (node->op == PlanOp::kShow) {
     const ShowKind kind = static_cast<const ShowCommand&>(*static_cast<const PlanShow*>(node)->command).show;
     alone = kind != ShowKind::kIndexes && kind != ShowKind::kConstraints;
@@ -123,8 +125,9 @@ bool leaves_graph_alone(const PlanNode* node) {
 }
 
 bool has_call_or_command(const PlanNode* node) {
-  return node != nullptr && (node->op == PlanOp::kShow || node->op == PlanOp::kProcedureCall || node->op == PlanOp::kSchemaCommand ||
-                             has_call_or_command(node->left) || has_call_or_command(node->right));
+  return node != nullptr &&
+         (node->op == PlanOp::kShow || node->op == PlanOp::kProcedureCall || node->op == PlanOp::kSchemaCommand ||
+          has_call_or_command(node->left) || has_call_or_command(node->right));
 }
 
 bool plan_needs_graph(const Plan& plan) {
@@ -343,7 +346,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     check_may_be_nested(*query, allowed);
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(), true); !used.ok())
+    if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(), true);
+        !used.ok())
       throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
                                   context, std::move(parameters));
@@ -360,7 +364,8 @@ class Engine final : public QueryEngine, public NestedStatements {
       std::vector<graph::Value> arguments;
       for (const Expr* argument : call.arguments)
         arguments.push_back(evaluate_constant(*argument, options.parameters, &view, &options));
-      ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr, call.procedure->server_handler};
+      ServerCall out{call.procedure->name, check_arguments(*call.procedure, std::move(arguments)), nullptr,
+                     call.procedure->server_handler};
       if (call.procedure->bulk_change) out.bulk_change = call.procedure->bulk_change(view.catalog(), out.arguments);
       return out;
     } catch (QueryError& error) {

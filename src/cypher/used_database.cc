@@ -38,8 +38,9 @@ Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map&
     const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), name);
     if (database && database->number == view.database()) continue;
     return Error{ErrorCode::kDatabaseNotFound,
-                 "Graph not found: " + name + " is not the database of this transaction. A transaction works in one "
-                 "database: that of its session, or of the USE with which it begins."};
+                 "Graph not found: " + name +
+                     " is not the database of this transaction. A transaction works in one "
+                     "database: that of its session, or of the USE with which it begins."};
   }
   return {};
 }

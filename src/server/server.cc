@@ -212,7 +212,8 @@ Status Server::start_audit_log() {
 }
 
 std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
-  const auto newest = [replica = replica_.get(), databases = std::make_shared<VectorDatabases>()]() -> std::vector<graph::GraphView> {
+  const auto newest = [replica = replica_.get(),
+                       databases = std::make_shared<VectorDatabases>()]() -> std::vector<graph::GraphView> {
     const replication::ReadVersion read = replica->applied();
     if (!read.version) return {};
     return databases->views(read.version);

@@ -16,7 +16,9 @@ class VectorDatabases {
   std::vector<graph::GraphView> views(const storage::VersionRef& newest) {
     for (const graph::DatabaseNo database : newest.changed_roots(&seen_)) {
       const graph::GraphView view(newest.in(database));
-      const auto is_vector = [](const graph::IndexDefinition& index) { return index.kind == graph::IndexKind::kVector; };
+      const auto is_vector = [](const graph::IndexDefinition& index) {
+        return index.kind == graph::IndexKind::kVector;
+      };
       if (std::ranges::any_of(view.catalog().indexes(), is_vector)) databases_.insert(database);
       else databases_.erase(database);
     }

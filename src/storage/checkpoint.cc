@@ -16,7 +16,8 @@ constexpr size_t kRebuildNodesPerStep = 4096;  // 16 MB of map nodes
 }  // namespace
 
 VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version,
-                                     const Version& content, RootMap& checkpointed, CheckpointMeta meta, std::atomic<bool>& busy)
+                                     const Version& content, RootMap& checkpointed, CheckpointMeta meta,
+                                     std::atomic<bool>& busy)
     : file_(file),
       heap_(heap),
       versions_(versions),
@@ -68,9 +69,7 @@ Result<bool> VersionCheckpoint::run(uint64_t max_bytes) {
   return true;
 }
 
-uint64_t VersionCheckpoint::clean_slot(uint64_t slot) {
-  return slot_in_file(slot) ? slot : extent_of(slot);
-}
+uint64_t VersionCheckpoint::clean_slot(uint64_t slot) { return slot_in_file(slot) ? slot : extent_of(slot); }
 
 uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
   uint64_t n = heap_length(slot);

@@ -16,8 +16,8 @@ namespace graft::storage {
 class VersionCheckpoint final : public Checkpoint {
  public:
   // content: of `version`. checkpointed: the roots of the durable checkpoint, which are skipped; replaced at the end.
-  VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version, const Version& content, RootMap& checkpointed,
- CheckpointMeta meta, std::atomic<bool>& busy);
+  VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet& versions, VersionRef version, const Version& content,
+                    RootMap& checkpointed, CheckpointMeta meta, std::atomic<bool>& busy);
   ~VersionCheckpoint() override;
 
   Result<bool> step(uint64_t max_bytes) override;
@@ -58,8 +58,8 @@ class VersionCheckpoint final : public Checkpoint {
   VersionRef version_;
   const RootMap& others_;  // of version_
   RootMap& checkpointed_;
-  RootTables changed_;          // filled at the end
-  TableList tables_;            // of the changed roots; turned into the tables on disk, one by one
+  RootTables changed_;           // filled at the end
+  TableList tables_;             // of the changed roots; turned into the tables on disk, one by one
   std::vector<RootNo> root_of_;  // for each of tables_
   CheckpointMeta meta_;
   size_t table_ = 0;

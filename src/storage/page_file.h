@@ -22,8 +22,8 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -117,7 +117,8 @@ class PageFile final : public FileMap, public ExtentSink {
   Status load_root(const Superblock& superblock);
   Result<std::string_view> read_record(uint64_t slot, RootNo root) const;
   TableList durable_tables() const;  // of all roots
-  Result<uint64_t> write_record(RootNo root, VersionNo version, std::string_view record, std::vector<uint64_t>* written);
+  Result<uint64_t> write_record(RootNo root, VersionNo version, std::string_view record,
+                                std::vector<uint64_t>* written);
   Result<Superblock> write_roots(const RootTables& changed, VersionNo version, const CheckpointMeta& meta,
                                  StoredRoots* stored, std::vector<uint64_t>* written);
   Status check_not_overwritten() const;

@@ -65,7 +65,8 @@ struct RootMap::Node {
     if (node == nullptr) return {};
     if (node->summed) return {node->sum_low, node->sum_high};
     Sum128 total = level == 0 ? term(first, node->root) : Sum128{};
-    for (size_t i = 0; i < width(node); ++i) total += sum(child(node, i), level - 1, first_below(first, i, level), term);
+    for (size_t i = 0; i < width(node); ++i)
+      total += sum(child(node, i), level - 1, first_below(first, i, level), term);
     node->sum_low = total.low;
     node->sum_high = total.high;
     node->summed = true;
@@ -93,7 +94,9 @@ void RootMap::erase(RootNo number, VersionNo stamp) {
   if (find(number) != nullptr) Node::erase(top_, Node::kLevels, number, stamp);
 }
 
-void RootMap::for_each(RootNo from, const Visit& visit) const { Node::visit(top_.get(), Node::kLevels, 0, from, visit); }
+void RootMap::for_each(RootNo from, const Visit& visit) const {
+  Node::visit(top_.get(), Node::kLevels, 0, from, visit);
+}
 
 std::vector<RootNo> RootMap::differences(const RootMap& other) const {
   std::vector<RootNo> out;

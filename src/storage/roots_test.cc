@@ -16,7 +16,8 @@ constexpr RootNo kSomeRoots[] = {0, 1, 2, 31, 32, 1025, 4'000'000'000};
 
 RootModels read_roots(const VersionRef& version) {
   RootModels all;
-  for (std::optional<RootNo> root = 0; root; root = version.root_after(*root)) all[*root] = read_all(version.reader_of(*root));
+  for (std::optional<RootNo> root = 0; root; root = version.root_after(*root))
+    all[*root] = read_all(version.reader_of(*root));
   std::erase_if(all, [](const auto& root) { return root.second.empty(); });
   return all;
 }
@@ -102,10 +103,12 @@ TEST(Roots, OnlyChangedOnesAreWrittenAndSummed) {
   release_all(*store, 100);
   int visited = 0;
   const auto total = [&] {
-    return store->applied().sum_over_roots([&](RootNo, const PageReader& pages) {
-      ++visited;
-      return Sum128{pages.table_bytes(1), 0};
-    }).low;
+    return store->applied()
+        .sum_over_roots([&](RootNo, const PageReader& pages) {
+          ++visited;
+          return Sum128{pages.table_bytes(1), 0};
+        })
+        .low;
   };
   EXPECT_EQ(total(), 500u);
   RootMap seen;

@@ -37,7 +37,7 @@ struct alignas(16) PageHeader {
   std::atomic<uint64_t> disk = 0;  // file slot of the extent that holds its checkpointed bytes, or 0
   std::atomic<uint32_t> used = 0;  // bytes claimed in the buffer: the longest version's length
   uint32_t capacity = 0;
-  uint32_t made_index = 0;  // its place in the `made` list of the fork or unapplied version that made it
+  uint32_t made_index = 0;     // its place in the `made` list of the fork or unapplied version that made it
   bool short_on_disk = false;  // a node whose extent lacks the empty slots at its end; set before `disk`
 
   char* bytes() { return reinterpret_cast<char*>(this + 1); }

@@ -87,7 +87,8 @@ Status Store::apply_snapshot_chunk(Fork& fork, std::string_view chunk) {
       TableId table = r.u32();
       PageNo no = r.u64();
       std::string_view bytes = r.raw(r.u32());
-      if (!r.ok() || no > (table == kRootTable ? ~RootNo{0} : kMaxPageNo)) return Error{ErrorCode::kCorruption, "snapshot: a chunk is malformed"};
+      if (!r.ok() || no > (table == kRootTable ? ~RootNo{0} : kMaxPageNo))
+        return Error{ErrorCode::kCorruption, "snapshot: a chunk is malformed"};
       if (pass == 0) continue;
       if (table == kRootTable) fork.select(static_cast<RootNo>(no));
       else fork.put(table, no, bytes);

@@ -183,7 +183,7 @@ class Store {
 
   // Any thread.
   virtual VersionRef applied() const = 0;
-  virtual VersionRef head() const = 0;  // == applied() when the chain is empty
+  virtual VersionRef head() const = 0;                             // == applied() when the chain is empty
   virtual std::unique_ptr<Fork> fork(const VersionRef& base) = 0;  // bound like `base`
   virtual StoreStats stats() const = 0;
 
@@ -209,8 +209,8 @@ class Store {
   };
   virtual Released release_clean_pages(size_t max_pages) = 0;
 
-  // Snapshot streaming: all pages of a pinned version in (root, table, page) order, resumable from any key. resume_key is
-  // empty at first; each call advances it. Returns encoded, checksummed chunks of about max_bytes; empty at the end.
+  // Snapshot streaming: all pages of a pinned version in (root, table, page) order, resumable from any key. resume_key
+  // is empty at first; each call advances it. Returns encoded, checksummed chunks of about max_bytes; empty at the end.
   // kCorruption: a page is damaged here.
   virtual Result<std::string> read_snapshot_chunk(const VersionRef& version, std::string* resume_key,
                                                   size_t max_bytes) = 0;

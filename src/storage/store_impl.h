@@ -41,8 +41,8 @@ class StoreImpl final : public Store {
   std::unique_ptr<PageFile> file_;
   mutable VersionSet versions_;  // frees into the two above, so it must be destroyed first
   std::atomic<bool> checkpointing_ = false;
-  RootMap checkpointed_;  // as in the durable checkpoint; used by the checkpoint in progress only
-  std::set<RootNo> unreleased_;  // roots other than 0 that a checkpoint has written; releasing thread only
+  RootMap checkpointed_;                   // as in the durable checkpoint; used by the checkpoint in progress only
+  std::set<RootNo> unreleased_;            // roots other than 0 that a checkpoint has written; releasing thread only
   ReleaseCursor release_cursor_;           // used by the releasing thread only
   std::atomic<bool> release_anew_{false};  // a checkpoint has begun: start over
 };

@@ -15,12 +15,12 @@ PASSWORD = "secret password"
 COUNT = "MATCH (n) RETURN count(n)"
 
 
-def run(driver, database, text, **parameters):
+def run(driver, database, text, /, **parameters):
     with driver.session(database=database) as session:
         return session.run(text, parameters).values()
 
 
-def refusal(driver, database, text, **parameters):
+def refusal(driver, database, text, /, **parameters):
     with pytest.raises(neo4j.exceptions.Neo4jError) as error:
         run(driver, database, text, **parameters)
     return error.value.code.split(".")[-1], error.value.message
@@ -39,7 +39,8 @@ def wait_for_format(cluster):
 def assert_equal_members(cluster):
     def sums():
         cluster.wait_applied()
-        return {server.raft_status()["stateSums"] for server in cluster.alive()}
+        rows = [server.query("CALL db.bolt.getRaftStatus()", database="system") for server in cluster.alive()]
+        return {json.loads(row["status"])["stateSums"] for [row] in rows}
 
     wait_for(lambda: len(sums()) == 1, "equal state sums")
     assert "databases=" in sums().pop()
@@ -91,11 +92,15 @@ def test_use_aliases_and_the_query_api(shared, driver):
         assert tx.run(f"USE {a} {COUNT}").value() == [2]
         with pytest.raises(neo4j.exceptions.ClientError, match="begin another one"):
             tx.run(COUNT).consume()
+        tx.close()
     server = shared.leader()
     request = urllib.request.Request(
         f"http://{server.host}:{server.config['port']}/db/{a}/query/v2",
         json.dumps({"statement": COUNT}).encode(),
-        {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(":".join(AUTH).encode()).decode()},
+        {
+            "Content-Type": "application/json",
+            "Authorization": "Basic " + base64.b64encode(":".join(AUTH).encode()).decode(),
+        },
     )
     with urllib.request.urlopen(request) as answer:
         assert json.load(answer)["data"]["values"] == [[1]]
@@ -216,7 +221,7 @@ def test_failover_snapshot_and_restart(cluster):
         names = [create(driver) for _ in range(3)]
         driver.execute_query("CREATE ()")
         driver.execute_query("DROP DATABASE default CASCADE ALIASES", database_=names[0])
-        driver.execute_query("CREATE DATABASE default")
+        driver.execute_query("CREATE DATABASE default", database_="system")
         names.append("default")
         for name in names:
             driver.execute_query("CREATE (:A)-[:R]->(:B {of: $name})", name=name, database_=name)
@@ -227,10 +232,7 @@ def test_failover_snapshot_and_restart(cluster):
     first.start()
     peer = cluster.peer(4)
     cluster.add(4).start()
-    cluster.leader().write(
-        "CALL db.bolt.addRaftLearnerNode(4, $ip, $bolt_port, $bolt_raft_port)",
-        peer,
-    )
+    cluster.leader().write("CALL db.bolt.addRaftLearnerNode(4, $ip, $bolt_port, $bolt_raft_port)", peer)
     cluster.servers[4].wait_serving(60)
     assert_equal_members(cluster)
     for server in cluster.alive():

@@ -18,8 +18,7 @@ namespace {
 
 [[noreturn]] void refuse_database_name(std::string_view name, std::string_view rule) {
   constexpr size_t kShown = 80;  // bytes
-  throw_error(ErrorCode::kArgument,
-              fmt::format("The name '{}' is not valid: {}.", abbreviated(name, kShown), rule));
+  throw_error(ErrorCode::kArgument, fmt::format("The name '{}' is not valid: {}.", abbreviated(name, kShown), rule));
 }
 
 [[noreturn]] void refuse_taken_name(std::string_view name) {
@@ -33,8 +32,8 @@ bool is_ascii_alphanumeric(char c) { return absl::ascii_isalnum(static_cast<unsi
 void require_database_format(const QueryContext& context, std::string_view what) {
   if (graph::may_write_format(context.view(), graph::kFormatWithDatabases)) return;
   throw_error(ErrorCode::kUnsupported,
-              fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held", what,
-                          graph::kFormatWithDatabases));
+              fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held",
+                          what, graph::kFormatWithDatabases));
 }
 
 std::string checked_database_name(std::string_view name) {
@@ -43,7 +42,8 @@ std::string checked_database_name(std::string_view name) {
   if (!plain || name.size() < 3 || name.size() > 63 || !is_ascii_alphanumeric(name.front()))
     refuse_database_name(name, "use 3 to 63 ASCII letters, digits, '.', '-' and '_', and begin with a letter or digit");
   std::string lower = absl::AsciiStrToLower(std::string(name));
-  if (lower.starts_with(graph::kSystemDatabase)) refuse_database_name(name, "names that begin with 'system' are reserved");
+  if (lower.starts_with(graph::kSystemDatabase))
+    refuse_database_name(name, "names that begin with 'system' are reserved");
   return lower;
 }
 
@@ -126,7 +126,8 @@ void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_ali
     if (target != database->name) continue;
     if (!with_aliases) {
       throw_error(ErrorCode::kArgument, fmt::format("The database '{}' has the alias '{}': drop that first, or add "
-                                                    "CASCADE ALIASES.", database->name, alias));
+                                                    "CASCADE ALIASES.",
+                                                    database->name, alias));
     }
     require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
     erase_alias(alias);

@@ -40,7 +40,8 @@ class IdSeek final : public Operator {
   void look_up(const Value& v) {
     std::optional<uint64_t> id;
     if (seek_.element_id) {
-      if (v.type() == ValueType::kString) id = graph::parse_element_id(context().view().database(), v.as_string(), !nodes_);
+      if (v.type() == ValueType::kString)
+        id = graph::parse_element_id(context().view().database(), v.as_string(), !nodes_);
     } else if (v.type() == ValueType::kInteger) {
       id = static_cast<uint64_t>(v.as_integer());
     }

@@ -39,7 +39,8 @@ Value entity_id(QueryContext&, Arguments args) {
 Value element_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
   if (const graph::MadeEntity* made = find_made(context, args[0])) return Value::string(made->element_id());
-  if (args[0].type() == ValueType::kNode) return Value::string(graph::node_element_id(context.view().database(), args[0].as_node()));
+  if (args[0].type() == ValueType::kNode)
+    return Value::string(graph::node_element_id(context.view().database(), args[0].as_node()));
   if (args[0].type() == ValueType::kRelationship)
     return Value::string(graph::relationship_element_id(context.view().database(), args[0].as_relationship()));
   throw_type("Node or Relationship", args[0]);

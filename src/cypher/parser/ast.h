@@ -507,7 +507,7 @@ enum class CommandKind : uint8_t {
   kCreateConstraint,
   kDropConstraint,
   kShow,
-  kAccess,  // parser/access_command.h
+  kAccess,    // parser/access_command.h
   kDatabase,  // parser/database_command.h
 };
 struct Command {

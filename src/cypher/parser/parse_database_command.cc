@@ -23,7 +23,8 @@ Command* Parser::database_command() {
   const bool creates = is_word("CREATE");
   next_ += 2 + replace;
   out->name = database_name();
-  if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop) out->tolerant = creates ? if_not_exists() : if_exists();
+  if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop)
+    out->tolerant = creates ? if_not_exists() : if_exists();
   if (out->replace && out->tolerant) fail("OR REPLACE and IF NOT EXISTS exclude each other", here());
   alias ? alias_clauses(out) : database_clauses(out);
   return out;

@@ -22,7 +22,8 @@ struct OptionUnit {
 };
 constexpr uint64_t kOptionDay = 86'400, kLargestOption = uint64_t{1} << 60;
 constexpr OptionUnit kOptionTimeUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", kOptionDay}};
-constexpr OptionUnit kOptionSizeUnits[] = {{"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", uint64_t{1} << 40}};
+constexpr OptionUnit kOptionSizeUnits[] = {
+    {"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", uint64_t{1} << 40}};
 constexpr std::string_view kEnrichmentNames[] = {"OFF", "DIFF", "FULL"};
 constexpr size_t kLongestDatabaseDescription = 512;
 constexpr uint64_t kLeastQueryMemory = 1 << 20;
@@ -107,10 +108,12 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->max_bytes = option_limit(key, value);
   } else if (lower == "querymemory") {
     options->query_memory_bytes = option_limit(key, value);
-    if (options->query_memory_bytes.value_or(kLeastQueryMemory) < kLeastQueryMemory) refuse_option_value(key, "at least '1MB'");
+    if (options->query_memory_bytes.value_or(kLeastQueryMemory) < kLeastQueryMemory)
+      refuse_option_value(key, "at least '1MB'");
   } else if (lower == "description") {
     const bool fits = value.type() == ValueType::kString && value.as_string().size() <= kLongestDatabaseDescription;
-    if (!fits && !value.is_null()) refuse_option_value(key, fmt::format("a string of at most {} bytes", kLongestDatabaseDescription));
+    if (!fits && !value.is_null())
+      refuse_option_value(key, fmt::format("a string of at most {} bytes", kLongestDatabaseDescription));
     options->description = fits ? value.as_string() : "";
   } else if (lower == "txlogenrichment") {
     options->enrichment = option_enrichment(value);
@@ -118,7 +121,8 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->history = option_history(value);
   } else {
     throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, history, maxSize, "
-                                                  "queryMemory or txLogEnrichment.", key));
+                                                  "queryMemory or txLogEnrichment.",
+                                                  key));
   }
 }
 

@@ -26,7 +26,8 @@ uint64_t entity_id_in(const ProcedureCall& call, const Value& value, ValueType t
   std::optional<uint64_t> id;
   if (value.type() == type) id = node ? value.as_node() : value.as_relationship();
   else if (value.type() == ValueType::kInteger) id = static_cast<uint64_t>(value.as_integer());
-  else if (value.type() == ValueType::kString) id = graph::parse_element_id(call.query.view().database(), value.as_string(), !node);
+  else if (value.type() == ValueType::kString)
+    id = graph::parse_element_id(call.query.view().database(), value.as_string(), !node);
   else throw_type(node ? "Node or List<Node>" : "Relationship or List<Relationship>", value);
   if (!id) throw_error(ErrorCode::kArgument, graph::to_text(value) + " is not the element id of a " + what);
   node ? require_node(call.query, *id) : require_relationship(call.query, *id);

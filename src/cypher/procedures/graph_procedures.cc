@@ -13,7 +13,7 @@ using graph::Value;
 
 namespace {
 
-constexpr uint32_t kGraphSizeShift = 30;                             // sizes are in GB
+constexpr uint32_t kGraphSizeShift = 30;                                  // sizes are in GB
 constexpr int64_t kUnlimitedGraphSize = 4096, kLargestGraphSize = 16384;  // TuGraph's default, and its maximum
 
 std::string graph_argument(const ProcedureCall& call) { return std::string(call.arguments[0].as_string()); }
@@ -72,7 +72,8 @@ std::unique_ptr<ProcedureRows> list_user_graphs(const ProcedureCall& call) {
   if (!graph::find_user(call.query.view(), user)) throw_error(ErrorCode::kArgument, "There is no user '" + user + "'.");
   const graph::AccessRights rights(call.query.view(), user);
   return graph_rows(call, [&](const std::string& name) {
-    return rights.allows_in(name, graph::PrivilegeAction::kAccess) && rights.allows_in(name, graph::PrivilegeAction::kTraverse);
+    return rights.allows_in(name, graph::PrivilegeAction::kAccess) &&
+           rights.allows_in(name, graph::PrivilegeAction::kTraverse);
   });
 }
 
@@ -104,8 +105,8 @@ void add_graph_procedures(ProcedureRegistry& registry) {
           "Creates an empty database. A size of 0 is no limit.", create_graph);
   changes("dbms.graph.deleteGraph", {name}, "Drops a database, with its aliases and the privileges on it.",
           [](const ProcedureCall& call) { DatabaseEditor(call.query).drop(graph_argument(call), false, true); });
-  changes("dbms.graph.modGraph", {name, {"config", "MAP", {}}},
-          "Changes a database's description or max_size_GB.", modify_graph);
+  changes("dbms.graph.modGraph", {name, {"config", "MAP", {}}}, "Changes a database's description or max_size_GB.",
+          modify_graph);
   const std::vector<ProcedureOutput> outputs = {{"graph_name", "STRING"}, {"configuration", "MAP"}};
   registry.add_reading("dbms.graph.listGraphs", {}, outputs, "The databases that the caller may know of.", list_graphs);
   registry.add_reading("dbms.graph.listUserGraphs", {{"user_name", "STRING", {}}}, outputs,

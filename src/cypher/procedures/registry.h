@@ -87,7 +87,7 @@ struct ProcedureInfo {
   // With server_side: the change that the server runs as many transactions. `call` runs it in one.
   std::function<std::unique_ptr<BulkChange>(const graph::Catalog&, const std::vector<graph::Value>&)> bulk_change;
   std::any server_handler;  // with server_side: what runs it, of a type that the server defines
-  std::string signature;  // made by add() when empty: "db.labels() :: (label :: STRING)"
+  std::string signature;    // made by add() when empty: "db.labels() :: (label :: STRING)"
 };
 
 // Thread-safe. A ProcedureInfo lives as long as the registry, even if one of the same name replaces it.
@@ -127,7 +127,7 @@ struct ServerCall {
   std::string procedure;                          // as registered
   std::vector<graph::Value> arguments;            // checked, defaults filled in
   std::shared_ptr<const BulkChange> bulk_change;  // null: not a bulk change
-  std::any handler;  // ProcedureInfo::server_handler
+  std::any handler;                               // ProcedureInfo::server_handler
   bool waits_for_indexes() const { return procedure.starts_with("db.awaitIndex"); }
 };
 

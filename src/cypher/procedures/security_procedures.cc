@@ -82,7 +82,8 @@ using Levels = std::map<std::string, Level>;  // by graph; without NONE
 Level level_of(const RoleRecord& role, const std::string& graph) {
   const auto grants = [&](PrivilegeAction action) {
     return std::any_of(role.privileges.begin(), role.privileges.end(), [&](const Privilege& p) {
-      return !p.deny && (p.database == "*" || p.database == graph) && p.element.empty() && graph::covers(p.action, action);
+      return !p.deny && (p.database == "*" || p.database == graph) && p.element.empty() &&
+             graph::covers(p.action, action);
     });
   };
   if (!grants(PrivilegeAction::kTraverse)) return Level::kNone;
@@ -105,7 +106,8 @@ void add_levels(const ProcedureCall& call, const RoleRecord& role, Levels* level
   }
   for (const std::string& graph : graphs) {
     call.query.check();
-    if (const Level level = level_of(role, graph); level != Level::kNone) (*levels)[graph] = std::max((*levels)[graph], level);
+    if (const Level level = level_of(role, graph); level != Level::kNone)
+      (*levels)[graph] = std::max((*levels)[graph], level);
   }
 }
 
@@ -147,7 +149,9 @@ void set_levels(const ProcedureCall& call, bool rebuild) {
   Levels wanted;
   for (const auto& [name, level] : call.arguments[1].as_map()) {
     const std::optional<graph::DatabaseRecord> database = graph::find_database(call.query.view(), name);
-    if (!database) throw_error(ErrorCode::kDatabaseNotFound, "There is no graph '" + name + "': dbms.graph.listGraphs() lists them.");
+    if (!database)
+      throw_error(ErrorCode::kDatabaseNotFound,
+                  "There is no graph '" + name + "': dbms.graph.listGraphs() lists them.");
     if (level.type() != graph::ValueType::kString) throw_type("String", level);
     wanted[database->name] = level_of(level.as_string());
   }

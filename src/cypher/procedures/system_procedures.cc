@@ -40,7 +40,8 @@ std::unique_ptr<ProcedureRows> components(const ProcedureCall&) {
 // The identity of database 0 is that of the cluster, see db.bolt.getRaftStatus.
 std::unique_ptr<ProcedureRows> info(const ProcedureCall& call) {
   const graph::DatabaseNo number = call.query.view().database();
-  return make_rows({{Value::string(number == 0 ? "" : std::to_string(number)), Value::string(call.query.options().database), Value()}});
+  return make_rows({{Value::string(number == 0 ? "" : std::to_string(number)),
+                     Value::string(call.query.options().database), Value()}});
 }
 
 ServerInformation& server_of(const ProcedureCall& call) {

@@ -179,10 +179,10 @@ void adapt_to_tugraph_dialect(ProcedureRegistry& registry) {
     registry.add(std::move(procedure));
   };
   for (const char* name : {"db.dropDB", "db.dropAllVertex"}) change(name, [](ProcedureInfo& p) { p.admin = true; });
-  for (const char* name :
-       {"db.getVertexSchema", "db.getEdgeSchema", "db.showVertexVectorIndex", "dbms.graph.listGraphs", "dbms.graph.listUserGraphs", "dbms.graph.getGraphInfo",
-        "dbms.security.getRoleInfo", "dbms.security.getUserInfo", "dbms.security.getUserPermissions",
-        "dbms.security.listRoles", "dbms.security.listUsers", "dbms.task.listTasks"}) {
+  for (const char* name : {"db.getVertexSchema", "db.getEdgeSchema", "db.showVertexVectorIndex",
+                           "dbms.graph.listGraphs", "dbms.graph.listUserGraphs", "dbms.graph.getGraphInfo",
+                           "dbms.security.getRoleInfo", "dbms.security.getUserInfo", "dbms.security.getUserPermissions",
+                           "dbms.security.listRoles", "dbms.security.listUsers", "dbms.task.listTasks"}) {
     change(name, [](ProcedureInfo& p) {
       for (ProcedureOutput& output : p.outputs)
         if (output.type == "MAP") output.type = "STRING";

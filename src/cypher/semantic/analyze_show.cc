@@ -138,7 +138,9 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
                                                           {"graph", true},     {"segment", true}, {"role", true},
                                                           {"immutable", true}, {"user", true}};
   static const std::vector<ShowColumn> kPrivilegeCommands = {{"command", true}, {"immutable", false}};
-  static const std::vector<ShowColumn> kAliases = {{"name", true}, {"composite", true}, {"database", true}, {"location", true}, {"url", true}, {"user", true}, {"driver", false}, {"properties", false}};
+  static const std::vector<ShowColumn> kAliases = {{"name", true},     {"composite", true},  {"database", true},
+                                                   {"location", true}, {"url", true},        {"user", true},
+                                                   {"driver", false},  {"properties", false}};
   switch (kind) {
     case ShowKind::kAliases: return kAliases;
     case ShowKind::kRoles: return kRoles;
@@ -163,8 +165,8 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
 // Commands about users, roles and databases are statements of their own.
 void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole role) {
   const ShowCommand& c = *static_cast<const ShowClause*>(part.clauses[at])->command;
-  const bool administrative =
-      c.show == ShowKind::kDatabases || c.show == ShowKind::kAliases || (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);
+  const bool administrative = c.show == ShowKind::kDatabases || c.show == ShowKind::kAliases ||
+                              (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);
   const bool alone = role == QueryRole::kStatement && part.clauses.size() == 2 && result_of(part.clauses) != nullptr;
   if (administrative && !alone) fail("This SHOW can only be combined with a RETURN behind its YIELD", c.position);
   if (role == QueryRole::kExists || role == QueryRole::kCollect)

@@ -94,7 +94,8 @@ std::string AccessRights::on_graph(std::string_view what, std::string_view verdi
 }
 
 bool AccessRights::allows_everything() const {
-  if (std::ranges::any_of(privileges_, &Privilege::deny) || std::ranges::any_of(elsewhere_, &Privilege::deny)) return false;
+  if (std::ranges::any_of(privileges_, &Privilege::deny) || std::ranges::any_of(elsewhere_, &Privilege::deny))
+    return false;
   const auto writes = [&](PrivilegeAction action, EntityKind kind) {
     return std::any_of(privileges_.begin(), privileges_.end(), [&](const Privilege& p) {
       return p.kind == kind && covers(p.action, action) && p.element.empty() && p.detail.empty();
@@ -146,8 +147,8 @@ bool AccessRights::allows_in(std::string_view database, PrivilegeAction action, 
 }
 
 bool AccessRights::may_know_of(std::string_view database) const {
-  return database == home_ || allows_in(database, kAccess) || allows_in(database, kStart) || allows_in(database, kStop) ||
-         allows(kCreateDatabase) || allows(kDropDatabase) || allows(kSetDatabaseAccess);
+  return database == home_ || allows_in(database, kAccess) || allows_in(database, kStart) ||
+         allows_in(database, kStop) || allows(kCreateDatabase) || allows(kDropDatabase) || allows(kSetDatabaseAccess);
 }
 
 bool AccessRights::allows_procedure(std::string_view name, bool admin) const {
@@ -215,8 +216,7 @@ Status AccessRights::check_set_property(EntityKind kind, Names names, std::strin
 
 Status AccessRights::check_label(std::string_view label, bool add) const {
   if (allows(add ? kSetLabel : kRemoveLabel, label)) return {};
-  return forbidden(
-      on_graph(fmt::format("{0} label for label '{1}'", add ? "Set" : "Remove", label), "not allowed"));
+  return forbidden(on_graph(fmt::format("{0} label for label '{1}'", add ? "Set" : "Remove", label), "not allowed"));
 }
 
 Status AccessRights::check_schema(PrivilegeAction action) const {
@@ -230,9 +230,8 @@ Status AccessRights::check_new_name(PrivilegeAction action) const {
   const std::string_view what = action == kCreateLabel  ? "node label"
                                 : action == kCreateType ? "relationship type"
                                                         : "property name";
-  return forbidden(
-      on_graph(fmt::format("Creating new {}", what), is_denied(action, {}) ? "denied" : "not allowed") +
-      fmt::format(" See GRANT {} ON DATABASE `{}`...", words_of(info_of(action)), database_));
+  return forbidden(on_graph(fmt::format("Creating new {}", what), is_denied(action, {}) ? "denied" : "not allowed") +
+                   fmt::format(" See GRANT {} ON DATABASE `{}`...", words_of(info_of(action)), database_));
 }
 
 Status AccessRights::check_access() const {

@@ -1,7 +1,7 @@
 #pragma once
 
-// One user's rights in one database, compiled from the privileges of the user's roles in one version. Immutable. An action is allowed
-// if a privilege grants it and none denies it.
+// One user's rights in one database, compiled from the privileges of the user's roles in one version. Immutable. An
+// action is allowed if a privilege grants it and none denies it.
 
 #include <memory>
 #include <span>

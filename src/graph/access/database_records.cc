@@ -66,7 +66,8 @@ std::optional<DatabaseRecord> find_database(const GraphView& view, std::string_v
 }
 
 std::optional<DatabaseRecord> database_by_number(const GraphView& view, DatabaseNo number) {
-  const std::string name = number == 0 ? std::string(kDefaultDatabase) : view.system_record(database_number_key(number));
+  const std::string name =
+      number == 0 ? std::string(kDefaultDatabase) : view.system_record(database_number_key(number));
   std::optional<DatabaseRecord> database = database_named(view, name);
   if (!database || database->number != number) return std::nullopt;
   return database;

@@ -154,7 +154,9 @@ bool covers(PrivilegeAction wide, PrivilegeAction action) {
     case kAlterDatabase: return action == kSetDatabaseAccess;
     case kDatabaseManagement: return is_between(action, kCreateDatabase, kSetDatabaseAccess);
     case kAliasManagement: return is_between(action, kCreateAlias, kShowAlias);
-    case kAllOnDbms: return is_between(action, kExecuteProcedure, kShowSettings) || is_between(action, kCreateDatabase, kAliasManagement);
+    case kAllOnDbms:
+      return is_between(action, kExecuteProcedure, kShowSettings) ||
+             is_between(action, kCreateDatabase, kAliasManagement);
     default: return false;
   }
 }

@@ -66,7 +66,7 @@ struct SchemaTask {
   EntityKind entity = EntityKind::kNode;  // for kCheckSchema
   uint32_t label_or_type = kNoToken;
   bool may_be_dropped = false;  // kBuildIndex: a dropped index counts as done
-  DatabaseNo database = 0;  // set by those who pass a task to the replication layer
+  DatabaseNo database = 0;      // set by those who pass a task to the replication layer
   bool operator==(const SchemaTask&) const = default;
 };
 

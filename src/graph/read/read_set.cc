@@ -177,7 +177,10 @@ void ReadSet::read_missing_name(NameKind kind, std::string_view name) { terms_.a
 void ReadSet::read_names() { terms_.add(term(kNames, 0)); }
 void ReadSet::read_indexes() { terms_.add(term(kIndexes, 0)); }
 void ReadSet::keep_indexes() { terms_.add(term(kIndexesKept, 0)); }
-void ReadSet::read_system_records() { system_records_read_ = true; terms_.add(term(kSystemRecords, 0)); }
+void ReadSet::read_system_records() {
+  system_records_read_ = true;
+  terms_.add(term(kSystemRecords, 0));
+}
 
 void ReadSet::read_rules() {
   if (!std::exchange(rules_read_, true)) terms_.add(term(kRules, 0));
@@ -239,7 +242,10 @@ void WriteSet::write_dropped_index(IndexId index) {
 }
 
 void WriteSet::write_rules() { terms_.add(term(kRules, 0)); }
-void WriteSet::write_system_records() { system_records_written_ = true; terms_.add(term(kSystemRecords, 0)); }
+void WriteSet::write_system_records() {
+  system_records_written_ = true;
+  terms_.add(term(kSystemRecords, 0));
+}
 
 size_t WriteSet::heap_bytes() const {
   size_t bytes = terms_.heap_bytes() + index_keys_.capacity() * sizeof(index_keys_[0]);

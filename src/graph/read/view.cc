@@ -259,7 +259,9 @@ void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t>
 
 DatabaseNo GraphView::database() const { return open_ == nullptr ? version_.root() : open_->fork->root(); }
 
-const storage::VersionRef& GraphView::version() const { return open_ == nullptr ? version_ : open_->fork->base_version(); }
+const storage::VersionRef& GraphView::version() const {
+  return open_ == nullptr ? version_ : open_->fork->base_version();
+}
 
 storage::PageReader GraphView::system_reader() const {
   return open_ == nullptr ? version_.reader_of(0) : open_->fork->reader_of(0);

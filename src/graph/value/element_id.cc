@@ -14,8 +14,12 @@ std::string element_id_prefix(DatabaseNo database, bool relationship) {
 
 }  // namespace
 
-std::string node_element_id(DatabaseNo database, NodeId id) { return element_id_prefix(database, false) + std::to_string(id); }
-std::string relationship_element_id(DatabaseNo database, RelationshipId id) { return element_id_prefix(database, true) + std::to_string(id); }
+std::string node_element_id(DatabaseNo database, NodeId id) {
+  return element_id_prefix(database, false) + std::to_string(id);
+}
+std::string relationship_element_id(DatabaseNo database, RelationshipId id) {
+  return element_id_prefix(database, true) + std::to_string(id);
+}
 
 std::optional<uint64_t> parse_element_id(DatabaseNo database, std::string_view text, bool relationship) {
   const std::string prefix = element_id_prefix(database, relationship);

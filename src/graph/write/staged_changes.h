@@ -20,7 +20,8 @@ using StagedId = uint64_t;
 inline constexpr uint64_t kMaxStagedId = (uint64_t{1} << 47) - 1;
 inline constexpr uint64_t kMaxStagedParts = 1 << 16;
 
-// Where the parts are stored, in their database's root: page id << 16 | part. Separate from the tables of layout.h, and not in the state sums.
+// Where the parts are stored, in their database's root: page id << 16 | part. Separate from the tables of layout.h, and
+// not in the state sums.
 inline constexpr storage::TableId kStagedTable = 3;
 
 struct StagedChanges {

@@ -73,7 +73,7 @@ class Applier {
   std::atomic<bool> scheduled_{false};
 
   // apply role
-  bool stopped_ = false;                                  // at an entry that cannot be applied
+  bool stopped_ = false;                // at an entry that cannot be applied
   std::unique_ptr<ForkWriter> replay_;  // not sealed yet
   size_t replay_bytes_ = 0;
   raft::LogIndex replay_index_ = 0;  // last entry in replay_

@@ -141,7 +141,7 @@ Status ClientWork::check_room(size_t bytes) const {
 // Converts a lane job's result into the client's response.
 JobCallback ClientWork::deliver(graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done) {
   return [this, database, write = std::move(write), done = std::move(done)](const Result<raft::LogIndex>& index,
-                                                                  const graph::WriteCounters& counters) {
+                                                                            const graph::WriteCounters& counters) {
     if (!index.ok()) return done(index.error());
     if (counters.unfinished.empty()) return done(CommitOutcome{position_at(*index), counters});
     std::function<bool()> given_up;
@@ -176,11 +176,12 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
   if (Status room = check_room(); !room.ok()) return done(room.error());
   auto beside = [this, write, done] { worker_.post([this, write, done] { run_beside_lane(write, done, 1); }); };
-  lane_.submit(
-      std::make_shared<AutocommitJob>(write, std::move(beside), limits_.large_bytes, deliver(write->database(), write, std::move(done))));
+  lane_.submit(std::make_shared<AutocommitJob>(write, std::move(beside), limits_.large_bytes,
+                                               deliver(write->database(), write, std::move(done))));
 }
 
-Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(graph::DatabaseNo database, std::shared_ptr<Turn> turn) {
+Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(graph::DatabaseNo database,
+                                                                      std::shared_ptr<Turn> turn) {
   const uint64_t began = turns_->ended();
   Chain::Standing now = chain_.standing();
   if (!now.leadership) return board_.not_leader_error();
@@ -222,17 +223,18 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
   }
   bool quick = clock_.monotonic() - begun < std::chrono::seconds(1) &&
                (*transaction)->graph().change_bytes() <= limits_.large_bytes;
-  submit_commit(std::move(*transaction), write, nullptr,
-                [this, write, done, attempt, quick](const Result<CommitOutcome>& result) {
-                  if (result.ok() || result.error().code != ErrorCode::kConflict) return done(result);
-                  if (attempt < kAttemptsBesideLane) {
-                    worker_.post([this, write, done, attempt] { run_beside_lane(write, done, attempt + 1); });
-                  } else if (quick) {
-                    lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write->database(), write, done)));
-                  } else {
-                    done(kept_conflicting(result.error().message));
-                  }
-                });
+  submit_commit(
+      std::move(*transaction), write, nullptr,
+      [this, write, done, attempt, quick](const Result<CommitOutcome>& result) {
+        if (result.ok() || result.error().code != ErrorCode::kConflict) return done(result);
+        if (attempt < kAttemptsBesideLane) {
+          worker_.post([this, write, done, attempt] { run_beside_lane(write, done, attempt + 1); });
+        } else if (quick) {
+          lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write->database(), write, done)));
+        } else {
+          done(kept_conflicting(result.error().message));
+        }
+      });
 }
 
 void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback done) {

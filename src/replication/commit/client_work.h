@@ -50,7 +50,8 @@ class ClientWork {
   ReadVersion version_of(const AppliedPoint& point) const;
   void wait_applied(raft::LogIndex index, env::Duration deadline, bool for_bookmark,
                     std::function<void(Result<ReadVersion>)> done);
-  Result<std::unique_ptr<ForkTransaction>> fork_transaction(graph::DatabaseNo database, std::shared_ptr<Turn> turn = nullptr);
+  Result<std::unique_ptr<ForkTransaction>> fork_transaction(graph::DatabaseNo database,
+                                                            std::shared_ptr<Turn> turn = nullptr);
   void run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
   void run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
   void check_and_submit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again,

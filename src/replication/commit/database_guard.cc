@@ -19,7 +19,8 @@ uint64_t database_bytes(const storage::PageReader& pages) {
 
 bool only_removes(const graph::WriteCounters& c) {
   return c.nodes_created + c.relationships_created + c.properties_set + c.labels_added + c.indexes_added +
-             c.constraints_added == 0;
+             c.constraints_added ==
+         0;
 }
 
 }  // namespace

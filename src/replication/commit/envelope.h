@@ -30,7 +30,7 @@ enum class PayloadKind : uint8_t { kChanges = 1, kSums = 2 };
 
 // Who made a commit, and in which database.
 struct CommitOrigin {
-  std::string user;    // empty: the cluster itself
+  std::string user;                    // empty: the cluster itself
   graft::graph::DatabaseNo graph = 0;  // always 0 before format 3
   bool operator==(const CommitOrigin&) const = default;
 };

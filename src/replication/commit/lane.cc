@@ -15,7 +15,8 @@ bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const For
   if (database == 0) return false;  // its root stays, for the system records
   const std::string key = graph::database_number_key(database);
   const graph::GraphTransaction* latest = writer.current();
-  return (latest != nullptr ? latest->view().system_record(key) : graph::GraphView(batch.head).system_record(key)).empty();
+  return (latest != nullptr ? latest->view().system_record(key) : graph::GraphView(batch.head).system_record(key))
+      .empty();
 }
 
 }  // namespace
@@ -121,7 +122,9 @@ void Lane::run_batch() {
   std::shared_ptr<LaneJob> first = take(true);
   std::unique_ptr<storage::Fork> fork = first ? take_ready(batch, first, &made) : nullptr;
   if (fork == nullptr) {
-    own.emplace(batch.store->fork(batch.head), [&](graph::DatabaseNo database) -> graph::IdAllocator& { return batch.leadership->ids.of(batch.head.in(database)); });
+    own.emplace(batch.store->fork(batch.head), [&](graph::DatabaseNo database) -> graph::IdAllocator& {
+      return batch.leadership->ids.of(batch.head.in(database));
+    });
     fill(batch, *own, std::move(first), &made);
   }
   if (Status health = batch.store->health(); !health.ok()) {
@@ -168,8 +171,7 @@ void Lane::run_again(std::vector<Ran> ran) {
   for (auto it = ran.rbegin(); it != ran.rend(); ++it) queue_.push_first(std::move(it->job));
 }
 
-void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
-                Made* made) {
+void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made) {
   env::Duration end = clock_.monotonic() + kMaxBatchTime;
   while (job) {
     bool alone = job->stands_alone();
@@ -180,9 +182,9 @@ void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<L
   }
 }
 
-void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
-                   Made* made) {
-  if (is_dropped(job->database, batch, writer)) return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
+void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made) {
+  if (is_dropped(job->database, batch, writer))
+    return made->ran.push_back(Ran{std::move(job), graph::dropped_database()});
   graph::GraphTransaction& transaction = writer.in(job->database);
   const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();

@@ -54,8 +54,8 @@ class LaneJob {
   // Called once, on any role, with the log index of the job's entry or of the version it read.
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
-  graph::WriteCounters counters;  // set by the lane
-  std::string user;               // the job's user; empty: the cluster itself
+  graph::WriteCounters counters;   // set by the lane
+  std::string user;                // the job's user; empty: the cluster itself
   graph::DatabaseNo database = 0;  // the one that `run` gets
   bool for_client = false;         // refused by a database that is stopped, read-only or full
 };
@@ -98,8 +98,7 @@ class Lane {
   std::shared_ptr<LaneJob> take(bool batch_is_empty);
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
   void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
-  void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job,
-               Made* made);
+  void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
   void seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made);
   void withhold(const Chain::Batch& batch, std::vector<Ran> ran);
 

@@ -13,8 +13,8 @@ ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::sha
       base_(std::move(base)),
       position_(std::move(position)),
       read_set_(std::make_shared<graph::ReadSet>()),
-      transaction_(
-          std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), leadership_->ids.of(base_.version), read_set_)) {
+      transaction_(std::make_unique<graph::GraphTransaction>(store_->fork(base_.version),
+                                                             leadership_->ids.of(base_.version), read_set_)) {
   leadership_->forks.add(this->base());
 }
 
@@ -24,7 +24,8 @@ void ForkTransaction::use(graph::DatabaseNo database) {
   if (database == this->database()) return;
   base_.version = base_.version.in(database);
   read_set_ = std::make_shared<graph::ReadSet>();
-  transaction_ = std::make_unique<graph::GraphTransaction>(store_->fork(base_.version), leadership_->ids.of(base_.version), read_set_);
+  transaction_ = std::make_unique<graph::GraphTransaction>(store_->fork(base_.version),
+                                                           leadership_->ids.of(base_.version), read_set_);
   if (turn_ != nullptr) turn_->use(database);
 }
 

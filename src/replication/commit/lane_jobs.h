@@ -20,7 +20,8 @@ using JobCallback = std::function<void(const Result<raft::LogIndex>&, const grap
 // Works on a fork of `applied` and records a read set. Ends with the leadership in which it began.
 class ForkTransaction final : public ExplicitTransaction {
  public:
-  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen. It works in the database that the base is bound to.
+  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen. It works in
+  // the database that the base is bound to.
   ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership, AppliedPoint base,
                   Position position, std::shared_ptr<Turn> turn, uint64_t began);
   ~ForkTransaction() override;
@@ -143,7 +144,9 @@ class SystemJob final : public LaneJob {
   using Work = std::function<Status(graph::GraphTransaction&)>;
   SystemJob(Work work, std::optional<ConfigurationChange> change,
             std::function<void(const Result<raft::LogIndex>&)> done, graph::DatabaseNo in = 0)
-      : work_(std::move(work)), change_(change), done_(std::move(done)) { database = in; }
+      : work_(std::move(work)), change_(change), done_(std::move(done)) {
+    database = in;
+  }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
   std::optional<ConfigurationChange> configuration_change() const override { return change_; }

@@ -210,7 +210,8 @@ void LargeCommit::finish(const Result<raft::LogIndex>& result) {
     auto drop = [id = staged_.id](graph::GraphTransaction& transaction) {
       return transaction.replay(graph::drop_staged(id, id + 1), true);
     };
-    around_.lane.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}, transaction_->database()));
+    around_.lane.submit(std::make_shared<SystemJob>(
+        drop, std::nullopt, [](const Result<raft::LogIndex>&) {}, transaction_->database()));
   }
   std::exchange(done_, nullptr)(result, counters_);
 }

@@ -10,8 +10,8 @@
 
 namespace graft::replication {
 
-// Reads the changes of one database since a given version on the leader, committed or in flight: from the log, and from the chain where
-// they are not applied yet. Any role, one at a time.
+// Reads the changes of one database since a given version on the leader, committed or in flight: from the log, and from
+// the chain where they are not applied yet. Any role, one at a time.
 class LaterChanges {
  public:
   // since: a version of the current leadership, bound to the database.

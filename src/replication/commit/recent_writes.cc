@@ -32,7 +32,8 @@ void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   }
 }
 
-Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base, graph::DatabaseNo database) const {
+Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base,
+                              graph::DatabaseNo database) const {
   const auto floor = floors_.find(database);
   const bool read_records = read_set.has_read_system_records();
   const auto is_in_the_way = [&](const Commit& commit) {

@@ -24,7 +24,9 @@ class RecentWrites {
   RecentWrites(storage::VersionNo since, const OpenForks& forks) : forks_(forks), since_(since) {}
 
   // Adds a commit of the current batch.
-  void add(graph::WriteSet write_set, graph::DatabaseNo database = 0) { batch_.push_back({database, std::move(write_set)}); }
+  void add(graph::WriteSet write_set, graph::DatabaseNo database = 0) {
+    batch_.push_back({database, std::move(write_set)});
+  }
   void drop_batch() { batch_.clear(); }
   void seal_batch(storage::VersionNo version, env::Duration now);
 

@@ -45,7 +45,9 @@ std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
 class SchemaBuilder::SliceJob final : public LaneJob {
  public:
   SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
-      : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) { database = task_.database; }
+      : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {
+    database = task_.database;
+  }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
     env::Duration begun = builder_.clock_.monotonic();
@@ -175,8 +177,8 @@ void SchemaBuilder::begin_check(const SchemaTask& task, const std::shared_ptr<Le
   check_->store = std::move(now.store);
   check_->leadership = leadership;
   check_->version = now.applied.version.in(task.database);
-  check_->probe =
-      std::make_unique<graph::GraphTransaction>(check_->store->fork(check_->version), leadership->ids.of(check_->version), nullptr);
+  check_->probe = std::make_unique<graph::GraphTransaction>(check_->store->fork(check_->version),
+                                                            leadership->ids.of(check_->version), nullptr);
 }
 
 void SchemaBuilder::drive_check(const SchemaTask& task, const std::shared_ptr<Leadership>& leadership) {
@@ -306,7 +308,8 @@ void SchemaBuilder::drop(const std::vector<SchemaTask>& tasks) {
     }
     return {};
   };
-  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, [](const Result<raft::LogIndex>&) {}, tasks.at(0).database));
+  lane_.submit(std::make_shared<SystemJob>(
+      std::move(work), std::nullopt, [](const Result<raft::LogIndex>&) {}, tasks.at(0).database));
 }
 
 void SchemaBuilder::abandon(const Error& error) {

@@ -14,8 +14,8 @@
 #include <map>
 #include <memory>
 #include <set>
-#include <unordered_map>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/mutex.h"
@@ -75,7 +75,8 @@ class SchemaBuilder {
   void go_on(env::Duration pause);
   void remember_failure(const graph::SchemaTask& task, std::string why);
   // Returns nullopt while some tasks are still running.
-  std::optional<Status> outcome_locked(const storage::VersionRef& version, const std::vector<graph::SchemaTask>& tasks) const
+  std::optional<Status> outcome_locked(const storage::VersionRef& version,
+                                       const std::vector<graph::SchemaTask>& tasks) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void settle(const storage::VersionRef& version);
 

@@ -278,7 +278,8 @@ Turns::Answer Turn::take(std::string_view statement, bool shown, std::vector<gra
     places.push_back({use.place, reading, (changed && use.exact) || (shown && !beside), changed || beside});
     writes = writes || changed || beside;
   }
-  return places.empty() ? Turns::Answer::kFree : turns_->take(number_, places, shown && !writes ? text ^ salt_ : 0, began);
+  return places.empty() ? Turns::Answer::kFree
+                        : turns_->take(number_, places, shown && !writes ? text ^ salt_ : 0, began);
 }
 
 }  // namespace graft::replication

@@ -21,7 +21,8 @@ Value shown_text(std::string_view s) { return Value::string(s); }
 // Every user may see and terminate their own transactions.
 bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const RunningTransaction& transaction) {
   const std::string& owner = transaction.origin().user;
-  return caller.rights == nullptr || owner == caller.user || caller.rights->allows_in(transaction.database(), action, owner);
+  return caller.rights == nullptr || owner == caller.user ||
+         caller.rights->allows_in(transaction.database(), action, owner);
 }
 
 Value instant(env::Duration wall) { return shown_text(iso_time(wall)); }
@@ -85,8 +86,7 @@ Map Information::describe(const RunningTransaction& transaction) const {
 std::vector<Map> Information::transactions(const cypher::ProcedureContext& caller) {
   std::vector<Map> rows;
   for (const auto& transaction : transactions_->all()) {
-    if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction))
-      rows.push_back(describe(*transaction));
+    if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction)) rows.push_back(describe(*transaction));
   }
   return rows;
 }
@@ -103,8 +103,7 @@ std::vector<Map> Information::terminate(const std::vector<std::string>& names, c
   std::vector<Map> rows;
   for (size_t i = 0; i < names.size(); ++i) {
     const auto transaction = transactions_->find(numbers[i]);
-    if (transaction == nullptr ||
-        !may(caller, graph::PrivilegeAction::kTerminateTransaction, *transaction)) {
+    if (transaction == nullptr || !may(caller, graph::PrivilegeAction::kTerminateTransaction, *transaction)) {
       rows.push_back({{"transactionId", shown_text(names[i])},
                       {"username", Value()},
                       {"message", shown_text("Transaction not found.")}});

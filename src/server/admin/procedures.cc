@@ -45,7 +45,8 @@ bool is_voter(const replication::ReplicaStatus& status, raft::MemberId id) {
   return false;
 }
 
-ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureInput> inputs, std::string description, std::any handler = {}) {
+ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureInput> inputs, std::string description,
+                                std::any handler = {}) {
   ProcedureInfo info;
   info.name = std::move(name);
   info.inputs = std::move(inputs);
@@ -294,18 +295,25 @@ void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Rep
   const std::vector<cypher::ProcedureInput> id = {{"node_id", "INTEGER", {}}};
   registry.add(
       waiting_procedure("db.bolt.addRaftNode", member,
-                        "Adds a member, or makes a learner one; it gets a vote when it has caught up. On the leader.", add_member_handler(false)));
-  registry.add(waiting_procedure("db.bolt.addRaftLearnerNode", member, "Adds a member without a vote. On the leader.", add_member_handler(true)));
+                        "Adds a member, or makes a learner one; it gets a vote when it has caught up. On the leader.",
+                        add_member_handler(false)));
+  registry.add(waiting_procedure("db.bolt.addRaftLearnerNode", member, "Adds a member without a vote. On the leader.",
+                                 add_member_handler(true)));
   registry.add(waiting_procedure(
       "db.bolt.removeRaftNode", {id[0], {"force", "BOOLEAN", Value::boolean(false)}},
-      "Removes a member. Refused when too few of the others answer to decide anything, unless forced. On the leader.", remove_member_handler()));
+      "Removes a member. Refused when too few of the others answer to decide anything, unless forced. On the leader.",
+      remove_member_handler()));
   registry.add(waiting_procedure("db.bolt.updateRaftNode", member,
-                                 "Tells the cluster that a member has another address. On the leader.", change_address_handler()));
-  registry.add(waiting_procedure("db.bolt.transferRaftLeader", id, "Makes another member the leader. On the leader.", transfer_leadership_handler()));
+                                 "Tells the cluster that a member has another address. On the leader.",
+                                 change_address_handler()));
+  registry.add(waiting_procedure("db.bolt.transferRaftLeader", id, "Makes another member the leader. On the leader.",
+                                 transfer_leadership_handler()));
   registry.add(waiting_procedure("db.bolt.holdFormat", {},
-                                 "Keeps the cluster's format, so that an upgrade can be rolled back. On the leader.", hold_format_handler(true)));
+                                 "Keeps the cluster's format, so that an upgrade can be rolled back. On the leader.",
+                                 hold_format_handler(true)));
   registry.add(waiting_procedure("db.bolt.releaseFormat", {},
-                                 "Lets the format rise once all members read a newer one. On the leader.", hold_format_handler(false)));
+                                 "Lets the format rise once all members read a newer one. On the leader.",
+                                 hold_format_handler(false)));
 }
 
 }  // namespace graft::server

@@ -24,9 +24,9 @@ enum class AuditEvent : uint8_t { kStart, kStop, kLogin, kUsers, kMembers, kSche
 
 struct AuditEntry {
   AuditEvent event = AuditEvent::kStatement;
-  std::string user, client;  // client: address and port
-  std::string text;          // the statement without passwords, or the configuration at startup
-  std::string result;        // "ok", or the status that the client gets: Neo.ClientError...
+  std::string user, client;   // client: address and port
+  std::string text;           // the statement without passwords, or the configuration at startup
+  std::string result;         // "ok", or the status that the client gets: Neo.ClientError...
   std::string database = {};  // in which the statement ran; empty: `default` or `system`
 };
 std::string audit_result(const Status& status);

@@ -13,7 +13,8 @@ namespace graft::server {
 class UserRights {
  public:
   // The user's rights in a database, as of `newest`.
-  std::shared_ptr<const graph::AccessRights> of(const std::string& user, const graph::GraphView& newest, std::string_view database = graph::kDefaultDatabase);
+  std::shared_ptr<const graph::AccessRights> of(const std::string& user, const graph::GraphView& newest,
+                                                std::string_view database = graph::kDefaultDatabase);
 
  private:
   static constexpr size_t kMost = 32'768;  // pairs of a user and a database

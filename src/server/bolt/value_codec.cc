@@ -174,7 +174,8 @@ class Encoder {
     if (!format_.element_ids) return;
     out_.string(r.element_id());
     for (const graph::NodeId end : {r.start, r.end})
-      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end)) : graph::node_element_id(database(), end));
+      out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end))
+                                         : graph::node_element_id(database(), end));
   }
 
   void node(graph::NodeId id) {

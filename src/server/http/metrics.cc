@@ -99,7 +99,8 @@ std::string metrics_text(const MetricSources& sources) {
   add_raft(sources.replica.status(), &families);
   add_statements(sources, &families);
   const replication::ReadVersion applied = sources.replica.applied();
-  gauge(&families, "graft_databases", "The databases, without system.", applied.version ? graph::database_counts(graph::GraphView(applied.version)).databases : 0);
+  gauge(&families, "graft_databases", "The databases, without system.",
+        applied.version ? graph::database_counts(graph::GraphView(applied.version)).databases : 0);
   add_process(&families);
   if (const auto validity = sources.certificates.validity()) add_certificates(*validity, &families);
   for (const prometheus::Collectable* counted :

@@ -31,8 +31,8 @@ class ReplicaBatches final : public cypher::BatchTransactions {
     GRAFT_TRY_ASSIGN(auto transaction, services.replica.begin_at_applied());
     transaction->use(setting_.database->number());
     transaction->graph().act_for(setting_.limits());
-    return std::unique_ptr<cypher::BatchTransaction>(
-        std::make_unique<ReplicaBatch>(std::move(transaction), services.transactions->next_name(setting_.database->record.name)));
+    return std::unique_ptr<cypher::BatchTransaction>(std::make_unique<ReplicaBatch>(
+        std::move(transaction), services.transactions->next_name(setting_.database->record.name)));
   }
 
  private:
@@ -77,8 +77,8 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
   auto work = [self = shared_from_this(), version = std::move(version)]() -> Status {
     auto batches = std::make_unique<ReplicaBatches>(self->setting_);
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: fail before running
-    auto view =
-        std::make_shared<graph::GraphView>(graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
+    auto view = std::make_shared<graph::GraphView>(
+        graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
     if (view->catalog().version() != self->catalog_version_) {
       GRAFT_TRY_ASSIGN(self->prepared_, prepare(self->setting_, self->statement_, *view));
     }
@@ -105,8 +105,8 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
     if (outcome.ok()) {
       self->result_->batch_committed(
-          std::make_shared<const graph::GraphView>(self->setting_.bound(self->services_.replica.applied().version)), outcome->counters,
-          outcome->position);
+          std::make_shared<const graph::GraphView>(self->setting_.bound(self->services_.replica.applied().version)),
+          outcome->counters, outcome->position);
     } else {
       self->result_->batch_committed(outcome.error(), {}, {});
     }

@@ -87,10 +87,10 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   const TransactionExtra extra_;
   Done done_;
 
-  bool awaited_ = false;  // has already waited for its version
+  bool awaited_ = false;        // has already waited for its version
   bool may_be_behind_ = false;  // what was found out about its database may be out of date
-  std::string used_;  // the database that its USE names
-  bool held_ = false;     // has already waited for indexes
+  std::string used_;            // the database that its USE names
+  bool held_ = false;           // has already waited for indexes
   Prepared prepared_;
   uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
   std::optional<cypher::ServerCall> call_;

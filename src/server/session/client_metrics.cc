@@ -16,7 +16,10 @@ ClientMetrics::ClientMetrics()
                     .Name("graft_failures_total")
                     .Help("Requests that ended with an error, by the code that the client was given.")
                     .Register(registry_)),
-      by_database_(prometheus::BuildCounter().Name("graft_database_statements_total").Help("Statements that were answered, by the databaseID of SHOW DATABASES.").Register(registry_)) {
+      by_database_(prometheus::BuildCounter()
+                       .Name("graft_database_statements_total")
+                       .Help("Statements that were answered, by the databaseID of SHOW DATABASES.")
+                       .Register(registry_)) {
   databases_[0] = &by_database_.Add({{"database_id", "0"}});
   auto& statements = prometheus::BuildHistogram()
                          .Name("graft_statement_seconds")

@@ -206,8 +206,8 @@ bool ClientTransaction::hold_for_indexes(const std::shared_ptr<Statement>& state
     self->history_ = nullptr;
     self->begin(begun_again);
   };
-  held_ =
-      await_searched_indexes(flow_, services_, setting_.bound(services_.replica.applied().version), statement.get(), std::move(then));
+  held_ = await_searched_indexes(flow_, services_, setting_.bound(services_.replica.applied().version), statement.get(),
+                                 std::move(then));
   return held_;
 }
 

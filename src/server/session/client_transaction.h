@@ -110,7 +110,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
-  bool used_ = false;  // USE has chosen the database
+  bool used_ = false;                            // USE has chosen the database
   bool held_ = false;                            // its first statement has already waited for indexes
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer

@@ -55,11 +55,12 @@ ServerCallHandler member_change(std::function<Status(Replica&, const std::vector
 }  // namespace
 
 ServerCallHandler add_member_handler(bool learner) {
-  return member_change([learner](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
-    GRAFT_TRY_ASSIGN(replication::Member member, new_member(arguments, learner));
-    replica.add_member(std::move(member), std::move(done));
-    return {};
-  });
+  return member_change(
+      [learner](Replica& replica, const std::vector<Value>& arguments, MemberChangeDone done) -> Status {
+        GRAFT_TRY_ASSIGN(replication::Member member, new_member(arguments, learner));
+        replica.add_member(std::move(member), std::move(done));
+        return {};
+      });
 }
 
 ServerCallHandler change_address_handler() {

@@ -104,14 +104,19 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
   Rows rows_;
 };
 
-void MemberClients::run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done, std::string_view bookmark) {
+void MemberClients::run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done,
+                        std::string_view bookmark) {
   GRAFT_CHECK(services_->io.is_current());
   std::shared_ptr<Link>& link = links_[member];
   if (link == nullptr || !link->is_ready()) {
     link = std::make_shared<Link>(services_, login_);
     link->connect(member, client_);
   }
-  link->run(bolt_request::run(text, std::move(parameters), {.database = std::string(graph::kSystemDatabase), .bookmark = std::string(bookmark), .read_only = true}), std::move(done));
+  link->run(
+      bolt_request::run(
+          text, std::move(parameters),
+          {.database = std::string(graph::kSystemDatabase), .bookmark = std::string(bookmark), .read_only = true}),
+      std::move(done));
 }
 
 }  // namespace graft::server

@@ -25,7 +25,8 @@ class MemberClients {
 
   // Calls back within a few seconds, never from inside this call. Does not call back if this object is destroyed, or if
   // the member is sent another statement before it replies. The statement runs in `system`, after the bookmark.
-  void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done, std::string_view bookmark = {});
+  void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done,
+           std::string_view bookmark = {});
 
  private:
   class Link;

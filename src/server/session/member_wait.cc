@@ -48,9 +48,10 @@ class MemberWait : public std::enable_shared_from_this<MemberWait> {
     rows.columns = 4;
     for (const replication::Member& each : status_.members) {
       const std::string& why = failures_[each.id];
-      rows.values.insert(rows.values.end(), {Value::string(advertised_address(each, status_.advertised)),
-                                             Value::string(why.empty() ? "CaughtUp" : "Incomplete"),
-                                             Value::string(why.empty() ? "caught up" : why), Value::boolean(why.empty())});
+      rows.values.insert(rows.values.end(),
+                         {Value::string(advertised_address(each, status_.advertised)),
+                          Value::string(why.empty() ? "CaughtUp" : "Incomplete"),
+                          Value::string(why.empty() ? "caught up" : why), Value::boolean(why.empty())});
     }
     done_(std::move(rows));
   }

@@ -171,8 +171,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  std::string database_;  // as reported to clients
-  bool gives_password_ = false;                    // it may change the session user's password
+  std::string database_;         // as reported to clients
+  bool gives_password_ = false;  // it may change the session user's password
   env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming

@@ -63,7 +63,8 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
   options.processors = services.processors;
-  options.memory_budget_bytes = std::min(services.limits.memory_bytes, setting.database->record.options.query_memory_bytes.value_or(UINT64_MAX));
+  options.memory_budget_bytes =
+      std::min(services.limits.memory_bytes, setting.database->record.options.query_memory_bytes.value_or(UINT64_MAX));
   options.memory_pool = services.limits.memory_pool;
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;

@@ -104,7 +104,7 @@ struct Statement {
   std::shared_ptr<StatementSources> sources;          // null: the server's clock and random numbers
   std::shared_ptr<const cypher::MemoryShare> memory;  // of text and parameters; null: they are small
   uint64_t transaction_number = 0;                    // in the TransactionRegistry
-  std::weak_ptr<RunningTransaction> entry;  // there
+  std::weak_ptr<RunningTransaction> entry;            // there
 };
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.

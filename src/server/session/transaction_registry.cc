@@ -125,7 +125,9 @@ uint64_t TransactionRegistry::next_query() {
   return ++queries_;
 }
 
-std::string TransactionRegistry::name(std::string_view database, uint64_t number) { return fmt::format("{}{}{}", database, kInfix, number); }
+std::string TransactionRegistry::name(std::string_view database, uint64_t number) {
+  return fmt::format("{}{}{}", database, kInfix, number);
+}
 
 uint64_t TransactionRegistry::number(std::string_view name) {
   const size_t at = name.rfind(kInfix);

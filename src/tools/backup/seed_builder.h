@@ -35,7 +35,7 @@ class SeedBuilder {
   Status compare_sums(const std::string& expected);
 
   const std::unique_ptr<replication::SeedWriter> seed_;
-  std::unique_ptr<storage::Fork> pages_;  // not committed yet
+  std::unique_ptr<storage::Fork> pages_;              // not committed yet
   std::unique_ptr<replication::ForkWriter> changes_;  // not committed yet
   uint64_t change_bytes_ = 0;
   backup::Moment moment_;

@@ -50,7 +50,8 @@ std::vector<DatabaseRecord> databases_named(const graph::GraphView& view, const 
   std::vector<DatabaseRecord> databases;
   if (names.empty()) databases = graph::all_databases(view);
   else if (auto found = graph::find_database(view, names.front())) databases.push_back(std::move(*found));
-  if (names.empty() || graph::is_system_database(names.front())) databases.push_back({.name = std::string(graph::kSystemDatabase)});
+  if (names.empty() || graph::is_system_database(names.front()))
+    databases.push_back({.name = std::string(graph::kSystemDatabase)});
   std::ranges::sort(databases, {}, &DatabaseRecord::name);
   return databases;
 }
