@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "env/mapped.h"
 #include "env/memory_shortage.h"
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
@@ -64,6 +65,7 @@ ServerPlatform PosixServer::platform(uint64_t descriptors) {
           login_threads(),
           descriptors,
           env::available_memory_bytes,
+          env::thread_disk_waits,
           [](env::TaskRunner& role) { return dynamic_cast<env::ThreadRunner&>(role).processor_time(); },
           [this](env::TaskRunner& role) { stop_role(role); }};
 }

@@ -154,6 +154,7 @@ SessionServices Server::session_services(Authenticator& authenticator) {
   services.limits.memory_pool = &query_memory_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
   services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
+  services.io_backoff = std::make_shared<DiskWaitBackoff>(platform_.disk_waits);
   services.control = &roles_.control;
   services.timers = &roles_.watch;
   services.processors = &processors_;

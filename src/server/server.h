@@ -58,6 +58,7 @@ struct ServerPlatform {
   size_t login_threads = 1;
   uint64_t descriptors = UINT64_MAX;  // how many files may be open
   std::function<uint64_t()> available_memory_bytes;
+  std::function<int64_t()> disk_waits;  // how often the calling thread has waited for a page
   // What the role `lane` or `apply` has used so far. Called on the watch role.
   std::function<env::Duration(env::TaskRunner& role)> processor_time;
   // Waits for the role's running tasks and drops the others. Afterwards no task or handler runs there.

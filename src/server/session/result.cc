@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "env/heap.h"
-#include "env/mapped.h"
 
 namespace graft::server {
 namespace {
@@ -13,27 +12,6 @@ constexpr size_t kFirstRows = 128;
 constexpr size_t kFirstBytes = 64 * 1024;
 constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
 constexpr env::Duration kTooLong = std::chrono::seconds(1);
-
-// Decides whether reads may run on the io role. Disk waits there block other clients, so reads stay off it for a while
-// after one. While much of the data is not in memory, one read per second is tried.
-class MemoryOnly {
- public:
-  bool may_run(env::Duration now) const { return now >= until_; }
-  void ran(env::Duration begun, env::Duration now) {
-    const int64_t waits = now - begun < kShortestDiskWait ? waits_ : env::thread_disk_waits();  // a system call
-    const bool waited = std::exchange(waits_, waits) != waits;
-    pause_ = waited ? std::min(2 * pause_, kLongest) : std::max(pause_ / 2, kFirst);
-    if (waited) until_ = now + pause_;
-  }
-
- private:
-  static constexpr env::Duration kFirst = std::chrono::milliseconds(10), kLongest = std::chrono::seconds(1);
-  static constexpr env::Duration kShortestDiskWait = std::chrono::microseconds(50);
-  env::Duration until_{0}, pause_ = kFirst;
-  int64_t waits_ = 0;
-};
-
-thread_local MemoryOnly memory_only;
 
 }  // namespace
 
@@ -69,7 +47,7 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const StatementServices& services = *setting_.services;
   const bool on_io = role == RunOn::kIo;
   const env::Duration begun = services.clock.monotonic();
-  if (on_io && (!prepared_->running_time().is_short() || !memory_only.may_run(begun))) return false;
+  if (on_io && (!prepared_->running_time().is_short() || !services.io_backoff->may_run(begun))) return false;
   use_sources(statement);
   cypher::ExecutionOptions options =
       execution_options(setting_, statement, *view, nullptr, on_io ? kTimeOnIo : env::Duration(0));
@@ -81,7 +59,7 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const env::Duration ended = services.clock.monotonic();
   prepared_->running_time().note(whole ? ended - begun : kTooLong);
   if (on_io) {
-    memory_only.ran(begun, ended);
+    services.io_backoff->ran(begun, ended);
     if (!whole) abandon();
     return whole;
   }

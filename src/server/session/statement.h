@@ -20,6 +20,7 @@
 #include "server/session/client_metrics.h"
 #include "server/session/connection_registry.h"
 #include "server/session/database_choice.h"
+#include "server/session/disk_wait_backoff.h"
 #include "server/session/io_statement.h"
 #include "server/session/statement_sources.h"
 #include "server/session/transaction_registry.h"
@@ -63,6 +64,7 @@ struct StatementServices {
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
   env::Processors* processors = nullptr;
   IoStatement* io_statement = nullptr;  // null: no watchdog for the io role
+  std::shared_ptr<DiskWaitBackoff> io_backoff = std::make_shared<DiskWaitBackoff>();
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
