@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mutex.h"
+#include "graph/catalog/decoded_cache.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -187,6 +188,12 @@ class DecodedCache {
       bytes_ -= order_.front().second;
     }
   }
+  void clear() {
+    MutexLock lock(mutex_);
+    objects_.clear();
+    order_.clear();
+    bytes_ = 0;
+  }
 
  private:
   using Key = std::pair<uint64_t, uint64_t>;
@@ -208,6 +215,11 @@ DecodedCache<LabelSets>& label_sets() {
 }
 
 }  // namespace
+
+void forget_decoded_catalogs() {
+  catalogs().clear();
+  label_sets().clear();
+}
 
 std::shared_ptr<const CatalogData> load_catalog(const storage::PageReader& reader, const Sum128& hash) {
   static const auto empty = std::make_shared<const CatalogData>();
