@@ -7,6 +7,7 @@
 
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/large_commit.h"
+#include "replication/commit/write_route.h"
 
 namespace graft::replication {
 namespace {
@@ -207,6 +208,7 @@ void ClientWork::run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallb
 void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt) {
   auto transaction = fork_transaction(write->database());
   if (!transaction.ok()) return done(transaction.error());
+  note_route(WriteRoute::kBesideLane);
   env::Duration begun = clock_.monotonic();
   raft::Term term = (*transaction)->leadership()->term;
   const env::Duration used = clock_.processor_time();
@@ -230,6 +232,7 @@ void ClientWork::run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback 
         if (attempt < kAttemptsBesideLane) {
           worker_.post([this, write, done, attempt] { run_beside_lane(write, done, attempt + 1); });
         } else if (quick) {
+          note_route(WriteRoute::kLaneAfterConflicts);
           lane_.submit(std::make_shared<AutocommitJob>(write, nullptr, 0, deliver(write->database(), write, done)));
         } else {
           done(kept_conflicting(result.error().message));
@@ -263,6 +266,7 @@ Result<std::unique_ptr<ExplicitTransaction>> ClientWork::begin_at_applied() {
 void ClientWork::renew(const ExplicitTransaction& transaction, TransactionCallback done) {
   std::shared_ptr<Turn> turn = static_cast<const ForkTransaction&>(transaction).turn();
   GRAFT_CHECK(turn != nullptr);
+  note_route(WriteRoute::kRenewed);
   const uint64_t number = turn->number();
   const graph::DatabaseNo database = static_cast<const ForkTransaction&>(transaction).database();
   const uint64_t wait =

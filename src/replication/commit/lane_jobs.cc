@@ -1,6 +1,7 @@
 #include "replication/commit/lane_jobs.h"
 
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/write_route.h"
 
 namespace graft::replication {
 
@@ -83,6 +84,7 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   if (replayed.ok()) return Next::kFinish;
   if (replayed.error().code != ErrorCode::kConflict || again_ == nullptr) return std::move(replayed).error();
   Result<ClientWrite::Outcome> outcome = again_->run(transaction, ClientWrite::Budget::kShort);
+  note_route(outcome.ok() ? WriteRoute::kRepeated : WriteRoute::kRepetitionRefused);
   if (!outcome.ok()) return std::move(replayed).error();  // the client already saw a different result
   repeated_ = true;
   if (*outcome == ClientWrite::Outcome::kDone) return Next::kFinish;
@@ -95,6 +97,7 @@ Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrite
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   if (!replayed.ok()) return commit_error(std::move(replayed).error());
+  note_route(WriteRoute::kReplayed);
   return transaction_->repair(transaction, &written_);
 }
 
@@ -110,6 +113,7 @@ std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const 
   if (others_wait && change_set_.size() < kReadyBytes) return std::nullopt;
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
+  note_route(WriteRoute::kSealed);
   Ready ready;
   ready.counters = written_;
   ready.changes.push_back({std::move(change_set_), transaction_->graph().take_write_set()});

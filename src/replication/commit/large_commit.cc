@@ -4,6 +4,7 @@
 
 #include "env/trace.h"
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/write_route.h"
 #include "storage/rebase.h"
 
 namespace graft::replication {
@@ -56,6 +57,7 @@ class LargeCommit::LastJob final : public LaneJob {
       c.wait_for_head();
       return Next::kHandedOn;
     }
+    note_route(WriteRoute::kPartsReplayedOnLane);
     env::trace(env::TraceLevel::kInfo, "lane", "other writes wait while a transaction of {} bytes is replayed",
                c.staged_.bytes);
     const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
@@ -148,6 +150,7 @@ void LargeCommit::wait_for_head() {
 
 // LastJob reports errors, a lost leadership too.
 void LargeCommit::replay_on_new_fork() {
+  note_route(WriteRoute::kPartsReplayedOnWorker);
   Chain::Standing now = around_.chain.standing();
   now.applied.version = now.applied.version.in(transaction_->database());
   if (now.leadership == transaction_->leadership()) {
@@ -199,6 +202,7 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
   if (fork().has_changes()) ready.changes.push_back({fork().take_change_set(), fork().take_write_set()});
   ready.fork = fork().release_fork();
   storage::rebase(*ready.fork, batch.head);
+  note_route(WriteRoute::kPartsRebased);
   env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is taken as it stands, after {} rounds",
              staged_.bytes, rounds_);
   return ready;

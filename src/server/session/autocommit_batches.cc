@@ -1,6 +1,7 @@
 // CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica commits the batch, and
 // then the statement resumes.
 
+#include "replication/commit/write_route.h"
 #include "server/session/autocommit_statement.h"
 #include "server/session/lane_statement.h"
 
@@ -48,6 +49,7 @@ class RepeatedBatch final : public replication::ClientWrite {
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (budget == Budget::kShort) return Outcome::kOverBudget;
+    replication::note_route(replication::WriteRoute::kBatchRepeated);
     const graph::ActingFor acting(transaction, setting_->limits());
     const env::Duration limit = budget == Budget::kLong ? kLongLaneTime : env::Duration(0);
     Status status = execution_->repeat_batch(transaction, limit);

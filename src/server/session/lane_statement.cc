@@ -2,6 +2,8 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "replication/commit/write_route.h"
+
 namespace graft::server {
 namespace {
 
@@ -64,6 +66,7 @@ Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage
   if (!repair_.needed) return {};
   // The lane runs a job again when it drops a batch. The rows of the dropped repair cannot be taken back.
   if (std::exchange(repaired_, true)) return Error{ErrorCode::kConflict, "its batch was dropped"};
+  replication::note_route(replication::WriteRoute::kRepaired);
   const graph::GraphView earlier(before);
   repair_.before = &earlier;
   if (!repair_.counts.empty()) rows_.clear();
