@@ -7,22 +7,24 @@
 namespace graft::sim {
 namespace {
 
-using replication::CommitOutcome;
-using replication::ExplicitTransaction;
-using replication::Replica;
 using replication::ReplicaState;
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
-constexpr uint16_t kBoltPort = 7687;
-constexpr uint16_t kRaftPort = 9687;
 constexpr Duration kWatchInterval = milliseconds(50);
-constexpr Duration kCleanStopTime = seconds(5);
+constexpr double kStallChances[] = {0.002, 0.01, 0.05};
 
 }  // namespace
 
 SimCluster::SimCluster(uint64_t seed, int founders, int spares, Report& report)
-    : scheduler_(seed), network_(scheduler_, seed), random_(seed, 5), report_(report), seed_(seed) {
+    : scheduler_(seed),
+      network_(scheduler_, seed),
+      random_(seed, 5),
+      report_(report),
+      seed_(seed),
+      burst_interval_(milliseconds(random_.between(60, 240))),
+      stall_chance_(kStallChances[random_.below(std::size(kStallChances))]),
+      clients_(std::make_shared<SimProcess>(scheduler_, seed, kClientNode)),
+      client_transport_(network_, clients_, "clients") {
   for (int i = 0; i < founders + spares + (spares > 0 ? 1 : 0); i++) {
     auto m = std::make_unique<Machine>();
     m->number = i;
@@ -42,46 +44,11 @@ SimCluster::~SimCluster() {
     if (machine(i).process == nullptr) continue;
     machine(i).process->set_on_death({});
     machine(i).process->die();
-    bury(i);
+    release(machine(i));
   }
-}
-
-replication::Member SimCluster::member(int i, bool learner) const {
-  const Machine& m = *machines_[static_cast<size_t>(i)];
-  replication::Member member;
-  member.id = m.id;
-  member.ip = m.host;
-  member.bolt_port = kBoltPort;
-  member.bolt_raft_port = kRaftPort;
-  member.learner = learner;
-  return member;
-}
-
-replication::ReplicaOptions SimCluster::options(int i) const {
-  replication::ReplicaOptions o;
-  o.directory = "/data";
-  o.self = member(i, false);
-  for (const auto& m : machines_) {
-    const bool listed = std::ranges::find(o.initial_peers, m->id, &replication::Member::id) != o.initial_peers.end();
-    if ((m->founder || m->number == i) && !listed) o.initial_peers.push_back(member(m->number, false));
-  }
-  o.raft_listen = env::Address{o.self.ip, kRaftPort};
-  // Small limits, so that a short run sees checkpoints, compaction and snapshots.
-  o.checkpoint_log_bytes = 256 << 10;
-  o.checkpoint_dirty_bytes = 1 << 20;
-  o.checkpoint_interval = seconds(3);
-  o.scrub_interval = seconds(2);
-  o.log_segment_bytes = 32 << 10;
-  // Damage may go unnoticed for long, and the only whole member may fall behind meanwhile.
-  if (machines_[static_cast<size_t>(i)]->needs_log) o.kept_log_bytes = uint64_t{1} << 40;
-  o.store.map_reserve_bytes = uint64_t{1} << 30;
-  o.max_in_index_slice = 4;
-  // In two of three runs nearly every commit reaches the log in parts.
-  constexpr uint64_t kLargeBytes[] = {2 << 20, 32, 128};
-  o.large_bytes = kLargeBytes[seed_ % 3];
-  o.disk = machines_[static_cast<size_t>(i)]->files.get();
-  o.disk_reserve_bytes = 64 << 10;
-  return o;
+  clients_->die();
+  network_.reap(*clients_);
+  clients_->reap();
 }
 
 void SimCluster::start(int i) {
@@ -97,16 +64,10 @@ void SimCluster::start(int i) {
     network_.on_death(*machine(i).process, false);
     scheduler_.after(Duration::zero(), [this, i] { bury(i); });
   });
-  m.files = std::make_unique<SimFileSystem>(m.process, m.disk, m.faults);
-  m.transport = std::make_unique<SimTransport>(network_, m.process, m.host);
+  m.process->stall_chance = stall_chance_;
   report_.count("starts");
-  SimProcess& p = *m.process;
-  const replication::Roles roles{p.raft, p.log, p.lane, p.apply, p.background, p.io, p.worker};
-  Result<std::unique_ptr<Replica>> replica =
-      Replica::start(options(i), roles, *m.clock, p.door(), *m.files, *m.transport);
-  if (!replica.ok()) return start_failed(m, replica.error());
-  m.replica = std::move(replica).value();
-  if (p.alive()) watch(i, m.lives);
+  if (const Status started = start_server(m); !started.ok()) return start_failed(m, started.error());
+  if (m.process->alive()) watch(i, m.lives);
 }
 
 void SimCluster::start_failed(Machine& m, const Error& error) {
@@ -148,36 +109,26 @@ void SimCluster::kill(int i, bool silent) {
   m.process->die();
 }
 
-void SimCluster::stop(int i) {
-  Machine& m = machine(i);
-  if (!m.up()) return;
-  report_.count("clean stops");
-  const uint64_t life = m.lives;
-  auto end = [this, i, life] {
-    scheduler_.after(Duration::zero(), [this, i, life] {
-      if (machine(i).lives == life && machine(i).process) machine(i).process->die();
-    });
-  };
-  m.replica->stop(end);
-  scheduler_.after(kCleanStopTime, [this, i, life] {
-    if (machine(i).lives != life || machine(i).process == nullptr) return;
-    report_.count("clean stops that took too long");
-    machine(i).process->die();
-  });
+// Destroys what the dead process had.
+void SimCluster::release(Machine& m) {
+  GRAFT_CHECK(!m.process->alive());
+  network_.reap(*m.process);
+  m.process->reap();
+  m.replica = nullptr;
+  m.server.reset();
+  m.process->reap();
+  network_.reap(*m.process);
+  m.transport.reset();
+  m.files.reset();
+  m.process_clock.reset();
+  m.process.reset();
+  m.stopping = false;
 }
 
 void SimCluster::bury(int i) {
   Machine& m = machine(i);
   if (m.process == nullptr) return;
-  GRAFT_CHECK(!m.process->alive());
-  network_.reap(*m.process);
-  m.process->reap();
-  m.replica.reset();
-  m.process->reap();
-  network_.reap(*m.process);
-  m.transport.reset();
-  m.files.reset();
-  m.process.reset();
+  release(m);
   m.disk.crash(random_);
   m.faults.crash_at_operation = 0;
   m.faults.sync_failure = 0;
@@ -216,12 +167,6 @@ std::vector<int> SimCluster::up() {
     if (machine(i).up()) numbers.push_back(i);
   }
   return numbers;
-}
-
-size_t SimCluster::open_calls() const {
-  size_t n = 0;
-  for (const auto& m : machines_) n += m->calls.size();
-  return n;
 }
 
 Error SimCluster::down_error() const { return Error{ErrorCode::kUnavailable, "the server is down"}; }

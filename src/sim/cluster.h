@@ -1,6 +1,6 @@
 #pragma once
 
-// Servers on simulated doors: machines whose disks outlive their processes, and the calls that clients make.
+// Servers on simulated doors: machines whose disks outlive their processes, and one more machine for the clients.
 
 #include <functional>
 #include <map>
@@ -15,7 +15,16 @@
 #include "sim/process.h"
 #include "sim/report.h"
 
+namespace graft::server {
+class Server;
+struct Config;
+}  // namespace graft::server
+
 namespace graft::sim {
+
+inline constexpr uint16_t kBoltPort = 7687;
+inline constexpr std::string_view kUser = "admin", kPassword = "simulated";
+inline constexpr int kClientNode = 100;  // in the network; no partition separates it from a server
 
 struct Machine {
   int number = 0;  // 0 ...; the host is n<number>
@@ -38,21 +47,15 @@ struct Machine {
 
   // State of the current process. Empty while the machine is down.
   std::shared_ptr<SimProcess> process;
+  std::unique_ptr<ProcessClock> process_clock;
   std::unique_ptr<SimFileSystem> files;
   std::unique_ptr<SimTransport> transport;
-  std::unique_ptr<replication::Replica> replica;
-  std::map<uint64_t, std::function<void()>> calls;  // in progress; called when the process dies
+  std::shared_ptr<server::Server> server;
+  replication::Replica* replica = nullptr;  // the server's, once it has started
+  bool stopping = false;
+  std::map<uint64_t, std::function<void()>> calls;  // an operator's, in progress; called when the process dies
 
   bool up() const { return process != nullptr && process->alive() && replica != nullptr; }
-};
-
-// The body of a read; runs on its version while the process is alive.
-using ReadWork = std::function<void(const replication::ReadVersion&)>;
-// One step of an explicit transaction; an error rolls it back.
-using TransactionStep = std::function<Status(graph::GraphTransaction&)>;
-
-struct TransactionResult {
-  replication::Position begun_at, committed_at;
 };
 
 class SimCluster {
@@ -64,9 +67,14 @@ class SimCluster {
   SimNetwork& network() { return network_; }
   SimRandom& random() { return random_; }
   Report& report() { return report_; }
+  env::Transport& client_transport() { return client_transport_; }
+  // Clients work in bursts, and most faults strike during one: few operations then meet many conflicts and faults.
+  Duration until_next_burst() const { return burst_interval_ - scheduler_.now() % burst_interval_; }
   int size() const { return static_cast<int>(machines_.size()); }
   Machine& machine(int i) { return *machines_[static_cast<size_t>(i)]; }
 
+  // Servers that start from now on may commit even small changes in parts, depending on the seed.
+  void allow_tiny_parts() { tiny_parts_ = true; }
   void start(int i);
   // silent: the machine loses power and its peers are not notified. Unsynced writes may be lost either way.
   void kill(int i, bool silent);
@@ -94,26 +102,20 @@ class SimCluster {
   int leader();
   std::vector<int> up();
 
-  // Client calls. `done` is called once, as an event of its own: with the answer, or with kUnknownOutcome if the
+  // An operator's calls. `done` is called once, as an event of its own: with the answer, or with kUnknownOutcome if the
   // process dies first. After any other error the call had no effect.
-  void autocommit(int i, std::shared_ptr<replication::ClientWrite> work, replication::CommitCallback done);
-  // repeatable: the steps may run again, from the first, and fail with kConflict if they see anything different.
-  void transact(int i, std::vector<TransactionStep> steps, bool repeatable,
-                std::function<void(Result<TransactionResult>)> done);
-  void read(int i, replication::ReadRequest request, ReadWork work, std::function<void(Status)> done);
   void add_member(int leader, int i, bool learner, std::function<void(Status)> done);
   void remove_member(int leader, raft::MemberId id, std::function<void(Status)> done);
   void transfer(int i, raft::MemberId to, std::function<void(Status)> done);
-  // Calls on live processes that were never answered.
-  size_t open_calls() const;
 
   replication::Member member(int i, bool learner) const;
 
  private:
-  template <class T>
-  std::function<void(Result<T>)> answer_once(int i, std::function<void(Result<T>)> done);
+  std::function<void(Status)> answer_once(int i, std::function<void(Status)> done);
   Error down_error() const;
-  replication::ReplicaOptions options(int i) const;
+  server::Config config(const Machine& own) const;
+  replication::ReplicaOptions options(const Machine& m, const server::Config& config) const;
+  Status start_server(Machine& m);
   void start_failed(Machine& m, const Error& error);
   bool may_damage(int i);
   void flip_bits(const Disk::FilePtr& file, uint64_t begin, uint64_t times);
@@ -123,6 +125,7 @@ class SimCluster {
   void note_reinstated(Machine& m);
   int machines_of(raft::MemberId id) const;
   void retire(int i);
+  void release(Machine& m);
   void bury(int i);  // after a death, outside the process's tasks
   void watch(int i, uint64_t life);
 
@@ -131,6 +134,11 @@ class SimCluster {
   SimRandom random_;
   Report& report_;
   const uint64_t seed_;
+  const Duration burst_interval_;
+  const double stall_chance_;  // see SimProcess
+  bool tiny_parts_ = false;
+  const std::shared_ptr<SimProcess> clients_;
+  SimTransport client_transport_;
   raft::MemberId next_id_ = 1;
   std::vector<std::unique_ptr<Machine>> machines_;
   uint64_t next_call_ = 1;

@@ -22,6 +22,7 @@ constexpr const char* kFaultNames[] = {
     "slow network",
     "refuse",
     "pause",
+    "blocked role",
     "slow disk",
     "sync failure",
     "disk full",
@@ -57,13 +58,16 @@ void FaultInjector::next() {
   const auto mean = static_cast<uint64_t>(interval_.count());
   cluster_.scheduler().after(Duration(random_.between(mean / 10, mean * 2)), [this] {
     if (!running_) return;
-    inject(kinds_[random_.below(kinds_.size())]);
+    const Duration in_burst = cluster_.until_next_burst() + microseconds(random_.below(10'000));
+    cluster_.scheduler().after(random_.chance(0.8) ? in_burst : Duration::zero(), [this] {
+      if (running_) inject(kinds_[random_.below(kinds_.size())]);
+    });
     next();
   });
 }
 
 void FaultInjector::inject(Kind kind) {
-  const int i = any_up();
+  const int i = often_the_leader();
   if (i < 0) return;
   cluster_.report().count(std::string("fault: ") + kFaultNames[static_cast<size_t>(kind)]);
   switch (kind) {
@@ -79,6 +83,7 @@ void FaultInjector::inject(Kind kind) {
     case Kind::kSlowNetwork:
     case Kind::kRefuse: return inject_network(kind);
     case Kind::kPause: return cluster_.machine(i).process->pause(milliseconds(random_.between(20, 1500)));
+    case Kind::kBlockedRole: return block_role(i);
     case Kind::kSlowDisk:
     case Kind::kSyncFailure:
     case Kind::kDiskFull: return inject_disk(kind, i);
@@ -116,6 +121,14 @@ void FaultInjector::inject_crash(Kind kind, int i) {
     default:
       for (int k : cluster_.up()) cluster_.kill(k, random_.chance(0.5));
   }
+}
+
+void FaultInjector::block_role(int i) {
+  SimProcess& p = *cluster_.machine(i).process;
+  // Raft more often: while it stands still, its member does not notice that it was deposed.
+  SimTaskRunner* const roles[] = {&p.raft,       &p.raft, &p.log,        &p.lane,  &p.apply,
+                                  &p.background, &p.io,   &p.members_io, &p.worker};
+  roles[random_.below(std::size(roles))]->block(milliseconds(random_.between(5, random_.chance(0.7) ? 800 : 3000)));
 }
 
 void FaultInjector::nurse() {
@@ -164,7 +177,9 @@ void FaultInjector::inject_network(Kind kind) {
       return heal_later();
     }
     case Kind::kOneWay: network.block(a, b); return heal_later();
-    case Kind::kReset: return random_.chance(0.5) ? network.reset_one(a, b) : network.reset_opened(a, b);
+    case Kind::kReset:
+      if (random_.chance(0.3)) return network.reset_opened(kClientNode, a);
+      return random_.chance(0.5) ? network.reset_one(a, b) : network.reset_opened(a, b);
     default: break;
   }
   const Duration time = milliseconds(random_.between(100, 2000));
@@ -310,6 +325,11 @@ void FaultInjector::add_member(int leader, int i) {
 int FaultInjector::any_up() {
   const std::vector<int> up = cluster_.up();
   return up.empty() ? -1 : up[random_.below(up.size())];
+}
+
+int FaultInjector::often_the_leader() {
+  const int leader = cluster_.leader();
+  return leader >= 0 && random_.chance(0.3) ? leader : any_up();
 }
 
 int FaultInjector::members_up() {

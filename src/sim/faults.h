@@ -28,6 +28,7 @@ class FaultInjector {
     kSlowNetwork,
     kRefuse,
     kPause,
+    kBlockedRole,
     kSlowDisk,
     kSyncFailure,
     kDiskFull,
@@ -45,6 +46,7 @@ class FaultInjector {
   void next();
   void inject(Kind kind);
   void inject_crash(Kind kind, int i);
+  void block_role(int i);
   void inject_network(Kind kind);
   void inject_disk(Kind kind, int i);
   void change_members(Kind kind);
@@ -56,6 +58,7 @@ class FaultInjector {
   void nurse();  // starts machines that are down, after a while
   void heal_later();
   int any_up();
+  int often_the_leader();
   int members_up();
 
   SimCluster& cluster_;

@@ -82,7 +82,8 @@ class SimFile final : public env::File {
     DiskFaults& faults = fs_.faults_;
     SimRandom& random = fs_.process_->random();
     if (file_->sync_failed) {
-      faults.violations.push_back(path_ + " was synced again after a failed sync");
+      if (!path_.starts_with(kAuditDirectory))
+        faults.violations.push_back(path_ + " was synced again after a failed sync");
       return io_error(path_, "fdatasync", "Input/output error");
     }
     const auto spread = static_cast<uint64_t>((faults.sync_time_max - faults.sync_time_min).count());

@@ -11,6 +11,9 @@
 
 namespace graft::sim {
 
+// The audit log may sync a file again after a failure: it promises nothing about lines before an error.
+inline constexpr std::string_view kAuditDirectory = "/audit";
+
 // Runtime fault settings for one machine's disk. Owned by the machine, so that it outlives a crash.
 struct DiskFaults {
   uint64_t operations = 0;          // since the process started

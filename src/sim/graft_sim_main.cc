@@ -13,11 +13,16 @@ namespace {
 
 char current_run[128];
 
-// A failed CHECK inside a run: say which seed it was.
+// A failed CHECK or a bad address inside a run: say which seed it was.
 void on_abort(int) {
   const ssize_t ignored = ::write(STDERR_FILENO, current_run, __builtin_strlen(current_run));
   (void)ignored;
   std::_Exit(1);
+}
+
+void print_counts(const graft::sim::Report& report) {
+  for (const auto& [what, n] : report.counts())
+    std::printf("  %s: %llu\n", what.c_str(), static_cast<unsigned long long>(n));
 }
 
 void print(const graft::sim::RunOptions& options, const graft::sim::RunResult& result, bool all) {
@@ -29,10 +34,7 @@ void print(const graft::sim::RunOptions& options, const graft::sim::RunResult& r
       static_cast<unsigned long long>(result.log_index), static_cast<unsigned long long>(result.fingerprint),
       result.sums.c_str());
   for (const std::string& text : result.report.violations()) std::printf("  violation: %s\n", text.c_str());
-  if (all || !result.ok()) {
-    for (const auto& [what, n] : result.report.counts())
-      std::printf("  %s: %llu\n", what.c_str(), static_cast<unsigned long long>(n));
-  }
+  if (all) print_counts(result.report);
   std::fflush(stdout);
 }
 
@@ -44,29 +46,35 @@ int main(int argc, char** argv) {
   uint64_t seeds = 1;
   bool no_faults = false;
   bool quiet = false;
+  bool counts = false;
+  bool until_violation = false;
   app.add_option("--seed", options.seed, "the first seed")->required();
   app.add_option("--seeds", seeds, "how many seeds to run, one after another");
-  app.add_option("--workload", options.workload, "bank, append, unique or schema")->check([](const std::string& name) {
-    return graft::sim::is_workload(name) ? std::string()
-                                         : "no such workload: " + name + " (bank, append, unique, schema)";
-  });
+  app.add_option("--workload", options.workload, "what the clients do")
+      ->check(CLI::IsMember(graft::sim::workload_names()));
   app.add_option("--servers", options.servers, "how many servers the cluster starts with")->check(CLI::Range(1, 7));
   app.add_flag("--verbose", options.verbose, "the servers' trace on standard error");
   app.add_flag("--lying-disks", options.lying_disks, "syncs do nothing: the run must find violations");
   app.add_flag("--no-faults", no_faults, "run without faults");
   app.add_flag("--quiet", quiet, "print runs with violations only");
+  app.add_flag("--counts", counts, "print the counts of all runs together, among them the routes of writes");
+  app.add_flag("--until-violation", until_violation, "stop after the first run with a violation");
   CLI11_PARSE(app, argc, argv);
   options.faults = !no_faults;
-  std::signal(SIGABRT, on_abort);
+  for (const int fatal : {SIGABRT, SIGSEGV, SIGBUS}) std::signal(fatal, on_abort);
 
   uint64_t bad = 0;
+  graft::sim::Report total;
   for (uint64_t i = 0; i < seeds; i++, options.seed++) {
     std::snprintf(current_run, sizeof(current_run), "aborted in seed %llu workload %s\n",
                   static_cast<unsigned long long>(options.seed), options.workload.c_str());
     const graft::sim::RunResult result = graft::sim::run_simulation(options);
     if (!result.ok()) bad++;
     if (!result.ok() || !quiet) print(options, result, seeds == 1);
+    for (const auto& [what, n] : result.report.counts()) total.count(what, n);
+    if (!result.ok() && until_violation) seeds = i + 1;
   }
+  if (counts) print_counts(total);
   if (seeds > 1)
     std::printf("%llu of %llu seeds with violations\n", static_cast<unsigned long long>(bad),
                 static_cast<unsigned long long>(seeds));

@@ -42,21 +42,21 @@ void SimConnection::abort() {
 }
 
 void SimConnection::deliver(std::string bytes) {
-  process_->io.post([self = shared_from_this(), bytes = std::move(bytes)] {
+  role_.post([self = shared_from_this(), bytes = std::move(bytes)] {
     const std::shared_ptr<env::ConnectionHandler> handler = self->handler_;
     if (self->open_ && handler) handler->on_data(bytes);
   });
 }
 
 void SimConnection::deliver_sent() {
-  process_->io.post([self = shared_from_this()] {
+  role_.post([self = shared_from_this()] {
     const std::shared_ptr<env::ConnectionHandler> handler = self->handler_;
     if (self->open_ && handler && self->link_ && self->link_->queued_bytes(self->side_) == 0) handler->on_sent();
   });
 }
 
 void SimConnection::deliver_closed(Error reason) {
-  process_->io.post([self = shared_from_this(), reason = std::move(reason)] {
+  role_.post([self = shared_from_this(), reason = std::move(reason)] {
     if (!self->open_) return;
     self->open_ = false;
     if (self->link_) self->link_->detach(self->side_, true);

@@ -6,11 +6,11 @@
 
 namespace graft::sim {
 
-// One end. Its handler is called by tasks of its process's io role.
+// One end. Its handler is called by tasks of `role`, which is one of its process's.
 class SimConnection final : public env::MemberConnection, public std::enable_shared_from_this<SimConnection> {
  public:
-  SimConnection(std::shared_ptr<SimProcess> process, std::string peer, std::string peer_key)
-      : process_(std::move(process)), peer_(std::move(peer)), peer_key_(std::move(peer_key)) {}
+  SimConnection(std::shared_ptr<SimProcess> process, SimTaskRunner& role, std::string peer, std::string peer_key)
+      : process_(std::move(process)), role_(role), peer_(std::move(peer)), peer_key_(std::move(peer_key)) {}
 
   void send(std::string bytes) override;
   size_t unsent_bytes() const override;
@@ -29,7 +29,7 @@ class SimConnection final : public env::MemberConnection, public std::enable_sha
     side_ = side;
   }
   void start(std::shared_ptr<env::ConnectionHandler> handler) { handler_ = std::move(handler); }
-  // Hand over to the io role.
+  // Hand over to the role.
   void deliver(std::string bytes);
   void deliver_sent();
   void deliver_closed(Error reason);
@@ -37,6 +37,7 @@ class SimConnection final : public env::MemberConnection, public std::enable_sha
 
  private:
   const std::shared_ptr<SimProcess> process_;
+  SimTaskRunner& role_;
   const std::string peer_, peer_key_;
   std::shared_ptr<SimLink> link_;
   int side_ = 0;

@@ -1,6 +1,7 @@
 #include "sim/network.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/link.h"
 
@@ -11,6 +12,10 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration kSilenceEnds = seconds(15);  // when TCP gives up on a silent machine
+
+SimTaskRunner& role_for(SimProcess& process, const std::string& key) {
+  return key.empty() ? process.io : process.members_io;
+}
 
 }  // namespace
 
@@ -92,6 +97,7 @@ void SimNetwork::on_death(SimProcess& process, bool silent) {
 }
 
 void SimNetwork::reap(SimProcess& process) {
+  drop_connects(process);
   for (const auto& link : links()) {
     for (int side : {0, 1}) {
       SimConnection* end = link->end(side);
@@ -139,10 +145,21 @@ SimTransport::SimTransport(SimNetwork& network, std::shared_ptr<SimProcess> proc
   network_.hosts_[host_] = process_->node();
 }
 
-Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& address, const env::KeyPair& key,
-                                                            Accept accept) {
+Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& address, const env::KeyPair& own,
+                                                            MemberTransport::Accept accept) {
+  return listen_with(address.port, own.fingerprint(), std::move(accept));
+}
+
+Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& address, const env::TlsFiles* tls,
+                                                            Transport::Accept accept) {
+  GRAFT_CHECK(tls == nullptr);
+  return listen_with(address.port, {}, std::move(accept));
+}
+
+Result<std::unique_ptr<env::Listener>> SimTransport::listen_with(uint16_t port, std::string key,
+                                                                 MemberTransport::Accept accept) {
   if (!process_->alive()) return Error{ErrorCode::kIo, "the simulated process is dead"};
-  env::Address own{host_, address.port};
+  env::Address own{host_, port};
   const uint64_t number = network_.next_number_++;
   if (own.port == 0) own.port = static_cast<uint16_t>(40000 + number % 20000);
   const auto [first, last] = network_.listening_.equal_range(own.to_string());
@@ -150,7 +167,7 @@ Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& 
     return Error{ErrorCode::kIo, "cannot listen on " + own.to_string() + ": Address already in use"};
   }
   network_.listening_.emplace(own.to_string(),
-                              SimNetwork::Listening{process_, std::move(accept), key.fingerprint(), number});
+                              SimNetwork::Listening{process_, std::move(accept), std::move(key), number});
   return std::unique_ptr<env::Listener>(std::make_unique<SimListener>(network_, own, number));
 }
 
@@ -173,9 +190,11 @@ struct SimConnect : std::enable_shared_from_this<SimConnect> {
   void fail(const std::string& why) {
     if (done) return;
     done = true;
-    process->io.post([handler = std::move(handler), text = "cannot connect to " + address.to_string() + ": " + why] {
-      handler->on_closed(Error{ErrorCode::kUnavailable, text});
-    });
+    connected = nullptr;
+    role_for(*process, own_key)
+        .post([handler = std::move(handler), text = "cannot connect to " + address.to_string() + ": " + why] {
+          handler->on_closed(Error{ErrorCode::kUnavailable, text});
+        });
   }
 
   void arrive() {
@@ -195,22 +214,27 @@ struct SimConnect : std::enable_shared_from_this<SimConnect> {
 
   void establish(const SimNetwork::Listening& server) {
     done = true;
-    auto client_end = std::make_shared<SimConnection>(process, address.to_string(), server.key);
+    auto client_end =
+        std::make_shared<SimConnection>(process, role_for(*process, own_key), address.to_string(), server.key);
     auto server_end = std::make_shared<SimConnection>(
-        server.process, own_host + ":" + std::to_string(50000 + network.next_number_++ % 10000), own_key);
+        server.process, role_for(*server.process, server.key),
+        own_host + ":" + std::to_string(50000 + network.next_number_++ % 10000), own_key);
     auto link = std::make_shared<SimLink>(network, client_end, server_end);
     client_end->attach(link, 0);
     server_end->attach(link, 1);
     network.add_link(link);
-    server.process->io.post([server_end, accept = server.accept] {
+    role_for(*server.process, server.key).post([server_end, accept = server.accept] {
       if (auto accepted = accept(server_end)) server_end->start(std::move(accepted));
       else server_end->abort();
     });
     const Duration answer = network.delay(0);
     link->not_before(0, network.scheduler().now() + answer + std::chrono::microseconds(1));
     network.scheduler().after(answer, [self = shared_from_this(), client_end] {
-      client_end->start(self->handler);
-      self->process->io.post([self, client_end] { self->connected(client_end); });
+      if (!self->process->alive()) return;
+      client_end->start(std::move(self->handler));
+      role_for(*self->process, self->own_key).post([connected = std::exchange(self->connected, nullptr), client_end] {
+        connected(client_end);
+      });
     });
   }
 
@@ -223,13 +247,41 @@ struct SimConnect : std::enable_shared_from_this<SimConnect> {
   bool done = false;
 };
 
+void SimNetwork::add_connect(const std::shared_ptr<SimConnect>& connect) {
+  std::erase_if(connects_, [](const std::weak_ptr<SimConnect>& c) { return c.expired(); });
+  connects_.push_back(connect);
+}
+
+// Events keep these calls alive. Their callbacks own parts of a server, which must not outlive it.
+void SimNetwork::drop_connects(SimProcess& process) {
+  for (const auto& weak : std::vector(connects_)) {
+    const std::shared_ptr<SimConnect> connect = weak.lock();
+    if (connect == nullptr || connect->process.get() != &process) continue;
+    connect->handler = nullptr;
+    connect->connected = nullptr;
+  }
+}
+
 void SimTransport::connect(const env::Address& address, const env::KeyPair& own, Duration timeout,
                            std::shared_ptr<env::ConnectionHandler> handler,
                            std::function<void(std::shared_ptr<env::MemberConnection>)> connected) {
+  connect_with(address, own.fingerprint(), timeout, std::move(handler), std::move(connected));
+}
+
+void SimTransport::connect(const env::Address& address, Duration timeout,
+                           std::shared_ptr<env::ConnectionHandler> handler,
+                           std::function<void(std::shared_ptr<env::Connection>)> connected) {
+  connect_with(address, {}, timeout, std::move(handler), std::move(connected));
+}
+
+void SimTransport::connect_with(const env::Address& address, std::string key, Duration timeout,
+                                std::shared_ptr<env::ConnectionHandler> handler,
+                                std::function<void(std::shared_ptr<env::MemberConnection>)> connected) {
   if (!process_->alive()) return;
-  auto connect = std::make_shared<SimConnect>(network_, process_, address, host_, own.fingerprint());
+  auto connect = std::make_shared<SimConnect>(network_, process_, address, host_, std::move(key));
   connect->handler = std::move(handler);
   connect->connected = std::move(connected);
+  network_.add_connect(connect);
   connect->start(timeout);
 }
 

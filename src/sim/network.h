@@ -23,6 +23,7 @@ namespace graft::sim {
 
 class SimConnection;
 class SimLink;
+struct SimConnect;
 
 struct NetworkConditions {
   Duration delay_min = std::chrono::microseconds(30);
@@ -66,7 +67,7 @@ class SimNetwork {
   struct Listening {
     std::shared_ptr<SimProcess> process;
     env::MemberTransport::Accept accept;
-    std::string key;  // its fingerprint
+    std::string key;  // its fingerprint; empty for clients' ports
     uint64_t number = 0;
   };
 
@@ -74,6 +75,8 @@ class SimNetwork {
   void add_link(const std::shared_ptr<SimLink>& link);
   std::vector<std::shared_ptr<SimLink>> links();
   void kick_stalled();
+  void add_connect(const std::shared_ptr<SimConnect>& connect);
+  void drop_connects(SimProcess& process);
 
   SimScheduler& scheduler_;
   SimRandom random_;
@@ -85,22 +88,36 @@ class SimNetwork {
   std::map<std::string, int> hosts_;                 // the last machine that had the name
   std::set<int> silent_;                             // machines that went down silently
   std::vector<std::weak_ptr<SimLink>> links_;
+  std::vector<std::weak_ptr<SimConnect>> connects_;
   uint64_t next_number_ = 1;
   uint64_t resets_ = 0;
 };
 
 // The Transport door for one process lifetime. No cryptography: each side is simply given the other's key.
-class SimTransport final : public env::MemberTransport {
+// Handlers of connections between members run on the role `members_io`, the others on `io`.
+class SimTransport final : public env::Transport, public env::MemberTransport {
  public:
   SimTransport(SimNetwork& network, std::shared_ptr<SimProcess> process, std::string host);
 
   Result<std::unique_ptr<env::Listener>> listen(const env::Address& address, const env::KeyPair& own,
-                                                Accept accept) override;
+                                                MemberTransport::Accept accept) override;
   void connect(const env::Address& address, const env::KeyPair& own, Duration timeout,
                std::shared_ptr<env::ConnectionHandler> handler,
                std::function<void(std::shared_ptr<env::MemberConnection>)> connected) override;
 
+  // Without TLS.
+  Result<std::unique_ptr<env::Listener>> listen(const env::Address& address, const env::TlsFiles* tls,
+                                                Transport::Accept accept) override;
+  void connect(const env::Address& address, Duration timeout, std::shared_ptr<env::ConnectionHandler> handler,
+               std::function<void(std::shared_ptr<env::Connection>)> connected) override;
+
  private:
+  // key: a fingerprint; empty for clients.
+  Result<std::unique_ptr<env::Listener>> listen_with(uint16_t port, std::string key, MemberTransport::Accept accept);
+  void connect_with(const env::Address& address, std::string key, Duration timeout,
+                    std::shared_ptr<env::ConnectionHandler> handler,
+                    std::function<void(std::shared_ptr<env::MemberConnection>)> connected);
+
   SimNetwork& network_;
   const std::shared_ptr<SimProcess> process_;
   const std::string host_;

@@ -24,6 +24,32 @@ Duration SimClock::monotonic() const {
 
 Duration SimClock::wall() const { return kWallStart + monotonic() + wall_offset_; }
 
+Duration ProcessClock::monotonic() const {
+  SimTaskRunner* const role = process_.running_;
+  const bool runs_statements = role == &process_.lane || role == &process_.worker || role == &process_.io;
+  if (runs_statements && process_.random().chance(process_.stall_chance))
+    role->work_for(microseconds(process_.random().between(20, role == &process_.io ? 800 : 6000)));
+  return clock_.monotonic();
+}
+
+// The server asks around writes on a worker. Some take long enough to count as large, or to be kept off the lane.
+Duration ProcessClock::processor_time() const {
+  SimTaskRunner* const role = process_.running_;
+  if (role == nullptr) return Duration::zero();
+  if (process_.random().chance(process_.stall_chance / 10))
+    role->work_for(milliseconds(process_.random().between(200, 1100)));
+  return role->processor_time_;
+}
+
+void SimTaskRunner::work_for(Duration time) {
+  process_.scheduler().charge(time);
+  processor_time_ += time;
+}
+
+void SimTaskRunner::block(Duration time) {
+  blocked_until_ = std::max(blocked_until_, process_.scheduler().now() + time);
+}
+
 void SimTaskRunner::post(env::Task task) {
   if (process_.alive()) enqueue(Entry{std::move(task)});
 }
@@ -36,18 +62,23 @@ void SimTaskRunner::enqueue(Entry entry) {
 void SimTaskRunner::schedule_step() {
   step_scheduled_ = true;
   const Duration now = process_.scheduler().now();
-  const Duration ready = std::max({now, busy_until_, process_.paused_until()});
-  process_.scheduler().after(ready - now + task_delay(process_.random()),
-                             [this, life = process_.shared_from_this()] { run_one(); });
+  const Duration ready = std::max({now, busy_until_, blocked_until_, process_.paused_until()});
+  Duration delay = task_delay(process_.random());
+  // As under load: jobs pile up, and share a batch.
+  if (this == &process_.lane && process_.random().chance(0.4)) delay += microseconds(process_.random().below(3000));
+  process_.scheduler().after(ready - now + delay, [this, life = process_.shared_from_this()] { run_one(); });
 }
 
 void SimTaskRunner::run_one() {
   step_scheduled_ = false;
   if (!process_.alive() || queue_.empty()) return;
   SimScheduler& scheduler = process_.scheduler();
-  if (process_.paused_until() > scheduler.now()) return schedule_step();
-  Entry entry = std::move(queue_.front());
-  queue_.pop_front();
+  if (std::max(blocked_until_, process_.paused_until()) > scheduler.now()) return schedule_step();
+  const auto next =
+      queue_.begin() + static_cast<ptrdiff_t>(kind_ == Kind::kPool ? process_.random().below(queue_.size()) : 0);
+  Entry entry = std::move(*next);
+  queue_.erase(next);
+  if (kind_ == Kind::kPool && !queue_.empty()) schedule_step();  // for another thread
   if (entry.timer != 0) {
     auto it = timers_.find(entry.timer);
     if (it != timers_.end()) {
@@ -55,8 +86,11 @@ void SimTaskRunner::run_one() {
       timers_.erase(it);
     }
   }
+  process_.running_ = this;
   if (entry.task) run(std::move(entry.task));
-  busy_until_ = scheduler.now();
+  process_.running_ = nullptr;
+  processor_time_ += microseconds(1);
+  if (kind_ == Kind::kSerial) busy_until_ = scheduler.now();
   if (!queue_.empty() && !step_scheduled_) schedule_step();
 }
 
@@ -87,17 +121,7 @@ void SimTaskRunner::drop_all() {
 }
 
 SimProcess::SimProcess(SimScheduler& scheduler, uint64_t seed, int node)
-    : raft(*this, "raft"),
-      log(*this, "log"),
-      lane(*this, "lane"),
-      apply(*this, "apply"),
-      background(*this, "background"),
-      io(*this, "io"),
-      worker(*this, "worker"),
-      scheduler_(scheduler),
-      random_(seed, 2),
-      door_random_(seed, 3),
-      node_(node) {}
+    : scheduler_(scheduler), random_(seed, 2), door_random_(seed, 3), node_(node) {}
 
 SimProcess::~SimProcess() = default;
 
@@ -110,7 +134,9 @@ void SimProcess::die() {
 }
 
 void SimProcess::reap() {
-  for (SimTaskRunner* runner : {&raft, &log, &lane, &apply, &background, &io, &worker}) runner->drop_all();
+  for (SimTaskRunner* runner : {&raft, &log, &lane, &apply, &background, &io, &members_io, &control, &login, &watch,
+                                &load, &audit, &backup, &worker, &helper})
+    runner->drop_all();
 }
 
 }  // namespace graft::sim

@@ -3,8 +3,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "env/clock.h"
 #include "env/task_runner.h"
@@ -30,19 +28,39 @@ class SimClock final : public env::Clock {
   Duration wall_offset_{0};
 };
 
-// A serial role of one process. Tasks run one per event, each after a short delay, occasionally a long one.
+// What a process reads from its machine's clock. Work takes no simulated time, except that a role which runs statements
+// may stall whenever it looks at the clock. So the seed decides which statements exceed their budgets.
+class ProcessClock final : public env::Clock {
+ public:
+  ProcessClock(SimProcess& process, const SimClock& clock) : process_(process), clock_(clock) {}
+  Duration monotonic() const override;
+  Duration wall() const override { return clock_.wall(); }
+  Duration processor_time() const override;
+
+ private:
+  SimProcess& process_;
+  const SimClock& clock_;
+};
+
+// A role of one process. Tasks run one per event, each after a short delay, occasionally a long one. The tasks of a
+// pool may overtake each other.
 class SimTaskRunner final : public env::TaskRunner {
  public:
-  SimTaskRunner(SimProcess& process, std::string name) : process_(process), name_(std::move(name)) {}
+  enum class Kind { kSerial, kPool };
+  explicit SimTaskRunner(SimProcess& process, Kind kind = Kind::kSerial) : process_(process), kind_(kind) {}
 
   void post(env::Task task) override;
   env::TimerId post_after(Duration delay, env::Task task) override;
   bool cancel(env::TimerId timer) override;
   size_t backlog() const override { return queue_.size(); }
-  const std::string& name() const { return name_; }
+
+  Duration processor_time() const { return processor_time_; }
+  // No task starts for a while, as if the thread waited for a page.
+  void block(Duration time);
 
  private:
   friend class SimProcess;
+  friend class ProcessClock;
   struct Entry {
     env::Task task;  // empty: the timer's, if it was not cancelled meanwhile
     env::TimerId timer = 0;
@@ -51,13 +69,15 @@ class SimTaskRunner final : public env::TaskRunner {
   void schedule_step();
   void run_one();
   void drop_all();
+  void work_for(Duration time);
 
   SimProcess& process_;
-  const std::string name_;
+  const Kind kind_;
   std::deque<Entry> queue_;
   std::map<env::TimerId, env::Task> timers_;
   env::TimerId next_timer_ = 1;
-  Duration busy_until_{0};
+  Duration busy_until_{0}, blocked_until_{0};
+  Duration processor_time_{0};
   bool step_scheduled_ = false;
 };
 
@@ -85,9 +105,17 @@ class SimProcess : public std::enable_shared_from_this<SimProcess> {
   void pause(Duration time) { paused_until_ = std::max(paused_until_, scheduler_.now() + time); }
   Duration paused_until() const { return paused_until_; }
 
-  SimTaskRunner raft, log, lane, apply, background, io, worker;
+  double stall_chance = 0;  // for each look at the clock; see ProcessClock
+
+  SimTaskRunner raft{*this}, log{*this}, lane{*this}, apply{*this}, background{*this}, io{*this}, members_io{*this},
+      control{*this}, login{*this}, watch{*this}, load{*this}, audit{*this}, backup{*this};
+  SimTaskRunner worker{*this, SimTaskRunner::Kind::kPool};
+  SimTaskRunner helper{*this};  // gets no tasks: a simulated machine has one processor
 
  private:
+  friend class SimTaskRunner;
+  friend class ProcessClock;
+  SimTaskRunner* running_ = nullptr;  // the role whose task is running
   SimScheduler& scheduler_;
   SimRandom random_;
   SimRandom door_random_;

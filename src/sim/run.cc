@@ -5,6 +5,9 @@
 #include <fmt/format.h>
 
 #include "env/trace.h"
+#include "graph/catalog/decoded_cache.h"
+#include "replication/commit/write_route.h"
+#include "sim/checkers/deposed_leader.h"
 #include "sim/checkers/replicas.h"
 #include "sim/checkers/routing.h"
 #include "sim/cluster.h"
@@ -20,6 +23,7 @@ using std::chrono::seconds;
 constexpr int kSpares = 2;
 constexpr Duration kElectTime = seconds(20);         // from the start to the first commit
 constexpr Duration kHealTime = seconds(30);          // from the last fault to agreement
+constexpr Duration kAnswerTime = seconds(60);        // a request may wait 30 s for its bookmark
 constexpr Duration kNoticeTime = milliseconds(200);  // for a member to see that it is damaged
 constexpr Duration kSampleInterval = milliseconds(20);
 
@@ -29,17 +33,20 @@ class Run {
       : options_(options),
         cluster_(options.seed, options.servers, options.servers > 1 ? kSpares : 0, result_.report),
         replicas_(cluster_),
+        deposed_leaders_(cluster_, options.seed),
         faults_(cluster_, options.seed),
         workload_(make_workload(options.workload, cluster_, options.seed)),
-        random_(options.seed, 8) {}
+        random_(options.seed, 8),
+        driver_(cluster_, random_, Driver::Scheme::kDirect) {}
 
   RunResult go() {
-    if (options_.verbose) trace_to_stderr();
-    else env::trace_sink([](env::TraceLevel, std::string_view, std::string_view) {}, env::TraceLevel::kError);
+    listen_to_trace();
     if (come_up()) {
       work();
       heal();
     }
+    env::trace_sink(
+        [](env::TraceLevel, std::string_view, std::string_view) {});  // the servers have yet to be destroyed
     result_.fingerprint = cluster_.scheduler().fingerprint();
     result_.events = cluster_.scheduler().events();
     result_.simulated_seconds = std::chrono::duration<double>(cluster_.scheduler().now()).count();
@@ -47,9 +54,11 @@ class Run {
   }
 
  private:
-  void trace_to_stderr() {
+  void listen_to_trace() {
     env::trace_sink(
         [this](env::TraceLevel, std::string_view component, std::string_view text) {
+          if (component == replication::kRouteComponent) result_.report.count(route_count_key(text));
+          if (!options_.verbose) return;
           std::fprintf(
               stderr, "%12.6f [%.*s] %.*s\n", std::chrono::duration<double>(cluster_.scheduler().now()).count(),
               static_cast<int>(component.size()), component.data(), static_cast<int>(text.size()), text.data());
@@ -70,53 +79,62 @@ class Run {
     return true;
   }
 
-  // Retries a harmless commit until it succeeds.
-  void commit_until_done(WriteWork work, std::shared_ptr<bool> done) {
-    workload_->autocommit(0, work, [this, work, done](Outcome outcome, raft::LogIndex) {
-      if (outcome == Outcome::kCommitted) *done = true;
-      else cluster_.scheduler().after(milliseconds(50), [this, work, done] { commit_until_done(work, done); });
+  // Repeats a harmless statement until it commits. False: not in time.
+  bool commit(const std::string& statement, Duration limit) {
+    committed_ = false;
+    keep_trying(statement);
+    return run_until(limit, [this] { return committed_; });
+  }
+
+  void keep_trying(const std::string& statement) {
+    driver_.execute({.queries = {{statement}}}, [this, statement](const Completion& completion) {
+      committed_ = completion.outcome == Outcome::kCommitted;
+      if (!committed_) cluster_.scheduler().after(milliseconds(50), [this, statement] { keep_trying(statement); });
     });
   }
 
   bool come_up() {
     for (int i = 0; i < cluster_.size(); i++) cluster_.machine(i).faults.lying = options_.lying_disks;
+    if (!workload_->has_large_set_up()) cluster_.allow_tiny_parts();
+    if (!start_founders(workload_->set_up())) return false;
+    if (!workload_->has_large_set_up()) return true;
+    cluster_.allow_tiny_parts();
+    run_until(kElectTime, [this] { return cluster_.up().size() == static_cast<size_t>(options_.servers); });
+    for (const int i : cluster_.up()) cluster_.stop(i);
+    run_until(kElectTime, [this] { return cluster_.up().empty(); });
+    return start_founders({"CREATE (:Restarted)"});
+  }
+
+  bool start_founders(const std::vector<std::string>& first_statements) {
     for (int i = 0; i < options_.servers; i++) {
-      cluster_.scheduler().after(milliseconds(random_.below(500)), [this, i] { cluster_.start(i); });
+      cluster_.scheduler().after(milliseconds(1 + random_.below(500)), [this, i] { cluster_.start(i); });
     }
-    auto done = std::make_shared<bool>(false);
-    commit_until_done([this](graph::GraphTransaction& t) { return workload_->set_up(t); }, done);
-    if (!run_until(kElectTime, [&] { return *done; })) {
+    for (const std::string& statement : first_statements) {
+      if (commit(statement, kElectTime)) continue;
       result_.report.violation("no first commit in time: " + describe_servers());
       return false;
     }
-    const replication::ReadVersion read = cluster_.machine(cluster_.leader()).replica->applied();
-    workload_->learn(graph::GraphView(read.version));
     return true;
   }
 
   void work() {
     workload_->start();
     if (options_.faults) faults_.start();
-    run_until(milliseconds(random_.between(5000, 12000)), [] { return false; });
+    run_until(milliseconds(random_.between(5000, 12000)), [this] {
+      deposed_leaders_.sample();
+      return false;
+    });
     if (options_.faults) faults_.stop();
-    result_.report.count("open calls when the faults ended", cluster_.open_calls());
   }
 
   void heal() {
     if (!result_.report.ok()) return;
     workload_->stop();
-    auto done = std::make_shared<bool>(false);
-    commit_until_done(
-        [](graph::GraphTransaction& t) -> Status {
-          t.set_system_record("sim/healed", "yes");
-          return {};
-        },
-        done);
-    if (!run_until(kHealTime, [&] { return *done; })) {
+    if (!commit("CREATE (:Healed)", kHealTime)) {
       return result_.report.violation("no commit in time after the faults ended: " + describe_servers());
     }
-    if (!run_until(kHealTime, [&] { return workload_->idle(); })) {
-      return result_.report.violation(fmt::format("{} calls were never answered", cluster_.open_calls()));
+    if (!run_until(kAnswerTime, [&] { return open_requests() == 0; })) {
+      return result_.report.violation(fmt::format("{} requests were never answered", open_requests()));
     }
     // Reading all pages finds damage that had gone unnoticed. Those members heal, and then all are checked again.
     for (bool damaged = true; damaged;) {
@@ -135,6 +153,8 @@ class Run {
     if (!run_until(kHealTime, [&] { return check_routing(cluster_).ok(); }) && result_.report.ok())
       result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
   }
+
+  int open_requests() const { return workload_->open_operations() + (deposed_leaders_.is_busy() ? 1 : 0); }
 
   // There is a leader, and every member that it knows is up, serves and has applied what the leader has committed.
   bool agreed() {
@@ -178,22 +198,23 @@ class Run {
   RunResult result_;
   SimCluster cluster_;
   ReplicaChecker replicas_;
+  DeposedLeaderChecker deposed_leaders_;
   FaultInjector faults_;
   std::unique_ptr<Workload> workload_;
   SimRandom random_;
+  Driver driver_;  // for the statements before and after the workload
+  bool committed_ = false;
 };
 
 }  // namespace
 
 RunResult run_simulation(const RunOptions& options) {
-  Run run(options);
-  RunResult result = run.go();
+  graph::forget_decoded_catalogs();  // what earlier runs have left there would spare this one the reading of some pages
+  RunResult result = Run(options).go();
   env::trace_sink(nullptr);
   return result;
 }
 
-bool is_workload(const std::string& name) {
-  return name == "bank" || name == "append" || name == "unique" || name == "schema";
-}
+std::string route_count_key(std::string_view route) { return fmt::format("route: {}", route); }
 
 }  // namespace graft::sim

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "sim/report.h"
 
@@ -8,7 +9,7 @@ namespace graft::sim {
 
 struct RunOptions {
   uint64_t seed = 1;
-  std::string workload = "bank";  // bank, append, unique, schema
+  std::string workload = "bank";  // one of workload_names()
   bool faults = true;
   int servers = 5;           // founders; with more than one, two machines wait to be added
   bool lying_disks = false;  // syncs do nothing: the run must find violations
@@ -29,6 +30,9 @@ struct RunResult {
 // has to heal, serve and agree within a bounded time.
 RunResult run_simulation(const RunOptions& options);
 
-bool is_workload(const std::string& name);
+// The key under which a run counts the writes that took this route.
+std::string route_count_key(std::string_view route);
+
+const std::vector<std::string>& workload_names();
 
 }  // namespace graft::sim

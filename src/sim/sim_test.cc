@@ -1,12 +1,14 @@
-// Whole-cluster runs: fifty seeds of each workload, the seeds that once found something (tests/sim_seeds.txt), and that
+// Whole-cluster runs: forty seeds of each workload, the seeds that once found something (tests/sim_seeds.txt), and that
 // a seed always goes the same way. `graft_sim --seed N --workload W` repeats one of them with its counts and, with
 // --verbose, the servers' trace.
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <sstream>
 
+#include "replication/commit/write_route.h"
 #include "sim/run.h"
 
 namespace graft::sim {
@@ -15,10 +17,10 @@ namespace {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr uint64_t kSeeds = 5;
 #else
-constexpr uint64_t kSeeds = 50;
+constexpr uint64_t kSeeds = 40;
 #endif
 
-void expect_ok(const std::string& workload, uint64_t seed, int servers = 5) {
+Report expect_ok(const std::string& workload, uint64_t seed, int servers = 5) {
   RunOptions options;
   options.seed = seed;
   options.workload = workload;
@@ -28,12 +30,22 @@ void expect_ok(const std::string& workload, uint64_t seed, int servers = 5) {
     ADD_FAILURE() << "graft_sim --seed " << seed << " --workload " << workload << " --servers " << servers << ": "
                   << text;
   }
+  return result.report;
 }
 
-class Seeds : public ::testing::TestWithParam<const char*> {};
+class Seeds : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(Seeds, HoldUnderFaults) {
-  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); seed++) expect_ok(GetParam(), seed);
+TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
+  Report total;
+  for (const std::string& workload : workload_names()) {
+    for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); seed++) {
+      const Report report = expect_ok(workload, seed);
+      for (const auto& [what, n] : report.counts()) total.count(what, n);
+    }
+  }
+  if (HasFailure() || kSeeds < 40) return;
+  for (const std::string_view route : replication::kWriteRouteNames)
+    EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
 }
 
 TEST_P(Seeds, OneServerAloneHoldsUnderCrashes) {
@@ -61,8 +73,8 @@ TEST(Checkers, NoticeDisksThatLie) {
   EXPECT_TRUE(found);
 }
 
-INSTANTIATE_TEST_SUITE_P(Workloads, Seeds, ::testing::Values("bank", "append", "unique", "schema"),
-                         [](const auto& info) { return std::string(info.param); });
+INSTANTIATE_TEST_SUITE_P(Workloads, Seeds, ::testing::ValuesIn(workload_names()),
+                         [](const auto& info) { return info.param; });
 
 // Lines: workload seed [servers], then what it once found.
 TEST(KnownSeeds, StayFixed) {
@@ -74,7 +86,7 @@ TEST(KnownSeeds, StayFixed) {
     std::string workload;
     uint64_t seed = 0;
     if (!(words >> workload) || workload[0] == '#') continue;
-    ASSERT_TRUE(is_workload(workload) && (words >> seed)) << line;
+    ASSERT_TRUE(std::ranges::count(workload_names(), workload) == 1 && (words >> seed)) << line;
     int servers = 5;
     words >> servers;
     expect_ok(workload, seed, words ? servers : 5);

@@ -1,108 +1,68 @@
 #include "sim/workload.h"
 
+#include "sim/run.h"
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
+#include "sim/workloads/bulk.h"
 #include "sim/workloads/schema.h"
 #include "sim/workloads/unique.h"
 
 namespace graft::sim {
-namespace {
 
-using replication::ClientWrite;
-using replication::CommitOutcome;
-using std::chrono::milliseconds;
-
-// A statement on the lane; some ask to be run beside it first.
-class StatementWork final : public ClientWrite {
- public:
-  StatementWork(WriteWork work, bool large) : work_(std::move(work)), large_(large) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-    GRAFT_TRY(work_(transaction));
-    GRAFT_TRY(transaction.check_constraints());
-    return budget == Budget::kShort && large_ ? Outcome::kOverBudget : Outcome::kDone;
+Workload::Workload(SimCluster& cluster, uint64_t seed, int clients) : cluster_(cluster), random_(seed, 7) {
+  for (int i = 0; i < clients; i++) {
+    const bool routes = (seed + static_cast<uint64_t>(i)) % 2 == 0;
+    drivers_.push_back(
+        std::make_unique<Driver>(cluster, random_, routes ? Driver::Scheme::kRouting : Driver::Scheme::kDirect));
   }
-
- private:
-  const WriteWork work_;
-  const bool large_;
-};
-
-}  // namespace
-
-Workload::Workload(SimCluster& cluster, uint64_t seed, int clients)
-    : cluster_(cluster), random_(seed, 7), targets_(static_cast<size_t>(clients), 0) {}
+}
 
 void Workload::start() {
   running_ = true;
-  for (int i = 0; i < static_cast<int>(targets_.size()); i++) loop(i);
+  for (int i = 0; i < static_cast<int>(drivers_.size()); i++) operate_later(i);
 }
 
-void Workload::loop(int client) {
-  cluster_.scheduler().after(milliseconds(random_.between(1, 40)), [this, client] {
-    if (!running_) return;
-    active_++;
-    operate(client, [this, client] {
-      active_--;
-      loop(client);
-    });
+void Workload::operate_later(int client) {
+  const Duration rest = random_.chance(0.55) ? cluster_.until_next_burst() : Duration::zero();
+  cluster_.scheduler().after(rest + std::chrono::microseconds(random_.below(3000)), [this, client] {
+    if (running_) operate(client);
   });
 }
 
-int Workload::any_server() { return static_cast<int>(random_.below(static_cast<uint64_t>(cluster_.size()))); }
-
-int Workload::target(int client) {
-  int& target = targets_[static_cast<size_t>(client)];
-  if (random_.below(50) == 0) target = any_server();  // also exercise non-leaders
-  return target;
+void Workload::write(int client, const std::string& what, Transaction transaction, Done done) {
+  transaction.rolls_back = transaction.is_explicit && random_.chance(0.03);
+  if (random_.chance(0.03)) transaction.timeout = std::chrono::milliseconds(random_.between(1, 8));
+  execute(client, what, std::move(transaction), std::move(done));
 }
 
-Outcome Workload::outcome_of(int client, int server, const Error& error) {
-  report().count("answer: " + std::string(neo4j_status(error.code)) +
-                 (error.code == ErrorCode::kLeadershipLost ? " (lost)" : ""));
-  if (error.code == ErrorCode::kUnknownOutcome) {
-    targets_[static_cast<size_t>(client)] = any_server();
-    return Outcome::kUnknown;
-  }
-  if (error.code == ErrorCode::kConflict || error.code == ErrorCode::kConstraintViolation ||
-      error.code == ErrorCode::kConstraintCreationFailed) {
-    return Outcome::kFailed;
-  }
-  int& target = targets_[static_cast<size_t>(client)];
-  target = any_server();
-  if (cluster_.machine(server).up()) {
-    const raft::MemberId hint = cluster_.machine(server).replica->leader_hint();
-    for (int i = 0; i < cluster_.size(); i++) {
-      if (cluster_.machine(i).id == hint && i != server) target = i;
-    }
-  }
-  return Outcome::kFailed;
+void Workload::read(int client, const std::string& what, Transaction transaction, Done done) {
+  transaction.timeout = std::chrono::seconds(1);  // for a member that is cut off
+  execute(client, what, std::move(transaction), std::move(done));
 }
 
-void Workload::autocommit(int client, WriteWork work, WriteDone done) {
-  const int server = target(client);
-  auto statement = std::make_shared<StatementWork>(std::move(work), random_.below(20) == 0);
-  cluster_.autocommit(server, std::move(statement),
-                      [this, client, server, done = std::move(done)](Result<CommitOutcome> result) {
-                        if (result.ok()) return done(Outcome::kCommitted, result->position.index);
-                        done(outcome_of(client, server, result.error()), 0);
-                      });
+void Workload::execute(int client, const std::string& what, Transaction transaction, Done done) {
+  open_++;
+  drivers_[static_cast<size_t>(client)]->execute(
+      std::move(transaction), [this, client, what, done = std::move(done)](const Completion& completion) {
+        constexpr const char* kOutcomes[] = {" committed", " failed", " unknown"};
+        report().count(what + kOutcomes[static_cast<size_t>(completion.outcome)]);
+        done(completion);
+        open_--;
+        operate_later(client);
+      });
 }
 
-void Workload::explicit_transaction(int client, std::vector<WriteWork> steps, WriteDone done, bool repeatable) {
-  const int server = target(client);
-  steps.push_back([](graph::GraphTransaction& transaction) { return transaction.check_constraints(); });
-  cluster_.transact(server, std::move(steps), repeatable,
-                    [this, client, server, done = std::move(done)](Result<TransactionResult> result) {
-                      if (result.ok()) return done(Outcome::kCommitted, result->committed_at.index);
-                      done(outcome_of(client, server, result.error()), 0);
-                    });
+const std::vector<std::string>& workload_names() {
+  static const std::vector<std::string> kNames = {"bank", "append", "unique", "schema", "bulk"};
+  return kNames;
 }
 
 std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& cluster, uint64_t seed) {
   if (name == "bank") return std::make_unique<BankWorkload>(cluster, seed);
   if (name == "append") return std::make_unique<AppendWorkload>(cluster, seed);
-  if (name == "schema") return std::make_unique<SchemaWorkload>(cluster, seed);
   if (name == "unique") return std::make_unique<UniqueWorkload>(cluster, seed);
+  if (name == "schema") return std::make_unique<SchemaWorkload>(cluster, seed);
+  if (name == "bulk") return std::make_unique<BulkWorkload>(cluster, seed);
   return nullptr;
 }
 

@@ -1,34 +1,28 @@
 #pragma once
 
-// The client operations and invariants of a run. A workload has a handful of clients. Each does one operation after
-// another through the servers' API, as a driver's session would.
+// The client operations and invariants of a run. A workload has a handful of clients, each with a driver's session:
+// every other one routes, and the rest connect to any member.
 
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "graph/write/transaction.h"
+#include "graph/read/view.h"
+#include "sim/client/driver.h"
 #include "sim/cluster.h"
 
 namespace graft::sim {
-
-enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect
-
-using WriteWork = std::function<Status(graph::GraphTransaction&)>;
-using WriteDone = std::function<void(Outcome, raft::LogIndex committed_at)>;
 
 class Workload {
  public:
   Workload(SimCluster& cluster, uint64_t seed, int clients);
   virtual ~Workload() = default;
 
-  // The first commit: schema and what the operations need. Running it twice does no harm.
-  virtual Status set_up(graph::GraphTransaction& transaction) = 0;
-  // Reads what the operations need, from a version that has the set-up.
-  virtual void learn(const graph::GraphView& view) = 0;
-  // Runs one operation and calls done, whatever the outcome.
-  virtual void operate(int client, std::function<void()> done) = 0;
+  // The first statements: schema and what the operations need. Running one twice does no harm.
+  virtual std::vector<std::string> set_up() const = 0;
+  // True: the set-up changes too much to be committed in the simulator's tiny parts.
+  virtual bool has_large_set_up() const { return false; }
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
   // Once, after all operations are over.
@@ -36,30 +30,31 @@ class Workload {
 
   void start();
   void stop() { running_ = false; }
-  bool idle() const { return active_ == 0; }
-
-  // A write by the client, to the server that it believes to be the leader: on the lane, or as an explicit transaction
-  // of several steps.
-  void autocommit(int client, WriteWork work, WriteDone done);
-  // repeatable: see SimCluster::transact.
-  void explicit_transaction(int client, std::vector<WriteWork> steps, WriteDone done, bool repeatable = false);
+  int open_operations() const { return open_; }
 
  protected:
+  using Done = std::function<void(const Completion&)>;
+
+  // Calls read() or write(), once.
+  virtual void operate(int client) = 0;
+  // `what` names the operation in the counts. The client's next operation comes some time after `done`. A few writes
+  // are rolled back, or get a time limit that they may miss.
+  void write(int client, const std::string& what, Transaction transaction, Done done);
+  void read(int client, const std::string& what, Transaction transaction, Done done);
+
   SimRandom& random() { return random_; }
   SimCluster& cluster() { return cluster_; }
   Report& report() { return cluster_.report(); }
-  int any_server();
 
  private:
-  void loop(int client);
-  int target(int client);
-  Outcome outcome_of(int client, int server, const Error& error);
+  void execute(int client, const std::string& what, Transaction transaction, Done done);
+  void operate_later(int client);
 
   SimCluster& cluster_;
   SimRandom random_;
-  std::vector<int> targets_;
+  std::vector<std::unique_ptr<Driver>> drivers_;
   bool running_ = false;
-  int active_ = 0;
+  int open_ = 0;
 };
 
 std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& cluster, uint64_t seed);

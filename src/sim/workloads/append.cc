@@ -1,6 +1,7 @@
 #include "sim/workloads/append.h"
 
 #include <algorithm>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -9,7 +10,6 @@
 namespace graft::sim {
 namespace {
 
-using graph::GraphTransaction;
 using graph::GraphView;
 using graph::NodeId;
 using graph::Value;
@@ -32,78 +32,43 @@ NodeId find_register(const GraphView& view, int64_t key) {
   return cursor->next(found) == 0 ? graph::kNoId : found[0];
 }
 
-std::vector<int64_t> list_of(const GraphView& view, NodeId node) {
-  std::vector<int64_t> values;
-  if (node == graph::kNoId) return values;
-  const auto key = view.catalog().property_key("list");
-  if (!key) return values;
-  const Value list = view.node_property(node, *key);
-  if (list.type() != graph::ValueType::kList) return values;
-  for (const Value& v : list.as_list()) values.push_back(v.as_integer());
-  return values;
-}
-
-Status append(GraphTransaction& transaction, const ListOperation& o) {
-  const graph::PropertyKeyId list_key = transaction.property_key("list");
-  const NodeId node = find_register(transaction.view(), o.key);
-  if (node == graph::kNoId) {
-    const graph::LabelId label[] = {transaction.label("Register")};
-    return transaction
-                   .create_node(label, {{transaction.property_key("key"), Value::integer(o.key)},
-                                        {list_key, Value::list({Value::integer(o.value)})}})
-                   .ok()
-               ? Status()
-               : Status(Error{ErrorCode::kInternal, "cannot create a register"});
+// One statement that does the operations in their order. It returns one row, with a column for each read.
+Query list_query(std::span<const ListOperation> operations) {
+  Query query;
+  std::string lists;
+  for (size_t i = 0; i < operations.size(); i++) {
+    const ListOperation& o = operations[i];
+    if (i > 0) query.text += fmt::format("WITH 0 AS step{} ", lists);
+    query.parameters.emplace_back(fmt::format("key{}", i), integer(o.key));
+    if (o.append) {
+      query.parameters.emplace_back(fmt::format("value{}", i), integer(o.value));
+      query.text +=
+          fmt::format("MERGE (r:Register {{key: $key{0}}}) SET r.list = coalesce(r.list, []) + $value{0} ", i);
+    } else {
+      query.text += fmt::format("OPTIONAL MATCH (r:Register {{key: $key{0}}}) WITH r.list AS list{0}{1} ", i, lists);
+      lists += fmt::format(", list{}", i);
+    }
   }
-  const Value now = transaction.view().node_property(node, list_key);
-  graph::List list = now.type() == graph::ValueType::kList ? now.as_list() : graph::List();
-  list.push_back(Value::integer(o.value));
-  return transaction.set_node_property(node, list_key, Value::list(std::move(list)));
-}
-
-Status perform(GraphTransaction& transaction, ListOperation& o) {
-  if (o.append) return append(transaction, o);
-  o.result = list_of(transaction.view(), find_register(transaction.view(), o.key));
-  return {};
-}
-
-// A rerun fails if a read returns a different list.
-WriteWork repeatable(std::shared_ptr<ListTransaction> t, size_t i) {
-  return [t, i, done = std::make_shared<bool>(false)](GraphTransaction& transaction) -> Status {
-    ListOperation o = t->operations[i];
-    GRAFT_TRY(perform(transaction, o));
-    if (*done && o.result != t->operations[i].result) return Error{ErrorCode::kConflict, "the list has changed"};
-    *done = true;
-    t->operations[i] = std::move(o);
-    return {};
-  };
+  if (!lists.empty()) query.text += "RETURN" + lists.substr(1);
+  return query;
 }
 
 }  // namespace
 
 AppendWorkload::AppendWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kAppendClients) {}
 
-Status AppendWorkload::set_up(GraphTransaction& transaction) {
-  if (register_index(transaction.view()) != graph::kNoToken) return {};
-  graph::IndexDefinition index;
-  index.name = "registers";
-  index.labels_or_types = {transaction.label("Register")};
-  index.keys = {transaction.property_key("key")};
-  GRAFT_TRY_ASSIGN(const graph::IndexId id, transaction.create_index(std::move(index)));
-  (void)id;
-  return {};
+std::vector<std::string> AppendWorkload::set_up() const {
+  return {"CREATE INDEX registers IF NOT EXISTS FOR (r:Register) ON (r.key)"};
 }
-
-void AppendWorkload::learn(const GraphView&) {}
 
 int64_t AppendWorkload::pick_key() {
   const int64_t oldest = next_value_ / kValuesPerKey;
   return oldest + static_cast<int64_t>(random().below(kKeysAtOnce));
 }
 
-std::vector<ListOperation> AppendWorkload::plan(bool reads_only) {
+std::vector<ListOperation> AppendWorkload::plan(uint64_t most, bool reads_only) {
   std::vector<ListOperation> operations;
-  const uint64_t n = random().between(1, 4);
+  const uint64_t n = random().between(1, most);
   for (uint64_t i = 0; i < n; i++) {
     ListOperation o;
     o.key = pick_key();
@@ -114,66 +79,44 @@ std::vector<ListOperation> AppendWorkload::plan(bool reads_only) {
   return operations;
 }
 
-void AppendWorkload::operate(int client, std::function<void()> done) {
-  const uint64_t dice = random().below(100);
-  auto t = std::make_shared<ListTransaction>();
-  t->operations = plan(dice < 20);
-  t->name = fmt::format("T{}", history_.size());
-  t->invoked = cluster().scheduler().now();
-  history_.push_back(t);
-  if (dice < 20) return read(t, std::move(done));
-  write(client, t, dice >= 60, std::move(done));
-}
-
-void AppendWorkload::write(int client, HistoryPtr t, bool explicitly, std::function<void()> done) {
-  for (const ListOperation& o : t->operations) t->real_time = t->real_time || o.append || !explicitly;
-  WriteDone finish = [this, t, explicitly, done = std::move(done)](Outcome outcome, raft::LogIndex at) {
-    t->completed = cluster().scheduler().now();
-    t->outcome = outcome == Outcome::kCommitted ? ListTransaction::Outcome::kCommitted
-                 : outcome == Outcome::kFailed  ? ListTransaction::Outcome::kFailed
-                                                : ListTransaction::Outcome::kUnknown;
-    t->name += fmt::format("{}@{}", explicitly ? "x" : "a", at);
-    report().count(outcome == Outcome::kCommitted ? "list transactions committed"
-                   : outcome == Outcome::kFailed  ? "list transactions failed"
-                                                  : "list transactions unknown");
-    done();
+void AppendWorkload::operate(int client) {
+  const bool reads_only = random().chance(0.2);
+  Transaction transaction;
+  transaction.is_explicit = random().chance(0.5);
+  transaction.read_only = reads_only && random().chance(0.5);
+  transaction.sends_bookmark = random().chance(0.5);
+  const size_t number = history_.size();
+  ListTransaction& t = history_.emplace_back();
+  t.operations = plan(transaction.is_explicit ? 4 : 3, reads_only);
+  t.invoked = cluster().scheduler().now();
+  t.real_time = !transaction.read_only;
+  const size_t per_query = transaction.is_explicit ? 1 : t.operations.size();
+  for (size_t i = 0; i < t.operations.size(); i += per_query)
+    transaction.queries.push_back(list_query(std::span(t.operations).subspan(i, per_query)));
+  Done done = [this, number, is_explicit = transaction.is_explicit](const Completion& completion) {
+    note(number, is_explicit, completion);
   };
-  std::vector<WriteWork> steps;
-  if (explicitly) {
-    for (size_t i = 0; i < t->operations.size(); i++) steps.push_back(repeatable(t, i));
-    return explicit_transaction(client, std::move(steps), std::move(finish), true);
-  }
-  for (size_t i = 0; i < t->operations.size(); i++) {
-    steps.push_back([t, i](GraphTransaction& transaction) { return perform(transaction, t->operations[i]); });
-  }
-  autocommit(
-      client,
-      [steps](GraphTransaction& transaction) -> Status {
-        for (const WriteWork& step : steps) GRAFT_TRY(step(transaction));
-        return {};
-      },
-      std::move(finish));
+  if (reads_only) read(client, "list reads", std::move(transaction), std::move(done));
+  else write(client, "list transactions", std::move(transaction), std::move(done));
 }
 
-void AppendWorkload::read(HistoryPtr t, std::function<void()> done) {
-  replication::ReadRequest request;
-  request.linearizable = t->real_time = random().chance(0.5);
-  request.timeout = std::chrono::seconds(3);
-  t->outcome = ListTransaction::Outcome::kFailed;
-  cluster().read(
-      any_server(), std::move(request),
-      [t](const replication::ReadVersion& version) {
-        const GraphView view(version.version);
-        if (register_index(view) == graph::kNoToken) return;  // older than the set-up: reads nothing
-        for (ListOperation& o : t->operations) o.result = list_of(view, find_register(view, o.key));
-        t->name += fmt::format("r@{}", version.position.index);
-      },
-      [this, t, done = std::move(done)](Status status) {
-        t->completed = cluster().scheduler().now();
-        if (status.ok()) t->outcome = ListTransaction::Outcome::kCommitted;
-        report().count(status.ok() ? "list reads" : "list reads failed");
-        done();
-      });
+void AppendWorkload::note(size_t number, bool is_explicit, const Completion& completion) {
+  ListTransaction& t = history_[number];
+  t.completed = cluster().scheduler().now();
+  t.name = fmt::format("T{}{}@{}", number, is_explicit ? "x" : "a", completion.index);
+  if (completion.outcome == Outcome::kFailed) t.outcome = ListTransaction::Outcome::kFailed;
+  if (completion.outcome != Outcome::kCommitted) return;
+  t.outcome = ListTransaction::Outcome::kCommitted;
+  graph::List lists;
+  for (const Rows& rows : completion.results) {
+    for (const graph::List& row : rows) lists.insert(lists.end(), row.begin(), row.end());
+  }
+  if (std::ssize(lists) != std::ranges::count(t.operations, false, &ListOperation::append))
+    return report().violation(fmt::format("transaction {} got {} lists, not one for each read", t.name, lists.size()));
+  auto next = lists.begin();
+  for (ListOperation& o : t.operations) {
+    if (!o.append) o.result = integers_of(*next++);
+  }
 }
 
 void AppendWorkload::inspect(const GraphView& view, const std::string& where) {
@@ -199,10 +142,9 @@ void AppendWorkload::inspect(const GraphView& view, const std::string& where) {
 
 void AppendWorkload::check_end(const GraphView& view) {
   FinalLists lists;
-  for (NodeId node : nodes_of(view, "Register")) lists[integer_property(view, node, "key")] = list_of(view, node);
-  std::vector<ListTransaction> history;
-  for (const HistoryPtr& t : history_) history.push_back(*t);
-  for (std::string& problem : check_list_append(history, lists)) report().violation(std::move(problem));
+  for (NodeId node : nodes_of(view, "Register"))
+    lists[integer_property(view, node, "key")] = integers_of(property_of(view, node, "list"));
+  for (std::string& problem : check_list_append(history_, lists)) report().violation(std::move(problem));
 }
 
 }  // namespace graft::sim

@@ -11,21 +11,17 @@ class AppendWorkload final : public Workload {
  public:
   AppendWorkload(SimCluster& cluster, uint64_t seed);
 
-  Status set_up(graph::GraphTransaction& transaction) override;
-  void learn(const graph::GraphView& view) override;
-  void operate(int client, std::function<void()> done) override;
+  std::vector<std::string> set_up() const override;
   void inspect(const graph::GraphView& view, const std::string& where) override;
   void check_end(const graph::GraphView& view) override;
 
  private:
-  using HistoryPtr = std::shared_ptr<ListTransaction>;
-
-  std::vector<ListOperation> plan(bool reads_only);
+  void operate(int client) override;
+  std::vector<ListOperation> plan(uint64_t most, bool reads_only);
   int64_t pick_key();
-  void write(int client, HistoryPtr t, bool explicitly, std::function<void()> done);
-  void read(HistoryPtr t, std::function<void()> done);
+  void note(size_t number, bool is_explicit, const Completion& completion);
 
-  std::vector<HistoryPtr> history_;
+  std::vector<ListTransaction> history_;
   int64_t next_value_ = 1;
 };
 

@@ -1,5 +1,7 @@
 #include "sim/workloads/bank.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "sim/graph_helpers.h"
@@ -8,9 +10,7 @@ namespace graft::sim {
 namespace {
 
 using graph::Direction;
-using graph::GraphTransaction;
 using graph::GraphView;
-using graph::LabelId;
 using graph::NodeId;
 using graph::Value;
 
@@ -18,127 +18,97 @@ constexpr int64_t kAccounts = 8;
 constexpr int64_t kStart = 100;
 constexpr int kBankClients = 6;
 
+const std::string kBothAccounts = "MATCH (a:Account {number: $from}), (b:Account {number: $to}) ";
+const std::string kMoveMoney = "SET a.balance = a.balance - $amount, b.balance = b.balance + $amount ";
+const std::string kRecordTransfer =
+    "CREATE (a)<-[:FROM {amount: $amount}]-(:Transfer {number: $number})-[:TO {amount: $amount}]->(b)";
+
+// The client computes the new balances, so the transaction must not be repeated on the server with other old ones.
+std::vector<Query> read_and_overwrite(const graph::Map& parameters, int64_t amount) {
+  const auto balances = [amount](const std::vector<Rows>& earlier) {
+    return graph::Map{{"a", integer(integer_at(earlier[0], 0, 0) - amount)},
+                      {"b", integer(integer_at(earlier[0], 0, 1) + amount)}};
+  };
+  return {{kBothAccounts + "RETURN a.balance, b.balance", parameters},
+          {kBothAccounts + "SET a.balance = $a, b.balance = $b " + kRecordTransfer, parameters, balances}};
+}
+
+// One row for each account of [low, high): its balance, and those of the transfers that exist.
+Query read_balances(int64_t low, int64_t high, const std::vector<int64_t>& transfers) {
+  graph::List numbers;
+  for (const int64_t number : transfers) numbers.push_back(integer(number));
+  return {
+      "OPTIONAL MATCH (t:Transfer) WHERE t.number IN $numbers WITH collect(t.number) AS seen "
+      "MATCH (a:Account) WHERE $low <= a.number < $high RETURN a.balance, seen",
+      {{"low", integer(low)}, {"high", integer(high)}, {"numbers", Value::list(std::move(numbers))}}};
+}
+
 }  // namespace
 
 BankWorkload::BankWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kBankClients) {}
 
-Status BankWorkload::set_up(GraphTransaction& transaction) {
-  if (!nodes_of(transaction.view(), "Account").empty()) return {};
-  const LabelId account[] = {transaction.label("Account")};
-  for (int64_t i = 0; i < kAccounts; i++) {
-    GRAFT_TRY_ASSIGN(const NodeId node,
-                     transaction.create_node(account, {{transaction.property_key("number"), Value::integer(i)},
-                                                       {transaction.property_key("balance"), Value::integer(kStart)}}));
-    (void)node;
+std::vector<std::string> BankWorkload::set_up() const {
+  return {fmt::format("UNWIND range(0, {}) AS n MERGE (a:Account {{number: n}}) ON CREATE SET a.balance = {}",
+                      kAccounts - 1, kStart)};
+}
+
+void BankWorkload::operate(int client) { random().chance(0.7) ? transfer(client) : audit(client); }
+
+void BankWorkload::transfer(int client) {
+  const int64_t number = std::ssize(transfers_);
+  const uint64_t from = random().below(kAccounts), to = (from + 1 + random().below(kAccounts - 1)) % kAccounts;
+  const auto amount = static_cast<int64_t>(random().between(1, 20));
+  const graph::Map parameters{
+      {"number", integer(number)}, {"from", integer(from)}, {"to", integer(to)}, {"amount", integer(amount)}};
+  transfers_.emplace_back();
+  Transaction transaction;
+  const uint64_t dice = random().below(10);
+  transaction.is_explicit = dice >= 6;
+  if (dice < 6) transaction.queries = {{kBothAccounts + kMoveMoney + kRecordTransfer, parameters}};
+  else if (dice < 8) transaction.queries = read_and_overwrite(parameters, amount);
+  else transaction.queries = {{kBothAccounts + kMoveMoney, parameters}, {kBothAccounts + kRecordTransfer, parameters}};
+  write(client, "transfers", std::move(transaction), [this, client, number](const Completion& completion) {
+    transfers_[static_cast<size_t>(number)] = {completion.outcome, completion.index};
+    if (completion.outcome != Outcome::kCommitted) return;
+    acknowledged_.push_back(number);
+    last_of_client_[client] = number;
+  });
+}
+
+void BankWorkload::audit(int client) {
+  Transaction transaction;
+  transaction.read_only = random().chance(0.5);
+  transaction.sends_bookmark = random().chance(transaction.read_only ? 0.8 : 0.2);
+  transaction.is_explicit = random().chance(0.4);
+  std::vector<int64_t> expected;
+  if (!transaction.read_only)
+    expected.assign(acknowledged_.end() - std::min<ptrdiff_t>(std::ssize(acknowledged_), 5), acknowledged_.end());
+  if (transaction.sends_bookmark && last_of_client_.contains(client)) expected.push_back(last_of_client_[client]);
+  const int64_t first_part = transaction.is_explicit ? kAccounts / 2 : kAccounts;
+  transaction.queries = {read_balances(0, first_part, expected)};
+  if (transaction.is_explicit) transaction.queries.push_back(read_balances(first_part, kAccounts, {}));
+  const char* kind = transaction.read_only ? "a read with a bookmark" : "a linearizable read";
+  read(client, "reads", std::move(transaction), [this, kind, expected](const Completion& completion) {
+    if (completion.outcome == Outcome::kCommitted) check_audit(completion, kind, expected);
+  });
+}
+
+// expected: transfers that the read has to see.
+void BankWorkload::check_audit(const Completion& completion, const char* kind, const std::vector<int64_t>& expected) {
+  const std::string where = fmt::format("on {} at log index {}", completion.server, completion.index);
+  int64_t accounts = 0, total = 0;
+  for (const Rows& rows : completion.results) {
+    for (size_t row = 0; row < rows.size(); row++, accounts++) total += integer_at(rows, row, 0);
   }
-  return {};
-}
-
-void BankWorkload::learn(const GraphView& view) {
-  accounts_.assign(kAccounts, graph::kNoId);
-  for (NodeId node : nodes_of(view, "Account")) {
-    const int64_t number = integer_property(view, node, "number");
-    if (number >= 0 && number < kAccounts) accounts_[static_cast<size_t>(number)] = node;
+  if (accounts != 0 && (accounts != kAccounts || total != kAccounts * kStart))  // none: before the set-up
+    report().violation(fmt::format("a read {} sees {} accounts that hold {}", where, accounts, total));
+  const Rows& first = completion.results[0];
+  const std::vector<int64_t> seen = first.empty() ? std::vector<int64_t>() : integers_of(first[0].at(1));
+  for (const int64_t number : expected) {
+    if (std::ranges::count(seen, number) > 0) continue;
+    report().violation(fmt::format("{} {} does not see transfer {}, committed at log index {}", kind, where, number,
+                                   transfers_[static_cast<size_t>(number)].committed_at));
   }
-}
-
-void BankWorkload::operate(int client, std::function<void()> done) {
-  const uint64_t dice = random().below(100);
-  if (dice < 55) return transfer(client, false, std::move(done));
-  if (dice < 80) return transfer(client, true, std::move(done));
-  read(client, std::move(done));
-}
-
-Status BankWorkload::move(GraphTransaction& transaction, const Transfer& t) const {
-  const graph::PropertyKeyId balance = transaction.property_key("balance");
-  for (auto [account, change] : {std::pair(t.from, -t.amount), std::pair(t.to, t.amount)}) {
-    const Value now = transaction.view().node_property(accounts_[account], balance);
-    if (now.type() != graph::ValueType::kInteger) return Error{ErrorCode::kInternal, "an account has no balance"};
-    GRAFT_TRY(transaction.set_node_property(accounts_[account], balance, Value::integer(now.as_integer() + change)));
-  }
-  return {};
-}
-
-Status BankWorkload::record(GraphTransaction& transaction, Transfer& t, const std::vector<NodeId>& accounts) {
-  const LabelId label[] = {transaction.label("Transfer")};
-  const graph::PropertyKeyId amount = transaction.property_key("amount");
-  GRAFT_TRY_ASSIGN(t.node,
-                   transaction.create_node(label, {{transaction.property_key("number"), Value::integer(t.number)}}));
-  for (auto [type, account] : {std::pair("FROM", t.from), std::pair("TO", t.to)}) {
-    GRAFT_TRY_ASSIGN(const graph::RelationshipId id,
-                     transaction.create_relationship(transaction.type(type), t.node, accounts[account],
-                                                     {{amount, Value::integer(t.amount)}}));
-    (void)id;
-  }
-  return {};
-}
-
-void BankWorkload::transfer(int client, bool explicitly, std::function<void()> done) {
-  auto t = std::make_shared<Transfer>();
-  t->number = static_cast<int64_t>(transfers_.size());
-  t->from = random().below(kAccounts);
-  t->to = (t->from + 1 + random().below(kAccounts - 1)) % kAccounts;
-  t->amount = static_cast<int64_t>(random().between(1, 20));
-  transfers_.push_back(t);
-  WriteWork first = [this, t](GraphTransaction& transaction) { return move(transaction, *t); };
-  WriteWork second = [this, t](GraphTransaction& transaction) { return record(transaction, *t, accounts_); };
-  WriteDone finish = [this, t, client, done = std::move(done)](Outcome outcome, raft::LogIndex at) {
-    t->outcome = outcome;
-    t->committed_at = at;
-    report().count(outcome == Outcome::kCommitted ? "transfers committed"
-                   : outcome == Outcome::kFailed  ? "transfers failed"
-                                                  : "transfers unknown");
-    if (outcome == Outcome::kCommitted) {
-      acknowledged_.push_back(t);
-      last_of_client_[client] = t;
-    }
-    done();
-  };
-  if (explicitly) return explicit_transaction(client, {first, second}, std::move(finish));
-  autocommit(
-      client,
-      [first, second](GraphTransaction& transaction) -> Status {
-        GRAFT_TRY(first(transaction));
-        return second(transaction);
-      },
-      std::move(finish));
-}
-
-void BankWorkload::check_seen(const GraphView& view, const Transfer& t, const std::string& who) const {
-  if (view.node_exists(t.node) && integer_property(view, t.node, "number") == t.number) return;
-  const_cast<BankWorkload*>(this)->report().violation(
-      fmt::format("{} does not see transfer {}, committed at log index {}", who, t.number, t.committed_at));
-}
-
-void BankWorkload::read(int client, std::function<void()> done) {
-  const int server = any_server();
-  replication::ReadRequest request;
-  request.timeout = std::chrono::seconds(3);
-  request.linearizable = random().chance(0.5);
-  TransferPtr last = last_of_client_[client];
-  const bool bookmark = last != nullptr && random().chance(0.5) && !cluster_id_.empty();
-  if (bookmark) request.bookmarks = {replication::Position{cluster_id_, epoch_, last->committed_at}.bookmark()};
-  std::vector<TransferPtr> expected;
-  if (request.linearizable) {
-    for (size_t i = acknowledged_.size(); i > 0 && expected.size() < 5; i--) expected.push_back(acknowledged_[i - 1]);
-  }
-  if (bookmark) expected.push_back(last);
-  const char* kind = request.linearizable ? "a linearizable read" : "a read with a bookmark";
-  cluster().read(
-      server, std::move(request),
-      [this, server, expected, kind](const replication::ReadVersion& version) {
-        const GraphView view(version.version);
-        const std::string where =
-            fmt::format("{} on {} at log index {}", kind, cluster().machine(server).host, version.position.index);
-        cluster_id_ = version.position.cluster;
-        epoch_ = version.position.epoch;
-        for (const TransferPtr& t : expected) check_seen(view, *t, where);
-        inspect(view, where);
-      },
-      [this, done = std::move(done)](Status status) {
-        report().count(status.ok() ? "reads" : "reads failed");
-        done();
-      });
 }
 
 void BankWorkload::inspect(const GraphView& view, const std::string& where) {
@@ -184,14 +154,14 @@ void BankWorkload::check_end(const GraphView& view) {
     if (view.degree(node, Direction::kOutgoing, {}) != 2)
       report().violation("at the end: a transfer without its two accounts");
   }
-  for (const TransferPtr& t : transfers_) {
-    const int times = seen[t->number];
-    if (times > 1) report().violation(fmt::format("transfer {} happened {} times", t->number, times));
-    if (t->outcome == Outcome::kCommitted && times == 0) {
-      report().violation(fmt::format("transfer {}, acknowledged at log index {}, is lost", t->number, t->committed_at));
-    }
-    if (t->outcome == Outcome::kFailed && times > 0)
-      report().violation(fmt::format("transfer {} failed and yet happened", t->number));
+  for (int64_t number = 0; number < std::ssize(transfers_); number++) {
+    const Transfer& t = transfers_[static_cast<size_t>(number)];
+    const int times = seen[number];
+    if (times > 1) report().violation(fmt::format("transfer {} happened {} times", number, times));
+    if (t.outcome == Outcome::kCommitted && times == 0)
+      report().violation(fmt::format("transfer {}, acknowledged at log index {}, is lost", number, t.committed_at));
+    if (t.outcome == Outcome::kFailed && times > 0)
+      report().violation(fmt::format("transfer {} failed and yet happened", number));
   }
 }
 

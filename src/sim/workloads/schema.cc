@@ -1,10 +1,10 @@
 #include "sim/workloads/schema.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
+#include "graph/write/transaction.h"
 #include "sim/graph_helpers.h"
 
 namespace graft::sim {
@@ -12,7 +12,6 @@ namespace {
 
 using graph::ConstraintDefinition;
 using graph::ConstraintKind;
-using graph::GraphTransaction;
 using graph::GraphView;
 using graph::IndexDefinition;
 using graph::IndexState;
@@ -21,7 +20,15 @@ using graph::Value;
 
 constexpr int kSchemaClients = 6;
 constexpr uint64_t kItemNames = 40;
-constexpr const char* kRules[] = {"by_name", "code_unique", "name_there"};
+constexpr uint64_t kFirstItems = 60;
+
+struct SchemaRule {
+  const char *name, *kind, *definition;
+};
+constexpr SchemaRule kRules[] = {
+    {"by_name", "INDEX", "ON (i.name)"},
+    {"code_unique_with_a_name_so_long_that_it_is_committed_in_parts", "CONSTRAINT", "REQUIRE i.code IS UNIQUE"},
+    {"size_there", "CONSTRAINT", "REQUIRE i.size IS NOT NULL"}};
 
 bool has_rule(const GraphView& view, const std::string& name) {
   for (const IndexDefinition& index : view.catalog().indexes())
@@ -31,63 +38,11 @@ bool has_rule(const GraphView& view, const std::string& name) {
   return false;
 }
 
-Status make_rule(GraphTransaction& transaction, const std::string& name) {
-  const graph::LabelId label = transaction.label("Item");
-  if (name == "by_name") {
-    IndexDefinition index;
-    index.name = name;
-    index.labels_or_types = {label};
-    index.keys = {transaction.property_key("name")};
-    index.state = IndexState::kPopulating;
-    Result<graph::IndexId> made = transaction.create_index(std::move(index));
-    return made.ok() ? Status() : Status(made.error());
-  }
-  ConstraintDefinition constraint;
-  constraint.name = name;
-  constraint.kind = name == "code_unique" ? ConstraintKind::kUnique : ConstraintKind::kExists;
-  constraint.label_or_type = label;
-  constraint.keys = {transaction.property_key(name == "code_unique" ? "code" : "name")};
-  constraint.validating = true;
-  return transaction.create_constraint(std::move(constraint));
-}
-
-// Turns the rule on or off. *made: on.
-Status turn_rule(GraphTransaction& transaction, const std::string& name, bool* made) {
-  *made = !has_rule(transaction.view(), name);
-  if (*made) return make_rule(transaction, name);
-  return name == "by_name" ? transaction.drop_index(name) : transaction.drop_constraint(name);
-}
-
-struct Item {
-  uint64_t dice = 0, pick = 0;
-  std::string name;
-  int64_t code = 0;
-};
-
-Status make_item(GraphTransaction& transaction, const Item& item) {
-  const graph::LabelId label[] = {transaction.label("Item")};
-  graph::PropertyList properties{{transaction.property_key("code"), Value::integer(item.code)}};
-  if (item.dice != 0) properties.emplace_back(transaction.property_key("name"), Value::string(item.name));
-  Result<NodeId> node = transaction.create_node(label, properties);
-  return node.ok() ? Status() : Status(node.error());
-}
-
-Status change_item(GraphTransaction& transaction, const Item& item) {
-  std::vector<NodeId> nodes = nodes_of(transaction.view(), "Item");
-  if (nodes.size() < 20 || item.dice < 4) return make_item(transaction, item);
-  const NodeId node = nodes[item.pick % nodes.size()];
-  if (item.dice < 6) return transaction.delete_node(node);
-  if (item.dice < 8)
-    return transaction.set_node_property(node, transaction.property_key("name"), Value::string(item.name));
-  if (item.dice < 9)
-    return transaction.set_node_property(node, transaction.property_key("code"), Value::integer(item.code));
-  GRAFT_TRY(transaction.remove_label(node, transaction.label("Item")));
-  const std::vector<NodeId> others = nodes_of(transaction.view(), "Thing");
-  GRAFT_TRY(transaction.add_label(node, transaction.label("Thing")));
-  if (others.empty()) return {};
-  const NodeId back = others[item.pick % others.size()];
-  GRAFT_TRY(transaction.remove_label(back, transaction.label("Thing")));
-  return transaction.add_label(back, transaction.label("Item"));
+// The items that clients change. The others only make the label too large for an index to be built at once.
+std::vector<NodeId> active_items(const GraphView& view) {
+  std::vector<NodeId> active = nodes_of(view, "Active");
+  std::erase_if(active, [&](NodeId node) { return !property_of(view, node, "aside").is_null(); });
+  return active;
 }
 
 std::vector<NodeId> found_by(const GraphView& view, graph::IndexId index, const Value& value) {
@@ -103,48 +58,67 @@ std::vector<NodeId> found_by(const GraphView& view, graph::IndexId index, const 
 
 SchemaWorkload::SchemaWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kSchemaClients) {}
 
-Status SchemaWorkload::set_up(GraphTransaction& transaction) {
-  if (!nodes_of(transaction.view(), "Item").empty()) return {};
-  for (int i = 0; i < 60; ++i)
-    GRAFT_TRY(make_item(transaction, {1, 0, fmt::format("name {}", i % static_cast<int>(kItemNames)), i}));
-  return {};
-}
-
-void SchemaWorkload::learn(const GraphView&) {
-  for (const char* rule : kRules) there_[rule] = false;
-}
-
-void SchemaWorkload::operate(int client, std::function<void()> done) {
-  if (client == 0) change_schema(client, std::move(done));
-  else change_data(client, std::move(done));
-}
-
-void SchemaWorkload::change_schema(int client, std::function<void()> done) {
-  const std::string rule = kRules[random().below(3)];
-  auto made = std::make_shared<bool>();
-  WriteWork work = [rule, made](GraphTransaction& transaction) { return turn_rule(transaction, rule, made.get()); };
-  autocommit(client, work, [this, rule, made, done = std::move(done)](Outcome outcome, raft::LogIndex) {
-    report().count(outcome == Outcome::kCommitted ? (*made ? "rules made" : "rules dropped") : "rules not made");
-    if (outcome == Outcome::kCommitted) there_[rule] = *made;
-    if (outcome == Outcome::kUnknown) there_.erase(rule);
-    done();
-  });
-}
-
-void SchemaWorkload::change_data(int client, std::function<void()> done) {
-  Item item{random().below(10), random().next(), fmt::format("name {}", random().below(kItemNames)), 0};
-  item.code = random().chance(0.02) ? 7 : static_cast<int64_t>(random().below(1'000'000)) + 100;
-  WriteWork work = [item](GraphTransaction& transaction) { return change_item(transaction, item); };
-  WriteDone finish = [this, done = std::move(done)](Outcome outcome, raft::LogIndex) {
-    report().count(outcome == Outcome::kCommitted ? "items changed" : "items not changed");
-    done();
+// Nodes with the same labels get neighbouring ids. So a build meets active items both early and late.
+std::vector<std::string> SchemaWorkload::set_up() const {
+  const auto create = [](uint64_t first, uint64_t count, std::string_view labels, std::string_view properties) {
+    return fmt::format(
+        "MERGE (s:SetUp {{step: {0}}}) WITH s WHERE s.done IS NULL SET s.done = true WITH s "
+        "UNWIND range({0}, {1}) AS n CREATE (:{2} {{size: 1{3}}})",
+        first, first + count - 1, labels, properties);
   };
-  if (random().chance(0.3)) return explicit_transaction(client, {work}, std::move(finish));
-  autocommit(client, work, std::move(finish));
+  const std::string properties = fmt::format(", code: n, name: 'name ' + toString(n % {})", kItemNames);
+  return {create(0, kFirstItems / 2, "Item:Active", properties),
+          create(kFirstItems, graph::GraphTransaction::kBuiltAtOnce, "Item", ""),
+          create(kFirstItems / 2, kFirstItems / 2, "Item:Active:Late", properties)};
+}
+
+void SchemaWorkload::operate(int client) { client == 0 ? change_schema(client) : change_data(client); }
+
+void SchemaWorkload::change_schema(int client) {
+  if (random().chance(0.15)) {  // only the log's order is right for these two, so their parts are replayed on the lane
+    const std::string name(160, 'x');
+    Transaction both{.queries = {{"CREATE INDEX " + name + " FOR (o:Other) ON (o.name)"}, {"DROP INDEX " + name}},
+                     .is_explicit = true};
+    return write(client, "passing indexes", std::move(both), [](const Completion&) {});
+  }
+  const size_t number = random().below(rules_.size());
+  const SchemaRule& rule = kRules[number];
+  const bool makes = !rules_[number].there;
+  Transaction transaction;
+  transaction.queries = {
+      {makes ? fmt::format("CREATE {} {} IF NOT EXISTS FOR (i:Item) {}", rule.kind, rule.name, rule.definition)
+             : fmt::format("DROP {} {} IF EXISTS", rule.kind, rule.name)}};
+  write(client, makes ? "new rules" : "drops of rules", std::move(transaction),
+        [this, number, makes](const Completion& completion) {
+          if (completion.outcome == Outcome::kCommitted) rules_[number].there = makes;
+          if (completion.outcome == Outcome::kUnknown) rules_[number].doubtful = true;
+        });
+}
+
+void SchemaWorkload::change_data(int client) {
+  const std::string any = "MATCH (i:Item:Active) WITH i SKIP $skip LIMIT 1 ";
+  const std::string texts[] = {"CREATE (:Item:Active {name: $name, code: $code, size: $size})",
+                               "CREATE (:Item:Active:Late {name: $name, code: $code, size: $size})",
+                               any + "DELETE i",
+                               "MATCH (i:Item:Active) WHERE i.size IS NULL OR i.code = 7 DELETE i",
+                               any + "SET i.name = $name",
+                               any + "SET i += {name: $name, size: $size}",
+                               any + "SET i.code = $code",
+                               any + "REMOVE i:Item SET i.aside = true",
+                               "MATCH (i:Active {aside: true}) WITH i LIMIT 1 SET i:Item REMOVE i.aside"};
+  const Value name = name_value(random().below(kItemNames));
+  Transaction transaction;
+  transaction.queries = {{texts[random().below(std::size(texts))],
+                          {{"skip", integer(random().below(kFirstItems))},
+                           {"name", random().chance(0.1) ? Value() : name},
+                           {"code", integer(random().chance(0.1) ? 7 : 100 + random().below(1'000'000))},
+                           {"size", random().chance(0.1) ? Value() : integer(2)}}}};
+  transaction.is_explicit = random().chance(0.3);
+  write(client, "changes of items", std::move(transaction), [](const Completion&) {});
 }
 
 void SchemaWorkload::inspect(const GraphView& view, const std::string& where) {
-  const std::vector<NodeId> items = nodes_of(view, "Item");
+  const std::vector<NodeId> items = active_items(view);
   for (const IndexDefinition& index : view.catalog().indexes()) {
     if (index.state == IndexState::kFailed)
       report().violation(fmt::format("{}: {} failed: {}", where, index.name, index.failure));
@@ -170,13 +144,14 @@ void SchemaWorkload::inspect(const GraphView& view, const std::string& where) {
     if (c.kind != ConstraintKind::kExists || c.validating) continue;
     for (NodeId node : items)
       if (view.node_property(node, c.keys[0]).is_null())
-        report().violation(fmt::format("{}: node {} has no name", where, node));
+        report().violation(fmt::format("{}: node {} has no size", where, node));
   }
 }
 
 void SchemaWorkload::check_end(const GraphView& view) {
-  for (const auto& [rule, there] : there_) {
-    if (has_rule(view, rule) != there) report().violation(fmt::format("{} is {}there", rule, there ? "not " : ""));
+  for (size_t i = 0; i < rules_.size(); i++) {
+    if (!rules_[i].doubtful && has_rule(view, kRules[i].name) != rules_[i].there)
+      report().violation(fmt::format("{} is {}there", kRules[i].name, rules_[i].there ? "not " : ""));
   }
   if (graph::state_sums(view).to_string() != graph::recompute_state_sums(view).to_string()) {
     report().violation("the state sums are not those of the pages");

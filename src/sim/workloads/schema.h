@@ -1,6 +1,6 @@
 #pragma once
 
-#include <map>
+#include <array>
 
 #include "sim/workload.h"
 
@@ -13,17 +13,22 @@ class SchemaWorkload final : public Workload {
  public:
   SchemaWorkload(SimCluster& cluster, uint64_t seed);
 
-  Status set_up(graph::GraphTransaction& transaction) override;
-  void learn(const graph::GraphView& view) override;
-  void operate(int client, std::function<void()> done) override;
+  std::vector<std::string> set_up() const override;
+  bool has_large_set_up() const override { return true; }
   void inspect(const graph::GraphView& view, const std::string& where) override;
   void check_end(const graph::GraphView& view) override;
 
  private:
-  void change_schema(int client, std::function<void()> done);
-  void change_data(int client, std::function<void()> done);
+  struct RuleState {
+    bool there = false;     // after the last change that was acknowledged
+    bool doubtful = false;  // a change went unanswered, and may have taken effect at any later time
+  };
 
-  std::map<std::string, bool> there_;  // rule: known to be there, or not; absent: unknown
+  void operate(int client) override;
+  void change_schema(int client);
+  void change_data(int client);
+
+  std::array<RuleState, 3> rules_;
 };
 
 }  // namespace graft::sim

@@ -1,16 +1,15 @@
 #include "sim/workloads/unique.h"
 
 #include <map>
-#include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "sim/graph_helpers.h"
 
 namespace graft::sim {
 namespace {
 
-using graph::GraphTransaction;
 using graph::GraphView;
 using graph::NodeId;
 using graph::Value;
@@ -38,57 +37,32 @@ std::vector<NodeId> find_users(const GraphView& view, const std::string& name) {
 
 UniqueWorkload::UniqueWorkload(SimCluster& cluster, uint64_t seed) : Workload(cluster, seed, kUniqueClients) {}
 
-Status UniqueWorkload::set_up(GraphTransaction& transaction) {
-  if (name_index(transaction.view()) != graph::kNoToken) return {};
-  graph::ConstraintDefinition constraint;
-  constraint.name = "user_name";
-  constraint.kind = graph::ConstraintKind::kUnique;
-  constraint.entity = graph::EntityKind::kNode;
-  constraint.label_or_type = transaction.label("User");
-  constraint.keys = {transaction.property_key("name")};
-  return transaction.create_constraint(std::move(constraint));
+std::vector<std::string> UniqueWorkload::set_up() const {
+  return {"CREATE CONSTRAINT user_name IF NOT EXISTS FOR (u:User) REQUIRE u.name IS UNIQUE"};
 }
 
-void UniqueWorkload::learn(const GraphView&) {}
-
-Status UniqueWorkload::perform(GraphTransaction& transaction, Operation& o) {
-  const graph::PropertyKeyId name = transaction.property_key("name");
-  if (o.kind == Kind::kCreate) {
-    const graph::LabelId label[] = {transaction.label("User")};
-    Result<NodeId> node = transaction.create_node(
-        label, {{name, Value::string(o.name)}, {transaction.property_key("number"), Value::integer(o.number)}});
-    return node.ok() ? Status() : Status(node.error());
-  }
-  o.deleted.clear();
-  for (NodeId node : find_users(transaction.view(), o.name)) {
-    if (o.kind == Kind::kRename) {
-      GRAFT_TRY(transaction.set_node_property(node, name, Value::string(o.new_name)));
-      continue;
-    }
-    o.deleted.push_back(integer_property(transaction.view(), node, "number"));
-    GRAFT_TRY(transaction.delete_node(node));
-  }
-  return {};
-}
-
-void UniqueWorkload::operate(int client, std::function<void()> done) {
-  auto o = std::make_shared<Operation>();
+void UniqueWorkload::operate(int client) {
+  constexpr const char* kDelete =
+      "MATCH (u:User {name: $name}) WITH u, u.number AS user DELETE u "
+      "CREATE (:Tombstone {user: user, deleted_by: $number}) RETURN user";
+  constexpr const char* kTexts[] = {"CREATE (:User {name: $name, number: $number})", kDelete,
+                                    "MATCH (u:User {name: $name}) SET u.name = $new_name"};
+  const auto any_name = [this] { return name_value(random().below(kUserNames)); };
   const uint64_t dice = random().below(10);
-  o->kind = dice < 5 ? Kind::kCreate : dice < 8 ? Kind::kDelete : Kind::kRename;
-  o->name = fmt::format("name {}", random().below(kUserNames));
-  o->new_name = fmt::format("name {}", random().below(kUserNames));
-  o->number = static_cast<int64_t>(operations_.size());
-  operations_.push_back(o);
-  WriteWork work = [o](GraphTransaction& transaction) { return perform(transaction, *o); };
-  WriteDone finish = [this, o, done = std::move(done)](Outcome outcome, raft::LogIndex) {
-    o->outcome = outcome;
-    report().count(outcome == Outcome::kCommitted ? "changes committed"
-                   : outcome == Outcome::kFailed  ? "changes failed"
-                                                  : "changes unknown");
-    done();
-  };
-  if (random().chance(0.4)) return explicit_transaction(client, {work}, std::move(finish));
-  autocommit(client, work, std::move(finish));
+  const Kind kind = dice < 5 ? Kind::kCreate : dice < 8 ? Kind::kDelete : Kind::kRename;
+  const size_t number = operations_.size();
+  operations_.push_back({.kind = kind});
+  Transaction transaction;
+  transaction.queries = {{kTexts[static_cast<size_t>(kind)],
+                          {{"name", any_name()}, {"new_name", any_name()}, {"number", integer(number)}}}};
+  transaction.is_explicit = random().chance(0.4);
+  write(client, "changes", std::move(transaction), [this, number](const Completion& completion) {
+    Operation& o = operations_[number];
+    o.outcome = completion.outcome;
+    if (o.outcome != Outcome::kCommitted) return;
+    for (size_t row = 0; row < completion.results[0].size(); row++)
+      o.deleted.push_back(integer_at(completion.results[0], row, 0));
+  });
 }
 
 void UniqueWorkload::inspect(const GraphView& view, const std::string& where) {
@@ -117,25 +91,26 @@ void UniqueWorkload::inspect(const GraphView& view, const std::string& where) {
 }
 
 void UniqueWorkload::check_end(const GraphView& view) {
-  std::set<int64_t> there, deleted, maybe_deleted;
-  for (NodeId node : nodes_of(view, "User")) there.insert(integer_property(view, node, "number"));
-  for (const OperationPtr& o : operations_) {
-    if (o->outcome == Outcome::kFailed) continue;
-    auto& numbers = o->outcome == Outcome::kCommitted ? deleted : maybe_deleted;
-    numbers.insert(o->deleted.begin(), o->deleted.end());
+  std::map<int64_t, int> times;                       // by user: as itself or as a tombstone
+  std::map<int64_t, std::vector<int64_t>> deletions;  // by operation
+  for (NodeId node : nodes_of(view, "User")) times[integer_property(view, node, "number")]++;
+  for (NodeId node : nodes_of(view, "Tombstone")) {
+    const int64_t user = integer_property(view, node, "user");
+    times[user]++;
+    deletions[integer_property(view, node, "deleted_by")].push_back(user);
   }
-  for (const OperationPtr& o : operations_) {
-    if (o->kind != Kind::kCreate) continue;
-    const bool exists = there.count(o->number) > 0;
-    const bool gone = deleted.count(o->number) > 0;
-    if (exists && gone)
-      report().violation(fmt::format("user {}, whose deletion was acknowledged, is there", o->number));
-    if (o->outcome == Outcome::kFailed && (exists || gone)) {
-      report().violation(fmt::format("creating user {} failed and yet it happened", o->number));
+  for (int64_t number = 0; number < std::ssize(operations_); number++) {
+    const Operation& o = operations_[static_cast<size_t>(number)];
+    if (deletions[number].size() > 1 || (o.outcome != Outcome::kUnknown && deletions[number] != o.deleted)) {
+      report().violation(fmt::format("operation {} has deleted the users {}, and its client was told {}", number,
+                                     deletions[number], o.deleted));
     }
-    if (o->outcome == Outcome::kCommitted && !exists && !gone && maybe_deleted.count(o->number) == 0) {
-      report().violation(fmt::format("user {}, whose creation was acknowledged, is lost", o->number));
-    }
+    if (o.kind != Kind::kCreate) continue;
+    if (times[number] > 1) report().violation(fmt::format("user {} was created or deleted twice", number));
+    if (o.outcome == Outcome::kFailed && times[number] > 0)
+      report().violation(fmt::format("creating user {} failed and yet it happened", number));
+    if (o.outcome == Outcome::kCommitted && times[number] == 0)
+      report().violation(fmt::format("user {}, whose creation was acknowledged, is lost", number));
   }
 }
 

@@ -1,0 +1,78 @@
+#include "sim/client/connection.h"
+
+#include <utility>
+
+namespace graft::sim {
+namespace {
+
+constexpr Duration kConnectTimeout = std::chrono::seconds(1);
+constexpr Duration kReceiveTimeout = std::chrono::seconds(3);  // what the server's hint tells drivers
+
+}  // namespace
+
+ClientConnection::ClientConnection(SimScheduler& scheduler)
+    : scheduler_(scheduler), conversation_(server::BoltVersion{5, 8}) {}
+
+void ClientConnection::connect(env::Transport& transport, const env::Address& address) {
+  transport.connect(address, kConnectTimeout, shared_from_this(),
+                    [self = shared_from_this()](std::shared_ptr<env::Connection> connection) {
+                      if (self->lost_) return connection->abort();
+                      self->connection_ = std::move(connection);
+                      self->connection_->send(self->conversation_.take_output());
+                    });
+}
+
+void ClientConnection::abort() {
+  lost_ = true;
+  done_ = nullptr;
+  if (connection_ != nullptr) std::exchange(connection_, nullptr)->abort();
+}
+
+void ClientConnection::lose(const Error& reason) {
+  const Answered done = std::exchange(done_, nullptr);
+  abort();
+  if (done != nullptr) done(reason);
+}
+
+void ClientConnection::exchange(const std::vector<std::string>& requests, Answered done) {
+  GRAFT_CHECK(done_ == nullptr);
+  if (lost_) return done(Error{ErrorCode::kUnavailable, "the connection has ended"});
+  done_ = std::move(done);
+  requests_ = requests.size();
+  for (const std::string& request : requests) conversation_.send(request);
+  if (connection_ != nullptr) connection_->send(conversation_.take_output());
+  silent_since_ = scheduler_.now();
+  watch_silence();
+}
+
+void ClientConnection::watch_silence() {
+  if (std::exchange(watching_, true)) return;
+  scheduler_.after(silent_since_ + kReceiveTimeout - scheduler_.now(), [weak = weak_from_this()] {
+    const std::shared_ptr<ClientConnection> self = weak.lock();
+    if (self == nullptr) return;
+    self->watching_ = false;
+    if (self->done_ == nullptr) return;
+    if (self->scheduler_.now() < self->silent_since_ + kReceiveTimeout) return self->watch_silence();
+    self->lose({ErrorCode::kUnavailable, "the server is silent"});
+  });
+}
+
+void ClientConnection::on_data(std::string_view bytes) {
+  if (lost_) return;
+  silent_since_ = scheduler_.now();
+  if (const Status status = conversation_.receive(bytes); !status.ok())
+    return lose({ErrorCode::kRequestInvalid, status.error().message});
+  while (conversation_.has_reply()) {
+    Result<server::BoltReply> reply = server::BoltReply::decode(conversation_.take_reply());
+    if (!reply.ok()) return lose({ErrorCode::kRequestInvalid, reply.error().message});
+    // A server that closes a connection may say why, unasked.
+    if (responses_.size() >= requests_) return lose({ErrorCode::kUnavailable, "a reply without a request"});
+    if (reply->tag == server::ReplyTag::kRecord) rows_.push_back(reply->body.as_list());
+    else responses_.push_back({std::exchange(rows_, {}), std::move(reply).value()});
+  }
+  if (done_ == nullptr || responses_.size() < requests_) return;
+  requests_ = 0;
+  std::exchange(done_, nullptr)(std::exchange(responses_, {}));
+}
+
+}  // namespace graft::sim

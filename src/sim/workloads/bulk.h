@@ -1,0 +1,50 @@
+#pragma once
+
+#include <limits>
+
+#include "sim/workload.h"
+
+namespace graft::sim {
+
+// Writes that touch many nodes. A sweep scans a label and adds its mark to each cell, while other clients create cells,
+// singly or with CALL { } IN TRANSACTIONS. Invariants: a sweep has marked exactly the cells that were committed before
+// it, each once, and has counted them; a statement's batches are whole, in order and there once, and a tally that they
+// all change agrees with them.
+class BulkWorkload final : public Workload {
+ public:
+  BulkWorkload(SimCluster& cluster, uint64_t seed);
+
+  std::vector<std::string> set_up() const override;
+  void inspect(const graph::GraphView& view, const std::string& where) override;
+  void check_end(const graph::GraphView& view) override;
+
+ private:
+  struct Cell {
+    size_t group = 0;  // the number in its label
+    Outcome outcome = Outcome::kUnknown;
+    raft::LogIndex earliest = 0, latest = std::numeric_limits<raft::LogIndex>::max();  // of its commit
+    bool follows = false;        // the cell before it belongs to the same statement
+    bool shares_batch = false;   // and to the same batch
+    int times = 0;               // at the end
+    std::vector<int64_t> marks;  // at the end
+  };
+  struct Sweep {
+    size_t group = 0;
+    Outcome outcome = Outcome::kUnknown;
+    raft::LogIndex committed_at = 0;
+    int64_t counted = 0;
+  };
+
+  void operate(int client) override;
+  size_t group() const;
+  void create(int client);
+  void create_in_batches(int client);
+  void sweep(int client);
+  void check_cell(size_t number);
+  void check_sweep(size_t number);
+
+  std::vector<Cell> cells_;    // by number
+  std::vector<Sweep> sweeps_;  // by mark
+};
+
+}  // namespace graft::sim
