@@ -1,0 +1,50 @@
+#pragma once
+
+// Community detection. Nodes decide in blocks: all of a block in parallel, on the state before it. Then the decisions
+// take effect one by one, and a node decides again if a neighbour has changed in the meantime.
+
+#include <span>
+#include <vector>
+
+#include "algorithms/graph.h"
+
+namespace graft::algorithms {
+
+// Louvain (Blondel et al. 2008), or with `refine` Leiden (Traag, Waltman and van Eck 2019).
+struct ModularityOptions {
+  bool refine = false;
+  int64_t levels = 10;
+  int64_t rounds = 10;          // over the nodes of one level
+  double tolerance = 1e-4;      // a smaller gain of modularity ends the rounds, and is no level of its own
+  double resolution = 1;        // gamma: higher for smaller communities
+  double randomness = 0.01;     // theta, of the refinement
+  uint64_t seed = 0;            // of the refinement
+  std::span<const Node> start;  // each node's first community, below the number of nodes; empty: its own
+  bool keep_levels = false;
+};
+struct Communities {
+  // By level, or only the last one: for each node the first node of its community. Communities are connected.
+  std::vector<std::vector<Node>> levels;
+  std::vector<double> modularities;  // by level
+  bool converged = false;
+};
+// graph: undirected.
+Communities maximise_modularity(Workers& workers, const Graph& graph, const ModularityOptions& options);
+
+// Raghavan, Albert and Kumara 2007: each node takes the label with the most weight among its neighbours, the smallest
+// on a tie.
+struct PropagationOptions {
+  int64_t iterations = 10;
+  bool synchronous = false;              // all nodes change at once; else one after the other, which seldom oscillates
+  std::span<const double> node_weights;  // empty: all are 1
+};
+struct Labels {
+  std::vector<Node> labels;
+  int64_t iterations = 0;
+  bool converged = false;
+};
+// start: below the number of nodes.
+Labels propagate_labels(Workers& workers, const Graph& graph, const Graph& incoming, std::vector<Node> start,
+                        const PropagationOptions& options);
+
+}  // namespace graft::algorithms

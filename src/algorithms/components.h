@@ -1,0 +1,78 @@
+#pragma once
+
+// Connected parts. A part is named by its smallest node.
+
+#include <atomic>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "algorithms/graph.h"
+
+namespace graft::algorithms {
+
+// Threads may unite at the same time. The larger root is always put below the smaller, so their order does not matter.
+class DisjointSets {
+ public:
+  explicit DisjointSets(Node nodes) : parent_(all_nodes(nodes)) {}
+
+  Node find(Node v) {
+    for (Node up = parent(v); up != v; up = parent(v)) {
+      const Node above = parent(up);
+      if (above == up) return up;
+      std::atomic_ref(parent_[v]).store(above, std::memory_order_relaxed);
+      v = above;
+    }
+    return v;
+  }
+  // Returns a member of the union that was its root a moment ago.
+  Node unite(Node a, Node b) {
+    while (true) {
+      a = find(a);
+      b = find(b);
+      if (a == b) return a;
+      if (a > b) std::swap(a, b);
+      if (Node root = b; std::atomic_ref(parent_[b]).compare_exchange_weak(root, a, std::memory_order_relaxed))
+        return a;
+    }
+  }
+  // Unites the ends of the relationships for which joins(source, target, weight) holds.
+  void unite_along(Workers& workers, const Graph& graph, const auto& joins) {
+    workers.for_chunks(graph.nodes(), kChunkNodes, [&](const Chunk& chunk) {
+      for (Node v = chunk.begin; v < chunk.end; ++v) {
+        Node root = find(v);
+        graph.for_edges(v, [&](Node w, double weight) {
+          if (joins(v, w, weight) && parent(w) != root) root = unite(root, w);
+        });
+      }
+    });
+  }
+  std::vector<Node> roots() && {
+    for (Node& up : parent_) up = parent_[up];
+    return std::move(parent_);
+  }
+
+ private:
+  Node parent(Node v) { return std::atomic_ref(parent_[v]).load(std::memory_order_relaxed); }
+  std::vector<Node> parent_;
+};
+
+// Directions are ignored. threshold: only greater weights join. joined: for each node, one that is in its component
+// anyway; or empty.
+std::vector<Node> weak_components(Workers& workers, const Graph& graph, std::optional<double> threshold = {},
+                                  std::span<const Node> joined = {});
+
+// Tarjan 1972. In boost_graph.cc.
+std::vector<Node> strong_components(const Graph& graph);
+
+// Of an undirected graph: the largest k for which the node is in a subgraph whose degrees are all at least k (Batagelj
+// and Zaversnik 2003). In boost_graph.cc.
+std::vector<uint64_t> core_numbers(const Graph& graph);
+
+// Numbers the parts from 0, in the order of their first nodes, and returns how many there are. Their present names must
+// be below the number of nodes.
+Node number_parts(std::vector<Node>* parts);
+// Gives each part the name of its first node.
+void name_by_first_node(std::vector<Node>* parts);
+
+}  // namespace graft::algorithms

@@ -1,0 +1,56 @@
+#pragma once
+
+// Shortest paths and traversals, each on one thread.
+
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "algorithms/graph.h"
+
+namespace graft::algorithms {
+
+struct Path {
+  std::vector<Node> nodes;
+  std::vector<uint64_t> edges;  // positions in Graph::targets
+  std::vector<double> costs;    // up to each node
+};
+
+// Shortest paths from one source at a time. The searches are in boost_graph.cc.
+class PathTree {
+ public:
+  explicit PathTree(const Graph& graph);
+
+  // Dijkstra 1959. Ends early once `enough` holds for a node whose distance is final. avoids: whether the relationship
+  // at a position may not be used. Both may be null.
+  void search(Node source, const std::function<bool(Node)>& enough = nullptr,
+              const std::function<bool(uint64_t)>& avoids = nullptr);
+  // A* (Hart, Nilsson and Raphael 1968). The path is a shortest one if `remaining` never overestimates. False: there is
+  // no path.
+  bool search_toward(Node source, Node target, const std::function<double(Node)>& remaining);
+
+  const std::vector<Node>& settled() const { return settled_; }  // by distance
+  // Of a settled node.
+  double distance(Node v) const { return distance_[v]; }
+  Path path_to(Node v) const;
+
+ private:
+  struct Recorder;
+  void start_at(Node source);
+
+  const Graph graph_;
+  Node source_ = 0;
+  std::vector<double> distance_;
+  std::vector<Node> parent_, settled_, touched_;
+  std::vector<uint64_t> via_;
+};
+
+// Yen 1971: the k shortest paths on which no node repeats, by cost. Parallel relationships are different paths.
+std::vector<Path> shortest_simple_paths(Workers& workers, const Graph& graph, Node source, Node target, uint64_t k);
+
+// The nodes in the order of their visits, up to the first of `targets` (sorted), and no deeper than max_depth.
+enum class Traversal : uint8_t { kBreadthFirst, kDepthFirst };
+std::vector<Node> traverse(const Graph& graph, Traversal order, Node source, std::span<const Node> targets,
+                           uint64_t max_depth);
+
+}  // namespace graft::algorithms

@@ -1,0 +1,58 @@
+#pragma once
+
+// Similar nodes. Results list each node's matches, the best first, with the similarity as their column.
+
+#include <span>
+#include <vector>
+
+#include "algorithms/column.h"
+#include "algorithms/graph.h"
+
+namespace graft::algorithms {
+
+enum class Metric : uint8_t {
+  kJaccard,
+  kOverlap,
+  kCosine,
+  kEuclidean,  // 1 / (1 + distance)
+  kPearson,
+};
+
+// Of two lists: as multisets for the first two metrics, else as vectors of equal length. 0 where it is not defined.
+double similarity(Metric metric, std::vector<double> a, std::vector<double> b);
+
+// By common neighbours. Loops are ignored, and of parallel relationships the first counts.
+struct NeighbourhoodOptions {
+  Metric metric = Metric::kJaccard;  // or kOverlap, kCosine
+  uint64_t min_degree = 1, max_degree = ~uint64_t{0};
+  double cutoff = 1e-42;  // the least similarity
+  uint64_t per_node = 10;
+  bool least_similar = false;
+};
+struct Matches {
+  Adjacency lists;
+  uint64_t nodes_compared = 0, pairs_compared = 0;
+  int64_t iterations = 0;
+  bool converged = false;
+};
+Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options);
+
+// By properties: the mean similarity of the features, each scaled to lie between 0 and 1. Approximate, by NN-descent
+// (Dong, Charikar and Li 2011).
+struct Feature {
+  const Column* column = nullptr;  // without missing values; for kCosine, kEuclidean and kPearson of equal lengths
+  Metric metric = Metric::kEuclidean;
+};
+struct NearestOptions {
+  uint64_t per_node = 10;
+  double cutoff = 0;
+  int64_t iterations = 100;
+  double sample_rate = 0.5;   // of a list's length: how many of the nodes that list a node are followed
+  double min_change = 0.001;  // it ends when a smaller share of the matches has changed
+  uint64_t random_joins = 10;
+  uint64_t seed = 0;
+};
+Matches nearest_neighbours(Workers& workers, Node nodes, std::span<const Feature> features,
+                           const NearestOptions& options);
+
+}  // namespace graft::algorithms
