@@ -31,7 +31,7 @@ function(graft_layer name)
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)  # tests may use the same helper names
     target_compile_definitions(${name}_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     target_link_libraries(${name}_test PRIVATE graft_${name} graft_testing gmock gtest gtest_main)
-    if(NOT name MATCHES "^(storage|graph|cypher|sim)$")  # only tests with models and generators repay the optimiser
+    if(NOT name MATCHES "^(storage|graph|algorithms|cypher|sim)$")  # only tests with models and generators repay the optimiser
       target_compile_options(${name}_test PRIVATE -O0)
     endif()
     graft_precompile(${name}_test)

@@ -23,11 +23,15 @@ graft_layer(graph DEPS storage env base
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core)
 graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml absl::strings absl::time)
-graft_layer(cypher DEPS graph storage env base
+graft_layer(algorithms DEPS env base)
+# By itself, so that no other file waits for Boost.Graph's headers.
+set_source_files_properties(algorithms/boost_graph.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+graft_layer(cypher DEPS algorithms graph storage env base
   LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
 # The loops of whole-graph queries. -O2 vectorises few of them, and in a unity batch it runs out of budget for inlining.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
   set_source_files_properties(
+    algorithms/embeddings.cc
     graph/read/property_reader.cc graph/read/view_expand.cc graph/read/view_scan.cc
     cypher/expression/column.cc cypher/expression/kernels.cc
     cypher/executor/aggregate_arrays.cc cypher/executor/group_table.cc cypher/executor/node_counts.cc

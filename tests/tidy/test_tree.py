@@ -16,7 +16,8 @@ ALLOWED = {
     "raft": {"base", "env"},
     "replication": {"base", "env", "storage", "graph", "raft"},
     "backup": {"base", "env", "storage", "graph", "raft", "replication"},
-    "cypher": {"base", "env", "storage", "graph"},
+    "algorithms": {"base", "env"},
+    "cypher": {"base", "env", "storage", "graph", "algorithms"},
     "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher"},
     "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "server"},
     "sim": {"base", "env", "storage", "graph", "raft", "replication", "cypher", "server"},
@@ -37,6 +38,7 @@ ROOMS = {
         "search",
         "paths",
         "procedures",
+        "procedures/gds",
         "plan",
         "semantic",
         "planner/join_order",
@@ -60,7 +62,7 @@ DOOR_ONLY = re.compile(
     r"|std::chrono::(?:system|steady|high_resolution)_clock"
     r"|\b(?:fopen|fdatasync|fsync|pread|pwrite|mmap"
     r"|gettimeofday|clock_gettime|getrandom|pthread_create|epoll_wait)\s*\("
-    r"|#include\s*<(?:thread|fstream|boost/[^>]*|sys/socket\.h|filesystem)>"
+    r"|#include\s*<(?:thread|fstream|boost/(?!graph/|iterator/)[^>]*|sys/socket\.h|filesystem)>"
 )
 
 # Tests and what they share: between layers in src/testing/, within one layer beside it as test_*.h.
