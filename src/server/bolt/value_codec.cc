@@ -166,6 +166,14 @@ class Encoder {
     if (format_.element_ids) out_.string(node.element_id());
   }
 
+  void made_unbound_relationship(const graph::MadeEntity& r) {
+    out_.structure_header(format_.element_ids ? 4 : 3, 'r');
+    out_.integer(static_cast<int64_t>(r.id));
+    write(r.type);
+    write(r.properties);
+    if (format_.element_ids) out_.string(r.element_id());
+  }
+
   void made_relationship(const graph::MadeEntity& r) {
     out_.structure_header(format_.element_ids ? 8 : 5, 'R');
     for (const uint64_t id : {r.id, r.start, r.end}) out_.integer(static_cast<int64_t>(id));
@@ -249,7 +257,8 @@ class Encoder {
     for (size_t i = 0; i < p.relationships.size() && i + 1 < p.nodes.size(); ++i) {
       const auto at = static_cast<int64_t>(index_of(relationship_index, relationships, p.relationships[i]));
       if (records.size() < relationships.size()) records.push_back(record(p.relationships[i]));
-      const bool forwards = records[static_cast<size_t>(at)].start == p.nodes[i];
+      const graph::MadeEntity* made = find_made(p.relationships[i]);
+      const bool forwards = (made != nullptr ? made->start : records[static_cast<size_t>(at)].start) == p.nodes[i];
       walk.push_back(forwards ? at + 1 : -(at + 1));
       walk.push_back(static_cast<int64_t>(index_of(node_index, nodes, p.nodes[i + 1])));
     }
@@ -257,7 +266,10 @@ class Encoder {
     out_.list_header(nodes.size());
     for (graph::NodeId id : nodes) node(id);
     out_.list_header(relationships.size());
-    for (size_t i = 0; i < relationships.size(); ++i) unbound_relationship(relationships[i], records[i]);
+    for (size_t i = 0; i < relationships.size(); ++i) {
+      const graph::MadeEntity* made = find_made(relationships[i]);
+      made != nullptr ? made_unbound_relationship(*made) : unbound_relationship(relationships[i], records[i]);
+    }
     out_.list_header(walk.size());
     for (int64_t i : walk) out_.integer(i);
   }
