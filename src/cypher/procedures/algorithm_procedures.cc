@@ -1,6 +1,4 @@
 // TuGraph's algo.*. Unless they are configured otherwise, paths ignore the direction of relationships.
-#include <absl/container/flat_hash_map.h>
-
 #include <algorithm>
 
 #include "cypher/functions/functions_tugraph.h"
@@ -8,6 +6,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/path_options.h"
 #include "cypher/procedures/tugraph_procedures.h"
+#include "cypher/procedures/whole_graph_rank.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -88,70 +87,11 @@ std::unique_ptr<ProcedureRows> all_shortest_paths(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
-// Power iteration with damping 0.85 (Brin & Page 1998); the rank of nodes without outgoing relationships goes to all
-// nodes.
-class PageRank {
- public:
-  explicit PageRank(const ProcedureCall& call) : query_(call.query), view_(*call.caller.view), memory_(call.query) {
-    auto cursor = view_.scan_nodes();
-    NodeId some[1024];
-    while (size_t n = cursor->next(some)) {
-      memory_.charge(n * (sizeof(NodeId) + 3 * sizeof(double) + 24));
-      for (size_t i = 0; i < n; ++i) {
-        position_.emplace(some[i], ids_.size());
-        ids_.push_back(some[i]);
-        query_.tick();
-      }
-    }
-  }
-
-  std::vector<Row> run(int64_t iterations) {
-    size_t n = ids_.size();
-    if (n == 0) return {};
-    rank_.assign(n, 1.0 / static_cast<double>(n));
-    for (int64_t i = 0; i < iterations; ++i) step();
-    std::vector<Row> rows;
-    rows.reserve(n);
-    for (size_t i = 0; i < n; ++i) rows.push_back({Value::node(ids_[i]), Value::floating(rank_[i])});
-    return rows;
-  }
-
- private:
-  void step() {
-    constexpr double kDamping = 0.85;
-    auto n = static_cast<double>(ids_.size());
-    std::vector<double> next(ids_.size(), 0.0);
-    double idle = 0.0;
-    graph::NeighbourCursor cursor;
-    graph::NeighbourRun run;
-    for (size_t i = 0; i < ids_.size(); ++i) {
-      uint64_t degree = view_.degree(ids_[i], graph::Direction::kOutgoing, {});
-      if (degree == 0) idle += rank_[i];
-      double share = degree == 0 ? 0.0 : rank_[i] / static_cast<double>(degree);
-      view_.expand(ids_[i], graph::Direction::kOutgoing, {}, &cursor);
-      while (cursor.next(&run)) {
-        for (uint32_t k = 0; k < run.count; ++k) next[position_.at(run.neighbour(k))] += share;
-        query_.tick();
-      }
-      query_.tick();
-    }
-    for (double& r : next) r = (1.0 - kDamping) / n + kDamping * (r + idle / n);
-    rank_ = std::move(next);
-  }
-
-  QueryContext& query_;
-  const graph::GraphView& view_;
-  MemoryAccount memory_;
-  std::vector<NodeId> ids_;
-  absl::flat_hash_map<NodeId, size_t> position_;
-  std::vector<double> rank_;
-};
-
 std::unique_ptr<ProcedureRows> pagerank(const ProcedureCall& call) {
   int64_t iterations = call.arguments[0].as_integer();
   if (iterations < 0 || iterations > 10'000)
     throw_error(ErrorCode::kArgument, "num_iterations must be from 0 to 10000, not " + std::to_string(iterations));
-  return make_rows(PageRank(call).run(iterations));
+  return page_rank_of_all(call.query, iterations);
 }
 
 // |A and B| / |A or B| of two lists as sets.

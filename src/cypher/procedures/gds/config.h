@@ -1,0 +1,78 @@
+#pragma once
+
+// A procedure's map of configuration. Reading a key declares it: finish() refuses those that nobody has read. Keys
+// ignore case, and null stands for the default. Everything here throws QueryError, and names the key.
+
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "graph/value/value.h"
+
+namespace graft::cypher::gds {
+
+using graph::Value;
+using graph::ValueType;
+using Names = std::vector<std::string>;
+
+[[noreturn]] void refuse(std::string message);  // kArgument
+
+Names names_in(const Value& value, std::string_view what);  // a string or a list of strings
+Value list_of(const Names& names);
+std::string quoted(const Names& names);  // ['a', 'b']
+inline Value count_value(uint64_t count) { return Value::integer(static_cast<int64_t>(count)); }
+
+struct Interval {
+  double low = -std::numeric_limits<double>::max(), high = std::numeric_limits<double>::max();
+  bool without_low = false, without_high = false;
+};
+inline constexpr Interval kNotNegative{.low = 0}, kPositive{.low = 0, .without_low = true}, kUnit{0, 1};
+
+class Config {
+ public:
+  static constexpr int64_t kMaxCount = std::numeric_limits<int32_t>::max();
+  static constexpr int64_t kMinInteger = std::numeric_limits<int64_t>::min();
+  static constexpr int64_t kMaxInteger = std::numeric_limits<int64_t>::max();
+
+  explicit Config(const Value& map);  // null: empty
+
+  // Without a default, a key is mandatory.
+  Value any(std::string_view key, const std::optional<Value>& otherwise = Value());
+  int64_t integer(std::string_view key, std::optional<int64_t> otherwise, int64_t low, int64_t high = kMaxCount);
+  size_t count(std::string_view key, std::optional<int64_t> otherwise, int64_t low, int64_t high = kMaxCount) {
+    return static_cast<size_t>(integer(key, otherwise, low, high));
+  }
+  double number(std::string_view key, double otherwise, Interval interval = {});
+  bool flag(std::string_view key, bool otherwise = false);
+  std::string text(std::string_view key, bool mandatory = false);  // empty: it is not given
+  Names names(std::string_view key, const Names& otherwise);
+  // The position among the choices, which ignore case. The first is the default.
+  size_t choice(std::string_view key, const Names& choices);
+  uint64_t seed(std::string_view key);
+  std::vector<uint64_t> node_ids(std::string_view key);  // one or a list; empty: it is not given
+  uint64_t node_id(std::string_view key) { return static_cast<uint64_t>(integer(key, {}, kMinInteger, kMaxInteger)); }
+
+  bool has(std::string_view key) const;
+  bool was_read(std::string_view key) const;
+  void note(std::string_view key, Value value);  // for effective()
+
+  // The keys that all procedures of the library take. Most are hints that Graft does not need. Returns the job's id.
+  std::string common(std::string_view threads_key, const std::string& user);
+  void finish() const;
+  Value effective() const { return Value::map(effective_); }  // with the defaults
+
+ private:
+  const Value* find(std::string_view key) const;
+  Value typed(std::string_view key, const std::optional<Value>& otherwise, ValueType type);
+
+  Value given_;
+  Names known_;
+  graph::Map effective_;
+};
+
+size_t choose(const Value& value, const Names& choices, std::string_view what);
+
+}  // namespace graft::cypher::gds
