@@ -86,7 +86,9 @@ class InProcessDatabase {
       : store_(storage::Store::open(files_, "db", {.map_reserve_bytes = uint64_t{1} << 30}).value()),
         ids_(graph::GraphView(store_->applied())),
         procedures_(make_procedure_registry()),
-        engine_(QueryEngine::create(procedures_, options)) {}
+        engine_(QueryEngine::create(procedures_, options)) {
+    options_.projections = projections_.get();
+  }
 
   const std::shared_ptr<ProcedureRegistry>& procedures() { return procedures_; }
   QueryEngine& engine() { return *engine_; }
@@ -297,6 +299,7 @@ class InProcessDatabase {
   MemoryFileSystem files_;
   env::PosixClock clock_;
   env::KernelRandom random_;
+  const std::shared_ptr<gds::Catalog> projections_ = gds::make_catalog();
   std::unique_ptr<storage::Store> store_;
   graph::IdAllocator ids_;
   std::shared_ptr<ProcedureRegistry> procedures_;

@@ -5,6 +5,7 @@
 #include "env/trace.h"
 #include "graph/access/access_records.h"
 #include "server/auth/users.h"
+#include "server/session/projection_sweep.h"
 
 namespace graft::server {
 namespace {
@@ -66,6 +67,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
     }
     for (const auto& session : open) session->sweep(now);
     check_logins(open);
+    sweep_projections(services);
     const cypher::MemoryPool* memory = services.limits.memory_pool;
     if (memory == nullptr || memory->refusals() == refusals) return;
     refusals = memory->refusals();

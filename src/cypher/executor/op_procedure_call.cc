@@ -21,6 +21,8 @@ class ProcedureCallOperator final : public Operator {
     std::vector<Slot> own;
     for (const auto& item : call_.yields) own.push_back(item.second);
     keep_ = slots_but(own);
+    yielded_.resize(call_.procedure->outputs.size());
+    for (const auto& item : call_.yields) yielded_[item.first] = true;
   }
 
  private:
@@ -94,7 +96,7 @@ class ProcedureCallOperator final : public Operator {
     const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;
     caller_.view = &context().view();
     caller_.transaction = context().transaction();
-    auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get()});
+    auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
     if (commits_) executor_.batches().go_on_outside();
     return rows;
   }
@@ -113,6 +115,7 @@ class ProcedureCallOperator final : public Operator {
   Batch out_;
   const bool commits_;
   std::vector<Slot> keep_;
+  std::vector<bool> yielded_;
   std::vector<EvaluatorPtr> arguments_;
   ProcedureContext caller_;
   Batch* in_ = nullptr;

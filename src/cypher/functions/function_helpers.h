@@ -58,6 +58,7 @@ void add_list_functions(FunctionTable& table);
 void add_string_functions(FunctionTable& table);
 void add_numeric_functions(FunctionTable& table);
 void add_conversion_functions(FunctionTable& table);
+void add_gds_functions(FunctionTable& table);  // in procedures/gds
 void add_aggregation_functions(FunctionTable& table);
 void add_temporal_functions(FunctionTable& table);
 void add_spatial_functions(FunctionTable& table);

@@ -94,6 +94,7 @@ const FunctionTable& table() {
     add_regex_functions(*t);
     add_cypher25_functions(*t);
     add_apoc_functions(*t);
+    add_gds_functions(*t);
     return t;
   }();
   return *instance;

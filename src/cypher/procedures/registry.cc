@@ -6,6 +6,7 @@
 #include "cypher/functions/registry.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/gds.h"
 #include "cypher/procedures/tugraph_procedures.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
@@ -197,6 +198,7 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_security_procedures(*registry);
   add_graph_procedures(*registry);
   add_algorithm_procedures(*registry);
+  gds::add_procedures(*registry);
   add_overview_procedures(*registry);
   add_apoc_value_procedures(*registry);
   add_apoc_tree_procedures(*registry);

@@ -66,6 +66,7 @@ struct ProcedureCall {
   QueryContext& query;                  // clock, cancel, memory
   std::vector<graph::Value> arguments;  // one per input; types checked, integers converted where FLOAT is expected
   ProcedureBatches* batches = nullptr;  // only with ProcedureInfo::runs_batches
+  const std::vector<bool>* yielded = nullptr;  // by output, whether the statement takes it; null: all
 };
 using ProcedureFunction = std::function<std::unique_ptr<ProcedureRows>(const ProcedureCall&)>;
 

@@ -29,8 +29,13 @@ class MadeEntities;
 namespace graft::cypher {
 
 class NestedStatements;
+class OtherMembers;
 class ProcedureRegistry;
 struct ImportHosts;
+namespace gds {
+class Catalog;
+struct Effect;
+}  // namespace gds
 
 struct Notification {
   std::string code, title, description, severity, category;  // Neo4j's
@@ -105,6 +110,10 @@ struct Repair {
   env::Duration statement_time{0};
 };
 
+// What a statement has done to projections, which no rollback undoes. The runs of one statement share it, so that a
+// repeated run does nothing twice.
+using ProjectionEffects = std::vector<std::shared_ptr<const gds::Effect>>;
+
 struct ExecutionOptions {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   env::Duration timeout{0};                      // 0: none
@@ -131,6 +140,10 @@ struct ExecutionOptions {
   uint64_t transaction_number = 0;                // the server's, as in SHOW TRANSACTIONS
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write; outlives the execution
   Repair* repair = nullptr;                       // null: the statement is not repaired; outlives the execution
+  gds::Catalog* projections = nullptr;            // null: there are none
+  std::shared_ptr<ProjectionEffects> effects;     // null: the statement is not run again
+  mutable size_t effects_passed = 0;              // by this run
+  OtherMembers* other_members = nullptr;          // null: there are none
 };
 
 // Rows in row-major order, with the columns of PreparedQuery::columns().

@@ -11,6 +11,7 @@
 #include "replication/members/member_records.h"
 #include "server/audit/audit_log.h"
 #include "server/auth/users.h"
+#include "server/session/member_reads.h"
 #include "server/session/refusals.h"
 #include "server/session/session.h"
 
@@ -131,6 +132,7 @@ void Session::logged_in(User user) {
   }
   members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_);
   setting_.members = members_;
+  setting_.other_members = make_other_members(services_owner_, channel_.peer(), login_);
   listed_.emplace(services_.connections,
                   OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
   const bool by_hello = state_ == State::kConnected;

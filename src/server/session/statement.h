@@ -70,6 +70,7 @@ struct StatementServices {
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
+  std::shared_ptr<cypher::gds::Catalog> projections = cypher::gds::make_catalog();
 };
 
 // Context shared by all statements of one client.
@@ -83,6 +84,7 @@ struct StatementSetting {
   std::weak_ptr<MemberClients> members;               // io role; valid while the client is logged in
   std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
   storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->number()); }
+  std::shared_ptr<cypher::OtherMembers> other_members;
   bool must_change_password() const {
     return password_expired || (rights != nullptr && rights->password_change_required());
   }
@@ -103,10 +105,11 @@ struct Statement {
   env::Duration timeout{0};
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   ErrorCode timeout_code = ErrorCode::kTimeout;
-  std::shared_ptr<StatementSources> sources;          // null: the server's clock and random numbers
-  std::shared_ptr<const cypher::MemoryShare> memory;  // of text and parameters; null: they are small
-  uint64_t transaction_number = 0;                    // in the TransactionRegistry
-  std::weak_ptr<RunningTransaction> entry;            // there
+  std::shared_ptr<StatementSources> sources;                   // null: the server's clock and random numbers
+  std::shared_ptr<const cypher::MemoryShare> memory;           // of text and parameters; null: they are small
+  uint64_t transaction_number = 0;                             // in the TransactionRegistry
+  std::weak_ptr<RunningTransaction> entry;                     // there
+  mutable std::shared_ptr<cypher::ProjectionEffects> effects;  // made by the first run in a transaction
 };
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.
