@@ -99,6 +99,20 @@ def test_a_projection_is_its_users_and_goes_with_the_rights(ring):
     assert as_bob(leader, "RETURN gds.graph.exists('bobs')") == [False]
 
 
+def test_a_projection_belongs_to_its_database(ring):
+    leader, holder = ring.leader(), ring.followers()[0]
+    leader.write("CREATE DATABASE other")
+    ring.wait_applied()
+    holder.query("RETURN gds.graph.project('elsewhere', 1, 2)", database="other")
+    exists = "RETURN gds.graph.exists('elsewhere') AS x"
+    assert leader.query(exists, database="other") == [{"x": True}]
+    assert leader.query(exists) == [{"x": False}]
+    leader.write("DROP DATABASE other")
+    leader.write("CREATE DATABASE other")
+    ring.wait_applied()
+    assert leader.query(exists, database="other") == [{"x": False}]
+
+
 def test_progress_is_listed_everywhere_and_terminate_reaches_the_computing_member(ring):
     holder, asked = ring.followers()
     holder.query("CALL gds.graph.project('long', 'N', 'R')")

@@ -11,8 +11,6 @@
 namespace graft::cypher::gds {
 namespace {
 
-uint64_t database_number(const graph::GraphView& /*view*/) { return 0; }
-
 uint64_t access_id(const std::shared_ptr<const graph::ReadAccess>& access) {
   return access == nullptr ? 0 : access->id();
 }
@@ -30,7 +28,7 @@ Catalog& catalog_of(const QueryContext& query) {
 class Catalog {
  public:
   struct Key {
-    uint64_t database = 0;
+    graph::DatabaseNo database = 0;
     std::string user, name;
     bool operator<(const Key& o) const { return std::tie(database, user, name) < std::tie(o.database, o.user, o.name); }
   };
@@ -85,7 +83,7 @@ class Catalog {
 namespace {
 
 Catalog::Key key_of(const QueryContext& query, const std::string& user, const std::string& name) {
-  return {database_number(query.view()), user, name};
+  return {query.view().database(), user, name};
 }
 
 // Null also if it was made under other rights.
@@ -119,11 +117,12 @@ void drop_orphans(Catalog& catalog, const std::function<std::optional<graph::Gra
   }();
   const std::optional<graph::GraphView> view = newest();  // only now, so that it is no older than any of them
   if (!view) return;
-  std::optional<graph::AccessRights> rights;
   for (const auto& [key, entry] : entries) {
-    if (!entry->has_user) continue;
-    if (!rights || rights->user() != key.user) rights.emplace(*view, key.user);
-    if (rights->is_active() && access_id(rights->read_access()) == entry->access) continue;
+    if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {
+      if (!entry->has_user) continue;
+      const graph::AccessRights rights(*view, key.user, database->name);
+      if (rights.is_active() && access_id(rights.read_access()) == entry->access) continue;
+    }
     const MutexLock lock(catalog.mutex);
     if (const auto found = catalog.entries.find(key); found != catalog.entries.end() && found->second == entry)
       catalog.entries.erase(found);
@@ -279,7 +278,7 @@ void record_effect(QueryContext& query, Effect effect) {
 
 Job::Job(QueryContext& query, std::string task, std::string id)
     : catalog_(catalog_of(query)), state_(std::make_shared<State>()) {
-  state_->database = database_number(query.view());
+  state_->database = query.view().database();
   state_->user = user_of(query);
   state_->id = id.empty() ? fmt::format("{:016x}", query.random()) : std::move(id);
   state_->task = std::move(task);
@@ -301,7 +300,7 @@ std::vector<std::shared_ptr<const Job::State>> Job::running(QueryContext& query)
   for (const std::shared_ptr<const State>& job : catalog.jobs) {
     const bool allowed = rights == nullptr || job->user == user_of(query) ||
                          rights->allows(graph::PrivilegeAction::kShowTransaction, job->user);
-    if (allowed && job->database == database_number(query.view())) jobs.push_back(job);
+    if (allowed && job->database == query.view().database()) jobs.push_back(job);
   }
   return jobs;
 }

@@ -63,7 +63,7 @@ void record_effect(QueryContext& query, Effect effect);
 class Job {
  public:
   struct State {
-    uint64_t database = 0;
+    graph::DatabaseNo database = 0;
     std::string user, id, task;
     env::Duration started{0};  // wall clock
     std::atomic<double> progress{0};

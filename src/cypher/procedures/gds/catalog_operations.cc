@@ -6,7 +6,7 @@
 #include "cypher/procedures/gds/native_projection.h"
 #include "cypher/procedures/gds/row_projection.h"
 #include "cypher/runtime/nested_statement.h"
-#include "graph/access/access_rights.h"
+#include "graph/access/database_records.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -186,8 +186,8 @@ RowSource list_projections(const Call& call) {
 
 RowSource drop_projection(const Call& call) {
   const std::string_view database = call.arguments[2].as_string(), user = call.arguments[3].as_string();
-  const std::string& own = call.query.options().database;
-  if (!database.empty() && database != own && (database != "neo4j" || own != graph::kGraphName))
+  const std::optional<graph::DatabaseRecord> named = graph::find_database(call.query.view(), database);
+  if (!database.empty() && (!named || named->number != call.query.view().database()))
     refuse(
         fmt::format("A projection of the database `{}` can only be dropped in a session on that database.", database));
   const SharedProjection dropped =

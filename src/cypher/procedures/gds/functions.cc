@@ -9,7 +9,6 @@
 #include "cypher/procedures/gds/operation.h"
 #include "cypher/procedures/gds/row_projection.h"
 #include "cypher/runtime/nested_statement.h"
-#include "graph/access/access_rights.h"
 
 namespace graft::cypher::gds {
 namespace {
