@@ -7,8 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "server/bolt/messages.h"
-
 namespace graft::server {
 namespace {
 
@@ -32,17 +30,13 @@ struct MemberReadInbox {
   }
 };
 
-Error error_in_failure(const Value& metadata) {
-  const auto text = [&](std::string_view key) {
-    const Value* value = metadata.find(key);
-    return value != nullptr && value->type() == graph::ValueType::kString ? value->as_string() : std::string_view();
-  };
-  const std::string_view status = text("neo4j_code").empty() ? text("code") : text("neo4j_code");
+// Limits and refusals keep their codes.
+Error error_in_failure(const BoltReply& reply) {
   for (const ErrorCode code : {ErrorCode::kForbidden, ErrorCode::kQueryMemory, ErrorCode::kOutOfMemory,
                                ErrorCode::kTimeout, ErrorCode::kTransactionTerminated, ErrorCode::kUnavailable}) {
-    if (neo4j_status(code) == status) return {code, std::string(text("message"))};
+    if (neo4j_status(code) == reply.status()) return {code, std::string(reply.text("message"))};
   }
-  return {ErrorCode::kProcedureCallFailed, std::string(text("message"))};
+  return {ErrorCode::kProcedureCallFailed, std::string(reply.text("message"))};
 }
 
 // A connection to one member, for one read at a time. Any failure ends it. Io role.
@@ -82,7 +76,7 @@ class MemberReadLink : public std::enable_shared_from_this<MemberReadLink> {
   void pull() {
     constexpr int64_t kRecordsAtOnce = 8;
     if (!is_open()) return finish(Error{ErrorCode::kUnavailable, "the connection was closed"});
-    ask(encode_request("PULL", {Value::map({{"n", Value::integer(kRecordsAtOnce)}})}), [this](const Value& metadata) {
+    ask(bolt_request::pull(kRecordsAtOnce), [this](const Value& metadata) {
       const Value* more = metadata.find("has_more");
       if (more == nullptr || !graph::identical(*more, Value::boolean(true))) return finish({});
       inbox_->update([&] { inbox_->paused = true; });
@@ -118,8 +112,9 @@ class MemberReadLink : public std::enable_shared_from_this<MemberReadLink> {
       const auto self = weak.lock();
       if (self == nullptr || self->inbox_ == nullptr) return;
       if (!answer.ok()) return self->finish(answer.error());
-      const Value metadata = metadata_of(*answer);
-      is_success(*answer) ? then(metadata) : self->finish(error_in_failure(metadata));
+      const Result<BoltReply> reply = BoltReply::decode(*answer);
+      if (!reply.ok()) return self->finish(reply.error());
+      reply->tag == ReplyTag::kSuccess ? then(reply->body) : self->finish(error_in_failure(*reply));
     });
     remote_->flush();
   }
@@ -149,7 +144,8 @@ class MemberReadRows final : public cypher::MemberRows {
       const std::string record = std::move(inbox.records.front());
       inbox.records.pop_front();
       lock.unlock();
-      *row = values_of(record);
+      GRAFT_TRY_ASSIGN(const BoltReply reply, BoltReply::decode(record));
+      *row = reply.body.as_list();
       return Step::kRow;
     }
     if (inbox.outcome) return inbox.outcome->ok() ? Result<Step>(Step::kEnd) : inbox.outcome->error();
@@ -192,8 +188,8 @@ class MemberReads final : public cypher::OtherMembers, public std::enable_shared
   std::unique_ptr<cypher::MemberRows> run(uint64_t id, std::string_view database, std::string_view text,
                                           graph::Map parameters) override {
     const auto member = static_cast<raft::MemberId>(id);
-    const Value extra = Value::map({{"mode", Value::string("r")}, {"db", Value::string(database)}});
-    std::string request = encode_request("RUN", {Value::string(text), Value::map(std::move(parameters)), extra});
+    std::string request =
+        bolt_request::run(text, std::move(parameters), {.database = std::string(database), .read_only = true});
     const auto inbox = std::make_shared<MemberReadInbox>();
     auto rows = std::make_unique<MemberReadRows>(services_, member, inbox);
     services_->io.post([self = shared_from_this(), member, request = std::move(request), inbox]() mutable {
