@@ -59,6 +59,8 @@ constexpr Row kRows[] = {
     {ErrorCode::kDatabaseExists, "Neo.ClientError.Database.ExistingDatabaseFound", false},
     {ErrorCode::kDatabaseReadOnly, "Neo.ClientError.General.WriteOnReadOnlyAccessDatabase", false},
     {ErrorCode::kDatabaseFull, "Neo.ClientError.Database.DatabaseLimitReached", false},
+    {ErrorCode::kChangeCaptureDisabled, "Neo.DatabaseError.ChangeDataCapture.Disabled", false},
+    {ErrorCode::kInvalidChangeIdentifier, "Neo.ClientError.ChangeDataCapture.InvalidIdentifier", false},
     {ErrorCode::kUnauthorized, "Neo.ClientError.Security.Unauthorized", false},
     {ErrorCode::kCredentialsExpired, "Neo.ClientError.Security.CredentialsExpired", false},
     {ErrorCode::kAuthRateLimit, "Neo.ClientError.Security.AuthenticationRateLimit", false},

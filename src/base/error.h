@@ -68,6 +68,8 @@ enum class ErrorCode : uint8_t {
   kRequestInvalid,      // a Bolt message that is malformed or out of order
   kUnsupported,         // valid syntax that this version does not support
   kCredentialsExpired,  // the user has to change the password first
+  kChangeCaptureDisabled,
+  kInvalidChangeIdentifier,  // a cursor of a change stream
 };
 
 // The Neo4j status string ("Neo.ClientError.Statement.SyntaxError") that a client sees for a code.

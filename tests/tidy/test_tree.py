@@ -26,7 +26,7 @@ ALLOWED = {
 
 # The rooms (subfolders) of a layer, lowest first: each may include those before it. "." is the layer's own folder.
 ROOMS = {
-    "graph": ["value", "pages", "catalog", "read", "access", "search", "write"],
+    "graph": ["value", "pages", "catalog", "read", "access", "search", "history", "write"],
     "replication": ["members", "disk", "peers", "health", "commit", "consensus", "snapshot", "recovery", "."],
     "cypher": [
         "parser",
