@@ -44,7 +44,8 @@ Sum128 VersionRef::sum_over_roots(const std::function<Sum128(RootNo, PageReader)
 }
 
 bool VersionRef::cancelled() const {
-  return version_->cancelled.load(std::memory_order_acquire) || static_cast<const PageFile*>(file_)->failed();
+  const Version* kept = version_->private_base != nullptr ? version_->private_base : version_;
+  return kept->cancelled.load(std::memory_order_acquire) || static_cast<const PageFile*>(file_)->failed();
 }
 
 Fork::Fork(VersionRef base, VersionSet& set, PageHeap& heap)

@@ -64,6 +64,7 @@ class VersionRef {
  private:
   friend class StoreImpl;
   friend class Fork;
+  friend class PrivateVersion;
   VersionRef(Version* pinned, const FileMap* file) : version_(pinned), file_(file) {}  // takes over a pin
   Version* version_ = nullptr;
   const FileMap* file_ = nullptr;
@@ -108,6 +109,7 @@ class Fork {
  private:
   friend class StoreImpl;
   friend class CleanPageReleaser;
+  friend class PrivateVersion;
   Fork(VersionRef base, VersionSet& set, PageHeap& heap);
 
   std::unique_ptr<Version> seal();

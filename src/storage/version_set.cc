@@ -118,6 +118,11 @@ bool VersionSet::drop_pin_locked(Version* v, std::vector<Retired>* free, std::ve
 }
 
 void VersionSet::unpin(Version* v) {
+  if (v->private_base != nullptr) [[unlikely]] {
+    if (v->pins.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    for (PageHeader* page : v->made) heap_.free(page);
+    v = std::unique_ptr<Version>(v)->private_base;
+  }
   // Only the last pin needs the mutex, and none can be added to a version without pins (V2).
   uint64_t pins = v->pins.load(std::memory_order_relaxed);
   while (pins > 1) {

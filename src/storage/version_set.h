@@ -55,7 +55,8 @@ struct Version {
   std::atomic<uint64_t> pins = 1;
   std::atomic<bool> cancelled = false;
   VersionSet* set = nullptr;
-  Version* older = nullptr;  // existing versions by number; under the set's mutex
+  Version* private_base = nullptr;  // pinned by this one, which is in no list and owns `made`: private_version.h
+  Version* older = nullptr;         // existing versions by number; under the set's mutex
   Version* newer = nullptr;
   std::vector<Retired> attached;  // under the set's mutex
   uint64_t attached_bytes = 0;
@@ -85,6 +86,7 @@ class VersionSet {
   // Must be called first: sets the first version.
   void start(VersionNo number, Root root, RootMap others);
 
+  PageHeap& heap() const { return heap_; }
   VersionNo next_number() { return counter_.fetch_add(1, std::memory_order_relaxed) + 1; }
   Version* pin_applied();
   Version* pin_head();
