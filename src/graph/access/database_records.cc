@@ -34,6 +34,7 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   database.number = in.u32();
   database.stopped = in.u8() != 0;
   database.read_only = in.u8() != 0;
+  database.copying = in.u8() != 0;
   for (uint64_t* time : {&database.created_ms, &database.started_ms, &database.stopped_ms}) *time = in.varint();
   DatabaseOptions& options = database.options;
   for (auto* number :
@@ -133,6 +134,14 @@ Status check_online(const DatabaseRecord& database) {
                fmt::format("The database '{0}' is stopped: START DATABASE `{0}` brings it back.", database.name)};
 }
 
+Status check_complete(const DatabaseRecord& database) {
+  if (!database.copying) return {};
+  return Error{ErrorCode::kUnavailable,
+               fmt::format("The database '{0}' is still being copied. If its CREATE DATABASE has ended with an error, "
+                           "DROP DATABASE `{0}` and copy again.",
+                           database.name)};
+}
+
 Status check_writable(const DatabaseRecord& database) {
   GRAFT_TRY(check_online(database));
   if (!database.read_only) return {};
@@ -161,6 +170,7 @@ std::string encode_database(const DatabaseRecord& database) {
   out.u32(database.number);
   out.u8(database.stopped ? 1 : 0);
   out.u8(database.read_only ? 1 : 0);
+  out.u8(database.copying ? 1 : 0);
   for (const uint64_t time : {database.created_ms, database.started_ms, database.stopped_ms}) out.varint(time);
   const DatabaseOptions& options = database.options;
   for (const auto& number :

@@ -48,6 +48,7 @@ struct DatabaseRecord {
   std::string name = std::string(kDefaultDatabase);  // as shown, and as privileges have it
   DatabaseNo number = 0;
   bool stopped = false, read_only = false;
+  bool copying = false;                                     // CREATE DATABASE ... AS COPY OF has not finished
   uint64_t created_ms = 0, started_ms = 0, stopped_ms = 0;  // since 1970; 0: never, or not known
   DatabaseOptions options;
   bool operator==(const DatabaseRecord&) const = default;
@@ -80,6 +81,7 @@ EntityCounts count_all_databases(const storage::VersionRef& version);
 Error no_such_database(std::string_view name);
 Error dropped_database();
 Status check_online(const DatabaseRecord& database);
+Status check_complete(const DatabaseRecord& database);
 Status check_writable(const DatabaseRecord& database);  // and online
 
 // ---- keys and values, for those who write them

@@ -8,13 +8,20 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
-#include "base/codec.h"
-#include "graph/catalog/catalog.h"
+#include "graph/write/change_reader.h"
 
 namespace graft::graph {
+
+// One property or label of an entity.
+struct ChangeTarget {
+  EntityRef entity;
+  bool is_label = false;
+  uint32_t token = kNoToken;
+  auto operator<=>(const ChangeTarget&) const = default;
+};
+std::optional<ChangeTarget> target_of(const Change& change);  // what it overwrites, if anything
 
 class ChangeTargets {
  public:
@@ -28,15 +35,11 @@ class ChangeTargets {
   std::optional<std::string> without_overwritten(std::string_view earlier) const;
 
  private:
-  using Target = std::pair<uint64_t, uint64_t>;  // entity; one of its properties or labels
-  struct Change;
-
-  bool add_next(ByteReader* in);
+  bool add(const Change& change);
   bool depends_on_order(const Change& earlier) const;
-  bool contains(const Target& target) const;
-  bool contains_entity(uint64_t id, bool relationship) const;
+  bool contains(EntityRef entity) const;
 
-  std::vector<Target> targets_;                  // sorted
+  std::vector<ChangeTarget> targets_;            // sorted
   std::vector<IndexDefinition> unique_indexes_;  // new ones
   bool adds_rules_ = false;                      // indexes or constraints
   bool any_order_ = true;

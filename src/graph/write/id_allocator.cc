@@ -22,7 +22,7 @@ class Tokens {
  public:
   void load(const TokenTable& table, uint32_t next) {
     for (const auto& [name, id] : table.by_name()) ids_.emplace(name, id);
-    next_ = std::max(next, table.end());
+    next_ = std::max({next_, next, table.end()});
   }
   uint32_t get(std::string_view name, uint32_t limit) {
     auto found = ids_.find(name);
@@ -63,12 +63,15 @@ struct IdAllocator::State {
   uint32_t next_index ABSL_GUARDED_BY(mutex) = 0;
 };
 
-IdAllocator::IdAllocator(const GraphView& view) : state_(std::make_shared<State>()) {
+IdAllocator::IdAllocator(const GraphView& view) : state_(std::make_shared<State>()) { advance_past(view); }
+
+void IdAllocator::advance_past(const GraphView& view) {
   const Meta& meta = view.meta();
   const CatalogData& catalog = view.catalog_data();
-  state_->next_node_block = meta.next_node_block;
-  state_->next_relationship_block = meta.next_relationship_block;
-  state_->next_index = meta.next_index;
+  MutexLock lock(state_->mutex);
+  state_->next_node_block = std::max(state_->next_node_block, meta.next_node_block);
+  state_->next_relationship_block = std::max(state_->next_relationship_block, meta.next_relationship_block);
+  state_->next_index = std::max(state_->next_index, meta.next_index);
   state_->labels.load(catalog.label_tokens(), meta.next_label);
   state_->types.load(catalog.type_tokens(), meta.next_type);
   state_->keys.load(catalog.key_tokens(), meta.next_key);

@@ -14,6 +14,8 @@ class IdAllocator {
  public:
   // Starts above everything that `view` contains.
   explicit IdAllocator(const GraphView& view);
+  // For a graph that got ids and names from elsewhere, before this has assigned any of their kind.
+  void advance_past(const GraphView& view);
   NodeId allocate_node(std::span<const LabelId> sorted_labels);
   RelationshipId allocate_relationship(TypeId type);
   // Always returns the same number for the same name; kNoToken when there are too many (2^20; 2^17 property keys).

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "graph/catalog/catalog_data.h"
+#include "graph/history/history_table.h"
 #include "graph/pages/adjacency.h"
 #include "graph/pages/column.h"
 #include "graph/search/analysis_version.h"
@@ -112,8 +113,24 @@ void add_text(const char* name, const Sum128& sum, std::string* out) {
   *out += buffer;
 }
 
-StateSums sums_of(const Sums& s) {
-  return {s.nodes, s.properties, s.relationships, s.out_adjacency, s.in_adjacency, s.indexes, s.catalog, s.system, {}};
+Part history_part(const GraphView& view, Sum128* sum) {
+  auto cursor = std::make_shared<HistoryCursor>(view.reader());
+  *sum = history_sum(view.reader(), {});
+  return [sum, cursor, begun = false](size_t most) mutable {
+    constexpr size_t kBytesPerItem = 256;
+    for (size_t bytes = 0; bytes < most * kBytesPerItem; bytes += cursor->fragment().encoded.size()) {
+      if (!(std::exchange(begun, true) ? cursor->next() : cursor->seek_first())) return true;
+      *sum += hash128(cursor->fragment().encoded);
+    }
+    return false;
+  };
+}
+
+StateSums sums_of(const Sums& s, const storage::PageReader& pages) {
+  StateSums sums{
+      s.nodes, s.properties, s.relationships, s.out_adjacency, s.in_adjacency, s.indexes, s.catalog, s.system, {}, {}};
+  sums.history = history_sum(pages, read_history_state(pages).fragments);
+  return sums;
 }
 
 // Zero for an empty database, which may or may not have a root.
@@ -133,16 +150,17 @@ std::string StateSums::to_string() const {
   add_text("indexes", indexes, &out);
   add_text("catalog", catalog, &out);
   add_text("system", system, &out);
+  if (history != Sum128{}) add_text("history", history, &out);
   if (databases != Sum128{}) add_text("databases", databases, &out);
   return out;
 }
 
 StateSums state_sums(const GraphView& view) {
-  StateSums sums = sums_of(view.meta().sums);
+  StateSums sums = sums_of(view.meta().sums, view.reader());
   sums.catalog = view.catalog_data().hash();  // in a transaction it is written only at the end
   if (view.database() != 0) return sums;
   sums.databases = view.version().sum_over_roots([](DatabaseNo database, const storage::PageReader& pages) {
-    return database_item(database, sums_of(read_meta(pages).sums));
+    return database_item(database, sums_of(read_meta(pages).sums, pages));
   });
   return sums;
 }
@@ -150,6 +168,7 @@ StateSums state_sums(const GraphView& view) {
 StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
   parts_.push_back(nodes_part(view_, &sums_));
   parts_.push_back(relationships_part(view_, &sums_));
+  parts_.push_back(history_part(view_, &sums_.history));
   parts_.push_back(adjacency_part(view_, Direction::kOutgoing, &sums_.out_adjacency));
   parts_.push_back(adjacency_part(view_, Direction::kIncoming, &sums_.in_adjacency));
   for (const IndexDefinition& index : view_.catalog_data().indexes()) {

@@ -153,6 +153,27 @@ Result<RelationshipId> GraphTransaction::create_relationship(TypeId type, NodeId
   return id;
 }
 
+Status GraphTransaction::restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties) {
+  if (state_->rights != nullptr) GRAFT_TRY(state_->may_create(EntityKind::kNode, sorted_labels, properties));
+  return state_->create_node(id, std::move(sorted_labels), properties);
+}
+
+Status GraphTransaction::restore_relationship(RelationshipId id, const RelationshipRecord& record,
+                                              const PropertyList& properties) {
+  if (state_->rights != nullptr)
+    GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&record.type, 1}, properties));
+  return state_->create_relationship(id, record.type, record.start, record.end, properties);
+}
+
+void GraphTransaction::restore_name(NameKind kind, uint32_t id, std::string_view name) {
+  const ChangeKind change = kind == NameKind::kLabel  ? ChangeKind::kLabelToken
+                            : kind == NameKind::kType ? ChangeKind::kTypeToken
+                                                      : ChangeKind::kKeyToken;
+  state_->add_token(change, id, name);
+}
+
+void GraphTransaction::reserve_ids() { state_->ids.advance_past(GraphView(state_->writer.graph(), nullptr)); }
+
 Status GraphTransaction::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_set(EntityKind::kNode, id, key));
@@ -223,19 +244,6 @@ void GraphTransaction::rollback_to(Savepoint savepoint) {
 const WriteCounters& GraphTransaction::counters() const { return state_->counters; }
 bool GraphTransaction::has_changes() const { return !state_->changes.empty(); }
 size_t GraphTransaction::change_bytes() const { return state_->changes.size(); }
-
-ChangeSetBytes GraphTransaction::take_change_set() {
-  State& s = *state_;
-  s.undo.clear();
-  s.marks.clear();
-  s.pending.clear();
-  s.counters = {};
-  if (s.changes.empty()) return {};
-  ChangeSetBytes out(1, static_cast<char>(kChangeSetFormat));
-  out += s.changes;
-  s.changes.clear();
-  return out;
-}
 
 const WriteSet& GraphTransaction::write_set() const { return state_->terms; }
 

@@ -12,9 +12,12 @@
 #include <string_view>
 #include <utility>
 
+#include <absl/functional/function_ref.h>
+
 #include "base/checksum.h"
 #include "base/result.h"
 #include "graph/catalog/catalog.h"
+#include "graph/history/commit_header.h"
 #include "graph/read/view.h"
 #include "graph/write/id_allocator.h"
 #include "storage/store.h"
@@ -22,10 +25,12 @@
 namespace graft::graph {
 
 class AccessRights;
+class ChangeTargets;
 class ReadAccess;
 class ReadSet;
 class WriteSet;
 struct GivenIds;
+enum class NameKind : uint8_t;
 
 struct WriteCounters {  // the statistics in SUCCESS
   uint64_t nodes_created = 0, nodes_deleted = 0, relationships_created = 0, relationships_deleted = 0;
@@ -92,6 +97,13 @@ class GraphTransaction {  // many methods: one for each kind of change
   Status detach_delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
 
+  // Like the creations above, with the numbers that things had before an undo, or have in the source of a copy. Numbers
+  // from another database must be reserved before anything else is created.
+  Status restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
+  Status restore_relationship(RelationshipId id, const RelationshipRecord& record, const PropertyList& properties);
+  void restore_name(NameKind kind, uint32_t id, std::string_view name);
+  void reserve_ids();
+
   // Schema. With at most kBuiltAtOnce entities, an index is built and a constraint or schema checked immediately; a
   // duplicate or violation is kConstraintCreationFailed. With more (or when the definition says kPopulating or
   // validating) this is left to SchemaTasks, over several transactions; new writes must comply from now on. Empty names
@@ -131,6 +143,8 @@ class GraphTransaction {  // many methods: one for each kind of change
   Status drop_entities();  // all nodes and relationships only
 
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
+  // Makes the commit apply its options to the history, even if it changes nothing else. purge: it drops all records.
+  void trim_history(bool purge);
 
   // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
   Status check_constraints();
@@ -148,10 +162,21 @@ class GraphTransaction {  // many methods: one for each kind of change
 
   const WriteCounters& counters() const;  // since construction or take_change_set
   bool has_changes() const;
-  size_t change_bytes() const;  // approximate size of the change set so far
-  // The change set since construction or the last call; empty if nothing changed. Work may continue in the same fork:
-  // that is how the lane puts many commits into one version.
-  ChangeSetBytes take_change_set();
+  size_t change_bytes() const;        // approximate size of the change set so far
+  ChangeSetBytes change_set() const;  // so far, without a header; empty if nothing changed
+  // Ends a commit, and returns its change set. Work may continue in the same fork: that is how the lane puts many
+  // commits into one version. With a header the commit gets a txId and a record in the history; without one, a change
+  // of entities or of the schema ends the history's window.
+  ChangeSetBytes take_change_set(const CommitHeader* header = nullptr);
+
+  // The same for a commit that others overtake in the log (ADR 0009). hold_commit does the long part of the work.
+  // add_earlier adds another's change set; false: only the log's order is right, and the fork is of no more use.
+  // take_held_commit returns `change_set`, which stands for the held changes, followed by any that were made after the
+  // last add_earlier. head: the version with exactly the changes that were added.
+  void hold_commit(Enrichment expected);
+  bool add_earlier(std::string_view change_set, const ChangeTargets& targets);
+  ChangeSetBytes take_held_commit(std::string_view change_set, const GraphView& head, const CommitHeader* header);
+
   // Terms that the taken change set wrote (old and new values), for validating others' read sets.
   WriteSet take_write_set();
   const WriteSet& write_set() const;  // so far
@@ -166,6 +191,10 @@ class GraphTransaction {  // many methods: one for each kind of change
   // and undoes them on an error. Without check (apply): trusts and records nothing; discard the fork after an error.
   // Errors: kCorruption: malformed, or not meant for this version; with check also kConflict and kConstraintViolation.
   Status replay(std::string_view change_set, bool check);
+
+  // Takes a new fork of `present` back to the state after a commit in its history's window. Only release_fork may
+  // follow, and the fork must never be committed. check: gets the fork's memory now and then; its error ends the work.
+  Status rewind(const GraphView& present, TxId tx, absl::FunctionRef<Status(uint64_t bytes)> check);
 
   // Writes everything to the fork's pages and returns it; the transaction is over.
   std::unique_ptr<storage::Fork> release_fork();
@@ -206,6 +235,7 @@ class ActingFor {
 // 128-bit sums that each version carries; independent of page layout.
 struct StateSums {
   Sum128 nodes, properties, relationships, out_adjacency, in_adjacency, indexes, catalog, system;
+  Sum128 history;
   Sum128 databases;  // in database 0: of the sums of all others, so that one comparison covers the whole version
   bool operator==(const StateSums&) const = default;
   std::string to_string() const;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/cleanup/cleanup.h>
+
 #include "graph/pages/adjacency.h"
 #include "graph/write/transaction_state.h"
 
@@ -123,6 +125,10 @@ Status GraphTransaction::State::count_replaced(EntityKind kind, uint64_t id, Pro
 Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
                                                  PropertyList* written) {
   GRAFT_TRY(check_brief(properties.size()));
+  // A new entity's record needs no old values, unless the same commit may have deleted it before.
+  const bool captured = capturing;
+  capturing = captured && counters.nodes_deleted + counters.relationships_deleted != 0;
+  const absl::Cleanup resume = [&] { capturing = captured; };
   written->reserve(properties.size());
   for (const auto& [key, value] : properties) {
     if (value.is_null()) continue;
@@ -146,10 +152,8 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   Value old = writer.property(kind, id, key);
   if (old.is_null() && value->is_null()) return {};
   writer.set_property(kind, id, key, old, *value);
-  if (recording) {
-    terms.write_property(id, kind == EntityKind::kRelationship, key);
-    remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
-  }
+  if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
+  remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
   return {};
 }
 
@@ -212,8 +216,7 @@ Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) 
   for (PropertyKeyId key : keys) {
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());
-    if (!recording) continue;
-    terms.write_property(id, kind == EntityKind::kRelationship, key);
+    if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
     remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
   }
   return {};

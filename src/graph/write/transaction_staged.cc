@@ -56,37 +56,20 @@ std::vector<DatabaseNo> databases_with_staged(const storage::VersionRef& version
   return databases;
 }
 
-Status GraphTransaction::State::replay_staged(ChangeKind kind, ByteReader* in) {
-  uint64_t first = in->varint(), second = in->varint();
-  if (kind == ChangeKind::kDropStaged) {
-    if (!in->ok() || first > second || second > kMaxStagedId)
-      return Error{ErrorCode::kCorruption, "change set: malformed range of parts"};
-    drop_staged(first, second);
-    return {};
-  }
-  if (kind == ChangeKind::kApplyStaged) {
-    StagedChanges staged{first, second, in->varint()};
-    if (!in->ok() || staged.id >= kMaxStagedId || staged.parts == 0 || staged.parts > kMaxStagedParts ||
-        applying_staged) {
-      return Error{ErrorCode::kCorruption, "change set: malformed parts"};
-    }
-    return apply_staged(staged);
-  }
-  std::string_view bytes = in->bytes();
-  if (!in->ok() || first >= kMaxStagedId || second >= kMaxStagedParts)
-    return Error{ErrorCode::kCorruption, "change set: malformed part"};
-  writer.fork().put(kStagedTable, first << kPartBits | second, bytes);
-  remember({.kind = UndoRecord::Kind::kStagedPart, .id = first << kPartBits | second});
-  record(kind, [&](ByteWriter& w) {
-    w.varint(first);
-    w.varint(second);
-    w.bytes(bytes);
+void GraphTransaction::State::stage_part(const change::StagePart& part) {
+  const storage::PageNo page = part.id << kPartBits | part.part;
+  writer.fork().put(kStagedTable, page, part.bytes);
+  remember({.kind = UndoRecord::Kind::kStagedPart, .id = page});
+  record(ChangeKind::kStagePart, [&](ByteWriter& w) {
+    w.varint(part.id);
+    w.varint(part.part);
+    w.bytes(part.bytes);
   });
-  return {};
 }
 
 // The log records only that the parts take effect; their changes are recorded in the terms and for undo.
 Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
+  if (applying_staged) return Error{ErrorCode::kCorruption, "change set: parts within parts"};
   std::string set;
   set.reserve(std::min<uint64_t>(staged.bytes, kMaxReserved));
   uint64_t parts = 0;
@@ -98,12 +81,9 @@ Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
   if (parts != staged.parts || set.size() != staged.bytes) {
     return Error{ErrorCode::kConflict, "parts of the transaction are missing"};
   }
-  ByteReader in(set);
-  if (in.u8() != kChangeSetFormat) return Error{ErrorCode::kCorruption, "change set: unknown format"};
   size_t begin = changes.size();
   applying_staged = true;
-  Status status;
-  while (status.ok() && !in.done()) status = replay_one(&in);
+  const Status status = replay_changes(set);
   applying_staged = false;
   GRAFT_TRY(status);
   changes.resize(begin);

@@ -10,49 +10,23 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/container/flat_hash_set.h>
+
 #include "base/codec.h"
 #include "graph/access/access_rights.h"
 #include "graph/catalog/catalog_codec.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/history/history_writer.h"
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
+#include "graph/write/change_reader.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/transaction.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
 
-// The kinds of change in a change set. The numbers are part of the replicated format: never change them, only add.
-enum class ChangeKind : uint8_t {
-  kLabelToken = 1,
-  kTypeToken,
-  kKeyToken,
-  kCreateNode,
-  kDeleteNode,
-  kCreateRelationship,
-  kDeleteRelationship,
-  kSetNodeProperty,
-  kSetRelationshipProperty,
-  kAddLabel,
-  kRemoveLabel,
-  kCreateIndex,
-  kDropIndex,
-  kBuildIndexSlice,
-  kCreateConstraint,
-  kDropConstraint,
-  kCreateSchema,
-  kDropSchema,
-  kDropAll,
-  kSystemRecord,
-  kRuleChecked,
-  kAlterSchema,
-  kDropEntities,
-  kRebuildIndex,  // from format 3 on
-  kStagePart = 32,
-  kApplyStaged,
-  kDropStaged,  // see staged_changes.h
-};
-inline constexpr uint8_t kChangeSetFormat = 2;
+struct ChangeTarget;
 
 struct UndoRecord {
   enum class Kind : uint8_t {
@@ -74,6 +48,7 @@ struct UndoRecord {
     kSystemRecord,
     kStagedPart,
     kForgottenParts,
+    kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
   };
   Kind kind;
   EntityKind entity = EntityKind::kNode;
@@ -114,8 +89,8 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Mark here() const { return {undo.size(), changes.size(), pending.size(), counters}; }
   void back_to(const Mark& mark);
   void undo_one(const UndoRecord& record);
-  void remember(UndoRecord record) {
-    if (recording) undo.push_back(std::move(record));
+  void remember(UndoRecord&& record) {
+    if (recording || capturing) undo.push_back(std::move(record));
   }
   template <class F>
   void record(ChangeKind kind, F&& fill) {
@@ -223,14 +198,29 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   void set_system_record(std::string_view key, std::string_view value);
 
   // Replay (transaction_replay.cc).
-  Status replay_one(ByteReader* in);
-  Status replay_token(ChangeKind kind, ByteReader* in);
-  Status replay_entity(ChangeKind kind, ByteReader* in);
-  Status replay_update(ChangeKind kind, ByteReader* in);
-  Status replay_schema(ChangeKind kind, ByteReader* in);
+  struct Replayer;
+  Status replay_changes(std::string_view change_set);
+
+  // The history (transaction_capture.cc, transaction_rewind.cc).
+  struct HeldCommit {
+    CommitEffects effects;
+    EventDraft events;
+    absl::flat_hash_set<EntityRef> stale;    // entities of `events` that others have written since
+    absl::flat_hash_set<NodeId> stale_ends;  // nodes whose labels or keys may have changed since
+    void note(const ChangeTarget& written, const CatalogData& catalog);
+    void note(std::span<const UndoRecord> records, const CatalogData& catalog);
+  };
+  void capture(std::span<const UndoRecord> records, const CommitEffects& effects,
+               const std::optional<DecodedHeader>& header);
+  void capture_replayed(size_t from);  // from: a position in `undo`
+  void refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after);
+  void forget_changes();
+  void trim_history(bool purge);
+  Status rewind_event(const Event& event);
+  Status rewind_schema(std::string_view encoded);
 
   // Large change sets (transaction_staged.cc).
-  Status replay_staged(ChangeKind kind, ByteReader* in);
+  void stage_part(const change::StagePart& part);
   Status apply_staged(const StagedChanges& staged);
   void drop_staged(StagedId from, StagedId to);
   void forget_staged(StagedId id);
@@ -258,7 +248,11 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   bool recording = true;                                     // false: replay without check
   std::shared_ptr<const AccessRights> rights;                // null: everything is allowed
   std::optional<Error> refused_name;                         // the statement wanted to create a name
-  bool replaying = false;
+  bool capturing = false;                                    // replay without check, but with an undo log
+  std::optional<DecodedHeader> replayed_header;
+  std::unique_ptr<HeldCommit> held;
+  EventDraft events;  // these two only keep their buffers from one commit to the next
+  std::string header_bytes;
 };
 
 }  // namespace graft::graph

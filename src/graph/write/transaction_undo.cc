@@ -73,6 +73,7 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
     case Kind::kSystemRecord: writer.set_system_record(r.name, r.text); break;
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
+    case Kind::kTrimHistory: break;
   }
 }
 

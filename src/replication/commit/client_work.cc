@@ -310,14 +310,14 @@ void ClientWork::submit_commit(std::unique_ptr<ForkTransaction> transaction, std
     return done(leadership_lost_in_transaction());
   }
   graph::WriteCounters counters = transaction->graph().counters();
-  std::string change_set = transaction->graph().take_change_set();
+  std::string change_set = transaction->graph().change_set();
   if (change_set.size() > limits_.max_transaction_bytes) {
     return done(change_too_large("transaction", change_set.size(), limits_.max_transaction_bytes));
   }
   if (Status room = check_room(change_set.size()); !room.ok()) return done(room.error());
   std::function<void()> beside;
   if (again != nullptr) {
-    again = std::make_shared<Repetition>(std::move(again), transaction->graph().given_ids());
+    again = std::make_shared<Repetition>(std::move(again), transaction->graph().given_ids(), transaction->author);
     beside = [this, again, done] { worker_.post([this, again, done] { run_beside_lane(again, done, 1); }); };
   }
   JobCallback deliver_to = deliver(transaction->database(), std::move(write), std::move(done));

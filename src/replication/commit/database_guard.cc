@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "graph/access/database_records.h"
-#include "graph/write/staged_changes.h"
 #include "replication/disk/disk_room.h"
 
 namespace graft::replication {
@@ -12,7 +11,7 @@ namespace {
 uint64_t database_bytes(const storage::PageReader& pages) {
   uint64_t bytes = 0;
   for (const storage::TableId table : pages.tables()) {
-    if (table > graph::kStagedTable) bytes += pages.table_bytes(table);
+    if (table >> graph::kGenerationShift != 0) bytes += pages.table_bytes(table);  // not its history, nor staged parts
   }
   return bytes;
 }

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "graph/access/database_records.h"
+#include "graph/history/history_writer.h"
+#include "graph/read/stored_format.h"
 #include "replication/commit/commit_errors.h"
 
 namespace graft::replication {
@@ -19,7 +21,27 @@ bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const For
       .empty();
 }
 
+CommitOrigin origin_of(const LaneJob& job) { return {job.author != nullptr ? job.author->user : "", job.database}; }
+
 }  // namespace
+
+// Applies a database's new options to its history, without waiting for its next commit. A commit drops only so much.
+class Lane::TrimJob final : public LaneJob {
+ public:
+  TrimJob(Lane& lane, graph::DatabaseNo of) : lane_(lane) { database = of; }
+  Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch, const RecentWrites&) override {
+    const graph::CommitHeader* header = lane_.header_for(batch, *this, transaction.view());
+    if (header != nullptr && history_needs_trimming(transaction.view().reader(), header->options, header->time_us)) {
+      transaction.trim_history(false);
+      lane_.submit(std::make_shared<TrimJob>(lane_, database));
+    }
+    return Next::kFinish;
+  }
+  void finish(const Result<raft::LogIndex>&) override {}
+
+ private:
+  Lane& lane_;
+};
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
            uint64_t max_transaction_bytes)
@@ -75,11 +97,25 @@ void Lane::request_sums() {
   kick();
 }
 
-std::string Lane::encode(const Chain::Batch& batch, Envelope envelope) {
+uint64_t Lane::advance_time() {
   using Microseconds = std::chrono::duration<uint64_t, std::micro>;
   last_time_us_ = std::max(last_time_us_, std::chrono::duration_cast<Microseconds>(clock_.wall()).count());
+  return last_time_us_;
+}
+
+// Valid until the next call. Null: the commit is not recorded.
+const graph::CommitHeader* Lane::header_for(const Chain::Batch& batch, const LaneJob& job,
+                                            const graph::GraphView& records) {
+  if (batch.format < graph::kFormatWithHistory) return nullptr;
+  const std::optional<graph::HistoryOptions>& options = history_options_.of(records, job.database);
+  if (!options) return nullptr;
+  header_ = {advance_time(), *options, board_.self(), job.author.get()};
+  return &header_;
+}
+
+std::string Lane::encode(const Chain::Batch& batch, Envelope envelope) {
   envelope.format = batch.format;
-  envelope.time_us = last_time_us_;
+  envelope.time_us = advance_time();
   return encode_envelope(envelope);
 }
 
@@ -149,18 +185,17 @@ void Lane::run_batch() {
 // The job's own fork, if it is based on the current head. Then the job has the batch to itself.
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
-  std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0);
+  const auto header = [&] { return header_for(batch, *job, graph::GraphView(batch.head)); };
+  std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0, header);
   if (!ready) return nullptr;
   guard_.note_growth(job->database, ready->fork->bytes_made());
   if (Status admitted = guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters); !admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
   }
-  for (LaneJob::Ready::Changes& changes : ready->changes) {
-    recent_writes_->add(std::move(changes.write_set), job->database);
-    made->change_sets.push_back(std::move(changes.change_set));
-    made->origins.push_back({job->user, job->database});
-  }
+  for (graph::WriteSet& written : ready->write_sets) recent_writes_->add(std::move(written), job->database);
+  made->change_sets.push_back(std::move(ready->change_set));
+  made->origins.push_back(origin_of(*job));
   made->ran.push_back(Ran{job, std::nullopt});
   return std::move(ready->fork);
 }
@@ -206,21 +241,28 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     made->ran.push_back(Ran{std::move(job), std::move(done).error()});
     return;
   }
+  std::vector<graph::DatabaseNo> altered;
   if (transaction.has_changes()) {
     job->counters = transaction.counters();
-    std::string change_set = transaction.take_change_set();
+    std::string change_set = transaction.take_change_set(header_for(batch, *job, transaction.view()));
     if (change_set.size() > max_transaction_bytes_) {
       made->spoilt = true;
       job->finish(change_too_large("statement", change_set.size(), max_transaction_bytes_));
       return;
     }
     recent_writes_->add(transaction.take_write_set(), job->database);
+    if (job->counters.contains_system_updates()) altered = altered_databases(change_set, transaction.view());
     made->bytes += change_set.size();
     made->change_sets.push_back(std::move(change_set));
-    made->origins.push_back({job->user, job->database});
+    made->origins.push_back(origin_of(*job));
     made->change = job->configuration_change();
   }
   made->ran.push_back(Ran{std::move(job), std::nullopt});
+  // In the same entry: a purge is over when its ALTER DATABASE returns.
+  for (const graph::DatabaseNo database : altered) {
+    if (graph::has_history(writer.fork().reader_of(database)))
+      run_job(batch, writer, std::make_shared<TrimJob>(*this, database), made);
+  }
 }
 
 void Lane::seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made) {

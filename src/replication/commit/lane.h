@@ -11,17 +11,21 @@
 #include <string>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
+#include "replication/commit/commit_headers.h"
 #include "replication/commit/consensus.h"
 #include "replication/commit/database_guard.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/commit/lane_queue.h"
 #include "replication/commit/recent_writes.h"
+#include "replication/commit/requests.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -37,15 +41,13 @@ class LaneJob {
   // Work that was done on a fork of the current head: the lane seals that fork, alone in its batch, and does not call
   // `run`.
   struct Ready {
-    struct Changes {
-      std::string change_set;
-      graph::WriteSet write_set;
-    };
     std::unique_ptr<storage::Fork> fork;
-    std::vector<Changes> changes;  // what leads from the head to the fork, in order
+    std::string change_set;  // leads from the head to the fork
+    std::vector<graph::WriteSet> write_sets;
     graph::WriteCounters counters;
   };
-  virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/) {
+  using Header = absl::FunctionRef<const graph::CommitHeader*()>;  // for the job's commit; may return null
+  virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/, Header) {
     return std::nullopt;
   }
   // Whether the job needs its own batch, as every configuration change does.
@@ -55,7 +57,7 @@ class LaneJob {
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
   graph::WriteCounters counters;   // set by the lane
-  std::string user;                // the job's user; empty: the cluster itself
+  Author author;                   // set by the end of `run`
   graph::DatabaseNo database = 0;  // the one that `run` gets
   bool for_client = false;         // refused by a database that is stopped, read-only or full
 };
@@ -91,6 +93,9 @@ class Lane {
     std::optional<ConfigurationChange> change;
     bool spoilt = false;  // the fork holds changes that must not be proposed
   };
+  class TrimJob;
+  const graph::CommitHeader* header_for(const Chain::Batch& batch, const LaneJob& job, const graph::GraphView& records);
+  uint64_t advance_time();
   void run_again(std::vector<Ran> ran);
   void run_batch();
   std::string encode(const Chain::Batch& batch, Envelope envelope);
@@ -115,11 +120,13 @@ class Lane {
   std::atomic<bool> sums_wanted_{false};
 
   // lane role
-  uint64_t last_time_us_ = 0;               // of the newest entry; never decreases
+  uint64_t last_time_us_ = 0;               // of the newest batch or entry; never decreases
   storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
   std::shared_ptr<Leadership> leadership_;  // that recent_writes_ and guard_ belong to
   std::unique_ptr<RecentWrites> recent_writes_;
   DatabaseGuard guard_;
+  HistoryOptionsCache history_options_;
+  graph::CommitHeader header_;  // of the current job
 };
 
 }  // namespace graft::replication

@@ -38,8 +38,8 @@ bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
 
 Status ForkTransaction::run(std::shared_ptr<ClientWrite> write) {
   write_ = std::move(write);
-  user = write_->user();
   GRAFT_TRY(write_->run(*transaction_, ClientWrite::Budget::kNone));
+  author = write_->author();
   return transaction_->check_constraints();
 }
 
@@ -56,6 +56,7 @@ Result<LaneJob::Next> AutocommitJob::run(graph::GraphTransaction& transaction, c
                                          const RecentWrites&) {
   const auto budget = beside_ != nullptr ? ClientWrite::Budget::kShort : ClientWrite::Budget::kLong;
   GRAFT_TRY_ASSIGN(ClientWrite::Outcome outcome, write_->run(transaction, budget));
+  author = write_->author();
   bool too_large = beside_ != nullptr && transaction.change_bytes() > max_bytes_;
   if (outcome == ClientWrite::Outcome::kDone && !too_large) return Next::kFinish;
   if (beside_ == nullptr) return kept_conflicting("it takes too long to run while other writes wait");
@@ -109,14 +110,17 @@ Result<ClientWrite::Outcome> Repetition::run(graph::GraphTransaction& transactio
 }
 
 // There is nothing to validate: nobody has written since, and no head was dropped, as the leadership is still the same.
-std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const RecentWrites&, bool others_wait) {
+std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const RecentWrites&, bool others_wait,
+                                               Header header) {
+  if (written_.contains_system_updates()) return std::nullopt;  // the lane may have to act on new options
   if (others_wait && change_set_.size() < kReadyBytes) return std::nullopt;
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
   note_route(WriteRoute::kSealed);
   Ready ready;
   ready.counters = written_;
-  ready.changes.push_back({std::move(change_set_), transaction_->graph().take_write_set()});
+  ready.change_set = transaction_->graph().take_change_set(header());
+  ready.write_sets.push_back(transaction_->graph().take_write_set());
   ready.fork = transaction_->graph().release_fork();
   return ready;
 }

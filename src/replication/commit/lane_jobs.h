@@ -69,7 +69,6 @@ class AutocommitJob final : public LaneJob {
   // the long budget, and fails with kConflict beyond it.
   AutocommitJob(std::shared_ptr<ClientWrite> write, std::function<void()> beside, size_t max_bytes, JobCallback done)
       : write_(std::move(write)), beside_(std::move(beside)), max_bytes_(max_bytes), done_(std::move(done)) {
-    user = write_->user();
     database = write_->database();
     for_client = true;
   }
@@ -88,16 +87,17 @@ class AutocommitJob final : public LaneJob {
 // them.
 class Repetition final : public ClientWrite {
  public:
-  Repetition(std::shared_ptr<ClientWrite> write, std::shared_ptr<const graph::GivenIds> ids)
-      : write_(std::move(write)), ids_(std::move(ids)) {}
+  Repetition(std::shared_ptr<ClientWrite> write, std::shared_ptr<const graph::GivenIds> ids, Author author)
+      : write_(std::move(write)), ids_(std::move(ids)), author_(std::move(author)) {}
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return write_->cancelled(); }
-  std::string user() const override { return write_->user(); }
+  Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return write_->database(); }
 
  private:
   const std::shared_ptr<ClientWrite> write_;
   const std::shared_ptr<const graph::GivenIds> ids_;
+  const Author author_;
 };
 
 // The commit of a transaction that ran beside the lane. If nobody has written since it began, its fork is sealed as it
@@ -114,14 +114,15 @@ class CommitJob final : public LaneJob {
         again_(std::move(again)),
         beside_(std::move(beside)),
         done_(std::move(done)) {
-    user = transaction_->user;
+    author = transaction_->author;
     database = transaction_->database();
     for_client = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
   // If other jobs are waiting, applies only from kReadyBytes up, where a replay costs more than a separate batch.
-  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool others_wait) override;
+  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool others_wait,
+                             Header header) override;
   void finish(const Result<raft::LogIndex>& result) override { done_(result, repeated_ ? counters : written_); }
 
   static constexpr size_t kReadyBytes = 64 << 10;

@@ -12,7 +12,7 @@ namespace {
 TEST(LaneQueue, DatabasesTakeTurnsAndKeepTheirOrder) {
   const auto job = [](std::string name) {
     auto made = std::make_shared<SystemJob>(nullptr, std::nullopt, nullptr);
-    made->user = std::move(name);
+    made->author = std::make_shared<graph::CommitAuthor>(graph::CommitAuthor{.user = std::move(name)});
     return made;
   };
   LaneQueue queue;
@@ -21,7 +21,7 @@ TEST(LaneQueue, DatabasesTakeTurnsAndKeepTheirOrder) {
   queue.push_first(job("!"));
   EXPECT_EQ(queue.size_of(7), 3u);
   std::string order;
-  while (queue.size() > 0) order += queue.pop()->user;
+  while (queue.size() > 0) order += queue.pop()->author->user;
   EXPECT_EQ(order, "!axbyc");
 }
 

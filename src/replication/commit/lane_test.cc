@@ -172,7 +172,7 @@ TEST_F(LaneTest, ManyJobsMakeOneEntryAndAreToldWhenItIsApplied) {
 TEST_F(LaneTest, EntriesSayWhenTheyWereMadeAndWhoseTheCommitsAre) {
   leader.chain.set_format(2);
   auto job = std::make_shared<TestJob>(create(1));
-  job->user = "ada";
+  job->author = std::make_shared<graph::CommitAuthor>(graph::CommitAuthor{.user = "ada"});
   leader.lane.submit(job);
   submit(create(2));
   runner.run();
@@ -328,7 +328,7 @@ struct Beside {
         std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, nullptr, 0);
     EXPECT_TRUE(body(transaction->graph()).ok());
     graph::WriteCounters counters = transaction->graph().counters();
-    std::string change_set = transaction->graph().take_change_set();
+    std::string change_set = transaction->graph().change_set();
     job = std::make_shared<CommitJob>(
         std::move(transaction), std::move(change_set), counters, nullptr, nullptr,
         [this](const Result<raft::LogIndex>& index, const graph::WriteCounters&) { result = index; });
@@ -358,7 +358,7 @@ TEST_F(LaneTest, AReplayedWriteIsRepairedInTheSameChangeSetOrNotCommitted) {
     write->fails = fails;
     ASSERT_TRUE(fork->run(write).ok());
     const graph::WriteCounters first = fork->graph().counters();
-    std::string change_set = fork->graph().take_change_set();
+    std::string change_set = fork->graph().change_set();
     int told = 0;
     const auto done = [&](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
       ++told;
@@ -383,7 +383,7 @@ TEST_F(LaneTest, ATransactionOnTheVeryHeadIsSealedAsItStandsAndOthersAreReplayed
   EXPECT_TRUE(
       first.job->ready(
           Chain::Batch{.store = leader.store, .leadership = leader.chain.leadership(), .head = leader.store->head()},
-          RecentWrites(0, leader.chain.leadership()->forks), true) == std::nullopt)
+          RecentWrites(0, leader.chain.leadership()->forks), true, [] { return nullptr; }) == std::nullopt)
       << "small ones share a batch";
   leader.lane.submit(second.job);  // large: alone, although others wait
   leader.lane.submit(first.job);   // on what is not the head any more

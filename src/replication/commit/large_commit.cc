@@ -34,15 +34,16 @@ class LargeCommit::PartJob final : public LaneJob {
 class LargeCommit::LastJob final : public LaneJob {
  public:
   explicit LastJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {
-    user = commit_->transaction_->user;
+    author = commit_->transaction_->author;
     database = commit_->transaction_->database();
     for_client = true;
   }
   bool stands_alone() const override { return true; }
 
-  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool) override {
+  std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool,
+                             Header header) override {
     if (!commit_->on_fork_ || !commit_->check(batch, recent_writes).ok()) return std::nullopt;
-    return commit_->take_fork(batch);
+    return commit_->take_fork(batch, header);
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override {
@@ -104,8 +105,17 @@ void LargeCommit::start() {
 
 void LargeCommit::prepare() {
   read_set_ = transaction_->read_set();
-  write_set_ = transaction_->graph().take_write_set();
+  hold_fork();
   next_part();
+}
+
+// Encodes the commit's record for the history here, on a worker. The lane only corrects it for what others changed.
+void LargeCommit::hold_fork() {
+  if (!on_fork_) return;
+  const graph::DatabaseRecord database =
+      graph::database_of(fork().view().everything()).value_or(graph::DatabaseRecord());
+  fork().hold_commit(graph::history_options(database.options).capture);
+  write_set_ = fork().take_write_set();
 }
 
 Status LargeCommit::check(const Chain::Batch& batch, const RecentWrites& recent_writes) {
@@ -158,27 +168,22 @@ void LargeCommit::replay_on_new_fork() {
                                                   nullptr, 0);
     later_.emplace(around_.log, around_.chain, now.applied);
     on_fork_ = fork().replay(graph::apply_staged(staged_), true).ok();
-    static_cast<void>(fork().take_change_set());
-    write_set_ = fork().take_write_set();
+    hold_fork();
   }
   new_forks_left_ = on_fork_ ? new_forks_left_ - 1 : 0;
   catch_up();
 }
 
 bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
-  graph::GraphTransaction& graph = fork();
   for (const std::string& change_set : change_sets) {
     if (graph::is_part_of(staged_.id, change_set)) continue;  // its own parts: gone when they take effect
-    std::optional<std::string> left = targets_.without_overwritten(change_set);
-    if (!left || !graph.replay(*left, true).ok()) return false;
-    static_cast<void>(graph.take_change_set());
-    static_cast<void>(graph.take_write_set());
+    if (!fork().add_earlier(change_set, targets_)) return false;
   }
   return true;
 }
 
 // Lane role. Returns nullopt when too much is left to do for that, the parts have to be replayed, or the repair fails.
-std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) {
+std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch, LaneJob::Header header) {
   size_t bytes = 0;
   for (bool more = true; more;) {
     Result<std::vector<std::string>> change_sets = later_->next(kReadBytes, true);
@@ -198,8 +203,10 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch) 
   if (!repaired_.ok()) return std::nullopt;
   LaneJob::Ready ready;
   ready.counters = counters_;
-  ready.changes.push_back({graph::apply_staged(staged_), std::move(write_set_)});
-  if (fork().has_changes()) ready.changes.push_back({fork().take_change_set(), fork().take_write_set()});
+  const graph::GraphView head(batch.head.in(transaction_->database()));
+  ready.change_set = fork().take_held_commit(graph::apply_staged(staged_), head, header());
+  ready.write_sets.push_back(std::move(write_set_));
+  ready.write_sets.push_back(fork().take_write_set());
   ready.fork = fork().release_fork();
   storage::rebase(*ready.fork, batch.head);
   note_route(WriteRoute::kPartsRebased);

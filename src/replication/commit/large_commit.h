@@ -53,8 +53,9 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   void wait_for_head();
   void replay_on_new_fork();
   graph::GraphTransaction& fork() { return (new_fork_ ? new_fork_ : transaction_)->graph(); }
+  void hold_fork();
   bool add_to_fork(const std::vector<std::string>& change_sets);
-  std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch);
+  std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch, LaneJob::Header header);
   void finish(const Result<raft::LogIndex>& result);
   Status check(const Chain::Batch& batch, const RecentWrites& recent_writes);
 

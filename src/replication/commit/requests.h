@@ -3,6 +3,7 @@
 // Request and result types of a replica's client interface.
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,9 @@
 #include "storage/store.h"
 
 namespace graft::replication {
+
+// Who makes a commit, for the log entry and the history. Null: the cluster itself.
+using Author = std::shared_ptr<const graph::CommitAuthor>;
 
 struct ReadRequest {
   std::vector<std::string> bookmarks;
@@ -45,8 +49,8 @@ class ClientWrite {
   // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
   // and the constraint is dropped. Any thread.
   virtual bool cancelled() const { return false; }
-  // The user who runs it, for the log entry.
-  virtual std::string user() const { return {}; }
+  // Asked after each run, which may have set the metadata.
+  virtual Author author() const { return nullptr; }
   virtual graph::DatabaseNo database() const { return 0; }
 };
 
@@ -64,7 +68,7 @@ class ExplicitTransaction {
   // It begins in database 0. This begins it anew, on the same version, in another one; the former graph() is gone.
   virtual void use(graph::DatabaseNo database) = 0;
   virtual Position read_position() const = 0;
-  std::string user;                        // for the log entry; set before the commit
+  Author author;                           // set before the commit
   env::Duration processor_time{0};         // of its writes: about the most that a replay takes
   virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
   // Call after each statement, before responding to the client. shown: the statement returned rows. Returns false if

@@ -87,6 +87,7 @@ class StatusBoard {
 
   StatusBoard(raft::MemberId self, const env::Clock& clock)
       : self_(self), clock_(clock), had_leader_at_(clock.monotonic()) {}
+  raft::MemberId self() const { return self_; }
 
   ReplicaStatus status() const;  // without the bounds of the log
   ClusterView cluster() const;

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "graph/write/transaction_state.h"
+#include "graph/write/change_reader.h"
 #include "tools/client/progress.h"
 
 namespace graft::tools {
@@ -29,6 +29,27 @@ constexpr CountField kCountFields[] = {
     {&ChangeCounts::access_changes, "accessChanges", "user or role changed", "users or roles changed"},
     {&ChangeCounts::cluster_changes, "clusterChanges", "cluster record changed", "cluster records changed"},
     {&ChangeCounts::unread_bytes, "unreadBytes", "byte of changes not counted", "bytes of changes not counted"}};
+
+// Null: the change only prepares or completes others.
+uint64_t ChangeCounts::* count_for(const graph::Change& c) {
+  namespace change = graph::change;
+  using graph::is_one_of;
+  if (is_one_of<change::CreateNode>(c)) return &ChangeCounts::nodes_created;
+  if (is_one_of<change::CreateRelationship>(c)) return &ChangeCounts::relationships_created;
+  if (is_one_of<change::SetProperty>(c)) return &ChangeCounts::properties_set;
+  if (is_one_of<change::DropAll>(c)) return &ChangeCounts::graph_drops;
+  if (const auto* deletion = std::get_if<change::Delete>(&c))
+    return deletion->entity.is_node() ? &ChangeCounts::nodes_deleted : &ChangeCounts::relationships_deleted;
+  if (const auto* label = std::get_if<change::SetLabel>(&c))
+    return label->add ? &ChangeCounts::labels_added : &ChangeCounts::labels_removed;
+  if (const auto* record = std::get_if<change::SystemRecord>(&c)) {
+    const bool is_access = record->key.starts_with("user/") || record->key.starts_with("role/");
+    return is_access ? &ChangeCounts::access_changes : &ChangeCounts::cluster_changes;
+  }
+  const bool is_schema = is_one_of<change::CreateIndex, change::DropIndex, change::CreateConstraint,
+                                   change::DropConstraint, change::PutSchema, change::DropSchema>(c);
+  return is_schema ? &ChangeCounts::schema_changes : nullptr;
+}
 
 }  // namespace
 
@@ -55,115 +76,31 @@ std::string ChangeCounts::json() const {
   return fmt::format("{}", fmt::join(parts, ","));
 }
 
-// Follows the layout that graph/write/transaction_replay.cc reads.
-class ChangeCounter::Parser {
- public:
-  Parser(std::string_view change_set, ChangeCounts* counts) : in_(change_set), counts_(*counts) {}
-
-  // counter: null within the joined parts of a large commit, which have no parts of their own.
-  void run(ChangeCounter* counter) {
-    size_t left = in_.remaining();
-    if (in_.u8() != graph::kChangeSetFormat) in_.fail();
-    while (in_.ok() && !in_.done()) {
-      left = in_.remaining();
-      const auto kind = static_cast<Kind>(in_.u8());
-      if (!read_data(kind) && !read_schema(kind) && (counter == nullptr || !read_part(kind, counter))) in_.fail();
-    }
-    if (!in_.ok()) counts_.unread_bytes += left;
-  }
-
- private:
-  using Kind = graph::ChangeKind;
-
-  void skip_numbers(uint64_t count) {
-    for (; count > 0 && in_.ok(); --count) in_.varint();
-  }
-  void skip_named(uint64_t count) {  // each a number and a text
-    for (; count > 0 && in_.ok(); --count) {
-      in_.varint();
-      in_.bytes();
+void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts* counts) {
+  namespace change = graph::change;
+  graph::ChangeReader reader(change_set);
+  for (graph::Change c; reader.next(&c);) {
+    if (uint64_t ChangeCounts::* count = count_for(c)) {
+      ++(counts->*count);
+    } else if (in_parts) {
+      continue;  // parts have no parts of their own
+    } else if (const auto* part = std::get_if<change::StagePart>(&c)) {
+      parts_[part->id] += part->bytes;
+    } else if (const auto* range = std::get_if<change::DropStaged>(&c)) {
+      parts_.erase(parts_.lower_bound(range->from), parts_.lower_bound(range->to));
+    } else if (const auto* last = std::get_if<change::ApplyStaged>(&c)) {
+      const std::string joined = std::move(parts_[last->staged.id]);
+      parts_.erase(last->staged.id);
+      if (joined.size() == last->staged.bytes) add(joined, true, counts);
+      else counts->unread_bytes += last->staged.bytes;
     }
   }
-  bool add(uint64_t ChangeCounts::* count, uint64_t numbers, bool has_properties = false) {
-    ++(counts_.*count);
-    skip_numbers(numbers);
-    if (has_properties) skip_named(in_.varint());
-    return true;
-  }
-
-  bool read_data(Kind kind) {
-    switch (kind) {
-      case Kind::kCreateNode: in_.varint(); return add(&ChangeCounts::nodes_created, in_.varint(), true);
-      case Kind::kDeleteNode: return add(&ChangeCounts::nodes_deleted, 1);
-      case Kind::kCreateRelationship: return add(&ChangeCounts::relationships_created, 4, true);
-      case Kind::kDeleteRelationship: return add(&ChangeCounts::relationships_deleted, 1);
-      case Kind::kSetNodeProperty:
-      case Kind::kSetRelationshipProperty: return add(&ChangeCounts::properties_set, 1, true);
-      case Kind::kAddLabel: return add(&ChangeCounts::labels_added, 2);
-      case Kind::kRemoveLabel: return add(&ChangeCounts::labels_removed, 2);
-      case Kind::kDropAll:
-      case Kind::kDropEntities: return add(&ChangeCounts::graph_drops, 0);
-      case Kind::kSystemRecord: {
-        const std::string_view key = in_.bytes();
-        in_.bytes();
-        const bool is_access = key.starts_with("user/") || key.starts_with("role/");
-        return add(is_access ? &ChangeCounts::access_changes : &ChangeCounts::cluster_changes, 0);
-      }
-      default: return false;
-    }
-  }
-
-  bool read_schema(Kind kind) {
-    switch (kind) {
-      case Kind::kLabelToken:
-      case Kind::kTypeToken:
-      case Kind::kKeyToken: skip_named(1); return true;
-      case Kind::kBuildIndexSlice: skip_numbers(2); return true;
-      case Kind::kRuleChecked:
-        in_.raw(2);
-        in_.bytes();
-        in_.varint();
-        return true;
-      case Kind::kCreateIndex: graph::decode_index(&in_); break;
-      case Kind::kDropIndex: in_.varint(); break;
-      case Kind::kCreateConstraint: graph::decode_constraint(&in_); break;
-      case Kind::kDropConstraint: in_.bytes(); break;
-      case Kind::kCreateSchema:
-      case Kind::kAlterSchema: graph::decode_schema(&in_); break;
-      case Kind::kDropSchema: skip_numbers(2); break;
-      default: return false;
-    }
-    return add(&ChangeCounts::schema_changes, 0);
-  }
-
-  bool read_part(Kind kind, ChangeCounter* counter) {
-    auto& parts = counter->parts_;
-    const uint64_t id = in_.varint(), second = in_.varint();
-    if (kind == Kind::kStagePart) {
-      parts[id] += in_.bytes();
-    } else if (kind == Kind::kDropStaged && id <= second) {
-      parts.erase(parts.lower_bound(id), parts.lower_bound(second));
-    } else if (kind == Kind::kApplyStaged) {
-      const std::string joined = std::move(parts[id]);
-      parts.erase(id);
-      if (const uint64_t bytes = in_.varint(); joined.size() == bytes) {
-        Parser(joined, &counts_).run(nullptr);
-      } else {
-        counts_.unread_bytes += bytes;
-      }
-    } else {
-      return false;
-    }
-    return true;
-  }
-
-  ByteReader in_;
-  ChangeCounts& counts_;
-};
+  if (!reader.status().ok()) counts->unread_bytes += reader.encoded().size();
+}
 
 ChangeCounts ChangeCounter::count(std::string_view change_set) {
   ChangeCounts counts;
-  Parser(change_set, &counts).run(this);
+  add(change_set, false, &counts);
   return counts;
 }
 

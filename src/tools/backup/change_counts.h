@@ -33,7 +33,8 @@ class ChangeCounter {
   ChangeCounts count(std::string_view change_set);  // safe on any bytes
 
  private:
-  class Parser;
+  void add(std::string_view change_set, bool in_parts, ChangeCounts* counts);
+
   std::map<graph::StagedId, std::string> parts_;  // joined
 };
 

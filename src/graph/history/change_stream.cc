@@ -1,0 +1,114 @@
+#include "graph/history/change_stream.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "base/work_meter.h"
+
+namespace graft::graph {
+namespace {
+
+uint64_t commit_time_of(HistoryCursor& history, TxId tx) {
+  if (tx == history.state().last_tx) return history.state().last_time_us;
+  return history.seek(tx) ? history.fragment().time_us : history.state().base_time_us;
+}
+
+std::optional<StreamCursor> decode_cursor(std::string_view text) {
+  const auto take = [&](auto* number) {
+    const std::string_view digits = text.substr(0, 2 * sizeof(*number));
+    text.remove_prefix(digits.size());
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *number, 16);
+    return digits.size() == 2 * sizeof(*number) && error == std::errc() && end == digits.data() + digits.size();
+  };
+  StreamCursor c;
+  if (take(&c.database) && take(&c.generation) && take(&c.tx) && take(&c.seq) && take(&c.time_us) && text.empty())
+    return c;
+  return std::nullopt;
+}
+
+// server/bolt/gql_status.cc tells these apart by their wording.
+Error invalid_cursor(std::string_view why) {
+  return {ErrorCode::kInvalidChangeIdentifier, fmt::format("The change identifier {}.", why)};
+}
+
+Error outdated_cursor(std::string_view why) {
+  return invalid_cursor(fmt::format(
+      "is outdated: {}. Changes have been missed: copy the data again, and go on from db.cdc.current()", why));
+}
+
+}  // namespace
+
+std::string StreamCursor::text() const {
+  return fmt::format("{:08x}{:016x}{:016x}{:016x}{:016x}", database, generation, tx, seq, time_us);
+}
+
+StreamCursor current_cursor(const GraphView& view) {
+  const HistoryState state = read_history_state(view.reader());
+  return {view.database(), state.stream_generation, state.last_tx, StreamCursor::kEndOfCommit, state.last_time_us};
+}
+
+StreamCursor earliest_cursor(const GraphView& view) {
+  HistoryCursor history(view.reader());
+  const HistoryState& state = history.state();
+  const TxId tx = std::max(state.base_tx, state.uncaptured_tx);
+  return {view.database(), state.stream_generation, tx, StreamCursor::kEndOfCommit, commit_time_of(history, tx)};
+}
+
+Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view) {
+  const std::optional<StreamCursor> cursor = decode_cursor(text);
+  if (!cursor) return invalid_cursor("is malformed: give an id from db.cdc.current(), earliest() or query()");
+  if (cursor->database != view.database()) return invalid_cursor("belongs to another database");
+  HistoryCursor history(view.reader());
+  const HistoryState& state = history.state();
+  if (cursor->generation < state.stream_generation) return outdated_cursor("txLogEnrichment has been OFF since");
+  if (cursor->generation > state.stream_generation || cursor->tx > state.last_tx) {
+    return invalid_cursor(
+        fmt::format("lies in the future: it names commit {}, and the last one here is {}", cursor->tx, state.last_tx));
+  }
+  const TxId earliest = std::max(state.base_tx, state.uncaptured_tx);
+  if (std::pair(cursor->tx, cursor->seq) < std::pair(earliest, StreamCursor::kEndOfCommit)) {
+    return outdated_cursor(fmt::format(
+        "it names commit {}, and the stream begins after commit {} (see the option `history`)", cursor->tx, earliest));
+  }
+  if (cursor->time_us != commit_time_of(history, cursor->tx))
+    return outdated_cursor("its commit is not in this database, which may have been restored from a backup");
+  return *cursor;
+}
+
+ChangeStream::ChangeStream(const GraphView& view, const StreamCursor& from, std::vector<Selector> selectors)
+    : from_(from),
+      selectors_(selectors.empty() ? std::vector<Selector>(1) : std::move(selectors)),
+      events_(view.reader(), from.seq == StreamCursor::kEndOfCommit ? from.tx + 1 : from.tx,
+              from.seq == StreamCursor::kEndOfCommit ? 0 : from.seq + 1) {}
+
+void ChangeStream::open_commit() {
+  opened_ = events_.tx();
+  origin_ = decode_origin(events_.summary().origin, events_.time_us());
+  candidates_.clear();
+  for (const Selector& selector : selectors_)
+    if (selector.matches(origin_.author)) candidates_.push_back(&selector);
+}
+
+Result<bool> ChangeStream::next() {
+  for (EncodedEvent encoded; events_.next(&encoded);) {
+    if (events_.tx() != opened_) open_commit();
+    WorkMeter::steps(1 + selectors_.size());
+    bool decoded = false;
+    for (const Selector* selector : candidates_) {
+      if (!selector->matches(encoded)) continue;
+      if (!std::exchange(decoded, true) && !decode_event(encoded, mode(), &event_)) return damaged_history();
+      if (selector->matches(event_)) return true;
+    }
+  }
+  GRAFT_TRY(events_.status());
+  return false;
+}
+
+StreamCursor ChangeStream::cursor() const {
+  const bool last = seq() + 1 == events_.summary().events();
+  return {from_.database, from_.generation, events_.tx(), last ? StreamCursor::kEndOfCommit : seq(), events_.time_us()};
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,60 @@
+#include "graph/history/commit_header.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+
+namespace graft::graph {
+
+HistoryOptions history_options(const DatabaseOptions& options) {
+  constexpr uint64_t kHour = 3600, kGigabyte = uint64_t{1} << 30;
+  const Enrichment capture = options.enrichment.value_or(Enrichment::kOff);
+  const bool streams = capture != Enrichment::kOff;  // a consumer may be down for a weekend
+  return {capture, options.history.seconds.value_or(streams ? 48 * kHour : kHour),
+          options.history.bytes.value_or(streams ? 2 * kGigabyte : kGigabyte)};
+}
+
+void encode_header(const CommitHeader& header, std::string* out) {
+  static const CommitAuthor kCluster;
+  const CommitAuthor& author = header.author != nullptr ? *header.author : kCluster;
+  ByteWriter w(out);
+  w.u64(header.time_us);
+  w.u8(static_cast<uint8_t>(header.options.capture));
+  w.varint(header.options.keep_seconds);
+  w.varint(header.options.keep_bytes);
+  if (!header.options.keeps_records()) return;
+  w.bytes(author.user);
+  w.bytes(author.metadata);
+  if (header.options.capture == Enrichment::kOff) return;
+  w.varint(header.member);
+  w.varint(author.start_us == 0 ? 0 : header.time_us - std::min(author.start_us, header.time_us));
+  w.bytes(author.client);
+  w.bytes(author.server);
+}
+
+std::optional<DecodedHeader> decode_header(std::string_view bytes) {
+  ByteReader in(bytes);
+  DecodedHeader header;
+  header.time_us = in.u64();
+  const uint8_t capture = in.u8();
+  header.options.keep_seconds = in.varint();
+  header.options.keep_bytes = in.varint();
+  if (!in.ok() || capture > static_cast<uint8_t>(Enrichment::kFull)) return std::nullopt;
+  header.options.capture = static_cast<Enrichment>(capture);
+  header.origin = in.raw(in.remaining());
+  return header;
+}
+
+RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
+  ByteReader in(bytes);  // what is missing reads as empty
+  RecordOrigin origin;
+  origin.author.user = in.bytes();
+  origin.author.metadata = in.bytes();
+  origin.member = in.varint();
+  origin.author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
+  origin.author.client = in.bytes();
+  origin.author.server = in.bytes();
+  return origin;
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,103 @@
+#pragma once
+
+// An event is the net change of one node or relationship in one commit. docs/file-formats.md has its encoding.
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "base/codec.h"
+#include "graph/history/commit_header.h"
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+// A node or a relationship, as one number. Nodes sort first.
+class EntityRef {
+ public:
+  EntityRef() = default;
+  EntityRef(EntityKind kind, uint64_t id) : bits_(id | (kind == EntityKind::kNode ? 0 : kRelationshipBit)) {}
+  static EntityRef node(NodeId id) { return {EntityKind::kNode, id}; }
+  static EntityRef relationship(RelationshipId id) { return {EntityKind::kRelationship, id}; }
+
+  bool is_node() const { return (bits_ & kRelationshipBit) == 0; }
+  EntityKind kind() const { return is_node() ? EntityKind::kNode : EntityKind::kRelationship; }
+  uint64_t id() const { return bits_ & ~kRelationshipBit; }
+  auto operator<=>(const EntityRef&) const = default;
+  template <class H>
+  friend H AbslHashValue(H state, EntityRef entity) {
+    return H::combine(std::move(state), entity.bits_);
+  }
+
+ private:
+  static constexpr uint64_t kRelationshipBit = uint64_t{1} << 63;
+  uint64_t bits_ = 0;
+};
+
+bool exists(const GraphView& view, EntityRef entity);
+Value property_of(const GraphView& view, EntityRef entity, PropertyKeyId key);
+PropertyList properties_of(const GraphView& view, EntityRef entity);
+// In a list that is sorted by key. Null: it is not there.
+const Value* find_property(const PropertyList& properties, PropertyKeyId key);
+
+// A commit's events are in this order, in which another graph can apply them one by one. The numbers are stored.
+enum class EventType : uint8_t {
+  kNodeCreated,
+  kRelationshipCreated,
+  kNodeUpdated,
+  kRelationshipUpdated,
+  kRelationshipDeleted,
+  kNodeDeleted,
+};
+inline constexpr size_t kEventTypes = 6;
+using EventCounts = std::array<uint64_t, kEventTypes>;
+
+enum class Operation : uint8_t { kCreate, kUpdate, kDelete };
+Operation operation_of(EventType type);
+EntityKind entity_kind_of(EventType type);
+EventType event_type(EntityKind kind, Operation operation);
+
+// An event whose body has not been decoded yet.
+struct EncodedEvent {
+  EventType type = EventType::kNodeCreated;
+  uint64_t id = 0;
+  std::string_view body;
+  EntityRef entity() const { return {entity_kind_of(type), id}; }
+};
+// False: at the end, or malformed (then in->ok() is false).
+bool read_event(ByteReader* in, EncodedEvent* event);
+
+// The values of one key constraint.
+struct EntityKey {
+  uint32_t label_or_type = kNoToken;
+  PropertyList values;
+};
+
+// What tells an entity apart for a consumer: as it was before the commit, or as it was created.
+struct EntityIdentity {
+  std::vector<LabelId> labels;
+  std::vector<EntityKey> keys;
+};
+
+// Labels and properties are sorted by their numbers.
+struct Event {
+  EntityRef entity;
+  Operation operation = Operation::kCreate;
+
+  // What an undo needs; nothing for a creation. A deletion removes all labels and properties.
+  std::vector<LabelId> labels_removed, labels_added;
+  PropertyList before;              // of the properties that changed; null: there was none
+  RelationshipRecord relationship;  // of a deleted one; with enrichment, of any
+
+  // With enrichment.
+  EntityIdentity identity, start, end;
+  PropertyList after;      // of the properties that changed, without removed ones
+  PropertyList unchanged;  // of an update, with Enrichment::kFull
+};
+// False: malformed. With Enrichment::kOff only the part for an undo is read, of any record.
+bool decode_event(const EncodedEvent& encoded, Enrichment mode, Event* event);
+
+Error damaged_history();
+
+}  // namespace graft::graph

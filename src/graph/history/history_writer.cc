@@ -1,0 +1,223 @@
+#include "graph/history/history_writer.h"
+
+#include <algorithm>
+#include <cstring>
+
+namespace graft::graph {
+namespace {
+
+constexpr uint64_t kMicrosPerSecond = 1'000'000;
+// A huge DELETE must not erase the means to undo it: recent records may exceed the size limit, by this factor.
+constexpr uint64_t kSparedMicros = 600 * kMicrosPerSecond, kSparedFactor = 4;
+// A commit drops at most this much more than it appends, so that it stays short.
+constexpr uint64_t kMaxTrimmedBytes = 256 << 10;
+
+bool is_expired(uint64_t time_us, const HistoryOptions& options, uint64_t now_us) {
+  return (now_us - std::min(time_us, now_us)) / kMicrosPerSecond >= options.keep_seconds;
+}
+
+// The oldest fragment, if it has to go.
+std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, const HistoryState& state,
+                                         const HistoryOptions& options, uint64_t now_us) {
+  const storage::PageView page = history_page(reader, state, state.first_page);
+  Fragment oldest;
+  if (state.first_offset >= page.size() || !read_fragment(page.substr(state.first_offset), &oldest))
+    return std::nullopt;
+  if (oldest.tx <= state.base_tx || is_expired(oldest.time_us, options, now_us)) return oldest;
+  const bool recent = now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
+  if (recent && oldest.tx == state.last_tx) return std::nullopt;
+  if (state.bytes / (recent ? kSparedFactor : 1) > options.keep_bytes) return oldest;
+  return std::nullopt;
+}
+
+// Erases the full pages in [from, to). all: no later ones exist.
+void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool all) {
+  while (from < to) {
+    const uint64_t segment_end = ((from >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
+    if (all || segment_end <= to) {
+      fork.drop_table(history_table(from));
+      from = segment_end;
+    } else {
+      fork.erase(history_table(from), history_page_no(from));
+      ++from;
+    }
+  }
+}
+
+void write_history_state(storage::Fork& fork, const HistoryState& state) {
+  std::memcpy(fork.put(kMetaTable, kHistoryStatePage, sizeof(state)), &state, sizeof(state));
+}
+
+class HistoryWriter {
+ public:
+  explicit HistoryWriter(storage::Fork& fork) : state(read_history_state(fork.reader())), fork_(fork) {}
+
+  void append(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events) {
+    std::string content;
+    content.reserve(kUsualRecordBytes);
+    ByteWriter w(&content);
+    w.u8(static_cast<uint8_t>(header.options.capture));
+    for (const uint64_t count : events.counts()) w.varint(count);
+    w.bytes(header.origin);
+    w.bytes(effects.schema_changes);
+    uint64_t first_seq = 0, seq = 0;
+    events.for_each_event([&](std::string_view event) {
+      if (seq != first_seq && content.size() >= kHistoryPageBytes) {
+        append_fragment(std::exchange(first_seq, seq), content);
+        content.clear();
+      }
+      content += event;
+      ++seq;
+    });
+    append_fragment(first_seq, content);
+  }
+
+  void trim(const HistoryOptions& options, uint64_t now_us) {
+    for (uint64_t dropped = 0; state.bytes != 0 && dropped < appended_ + kMaxTrimmedBytes;) {
+      const std::optional<Fragment> oldest = surplus_fragment(fork_.reader(), state, options, now_us);
+      if (!oldest) return;
+      dropped += oldest->encoded.size();
+      drop(*oldest);
+    }
+  }
+
+  void clear() {
+    if (state.base_tx != state.last_tx) set_base(state.last_tx, state.last_time_us);
+    if (state.bytes == 0) return;
+    erase_history_pages(fork_, state.first_page, state.tail_page, true);
+    fork_.erase(kMetaTable, kHistoryTailPage);
+    // A new segment: the last one's table may be left, if only erased pages were in it.
+    fork_.drop_table(history_table(state.tail_page));
+    state.first_page = state.tail_page = ((state.tail_page >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
+    state.first_offset = state.bytes = 0;
+    state.fragments = {};
+  }
+
+  HistoryState state;
+
+ private:
+  static constexpr size_t kUsualRecordBytes = 240;
+
+  void set_base(TxId tx, uint64_t time_us) {
+    state.base_tx = tx;
+    state.base_time_us = state.since_us = time_us;
+  }
+
+  void append_fragment(uint64_t first_seq, std::string_view content) {
+    fragment_.clear();
+    fragment_.reserve(std::max(content.size() + 40, kUsualRecordBytes));
+    ByteWriter w(&fragment_);
+    w.varint(state.last_tx);
+    w.u64(state.last_time_us);
+    w.varint(first_seq);
+    w.bytes(content);
+    const storage::PageView tail = fork_.reader().page(kMetaTable, kHistoryTailPage);
+    if (!tail.empty() && tail.size() + fragment_.size() > kHistoryPageBytes) {
+      close_page(tail);
+      fork_.erase(kMetaTable, kHistoryTailPage);
+    }
+    if (fragment_.size() >= kHistoryPageBytes) close_page(fragment_);
+    else fork_.append(kMetaTable, kHistoryTailPage, fragment_);
+    state.bytes += fragment_.size();
+    state.fragments += hash128(fragment_);
+    appended_ += fragment_.size();
+  }
+
+  void close_page(std::string_view content) {
+    fork_.put(history_table(state.tail_page), history_page_no(state.tail_page), content);
+    ++state.tail_page;
+  }
+
+  void drop(const Fragment& oldest) {
+    if (oldest.encoded.size() >= state.bytes) return clear();
+    if (oldest.tx > state.base_tx) set_base(oldest.tx, oldest.time_us);
+    state.bytes -= oldest.encoded.size();
+    state.fragments -= hash128(oldest.encoded);
+    state.first_offset += oldest.encoded.size();
+    if (state.first_offset < history_page(fork_.reader(), state, state.first_page).size()) return;
+    erase_history_pages(fork_, state.first_page, state.first_page + 1, false);
+    ++state.first_page;
+    state.first_offset = 0;
+  }
+
+  storage::Fork& fork_;
+  std::string fragment_;
+  uint64_t appended_ = 0;  // bytes
+};
+
+bool was_empty_before(const EventDraft& events, const GraphView& after) {
+  const EventCounts& counts = events.counts();
+  return counts[static_cast<size_t>(EventType::kNodeDeleted)] == 0 &&
+         counts[static_cast<size_t>(EventType::kNodeCreated)] == after.node_count();
+}
+
+}  // namespace
+
+void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
+                   const EventDraft& events, const GraphView& after) {
+  HistoryWriter writer(fork);
+  HistoryState& state = writer.state;
+  const HistoryOptions& options = header.options;
+  const uint64_t now_us = std::max(header.time_us, state.last_time_us);  // the last leader's clock may be ahead
+  const bool recorded = effects.needs_events(options);
+  if (state.since_us == kUnknownTime) {
+    const bool always_empty = state.last_tx == 0 && recorded && was_empty_before(events, after);
+    state.since_us = always_empty ? 0 : now_us - std::min<uint64_t>(now_us, 1);
+  }
+  const bool capturing = options.capture != Enrichment::kOff;
+  if (state.capturing != 0 && !capturing) ++state.stream_generation;
+  state.capturing = capturing ? 1 : 0;
+  if (is_expired(state.last_time_us, options, now_us)) writer.clear();
+
+  if (recorded ? !events.empty() || !effects.schema_changes.empty() : effects.changed || effects.irreversible) {
+    ++state.last_tx;
+    state.last_time_us = now_us;
+    if (!capturing) state.uncaptured_tx = state.last_tx;
+    if (recorded) writer.append(header, effects, events);
+  }
+  if (recorded) writer.trim(options, now_us);
+  else writer.clear();
+  write_history_state(fork, state);
+}
+
+void record_gap(storage::Fork& fork) {
+  if (!has_history(fork.reader())) return;
+  HistoryWriter writer(fork);
+  ++writer.state.last_tx;
+  writer.clear();
+  writer.state.since_us = kUnknownTime;
+  write_history_state(fork, writer.state);
+}
+
+bool history_needs_trimming(const storage::PageReader& reader, const HistoryOptions& options, uint64_t time_us) {
+  const HistoryState state = read_history_state(reader);
+  if (state.capturing != 0 && options.capture == Enrichment::kOff) return true;
+  if (state.bytes == 0) return false;
+  return !options.keeps_records() ||
+         surplus_fragment(reader, state, options, std::max(time_us, state.last_time_us)).has_value();
+}
+
+void rewind_history(storage::Fork& fork, const storage::PageReader& present, TxId tx) {
+  HistoryCursor cursor(present);
+  HistoryState state = cursor.state();
+  state.last_tx = tx;
+  state.last_time_us = cursor.seek(tx) ? cursor.fragment().time_us : state.base_time_us;
+  state.uncaptured_tx = std::min(state.uncaptured_tx, tx);
+  write_history_state(fork, state);
+}
+
+void adopt_history(storage::Fork& fork, const storage::PageReader& later) {
+  if (!has_history(later)) return;
+  const HistoryState own = read_history_state(fork.reader()), theirs = read_history_state(later);
+  // By H4, the full pages that both have are equal.
+  const uint64_t gone = std::min(own.tail_page, theirs.first_page);
+  erase_history_pages(fork, own.first_page, gone, gone == own.tail_page);
+  for (uint64_t page = std::max(own.tail_page, theirs.first_page); page < theirs.tail_page; ++page)
+    fork.put(history_table(page), history_page_no(page), history_page(later, theirs, page));
+  const storage::PageView tail = history_page(later, theirs, theirs.tail_page);
+  if (tail.empty()) fork.erase(kMetaTable, kHistoryTailPage);
+  else fork.put(kMetaTable, kHistoryTailPage, tail);
+  write_history_state(fork, theirs);
+}
+
+}  // namespace graft::graph

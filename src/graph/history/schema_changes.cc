@@ -1,0 +1,72 @@
+#include "graph/history/schema_changes.h"
+
+#include "graph/catalog/catalog_codec.h"
+
+namespace graft::graph {
+namespace {
+
+bool has_object(const CatalogData& catalog, const IndexDefinition& index) {
+  // By name, since a full-text index that is rebuilt gets another number.
+  const IndexDefinition* other = catalog.index(index.name);
+  return other != nullptr && other->kind == index.kind && other->entity == index.entity &&
+         other->labels_or_types == index.labels_or_types && other->keys == index.keys && other->unique == index.unique;
+}
+
+bool has_object(const CatalogData& catalog, const ConstraintDefinition& constraint) {
+  const ConstraintDefinition* other = catalog.constraint(constraint.name);
+  return other != nullptr && other->kind == constraint.kind && other->entity == constraint.entity &&
+         other->label_or_type == constraint.label_or_type && other->keys == constraint.keys &&
+         other->property_type == constraint.property_type;
+}
+
+bool has_object(const CatalogData& catalog, const LabelSchema& schema) {
+  const LabelSchema* other = catalog.schema(schema.entity, schema.label_or_type);
+  return other != nullptr && other->fields == schema.fields && other->primary == schema.primary &&
+         other->end_labels == schema.end_labels;
+}
+
+// Writes those of `objects` that `other` lacks, and returns their number.
+template <class T>
+size_t write_missing_objects(const std::vector<T>& objects, const CatalogData& other,
+                             void (*encode)(const T&, ByteWriter*), ByteWriter* out) {
+  std::vector<const T*> missing;
+  for (const T& object : objects)
+    if (!has_object(other, object)) missing.push_back(&object);
+  out->varint(missing.size());
+  for (const T* object : missing) encode(*object, out);
+  return missing.size();
+}
+
+size_t write_missing_objects(const CatalogData& catalog, const CatalogData& other, ByteWriter* out) {
+  size_t count = write_missing_objects(catalog.indexes(), other, encode_index, out);
+  count += write_missing_objects(catalog.constraints(), other, encode_constraint, out);
+  return count + write_missing_objects(catalog.schemas(), other, encode_schema, out);
+}
+
+void read_schema_objects(ByteReader* in, SchemaObjects* out) {
+  for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) out->indexes.push_back(decode_index(in));
+  for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) out->constraints.push_back(decode_constraint(in));
+  for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) out->schemas.push_back(decode_schema(in));
+}
+
+}  // namespace
+
+std::string encode_schema_changes(const CatalogData& before, const CatalogData& after) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  const size_t added = write_missing_objects(after, before, &out);
+  const size_t removed = write_missing_objects(before, after, &out);
+  return added + removed == 0 ? std::string() : bytes;
+}
+
+std::optional<SchemaChanges> decode_schema_changes(std::string_view bytes) {
+  SchemaChanges changes;
+  if (bytes.empty()) return changes;
+  ByteReader in(bytes);
+  read_schema_objects(&in, &changes.added);
+  read_schema_objects(&in, &changes.removed);
+  if (!in.ok()) return std::nullopt;
+  return changes;
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,124 @@
+#pragma once
+
+// The one reader of change sets (docs/file-formats.md). Safe on any bytes. Changes point into the change set.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <variant>
+
+#include <absl/container/inlined_vector.h>
+
+#include "base/codec.h"
+#include "graph/catalog/catalog.h"
+#include "graph/history/event.h"
+#include "graph/search/analysis_version.h"
+#include "graph/write/staged_changes.h"
+
+namespace graft::graph {
+
+// The kinds of change in a change set. The numbers are part of the replicated format: never change them, only add.
+enum class ChangeKind : uint8_t {
+  kLabelToken = 1,
+  kTypeToken,
+  kKeyToken,
+  kCreateNode,
+  kDeleteNode,
+  kCreateRelationship,
+  kDeleteRelationship,
+  kSetNodeProperty,
+  kSetRelationshipProperty,
+  kAddLabel,
+  kRemoveLabel,
+  kCreateIndex,
+  kDropIndex,
+  kBuildIndexSlice,
+  kCreateConstraint,
+  kDropConstraint,
+  kCreateSchema,
+  kDropSchema,
+  kDropAll,
+  kSystemRecord,
+  kRuleChecked,
+  kAlterSchema,
+  kDropEntities,
+  kRebuildIndex,  // this and the next two: from format 3 on
+  kCommitHeader,
+  kTrimHistory,
+  kStagePart = 32,
+  kApplyStaged,
+  kDropStaged,  // see staged_changes.h
+};
+inline constexpr uint8_t kChangeSetFormat = 2;
+
+// Values stay encoded, since most readers skip them. Nothing: malformed.
+std::optional<Value> decode_changed_value(std::string_view bytes);
+std::optional<PropertyList> decode_changed_properties(std::string_view bytes);
+
+namespace change {
+
+// clang-format off
+struct Header { DecodedHeader header; };  // only as the first change
+struct AddToken { ChangeKind kind; uint32_t id; std::string_view name; };
+struct CreateNode { NodeId id; absl::InlinedVector<LabelId, 4> labels; std::string_view properties; };
+struct CreateRelationship { RelationshipId id; RelationshipRecord record; std::string_view properties; };
+struct Delete { EntityRef entity; };
+struct SetProperty { EntityRef entity; PropertyKeyId key; std::string_view value; };
+struct SetLabel { NodeId id; LabelId label; bool add; };
+struct CreateIndex { IndexDefinition index; };
+struct DropIndex { IndexId id; };
+struct BuildIndexSlice { IndexId id; uint64_t max_entities; };
+struct RebuildIndex { IndexId id, successor; AnalysisVersion version; };
+struct CreateConstraint { ConstraintDefinition constraint; };
+struct DropConstraint { std::string_view name; };
+struct PutSchema { LabelSchema schema; bool is_new; };
+struct DropSchema { EntityKind entity; uint32_t label_or_type; };
+struct RuleChecked { SchemaTask task; };
+struct DropAll { bool with_schema; };
+struct SystemRecord { std::string_view key, value; };
+struct TrimHistory { bool purge; };
+struct StagePart { StagedId id; uint64_t part; std::string_view bytes; };
+struct ApplyStaged { StagedChanges staged; };
+struct DropStaged { StagedId from, to; };
+// clang-format on
+
+}  // namespace change
+
+using Change =
+    std::variant<change::Delete, change::Header, change::AddToken, change::CreateNode, change::CreateRelationship,
+                 change::SetProperty, change::SetLabel, change::CreateIndex, change::DropIndex, change::BuildIndexSlice,
+                 change::RebuildIndex, change::CreateConstraint, change::DropConstraint, change::PutSchema,
+                 change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
+                 change::StagePart, change::ApplyStaged, change::DropStaged>;
+
+template <class... Kinds>
+bool is_one_of(const Change& change) {
+  return (std::holds_alternative<Kinds>(change) || ...);
+}
+
+class ChangeReader {
+ public:
+  explicit ChangeReader(std::string_view change_set);
+
+  // False: there are no more, or status() is an error.
+  bool next(Change* change);
+  Status status() const;  // kCorruption
+  // The bytes of the last change; after an error, all that could not be read.
+  std::string_view encoded() const { return encoded_; }
+
+ private:
+  Change read(ChangeKind kind);
+  Change read_entity_change(ChangeKind kind);
+  Change read_schema_change(ChangeKind kind);
+  Change read_staged_change(ChangeKind kind);
+  uint64_t below(uint64_t limit);
+  uint32_t token() { return static_cast<uint32_t>(below(uint64_t{kNoToken} + 1)); }
+  uint64_t entity_id() { return below(kMaxEntityId + 1); }
+  std::string_view properties();
+  std::string_view rest() const { return all_.substr(all_.size() - in_.remaining()); }
+
+  std::string_view all_, encoded_;
+  ByteReader in_;
+};
+
+}  // namespace graft::graph

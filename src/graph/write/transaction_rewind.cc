@@ -1,0 +1,75 @@
+// The past is the present with the later commits undone. Nothing is checked: each state on the way has existed.
+
+#include "graph/history/schema_changes.h"
+#include "graph/write/transaction_state.h"
+
+namespace graft::graph {
+
+// The writer takes a commit's events in any order: it lets relationships be without their nodes for a while.
+Status GraphTransaction::State::rewind_event(const Event& event) {
+  const EntityKind kind = event.entity.kind();
+  const uint64_t id = event.entity.id();
+  const bool node = event.entity.is_node();
+  if (exists(view, event.entity) == (event.operation == Operation::kDelete)) return damaged_history();
+  if (event.operation == Operation::kCreate) return node ? delete_node(id) : delete_relationship(id);
+  if (event.operation == Operation::kDelete) {
+    const RelationshipRecord& r = event.relationship;
+    if (node) writer.insert_node(id, writer.label_set_id(event.labels_removed));
+    else if (!writer.insert_relationship(id, r.type, r.start, r.end)) return damaged_history();
+  } else {
+    for (const LabelId label : event.labels_added) GRAFT_TRY(change_label(id, label, false));
+    for (const LabelId label : event.labels_removed) GRAFT_TRY(change_label(id, label, true));
+  }
+  for (const auto& [key, value] : event.before)
+    writer.set_property(kind, id, key, writer.property(kind, id, key), value);
+  return {};
+}
+
+Status GraphTransaction::State::rewind_schema(std::string_view encoded) {
+  std::optional<SchemaChanges> reverted = decode_schema_changes(encoded);
+  if (!reverted) return damaged_history();
+  for (const LabelSchema& schema : reverted->added.schemas) apply_drop_schema(schema.entity, schema.label_or_type);
+  for (const ConstraintDefinition& c : reverted->added.constraints) GRAFT_TRY(apply_drop_constraint(c.name));
+  for (const IndexDefinition& added : reverted->added.indexes)
+    if (const IndexDefinition* index = writer.catalog().index(added.name)) GRAFT_TRY(apply_drop_index(index->id));
+  for (IndexDefinition& index : reverted->removed.indexes) {
+    // As for a new index, only a small one is built at once. Here nobody builds the others.
+    if (index.state == IndexState::kOnline && has_pages(index) && is_large(index.entity, index.labels_or_types))
+      index.state = IndexState::kPopulating;
+    if (index.kind == IndexKind::kFulltext) set_analysis(analysis_of(index), &index);
+    GRAFT_TRY(apply_create_index(std::move(index)));
+  }
+  for (ConstraintDefinition& c : reverted->removed.constraints) GRAFT_TRY(apply_create_constraint(std::move(c)));
+  for (LabelSchema& schema : reverted->removed.schemas) GRAFT_TRY(apply_create_schema(std::move(schema)));
+  return {};
+}
+
+Status GraphTransaction::rewind(const GraphView& present, TxId tx, absl::FunctionRef<Status(uint64_t)> check) {
+  State& s = *state_;
+  GRAFT_CHECK(s.read_set == nullptr && s.changes.empty());
+  s.recording = false;
+  s.writer.note_writes_in(nullptr);
+  HistoryCursor cursor(present.reader());
+  GRAFT_CHECK(tx >= cursor.state().base_tx);
+  TxId reached = cursor.state().last_tx;
+  Event event;
+  for (bool more = cursor.seek_last(); reached > tx; more = cursor.previous()) {
+    CommitSummary summary;
+    const std::optional<std::string_view> events = more ? open_fragment(cursor.fragment(), &summary) : std::nullopt;
+    if (!events || cursor.fragment().tx != reached) return damaged_history();
+    ByteReader in(*events);
+    for (EncodedEvent encoded; read_event(&in, &encoded);) {
+      if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
+      GRAFT_TRY(s.rewind_event(event));
+    }
+    if (!in.ok()) return damaged_history();
+    GRAFT_TRY(check(s.writer.fork().bytes_made()));
+    if (cursor.fragment().first_seq != 0) continue;
+    GRAFT_TRY(s.rewind_schema(summary.schema_changes));
+    --reached;
+  }
+  rewind_history(s.writer.fork(), present.reader(), tx);
+  return {};
+}
+
+}  // namespace graft::graph

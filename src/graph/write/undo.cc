@@ -1,0 +1,279 @@
+#include "graph/write/undo.h"
+
+#include <algorithm>
+
+#include <absl/algorithm/container.h>
+#include <fmt/format.h>
+
+#include "base/work_meter.h"
+#include "graph/catalog/catalog_data.h"
+#include "graph/history/event_values.h"
+#include "graph/read/pair_unique.h"
+
+namespace graft::graph {
+namespace {
+
+Status set_entity_property(GraphTransaction& transaction, EntityRef entity, PropertyKeyId key, const Value& value) {
+  return entity.is_node() ? transaction.set_node_property(entity.id(), key, value)
+                          : transaction.set_relationship_property(entity.id(), key, value);
+}
+
+// First of two steps. Unique values may have moved between entities, so all are given up before any is taken.
+Status withdraw_update(GraphTransaction& transaction, const Event& event) {
+  for (const LabelId label : event.labels_added) GRAFT_TRY(transaction.remove_label(event.entity.id(), label));
+  const std::vector<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
+  for (const auto& [key, old] : event.before) {
+    const auto constrains = [key = key](const IndexDefinition& index) {
+      return (index.unique || is_pair_unique(index)) && absl::c_linear_search(index.keys, key);
+    };
+    if (old.is_null() || !event.labels_removed.empty() || absl::c_any_of(indexes, constrains))
+      GRAFT_TRY(set_entity_property(transaction, event.entity, key, Value()));
+  }
+  return {};
+}
+
+Status restore_update(GraphTransaction& transaction, const Event& event) {
+  for (const LabelId label : event.labels_removed) GRAFT_TRY(transaction.add_label(event.entity.id(), label));
+  for (const auto& [key, old] : event.before)
+    if (!old.is_null()) GRAFT_TRY(set_entity_property(transaction, event.entity, key, old));
+  return {};
+}
+
+}  // namespace
+
+Status check_in_window(const HistoryState& state, int64_t tx) {
+  if (tx > 0 && static_cast<TxId>(tx) > state.base_tx && static_cast<TxId>(tx) <= state.last_tx) return {};
+  const std::string window =
+      state.base_tx == state.last_tx
+          ? "The history holds no commit."
+          : fmt::format("The history holds the commits {} to {}: see db.history().", state.base_tx + 1, state.last_tx);
+  const bool existed = tx > 0 && static_cast<TxId>(tx) <= state.last_tx;
+  return Error{ErrorCode::kArgument, existed ? fmt::format("Commit {} has left the history's window. {}", tx, window)
+                                             : fmt::format("There is no commit {}. {}", tx, window)};
+}
+
+Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx) {
+  GRAFT_TRY(check_in_window(read_history_state(view.reader()), static_cast<int64_t>(tx)));
+  UndoPlan plan(view, tx);
+  GRAFT_TRY(plan.read_history());
+  if (!plan.own_.empty()) return plan;
+  return Error{ErrorCode::kArgument,
+               fmt::format("Commit {} changed only indexes, constraints or schemas, which an undo leaves alone: create "
+                           "or drop them by their own commands. The database AT {} shows them as they were.",
+                           tx, tx - 1)};
+}
+
+Status UndoPlan::read_history() {
+  EventCursor cursor = events();
+  absl::flat_hash_set<EntityRef> ends;
+  Event event;
+  for (EncodedEvent encoded; cursor.next(&encoded);) {
+    WorkMeter::steps(1);
+    const bool is_own = cursor.tx() == tx_;
+    if (is_own) own_.emplace(encoded.entity(), operation_of(encoded.type));
+    const bool wanted = is_own ? encoded.type == EventType::kRelationshipDeleted
+                               : own_.contains(encoded.entity()) ||
+                                     (encoded.type == EventType::kNodeDeleted && ends.contains(encoded.entity()));
+    if (!wanted) continue;
+    if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
+    if (is_own) ends.insert({EntityRef::node(event.relationship.start), EntityRef::node(event.relationship.end)});
+    else note_later(event, cursor.tx());
+  }
+  return cursor.status();
+}
+
+void UndoPlan::note_later(const Event& event, TxId tx) {
+  LaterChanges& changes = later_[event.entity];
+  const auto note = [&](auto& items, uint32_t token, auto old) {
+    if (changes.complete) old = {};
+    items.try_emplace(token, Overwritten<decltype(old)>{std::move(old), tx}).first->second.by = tx;
+  };
+  for (const auto& [key, old] : event.before) note(changes.properties, key, old);
+  for (const LabelId label : event.labels_removed) note(changes.labels, label, true);
+  for (const LabelId label : event.labels_added) note(changes.labels, label, false);
+  if (event.operation != Operation::kUpdate) changes.existence = tx;
+  changes.complete = changes.complete || event.operation == Operation::kDelete;
+}
+
+const UndoPlan::LaterChanges& UndoPlan::later(EntityRef entity) const {
+  static const LaterChanges kNone;
+  const auto found = later_.find(entity);
+  return found == later_.end() ? kNone : found->second;
+}
+
+Result<bool> UndoPlan::next(EventCursor* cursor, Event* event) const {
+  WorkMeter::steps(1);
+  EncodedEvent encoded;
+  const bool more = cursor->next(&encoded) && cursor->tx() == tx_;
+  GRAFT_TRY(cursor->status());
+  if (more && !decode_event(encoded, Enrichment::kOff, event)) return damaged_history();
+  return more;
+}
+
+bool UndoPlan::has_work(const Event& event) const {
+  return event.operation != Operation::kCreate || exists(*view_, event.entity);
+}
+
+// The graph is read even where the history shows no later change: so one that commits meanwhile is a conflict too.
+std::optional<UndoConflict> UndoPlan::conflict(const Event& event) const {
+  if (!has_work(event)) return std::nullopt;
+  if (event.operation == Operation::kCreate) return conflict_of_creation(event);
+  return event.operation == Operation::kUpdate ? conflict_of_update(event) : conflict_of_deletion(event);
+}
+
+std::optional<UndoConflict> UndoPlan::conflict_of_creation(const Event& event) const {
+  const LaterChanges& changes = later(event.entity);
+  for (const auto& [key, value] : properties_of(*view_, event.entity))
+    if (auto found = property_conflict(event.entity, key)) return found;
+  for (const auto& [key, overwritten] : changes.properties)
+    if (auto found = property_conflict(event.entity, key)) return found;
+  if (!event.entity.is_node()) return std::nullopt;
+  const NodeId node = event.entity.id();
+  for (const LabelId label : view_->labels(node))
+    if (auto found = label_conflict(node, label)) return found;
+  for (const auto& [label, overwritten] : changes.labels)
+    if (auto found = label_conflict(node, label)) return found;
+  NeighbourCursor cursor;
+  NeighbourRun run;
+  view_->expand(node, Direction::kBoth, {}, &cursor);
+  while (cursor.next(&run)) {
+    WorkMeter::steps(run.count);
+    for (uint32_t i = 0; i < run.count; ++i) {
+      const auto attached = EntityRef::relationship(run.relationship(i));
+      if (own_.contains(attached)) continue;
+      return in_the_way(creator_of(attached), fmt::format("attached {} to {}, which the undo would delete",
+                                                          name_of(attached), name_of(event.entity)));
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<UndoConflict> UndoPlan::conflict_of_update(const Event& event) const {
+  if (!exists(*view_, event.entity))
+    return in_the_way(later(event.entity).existence, "deleted " + name_of(event.entity));
+  for (const auto& [key, old] : event.before)
+    if (auto found = property_conflict(event.entity, key)) return found;
+  for (const std::vector<LabelId>* labels : {&event.labels_removed, &event.labels_added}) {
+    for (const LabelId label : *labels)
+      if (auto found = label_conflict(event.entity.id(), label)) return found;
+  }
+  return std::nullopt;
+}
+
+std::optional<UndoConflict> UndoPlan::conflict_of_deletion(const Event& event) const {
+  if (exists(*view_, event.entity))
+    return in_the_way(later(event.entity).existence, fmt::format("restored {} already", name_of(event.entity)));
+  if (event.entity.is_node()) return std::nullopt;
+  for (const NodeId id : {event.relationship.start, event.relationship.end}) {
+    const auto end = EntityRef::node(id);
+    const auto own = own_.find(end);
+    if ((own != own_.end() && own->second == Operation::kDelete) || exists(*view_, end)) continue;
+    return in_the_way(later(end).existence,
+                      fmt::format("deleted {}, an end of {}", name_of(end), name_of(event.entity)));
+  }
+  return std::nullopt;
+}
+
+std::optional<UndoConflict> UndoPlan::property_conflict(EntityRef entity, PropertyKeyId key) const {
+  const Value now = property_of(*view_, entity, key);
+  const LaterChanges& changes = later(entity);
+  const auto found = changes.properties.find(key);
+  const bool listed = found != changes.properties.end();
+  if (listed ? identical(now, found->second.value) : !changes.complete || now.is_null()) return std::nullopt;
+  return in_the_way(
+      listed ? found->second.by : changes.existence,
+      fmt::format("changed the property `{}` of {}", view_->catalog_data().property_key_name(key), name_of(entity)));
+}
+
+std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label) const {
+  const bool now = view_->has_label(node, label);
+  const LaterChanges& changes = later(EntityRef::node(node));
+  const auto found = changes.labels.find(label);
+  const bool listed = found != changes.labels.end();
+  if (listed ? now == found->second.value : !changes.complete || !now) return std::nullopt;
+  return in_the_way(listed ? found->second.by : changes.existence,
+                    fmt::format("changed the label `{}` of {}", view_->catalog_data().label_name(label),
+                                name_of(EntityRef::node(node))));
+}
+
+UndoConflict UndoPlan::in_the_way(TxId tx, const std::string& what) const {
+  if (tx == 0) return {0, fmt::format("Commit {} cannot be undone: this transaction has {}.", tx_, what)};
+  return {tx, fmt::format("Commit {} cannot be undone: commit {} has {}. Undo that one first, or read the old data AT "
+                          "{}.",
+                          tx_, tx, what, tx_ - 1)};
+}
+
+TxId UndoPlan::creator_of(EntityRef entity) const {
+  if (!creators_) {
+    creators_.emplace();
+    EventCursor cursor(view_->reader(), tx_ + 1, 0);
+    for (EncodedEvent encoded; cursor.next(&encoded);) {
+      WorkMeter::steps(1);
+      if (encoded.type != EventType::kRelationshipCreated) continue;
+      const RelationshipRecord r = view_->relationship(encoded.id);
+      if (own_.contains(EntityRef::node(r.start)) || own_.contains(EntityRef::node(r.end)))
+        (*creators_)[encoded.entity()] = cursor.tx();
+    }
+  }
+  const auto found = creators_->find(entity);
+  return found == creators_->end() ? 0 : found->second;
+}
+
+std::string UndoPlan::name_of(EntityRef entity) const {
+  return (entity.is_node() ? "node " : "relationship ") + element_id_of(*view_, entity);
+}
+
+// The commit's events of the types in [from, to].
+Status UndoPlan::for_each(absl::FunctionRef<Status(const Event&)> visit, EventType from, EventType to) const {
+  EventCursor first = events();
+  uint64_t begin = 0, end = 0;
+  for (size_t type = 0; type <= static_cast<size_t>(to); ++type) {
+    if (type < static_cast<size_t>(from)) begin += first.summary().counts[type];
+    end += first.summary().counts[type];
+  }
+  GRAFT_TRY(first.status());
+  EventCursor cursor(view_->reader(), tx_, begin);
+  Event event;
+  for (; begin < end; ++begin) {
+    GRAFT_TRY_ASSIGN(const bool more, next(&cursor, &event));
+    GRAFT_TRY(more ? visit(event) : Status(damaged_history()));
+  }
+  return {};
+}
+
+Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_change_bytes) const {
+  using enum EventType;
+  EventCounts counts{};
+  const auto check = [&](const Event& event) -> Status {
+    if (auto found = conflict(event)) return Error{ErrorCode::kProcedureCallFailed, std::move(found->message)};
+    if (has_work(event)) ++counts[static_cast<size_t>(event_type(event.entity.kind(), event.operation))];
+    return {};
+  };
+  GRAFT_TRY(for_each(check, kNodeCreated, kNodeDeleted));
+
+  const auto each = [&](EventType from, EventType to, Status (*step)(GraphTransaction&, const Event&)) {
+    const auto limited = [&](const Event& event) -> Status {
+      if (has_work(event)) GRAFT_TRY(step(transaction, event));
+      if (max_change_bytes == 0 || transaction.change_bytes() <= max_change_bytes) return {};
+      return Error{ErrorCode::kTransactionTooLarge,
+                   fmt::format("Undoing commit {} takes more than the {} bytes that a transaction may change, since it "
+                               "writes the old values again. CREATE DATABASE ... AS COPY OF ... AT {} has no limit.",
+                               tx_, max_change_bytes, tx_ - 1)};
+    };
+    return for_each(limited, from, to);
+  };
+  GRAFT_TRY(each(kNodeCreated, kRelationshipCreated, [](GraphTransaction& t, const Event& e) {
+    return e.entity.is_node() ? t.delete_node(e.entity.id()) : t.delete_relationship(e.entity.id());
+  }));
+  GRAFT_TRY(each(kNodeUpdated, kRelationshipUpdated, withdraw_update));
+  GRAFT_TRY(each(kNodeUpdated, kRelationshipUpdated, restore_update));
+  GRAFT_TRY(each(kNodeDeleted, kNodeDeleted, [](GraphTransaction& t, const Event& e) {
+    return t.restore_node(e.entity.id(), e.labels_removed, e.before);
+  }));
+  GRAFT_TRY(each(kRelationshipDeleted, kRelationshipDeleted, [](GraphTransaction& t, const Event& e) {
+    return t.restore_relationship(e.entity.id(), e.relationship, e.before);
+  }));
+  return counts;
+}
+
+}  // namespace graft::graph
