@@ -142,6 +142,18 @@ std::optional<env::Duration> wait_of(const Statement& statement) {
   return std::chrono::seconds(std::min(*seconds, kLongestSeconds));
 }
 
+std::optional<UsedDatabase> copy_source_of(const Statement& statement) {
+  if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
+  return static_cast<const DatabaseCommand&>(*statement.command).source;
+}
+
+bool calls_cdc(const PlanNode* node) {
+  if (node == nullptr) return false;
+  const ProcedureInfo* called =
+      node->op == PlanOp::kProcedureCall ? static_cast<const PlanProcedureCall*>(node)->procedure : nullptr;
+  return (called != nullptr && called->name.starts_with("db.cdc.")) || calls_cdc(node->left) || calls_cdc(node->right);
+}
+
 bool has_transaction_apply(const PlanNode* node) {
   if (node == nullptr) return false;
   return node->op == PlanOp::kTransactionApply || has_transaction_apply(node->left) ||
@@ -171,6 +183,8 @@ class Prepared final : public PreparedQuery {
         administration_(administration_of(planned_.plan->root)),
         needs_graph_(!asks_server_ && plan_needs_graph(*planned_.plan)),
         used_databases_(statement.used_databases),
+        copy_source_(copy_source_of(statement)),
+        reads_changes_(calls_cdc(planned_.plan->root)),
         wait_(wait_of(statement)) {
     if (wait_) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
@@ -198,6 +212,10 @@ class Prepared final : public PreparedQuery {
     if (used_databases_.empty() || !used_databases_.front().leading) return std::string();
     return used_name(used_databases_.front(), parameters);
   }
+  Result<std::string> copied_database(const graph::Map& parameters) const override {
+    return copy_source_ ? used_name(*copy_source_, parameters) : std::string();
+  }
+  bool reads_changes() const override { return reads_changes_; }
   std::optional<env::Duration> waits_for_members() const override { return wait_; }
 
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
@@ -243,6 +261,8 @@ class Prepared final : public PreparedQuery {
   Administration administration_;
   bool needs_graph_;
   std::vector<UsedDatabase> used_databases_;
+  std::optional<UsedDatabase> copy_source_;
+  bool reads_changes_;
   std::optional<env::Duration> wait_;
   std::vector<std::string> columns_;
 };
@@ -323,7 +343,8 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (Status used = check_used_databases(prepared.used_databases(), options.parameters, view, false); !used.ok())
+    if (Status used = check_used_databases(prepared.used_databases(), options.parameters, view, options.moment, false);
+        !used.ok())
       return refused_execution(std::move(used).error());
     options.procedures = procedures_.get();
     options.nested = this;
@@ -346,7 +367,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     check_may_be_nested(*query, allowed);
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(), true);
+    if (const Status used =
+            check_used_databases(prepared.used_databases(), parameters, context.view(), context.options().moment, true);
         !used.ok())
       throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),

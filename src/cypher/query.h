@@ -15,6 +15,7 @@
 
 #include "cypher/functions/temporal_text.h"
 #include "cypher/functions/zone_ids.h"
+#include "cypher/moment_text.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
 #include "cypher/procedures/gds.h"
@@ -72,6 +73,9 @@ class PreparedQuery {
   virtual bool needs_graph() const { return true; }  // false: it runs even in a database that is stopped or read-only
   // The database that a leading USE names; empty: there is none. Errors: its parameter is missing, or no string.
   virtual Result<std::string> used_database(const graph::Map& /*parameters*/) const { return std::string(); }
+  // The same for the source of CREATE DATABASE ... AS COPY OF.
+  virtual Result<std::string> copied_database(const graph::Map& /*parameters*/) const { return std::string(); }
+  virtual bool reads_changes() const { return false; }  // calls db.cdc.*
   // How long WAIT lets the server wait for the members. It then makes the rows, of columns().
   virtual std::optional<env::Duration> waits_for_members() const { return std::nullopt; }
   virtual bool changes_own_password() const { return false; }

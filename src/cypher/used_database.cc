@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/moment_text.h"
 #include "graph/access/database_records.h"
 
 namespace graft::cypher {
@@ -18,25 +19,34 @@ class RefusedExecution final : public Execution {
   const Error why_;
 };
 
+Result<graph::Value> text_or_parameter(const std::string& text, bool is_parameter, const graph::Map& parameters) {
+  if (!is_parameter) return graph::Value::string(text);
+  const auto found = std::ranges::find_if(parameters, [&](const auto& entry) { return entry.first == text; });
+  if (found == parameters.end()) return Error{ErrorCode::kParameterMissing, "Expected parameter(s): " + text};
+  return found->second;
+}
+
 }  // namespace
 
 Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters) {
-  if (!used.is_parameter) return used.name;
-  const auto found = std::ranges::find_if(parameters, [&](const auto& entry) { return entry.first == used.name; });
-  if (found == parameters.end()) return Error{ErrorCode::kParameterMissing, "Expected parameter(s): " + used.name};
-  if (found->second.type() != graph::ValueType::kString)
+  GRAFT_TRY_ASSIGN(const graph::Value name, text_or_parameter(used.name, used.is_parameter, parameters));
+  if (name.type() != graph::ValueType::kString)
     return Error{ErrorCode::kType, "The name of a database must be a string, and $" + used.name + " is none."};
-  return std::string(found->second.as_string());
+  if (used.moment.empty()) return std::string(name.as_string());
+  GRAFT_TRY_ASSIGN(const graph::Value moment, text_or_parameter(used.moment, used.moment_is_parameter, parameters));
+  GRAFT_TRY_ASSIGN(const std::string text, moment_text(moment));
+  return std::string(name.as_string()) + "@" + text;
 }
 
 // Another database gets the same error as one that does not exist: the user may have no right to know the difference.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
-                            const graph::GraphView& view, bool nested) {
+                            const graph::GraphView& view, std::string_view moment, bool nested) {
   for (const UsedDatabase& used : all) {
     GRAFT_TRY_ASSIGN(const std::string name, used_name(used, parameters));
     if (used.leading && !nested && graph::is_system_database(name)) continue;
-    const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), name);
-    if (database && database->number == view.database()) continue;
+    const NameAndMoment named = split_moment(name);
+    const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), named.name);
+    if (database && database->number == view.database() && named.moment == moment) continue;
     return Error{ErrorCode::kDatabaseNotFound,
                  "Graph not found: " + name +
                      " is not the database of this transaction. A transaction works in one "

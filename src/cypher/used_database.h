@@ -12,11 +12,11 @@
 
 namespace graft::cypher {
 
-// Errors: its parameter is missing, or no string.
+// "name", or "name@moment". Errors: a parameter is missing, or of the wrong type.
 Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters);
-// nested: the statement is run by a procedure, so that no server has looked at it.
+// moment: ExecutionOptions::moment. nested: the statement is run by a procedure, so that no server has looked at it.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
-                            const graph::GraphView& view, bool nested);
+                            const graph::GraphView& view, std::string_view moment, bool nested);
 // An execution whose first next() fails.
 std::unique_ptr<Execution> refused_execution(Error why);
 

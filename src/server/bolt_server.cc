@@ -69,7 +69,10 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
     check_logins(open);
     sweep_projections(services);
     const cypher::MemoryPool* memory = services.limits.memory_pool;
-    if (memory == nullptr || memory->refusals() == refusals) return;
+    const bool short_of_memory = memory != nullptr && memory->refusals() != refusals;
+    if (auto unused = services.past->take_unused(short_of_memory ? env::Duration::max() : now); !unused.empty())
+      services.worker.post([unused = std::move(unused)] {});
+    if (!short_of_memory) return;
     refusals = memory->refusals();
     end_largest_idle(open, now);
   }
@@ -123,6 +126,7 @@ struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
 
   void stop() {
     stopped = true;
+    services.past->close();
     listener.reset();
     for (const auto& [number, session] : std::unordered_map(std::move(sessions))) {
       if (auto alive = session.lock()) alive->close();

@@ -104,6 +104,28 @@ void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions opti
   set_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
 }
 
+void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
+  DatabaseCopy* copy = context_.options().copy.get();
+  if (copy == nullptr) {
+    throw_error(ErrorCode::kTransactionStartFailed,
+                "CREATE DATABASE ... AS COPY OF commits in many steps: run it in an auto-commit transaction.");
+  }
+  copy->target.reset();
+  const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
+  if (before && before->number == copy->source && if_there == IfThere::kReplace) {
+    throw_error(
+        ErrorCode::kArgument,
+        "A database cannot be replaced by a copy of itself, since a failure would lose both. Copy it to another "
+        "name, and point an alias there.");
+  }
+  create(name, std::move(options), if_there);
+  if (before && if_there == IfThere::kKeep) return;
+  DatabaseRecord database = known(before ? before->name : name);
+  database.copying = true;
+  put(database);
+  copy->target = database.number;
+}
+
 // Privileges go by name: the next database of that name must not inherit them.
 void DatabaseEditor::erase(const DatabaseRecord& database) {
   set_record(graph::database_key(database.name), database.name == graph::kDefaultDatabase ? graph::kDroppedRecord : "");

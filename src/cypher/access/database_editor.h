@@ -27,6 +27,8 @@ class DatabaseEditor {
 
   // name: a checked one. A database that is replaced keeps its aliases.
   void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
+  // An empty database for the server to fill: see DatabaseCopy.
+  void create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there);
   void drop(const std::string& name, bool if_exists, bool with_aliases);
   void set_stopped(const std::string& name, bool stopped);
   // change_options: null if they stay.

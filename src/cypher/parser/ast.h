@@ -307,6 +307,8 @@ struct UseClause : Clause {  // its name is in Statement::used_databases
 struct UsedDatabase {  // USE name, USE graph.byName('name'), USE graph.byName($name)
   std::string name;
   bool is_parameter = false;
+  std::string moment;  // after AT (moment_text.h); empty: none
+  bool moment_is_parameter = false;
   bool leading = false;  // it begins the statement, and so chooses its database
 };
 

@@ -24,6 +24,7 @@ struct DatabaseCommand : Command {
   bool tolerant = false;   // IF EXISTS, IF NOT EXISTS
   bool cascade = false;    // CASCADE ALIASES
   Expr* options = nullptr;
+  std::optional<UsedDatabase> source;                          // AS COPY OF
   std::optional<bool> read_only;                               // SET ACCESS
   std::vector<std::pair<std::string, Expr*>> changed_options;  // SET OPTION; null: REMOVE OPTION
   std::optional<uint64_t> wait_seconds;                        // WAIT

@@ -59,6 +59,14 @@ void Parser::refuse_topology() {
 
 void Parser::database_clauses(DatabaseCommand* out) {
   if (out->verb == DatabaseVerb::kCreate) {
+    if (word("AS")) {
+      expect_word("COPY");
+      expect_word("OF");
+      UsedDatabase& source = out->source.emplace();
+      source.is_parameter = token().kind == TokenKind::kParameter;
+      source.name = source.is_parameter ? tokens_[next_++].value : dotted_database_name();
+      at_moment(&source);
+    }
     refuse_topology();
     out->options = options();
   } else if (out->verb == DatabaseVerb::kAlter) {
@@ -108,6 +116,21 @@ bool Parser::show_aliases(ShowCommand* out) {
   return true;
 }
 
+// The server needs the moment before it runs anything, so it is no expression.
+void Parser::at_moment(UsedDatabase* out) {
+  if (!word("AT")) return;
+  const bool wrapped = (is_word("DATETIME") || is_word("DURATION")) && is_symbol("(", 1);
+  if (wrapped) next_ += 2;
+  out->moment_is_parameter = token().kind == TokenKind::kParameter;
+  const char* wanted = "a txId, a parameter, or a datetime or negative duration in quotes such as '-PT10M'";
+  const Position position = here();
+  if (out->moment_is_parameter) out->moment = tokens_[next_++].value;
+  else if (token().kind == TokenKind::kInteger) out->moment = std::to_string(expect_unsigned(wanted));
+  else out->moment = expect_string(wanted);
+  if (out->moment.empty()) fail("The moment after AT is empty", position);
+  if (wrapped) expect_symbol(")");
+}
+
 // After USE.
 UseClause* Parser::use_clause() {
   UsedDatabase used{.leading = next_ == first_clause_token_ + 1};
@@ -122,6 +145,7 @@ UseClause* Parser::use_clause() {
   } else {
     used.name = dotted_database_name();
   }
+  at_moment(&used);
   used_databases_.push_back(std::move(used));
   return arena_->make<UseClause>();
 }

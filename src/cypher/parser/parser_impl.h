@@ -241,6 +241,7 @@ class Parser {
   Command* database_command();  // null: none starts here
   std::string dotted_database_name();
   Expr* database_name();
+  void at_moment(UsedDatabase* out);
   void database_clauses(DatabaseCommand* out);
   bool database_setting(DatabaseCommand* out);
   void refuse_topology();

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -114,6 +115,20 @@ struct Repair {
 // repeated run does nothing twice.
 using ProjectionEffects = std::vector<std::shared_ptr<const gds::Effect>>;
 
+// Connects the runs of a statement with db.cdc.wait. A call that finds no change sets `seen` and fails. The server
+// waits for the next commit, and runs the statement again.
+struct ChangeWait {
+  std::optional<std::pair<graph::TxId, Sum128>> seen;  // the database's last commit, and the sum of the system records
+  std::optional<env::Duration> deadline;               // monotonic
+  std::map<std::string, std::string> cursors;          // how far each call has looked, by its arguments
+};
+
+// Connects CREATE DATABASE ... AS COPY OF with the server, which fills the new database.
+struct DatabaseCopy {
+  graph::DatabaseNo source = 0;
+  std::optional<graph::DatabaseNo> target;  // set by the command, unless it creates nothing
+};
+
 struct ExecutionOptions {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   env::Duration timeout{0};                      // 0: none
@@ -129,6 +144,7 @@ struct ExecutionOptions {
   const env::Clock* clock = nullptr;  // required
   env::Random* random = nullptr;      // required: rand(), randomUUID()
   std::string database = "neo4j";
+  std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   ProcedureContext procedure_context;
   const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start, for SHOW PROCEDURES
@@ -144,6 +160,8 @@ struct ExecutionOptions {
   std::shared_ptr<ProjectionEffects> effects;     // null: the statement is not run again
   mutable size_t effects_passed = 0;              // by this run
   OtherMembers* other_members = nullptr;          // null: there are none
+  std::shared_ptr<ChangeWait> change_wait;        // null: nobody would wait
+  std::shared_ptr<DatabaseCopy> copy;             // null: nobody would copy
 };
 
 // Rows in row-major order, with the columns of PreparedQuery::columns().

@@ -11,6 +11,12 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
   if (database.homeless) return *database.homeless;
   if (database.system) return check_runs_on_system(query, statement.text);
   const bool writes = query.type() != cypher::QueryType::kRead && query.mode() != cypher::QueryMode::kExplain;
+  GRAFT_TRY(graph::check_complete(database.record));
+  if (writes && database.is_past()) {
+    return Error{ErrorCode::kDatabaseReadOnly,
+                 "No write operations are allowed: '" + database.full_name() +
+                     "' is the past. Use db.undo, or CREATE DATABASE ... AS COPY OF ... AT."};
+  }
   return writes ? graph::check_writable(database.record) : graph::check_online(database.record);
 }
 

@@ -56,7 +56,6 @@ class RepeatedBatch final : public replication::ClientWrite {
     if (status.ok()) return Outcome::kDone;
     return over_budget_or(std::move(status).error(), limit);
   }
-  std::string user() const override { return setting_->user; }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
 
  private:
@@ -96,7 +95,7 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
 
 void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
-  transaction->user = setting_.user;
+  transaction->author = author_of(setting_, statement_);
   transaction->processor_time = batch->processor_time;
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !result_->done()) {

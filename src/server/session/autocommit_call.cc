@@ -18,9 +18,10 @@ using replication::CommitOutcome;
 // One short transaction of a label-wide bulk change. Splitting the change keeps it from blocking other writers.
 class BulkChangeStep final : public replication::ClientWrite {
  public:
-  BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting)
-      : change_(std::move(change)), from_(from), setting_(std::move(setting)) {}
-  std::string user() const override { return setting_.user; }
+  BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting,
+                 replication::Author author)
+      : change_(std::move(change)), from_(from), setting_(std::move(setting)), author_(std::move(author)) {}
+  replication::Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return setting_.database->number(); }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     const graph::ActingFor acting(transaction, setting_.limits());
@@ -34,14 +35,15 @@ class BulkChangeStep final : public replication::ClientWrite {
   const cypher::BulkPosition from_;
   cypher::BulkPosition to_;
   const StatementSetting setting_;
+  const replication::Author author_;
 };
 
 // Cleans up after a failed bulk change.
 class BulkChangeCleanup final : public replication::ClientWrite {
  public:
-  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, const StatementSetting& setting)
-      : change_(std::move(change)), user_(setting.user), database_(setting.database->number()) {}
-  std::string user() const override { return user_; }
+  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, const BulkChangeStep& failed)
+      : change_(std::move(change)), author_(failed.author()), database_(failed.database()) {}
+  replication::Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return database_; }
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     GRAFT_TRY(cypher::give_up_bulk_change(*change_, transaction));
@@ -50,7 +52,7 @@ class BulkChangeCleanup final : public replication::ClientWrite {
 
  private:
   const std::shared_ptr<const cypher::BulkChange> change_;
-  const std::string user_;
+  const replication::Author author_;
   const graph::DatabaseNo database_;
 };
 
@@ -104,16 +106,15 @@ void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const Commit
 }
 
 void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
-  auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_);
+  auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_, author_of(setting_, statement_));
   auto then = [self = shared_from_this(), step, from](Result<CommitOutcome> outcome) {
     const cypher::BulkPosition& at = step->reached();
     if (outcome.ok() && !at.done && self->statement_.canceller->cancelled())
       outcome = Error{ErrorCode::kCancelled, "The procedure was cancelled; what it has changed so far stays."};
     if (!outcome.ok()) {
       if (from.phase > 0 || from.visiting) {
-        self->services_.replica.autocommit(
-            std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, self->setting_),
-            [](const Result<CommitOutcome>&) {});
+        self->services_.replica.autocommit(std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, *step),
+                                           [](const Result<CommitOutcome>&) {});
       }
       return self->finish(outcome.error());
     }

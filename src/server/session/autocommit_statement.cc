@@ -1,6 +1,7 @@
 #include "server/session/autocommit_statement.h"
 
 #include "server/session/admission.h"
+#include "server/session/change_wait.h"
 #include "server/session/index_wait.h"
 #include "server/session/lane_statement.h"
 #include "server/session/member_wait.h"
@@ -40,6 +41,11 @@ void AutocommitStatement::start(replication::ReadVersion version) {
 
 // The database may have been created, started or opened to the user by a commit that this member has yet to apply.
 void AutocommitStatement::refuse(Error why) {
+  if (wants_commit(statement_)) {
+    return await_commit(flow_, setting_, statement_.change_wait, [self = shared_from_this()](const Status& status) {
+      status.ok() ? self->start(self->services_.replica.applied()) : self->finish(status);
+    });
+  }
   const bool must_be_current = extra_.mode == AccessMode::kWrite || !extra_.bookmarks.empty();
   if (may_be_behind_ && must_be_current && !awaited_) return await_version();
   finish(std::move(why));
@@ -64,13 +70,19 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
     GRAFT_TRY_ASSIGN(const raft::LogIndex newest, replication::newest_bookmark(extra_.bookmarks, version.position));
     may_read = extra_.mode == AccessMode::kRead && newest <= version.position.index;
   }
-  auto view = std::make_shared<graph::GraphView>(version.version);
+  auto view = std::make_shared<const graph::GraphView>(version.version);
   const std::string& name = used_.empty() ? extra_.database : used_;
   may_be_behind_ = may_be_new(name);
   GRAFT_TRY(choose_database(*view, name, &setting_));
   may_be_behind_ = false;
-  if (database().number() != 0) view = std::make_shared<graph::GraphView>(setting_.bound(version.version));
-  if (auto access = setting_.read_access()) view = std::make_shared<graph::GraphView>(view->restricted(access));
+  if (database().is_past() && awaited_) {
+    if (role == RunOn::kIo) return false;
+    GRAFT_TRY(graph::check_online(database().record));
+    GRAFT_TRY_ASSIGN(view, services_.past->at(setting_, statement_, setting_.bound(version.version)));
+  } else if (database().number() != 0) {
+    view = std::make_shared<const graph::GraphView>(setting_.bound(version.version));
+  }
+  view = visible_part(std::move(view), setting_);
   if (const uint64_t now = view->catalog().version(); prepared_ == nullptr || catalog_version_ != now) {
     GRAFT_TRY_ASSIGN(prepared_, prepare(setting_, statement_, *view, role));
     if (prepared_ == nullptr) return false;
@@ -96,6 +108,11 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
     return true;
   }
   if (call_) return true;
+  if (query.reads_changes() && query.type() == cypher::QueryType::kRead && !database().is_past()) {
+    if (statement_.change_wait == nullptr) statement_.change_wait = std::make_shared<cypher::ChangeWait>();
+    statement_.change_wait->seen.reset();
+  }
+  if (!awaited_ && needs_linearizable()) may_read = false;
   if (query.type() != cypher::QueryType::kRead || (!may_read && !query.asks_server())) return true;
   if (query.shows_beside_graph() && !awaited_) return true;  // may take long, so it has to leave the control role
   GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, statement_, prepared_, std::move(view), role));
@@ -109,13 +126,18 @@ void AutocommitStatement::dispatch() {
   if (call_) return run_server_call();
   if (prepared_->type() == cypher::QueryType::kRead) return await_version();
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
-  when_leader_known(
-      [self = shared_from_this()] { self->prepared_->commits_in_batches() ? self->run_batches() : self->write(); });
+  Result<std::string> source = prepared_->copied_database(statement_.parameters);
+  if (!source.ok()) return finish(source.error());
+  when_leader_known([self = shared_from_this(), source = std::move(source).value()] {
+    if (!source.empty()) return self->run_copy(source);
+    self->prepared_->commits_in_batches() ? self->run_batches() : self->write();
+  });
 }
 
 // Replies to the client once any required audit entry is recorded.
 void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
+  if (copied_ != nullptr) services_.worker.post([source = std::exchange(copied_, nullptr)] {});
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   const std::optional<AuditEvent> event = audited_as(setting_, prepared_.get(), call_);
   // Statements meant for the leader are audited there.
@@ -134,13 +156,20 @@ void AutocommitStatement::finish(Status status) {
                                                                  })] { recorded({}); });
 }
 
-// Waits for a bookmark or, in access mode WRITE, for ReadIndex.
+// Members must agree on what a moment names. And successive polls of a change stream reach different members: one that
+// lags would move the client's cursor back, or take it for one from the future.
+bool AutocommitStatement::needs_linearizable() const {
+  return extra_.mode == AccessMode::kWrite || may_be_behind_ || database().is_past() ||
+         (prepared_ != nullptr && prepared_->reads_changes());
+}
+
+// Waits for a bookmark, or for ReadIndex.
 void AutocommitStatement::await_version() {
   awaited_ = true;
   auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
     version.ok() ? self->start(std::move(version).value()) : self->finish(version.error());
   };
-  services_.replica.read(read_request(extra_, extra_.mode == AccessMode::kWrite),
+  services_.replica.read(read_request(extra_, needs_linearizable()),
                          flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
@@ -163,12 +192,19 @@ void AutocommitStatement::write() {
                                       std::shared_ptr<const Statement>(self, &statement_), prepared_, catalog_version_);
   auto then = [self, work](const Result<replication::CommitOutcome>& outcome) {
     self->prepared_ = work->prepared();
-    const std::optional<env::Duration> wait = self->prepared_->waits_for_members();
-    if (wait && outcome.ok()) return self->await_members(*outcome, *wait);
+    const cypher::DatabaseCopy* copy = self->statement_.copy.get();
+    if (outcome.ok() && copy != nullptr && copy->target) return self->fill_copy(*copy->target, {}, outcome->counters);
+    if (outcome.ok() && self->prepared_->waits_for_members()) return self->written(*outcome);
     self->committed(outcome, work->take_rows(), work->take_profile());
   };
   services_.replica.autocommit(work, flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit,
                                                                                 std::move(then), statement_.canceller));
+}
+
+// Ends a command that has no rows of its own.
+void AutocommitStatement::written(const replication::CommitOutcome& outcome) {
+  const std::optional<env::Duration> wait = prepared_->waits_for_members();
+  wait ? await_members(outcome, *wait) : committed(outcome);
 }
 
 void AutocommitStatement::await_members(const replication::CommitOutcome& outcome, env::Duration time) {

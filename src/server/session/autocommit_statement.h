@@ -1,11 +1,12 @@
 #pragma once
 
-// An autocommit statement, from its text to its last row. There are four kinds:
+// An autocommit statement, from its text to its last row. There are five kinds:
 //
 //   a read        starts on the newest version, or waits for a later one if its client must see more
 //   a write       runs on the lane; its rows are available once it commits
 //   IN TRANSACTIONS   runs beside the lane and commits batch by batch, while its rows are fetched
 //   a server call     runs outside Cypher: membership, passwords, waiting for indexes, label-wide bulk changes
+//   a copy        of a database: a write, and then many short commits
 //
 // Io role, unless a method says otherwise. Worker tasks keep the statement alive.
 
@@ -15,6 +16,7 @@
 #include <string>
 
 #include "cypher/query.h"
+#include "graph/write/graph_copy.h"
 #include "server/bolt/messages.h"
 #include "server/session/request_flow.h"
 #include "server/session/result.h"
@@ -56,9 +58,11 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void dispatch();
   void finish(Status status);
   void refuse(Error why);
+  bool needs_linearizable() const;
   void await_version();
   void when_leader_known(std::function<void()> then);
   void write();
+  void written(const replication::CommitOutcome& outcome);
   void await_members(const replication::CommitOutcome& outcome, env::Duration time);
   void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),
                  std::optional<cypher::PlanDescription> profile = std::nullopt);
@@ -71,6 +75,11 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void run_batches();
   void start_batches(replication::ReadVersion version);
   void commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then);
+
+  // autocommit_copy.cc
+  void run_copy(std::string source);
+  void fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from, const graph::WriteCounters& counters);
+  void give_up_copy(graph::DatabaseNo target, const Error& why);
 
   // autocommit_call.cc
   void run_server_call();
@@ -94,6 +103,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Prepared prepared_;
   uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
   std::optional<cypher::ServerCall> call_;
+  PastVersions::View copied_;                // the source of a copy
   std::shared_ptr<StatementResult> result_;  // null: there is nothing to fetch yet
   replication::Position position_;           // of the version that was read, or of the commit
   std::optional<Error> over_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/session/admission.h"
+#include "server/session/change_wait.h"
 #include "server/session/refusals.h"
 
 namespace graft::server {
@@ -48,6 +49,7 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
       services_(*setting_.services),
       extra_(std::move(extra)),
       limit_(server::time_limit(extra_.timeout, services_.limits.transaction_timeout)),
+      linearizable_(extra_.mode == AccessMode::kWrite || extra_.database.find('@') != std::string::npos),
       changes_(services_.limits.memory_pool),
       entries_(services_.audit) {}
 
@@ -55,7 +57,7 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
 
 void ClientTransaction::begin(Begun done) {
   begun_ = std::move(done);
-  if (extra_.mode == AccessMode::kRead) return begin_read(false);
+  if (extra_.mode == AccessMode::kRead) return begin_read(linearizable_);
   if (services_.replica.leader_hint() != 0) return begin_write();
   auto known = [self = shared_from_this()](const Status& status) {
     status.ok() ? self->begin_write() : self->begin_without_leader(status.error());
@@ -78,7 +80,7 @@ void ClientTransaction::begin_write() {
 
 void ClientTransaction::begin_read(bool linearizable) {
   replication::ReadRequest request = read_request(extra_, linearizable);
-  if (linearizable) request.timeout = std::min(request.timeout, kFollowerTime);
+  if (extra_.mode == AccessMode::kWrite) request.timeout = std::min(request.timeout, kFollowerTime);
   auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
     if (!version.ok()) return self->begun_(version.error());
     auto graph = std::make_shared<Graph>();
@@ -104,17 +106,18 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
   position_ = std::move(position);
   deadline_ = services_.clock.monotonic() + limit_.time;
   StatementSetting setting = setting_;
-  const Status chosen = choose_database(graph_->view().unrecorded(), extra_.database, &setting);
+  const Status chosen = choose_database(graph_->present().unrecorded(), extra_.database, &setting);
   // A user without access to the home or default database is refused at the first statement.
   const bool later = !chosen.ok() && setting.database != setting_.database && !may_be_new(extra_.database);
   if (!chosen.ok() && !later) return begun_(chosen.error());
   bind(setting);
-  begun_(shared_from_this());
+  std::exchange(begun_, nullptr)(shared_from_this());  // which may begin again
 }
 
 // Begins anew in the setting's database, on the same version.
 void ClientTransaction::bind(const StatementSetting& setting) {
   setting_ = setting;
+  graph_->past = nullptr;
   if (graph_->writer != nullptr) {
     graph_->writer->use(database().number());
     history_ = std::make_shared<TransactionHistory>(setting_);
@@ -135,7 +138,7 @@ Result<bool> ClientTransaction::follow_use(const Statement& statement, const cyp
   if (next_result_ != 0) {
     return Error{ErrorCode::kSemantic,
                  fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
-                             database().name(), wanted.database->name())};
+                             database().full_name(), wanted.database->full_name())};
   }
   bind(wanted);
   used_ = true;
@@ -155,19 +158,13 @@ Status ClientTransaction::renew_setting() {
 
 // The graph as visible to the user. The view keeps the graph alive.
 std::shared_ptr<const graph::GraphView> ClientTransaction::seen() const {
-  const graph::GraphView& all = graph_->view().everything();
-  const std::shared_ptr<const graph::ReadAccess> access = setting_.read_access();
-  if (access == nullptr) return {graph_, &all};
-  struct Seen {
-    std::shared_ptr<Graph> graph;
-    graph::GraphView view;
-  };
-  auto seen = std::make_shared<Seen>(Seen{graph_, all.restricted(access)});
-  return {seen, &seen->view};
+  return visible_part(
+      graph_->past != nullptr ? graph_->past : PastVersions::View(graph_, &graph_->present().everything()), setting_);
 }
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done) {
   if (Status allowed = renew_setting(); !allowed.ok()) return done(allowed.error());
+  entry_ = statement->entry;
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
   if (history_ != nullptr) statement->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
   if (limit_.time > env::Duration(0)) {
@@ -193,27 +190,40 @@ void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<
 bool ClientTransaction::hold_for_indexes(const std::shared_ptr<Statement>& statement,
                                          const std::function<void(Result<int64_t>)>& done) {
   if (held_ || next_result_ != 0 || leaderless_ || !may_search_text(*statement)) return false;
-  auto begun_again = [statement, done, deadline = deadline_](const Result<std::shared_ptr<ClientTransaction>>& begun) {
-    if (!begun.ok()) return done(begun.error());
-    ClientTransaction& transaction = **begun;
-    if (auto why = transaction.over()) return done(*why);
-    transaction.deadline_ = deadline;
-    transaction.run(statement, done);
-  };
-  auto then = [self = shared_from_this(), done, begun_again = std::move(begun_again)](const Status& status) {
-    if (auto why = self->over()) return done(*why);
-    if (!status.ok()) return done(status.error());
-    self->history_ = nullptr;
-    self->begin(begun_again);
+  auto then = [self = shared_from_this(), statement, done](const Status& status) {
+    self->begin_again(statement, done, status);
   };
   held_ = await_searched_indexes(flow_, services_, setting_.bound(services_.replica.applied().version), statement.get(),
                                  std::move(then));
   return held_;
 }
 
+// Runs the first statement on a new version, unless the wait before this has failed.
+void ClientTransaction::begin_again(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done,
+                                    const Status& waited) {
+  if (auto why = over()) return done(*why);
+  if (!waited.ok()) return done(waited.error());
+  history_ = nullptr;
+  begin([statement = std::move(statement), done = std::move(done),
+         deadline = deadline_](const Result<std::shared_ptr<ClientTransaction>>& begun) {
+    if (!begun.ok()) return done(begun.error());
+    ClientTransaction& transaction = **begun;
+    if (auto why = transaction.over()) return done(*why);
+    transaction.deadline_ = deadline;
+    transaction.run(statement, done);
+  });
+}
+
 // False: it needs a worker.
 Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
-  const Statement& statement = *step.statement;
+  Statement& statement = *step.statement;
+  const bool first = next_result_ == 0;
+  if (database().is_past() && graph_->past == nullptr && linearizable_ && !leaderless_) {
+    if (role == RunOn::kIo) return false;
+    GRAFT_TRY(graph::check_online(database().record));
+    GRAFT_TRY_ASSIGN(graph_->past,
+                     services_.past->at(setting_, statement, setting_.bound(graph_->present().version())));
+  }
   const std::shared_ptr<const graph::GraphView> view = seen();
   const env::Duration begun = services_.clock.monotonic();
   GRAFT_TRY_ASSIGN(const Prepared prepared, prepare(setting_, statement, *view, role));
@@ -221,6 +231,12 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   if (role == RunOn::kIo && !reads) return false;
   GRAFT_TRY_ASSIGN(const bool moved, follow_use(statement, *prepared));
   if (moved) return run_step(step, role);
+  step.behind = first && !linearizable_ && (database().is_past() || prepared->reads_changes());
+  if (step.behind) return true;
+  if (first && reads && prepared->reads_changes() && !database().is_past()) {
+    if (statement.change_wait == nullptr) statement.change_wait = std::make_shared<cypher::ChangeWait>();
+    statement.change_wait->seen.reset();
+  }
   std::optional<cypher::ServerCall> call;
   if (leaderless_ && !prepared->asks_server()) return Error(*leaderless_);
   step.result = std::make_shared<StatementResult>(setting_, prepared, statement.canceller);
@@ -269,6 +285,16 @@ Status ClientTransaction::run_write(Step& step) {
 }
 
 void ClientTransaction::ran(std::shared_ptr<Step> step, const Status& status) {
+  if (step->behind) {
+    linearizable_ = true;
+    return begin_again(step->statement, step->done, status);
+  }
+  if (!status.ok() && wants_commit(*step->statement) && !over()) {
+    return await_commit(flow_, setting_, step->statement->change_wait,
+                        [self = shared_from_this(), step](const Status& waited) {
+                          self->begin_again(step->statement, step->done, waited);
+                        });
+  }
   if (auto why = over(); why || !status.ok()) {
     record(*step, why ? Status(*why) : status);
     if (step->result != nullptr) results_[next_result_++] = std::move(step->result);  // ends with what it reads
@@ -387,7 +413,7 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   if (graph_->writer == nullptr) return done(position_);
   if (Status allowed = renew_setting(); !allowed.ok()) return done(allowed.error());
   done = recorded(std::move(done));
-  graph_->writer->user = setting_.user;
+  graph_->writer->author = author_of(setting_, {.entry = entry_});
   // The checks read the graph; ending the results frees what they hold.
   auto check = [self = shared_from_this()] {
     self->results_.clear();

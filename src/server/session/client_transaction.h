@@ -61,7 +61,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   struct Graph {
     std::unique_ptr<replication::ExplicitTransaction> writer;  // on the leader, access mode WRITE
     std::shared_ptr<const graph::GraphView> reader;            // otherwise: a pinned version
-    const graph::GraphView& view() const { return writer != nullptr ? writer->graph().view() : *reader; }
+    PastVersions::View past;  // read in place of either, once a statement has needed it
+    const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 
   // A statement's state until its first reply.
@@ -72,6 +73,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     std::optional<IndexWait> wait;
     env::Duration took{0};
     bool in_turn = true;  // false: other transactions are changing data that it used
+    bool behind = false;  // it has not run, since it needs a linearizable version
     int renewals = 0;
     uint64_t changes_before = 0;  // bytes
   };
@@ -86,6 +88,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void begun(std::shared_ptr<Graph> graph, replication::Position position);
 
   bool hold_for_indexes(const std::shared_ptr<Statement>& statement, const std::function<void(Result<int64_t>)>& done);
+  void begin_again(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done,
+                   const Status& waited);
   Result<bool> run_step(Step& step, RunOn role);
   Status run_call(Step& step, const cypher::ServerCall& call);
   Status run_write(Step& step);
@@ -110,6 +114,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
+  bool linearizable_;  // whether its version is to be; see AutocommitStatement::needs_linearizable
+  std::weak_ptr<RunningTransaction> entry_;      // in the registry
   bool used_ = false;                            // USE has chosen the database
   bool held_ = false;                            // its first statement has already waited for indexes
   cypher::MemoryShare changes_;                  // memory held by the writer

@@ -25,6 +25,8 @@ const std::shared_ptr<const DatabaseChoice>& DatabaseChoice::first() {
 
 Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) {
   if (setting->rights != nullptr) take_rights(newest, setting->rights->database(), setting);
+  const std::string_view moment = cypher::split_moment(name).moment;
+  name = cypher::split_moment(name).name;
   const bool home = name.empty();
   if (home) name = setting->rights == nullptr ? graph::kDefaultDatabase : setting->rights->home_database();
   auto choice = std::make_shared<DatabaseChoice>();
@@ -37,6 +39,12 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
     choice->homeless = graph::no_such_database(name);
   } else {
     return refuse_unknown(newest, name, *setting);
+  }
+  if (!moment.empty()) {
+    if (choice->system)
+      return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
+    GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
+    choice->moment_text = moment;
   }
   setting->database = std::move(choice);
   return renew_rights(newest, setting);
@@ -59,8 +67,10 @@ Status renew_database(const graph::GraphView& newest, StatementSetting* setting)
   if (setting->database->system) return {};
   std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
   if (!record) return graph::dropped_database();
-  if (*record != setting->database->record)
-    setting->database = std::make_shared<const DatabaseChoice>(DatabaseChoice{.record = std::move(*record)});
+  if (*record == setting->database->record) return {};
+  auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
+  renewed->record = std::move(*record);
+  setting->database = std::move(renewed);
   return {};
 }
 

@@ -18,15 +18,23 @@ struct DatabaseChoice {
   bool system = false;
   // The user's home database does not exist. Statements about the server run nevertheless, as in `system`.
   std::optional<Error> homeless;
+  // Of a name with @, for the database's past; else empty and null.
+  std::string moment_text;
+  graph::Value moment;
 
   graph::DatabaseNo number() const { return record.number; }
   std::string_view name() const { return system ? graph::kSystemDatabase : record.name; }  // as reported to clients
-  bool same_as(const DatabaseChoice& other) const { return number() == other.number() && system == other.system; }
+  bool is_past() const { return !moment.is_null(); }
+  std::string full_name() const { return std::string(name()) + (is_past() ? "@" : "") + moment_text; }
+  bool same_as(const DatabaseChoice& other) const {
+    return number() == other.number() && system == other.system && moment_text == other.moment_text;
+  }
   static const std::shared_ptr<const DatabaseChoice>& first();  // database 0
 };
 
 // Sets the database of a statement, and its user's rights there, as of `newest`. name: empty for the home database.
-// Errors: kForbidden, also for a missing database that the user may not know of; kDatabaseNotFound.
+// Errors: kForbidden, also for a missing database that the user may not know of; kDatabaseNotFound; kArgument for
+// a malformed moment.
 Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting);
 // Whether a refusal of that name may be due to a version that lacks the latest commits.
 bool may_be_new(std::string_view name);

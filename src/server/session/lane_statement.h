@@ -25,7 +25,7 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
-  std::string user() const override { return setting_->user; }
+  replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
 
   const Prepared& prepared() const { return prepared_; }

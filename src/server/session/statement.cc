@@ -20,6 +20,16 @@ Result<Prepared> charged(Prepared plan, cypher::MemoryPool* pool) {
 
 }  // namespace
 
+uint64_t StatementSetting::memory_budget_bytes() const {
+  return std::min(services->limits.memory_bytes, database->record.options.query_memory_bytes.value_or(UINT64_MAX));
+}
+
+replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
+  const std::shared_ptr<RunningTransaction> entry = statement.entry.lock();
+  return std::make_shared<const graph::CommitAuthor>(entry != nullptr ? entry->author()
+                                                                      : graph::CommitAuthor{.user = setting.user});
+}
+
 TimeLimit time_limit(env::Duration clients, env::Duration servers) {
   const bool own = clients > env::Duration(0) && (servers == env::Duration(0) || clients <= servers);
   return own ? TimeLimit{clients, ErrorCode::kClientTimeout} : TimeLimit{servers, ErrorCode::kTimeout};
@@ -63,8 +73,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
   options.processors = services.processors;
-  options.memory_budget_bytes =
-      std::min(services.limits.memory_bytes, setting.database->record.options.query_memory_bytes.value_or(UINT64_MAX));
+  options.memory_budget_bytes = setting.memory_budget_bytes();
   options.memory_pool = services.limits.memory_pool;
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;
@@ -83,6 +92,9 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.random = statement.sources.get();
   }
   options.database = setting.database->record.name;
+  options.moment = setting.database->moment_text;
+  options.change_wait = statement.change_wait;
+  options.copy = statement.copy;
   options.procedure_context = {&view, transaction, setting.user, setting.rights.get()};
   return options;
 }

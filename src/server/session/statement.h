@@ -22,6 +22,7 @@
 #include "server/session/database_choice.h"
 #include "server/session/disk_wait_backoff.h"
 #include "server/session/io_statement.h"
+#include "server/session/past_versions.h"
 #include "server/session/statement_sources.h"
 #include "server/session/transaction_registry.h"
 
@@ -68,6 +69,7 @@ struct StatementServices {
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
+  std::shared_ptr<PastVersions> past = std::make_shared<PastVersions>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
   std::shared_ptr<cypher::gds::Catalog> projections = cypher::gds::make_catalog();
@@ -85,6 +87,7 @@ struct StatementSetting {
   std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
   storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->number()); }
   std::shared_ptr<cypher::OtherMembers> other_members;
+  uint64_t memory_budget_bytes() const;  // of one statement
   bool must_change_password() const {
     return password_expired || (rights != nullptr && rights->password_change_required());
   }
@@ -110,7 +113,11 @@ struct Statement {
   uint64_t transaction_number = 0;                             // in the TransactionRegistry
   std::weak_ptr<RunningTransaction> entry;                     // there
   mutable std::shared_ptr<cypher::ProjectionEffects> effects;  // made by the first run in a transaction
+  std::shared_ptr<cypher::ChangeWait> change_wait;             // see ExecutionOptions for these two
+  std::shared_ptr<cypher::DatabaseCopy> copy;
 };
+
+replication::Author author_of(const StatementSetting& setting, const Statement& statement);
 
 // A client's time limit or the server's, whichever is shorter, and the error that tells them apart.
 struct TimeLimit {

@@ -27,7 +27,6 @@ class TransactionHistory final : public replication::ClientWrite {
 
   // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
-  std::string user() const override { return setting_.user; }
   graph::DatabaseNo database() const override { return setting_.database->number(); }
 
  private:

@@ -43,6 +43,22 @@ graph::Map RunningTransaction::metadata() const {
   return metadata_.value_or(origin_.metadata);
 }
 
+graph::CommitAuthor RunningTransaction::author() const {
+  constexpr size_t kMaxMetadataBytes = 16 << 10;  // it goes into the log entry of each commit
+  graph::CommitAuthor author{origin_.user,
+                             {},
+                             origin_.client_address,
+                             origin_.request_address,
+                             static_cast<uint64_t>(origin_.wall / std::chrono::microseconds(1))};
+  if (graph::Map entries = metadata(); !entries.empty())
+    graph::encode_value(graph::Value::map(std::move(entries)), &author.metadata);
+  if (author.metadata.size() > kMaxMetadataBytes) {
+    const auto bytes = static_cast<int64_t>(std::exchange(author.metadata, {}).size());
+    graph::encode_value(graph::Value::map({{"omittedBytes", graph::Value::integer(bytes)}}), &author.metadata);
+  }
+  return author;
+}
+
 void RunningTransaction::set_metadata(graph::Map metadata) {
   MutexLock lock(mutex_);
   metadata_ = std::move(metadata);

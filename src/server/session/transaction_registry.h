@@ -15,6 +15,7 @@
 #include "base/mutex.h"
 #include "env/clock.h"
 #include "graph/access/database_records.h"
+#include "graph/history/commit_header.h"
 #include "graph/value/value.h"
 #include "server/session/canceller.h"
 
@@ -48,6 +49,7 @@ class RunningTransaction {
   // That of its origin, unless tx.setMetaData has replaced it.
   graph::Map metadata() const;
   void set_metadata(graph::Map metadata);
+  graph::CommitAuthor author() const;
 
   // Sets the current statement; query_ended() clears it.
   void query_begins(std::string text, env::Duration wall, env::Duration monotonic,

@@ -57,7 +57,9 @@ class DatabaseCommandOperator final : public Operator {
     const IfThere if_there = command_.replace ? IfThere::kReplace : command_.tolerant ? IfThere::kKeep : IfThere::kFail;
     const std::string name = text(command_.name);
     switch (command_.verb) {
-      case DatabaseVerb::kCreate: return editor.create(checked_database_name(name), new_options(), if_there);
+      case DatabaseVerb::kCreate:
+        if (command_.source) return editor.create_copy(checked_database_name(name), new_options(), if_there);
+        return editor.create(checked_database_name(name), new_options(), if_there);
       case DatabaseVerb::kDrop: return editor.drop(name, command_.tolerant, command_.cascade);
       case DatabaseVerb::kStart: return editor.set_stopped(name, false);
       case DatabaseVerb::kStop: return editor.set_stopped(name, true);

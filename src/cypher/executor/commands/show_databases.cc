@@ -5,6 +5,7 @@
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/database_options.h"
+#include "graph/history/history_table.h"
 
 namespace graft::cypher {
 
@@ -20,7 +21,8 @@ Value database_time(uint64_t ms) {
   return Value::date_time({static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000, 0, ""});
 }
 
-Map database_row(const DatabaseRecord& database, List aliases, bool home) {
+Map database_row(const graph::GraphView& view, const DatabaseRecord& database, List aliases, bool home) {
+  const graph::TxId last_tx = graph::read_history_state(view.version().reader_of(database.number)).last_tx;
   const bool system = database.name == graph::kSystemDatabase;
   const Value status = Value::string(database.stopped ? "offline" : "online");
   return {
@@ -33,7 +35,8 @@ Map database_row(const DatabaseRecord& database, List aliases, bool home) {
       {"role", Value::string("primary")},
       {"writer", Value::boolean(!database.read_only && !database.stopped)},
       {"requestedStatus", status},
-      {"currentStatus", status},
+      {"currentStatus", database.copying ? Value::string("store copying") : status},
+      {"lastCommittedTxn", system ? Value() : Value::integer(static_cast<int64_t>(last_tx))},
       {"statusMessage", Value::string("")},
       {"default", Value::boolean(database.name == graph::kDefaultDatabase)},
       {"home", Value::boolean(home)},
@@ -73,7 +76,7 @@ std::vector<Map> show_databases(QueryContext& context, const ShowCommand& comman
   for (const DatabaseRecord& database : databases_named(context.view(), names)) {
     context.tick();
     if (rights == nullptr || database.name == graph::kSystemDatabase || rights->may_know_of(database.name))
-      rows.push_back(database_row(database, aliases[database.name], database.name == home));
+      rows.push_back(database_row(context.view(), database, aliases[database.name], database.name == home));
   }
   return rows;
 }

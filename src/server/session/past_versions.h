@@ -1,0 +1,55 @@
+#pragma once
+
+// Versions of databases as they were (docs/history.md). Making one takes time in proportion to all that has changed
+// since, so they are kept for a while. Their pages count as memory of queries. Thread-safe.
+
+#include <memory>
+#include <vector>
+
+#include "base/mutex.h"
+#include "env/clock.h"
+#include "graph/read/view.h"
+
+namespace graft::server {
+
+struct Statement;
+struct StatementSetting;
+
+class PastVersions {
+ public:
+  using View = std::shared_ptr<const graph::GraphView>;  // unrestricted
+
+  // The setting's database at its moment. present: bound to that database. On a worker, under the statement's limits.
+  Result<View> at(const StatementSetting& setting, const Statement& statement, const storage::VersionRef& present);
+
+  // These return what is no longer kept, which may take long to free.
+  std::vector<View> take_unused(env::Duration now);
+  std::vector<View> close();  // nothing is kept from now on
+
+ private:
+  static constexpr size_t kMaxKept = 4;
+  static constexpr env::Duration kKeptFor = std::chrono::seconds(30);
+
+  struct Key {
+    graph::DatabaseNo database;
+    uint64_t tx;
+    Sum128 system;  // a version shows the users and databases of the one that it was made from
+    bool operator==(const Key&) const = default;
+  };
+  struct Kept {
+    Key key;
+    View view;
+    env::Duration used;
+  };
+  View find(const Key& key, env::Duration now);
+  void keep(Kept made);
+
+  Mutex mutex_;
+  std::vector<Kept> kept_ ABSL_GUARDED_BY(mutex_);
+  bool closed_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+// What the setting's user may see of a view. Keeps it alive.
+PastVersions::View visible_part(PastVersions::View all, const StatementSetting& setting);
+
+}  // namespace graft::server
