@@ -34,6 +34,8 @@ void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refacto
 void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
 void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
 void add_graph_procedures(ProcedureRegistry& registry);          // TuGraph's: dbms.graph.createGraph ...
+void add_cdc_procedures(ProcedureRegistry& registry);            // db.cdc.*
+void add_history_procedures(ProcedureRegistry& registry);        // db.history, db.undo
 void add_security_procedures(ProcedureRegistry& registry);       // TuGraph's: dbms.security.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes);

@@ -216,6 +216,8 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_apoc_export_procedures(*registry);
   add_apoc_load_procedures(*registry);
   add_statistics_procedures(*registry);
+  add_cdc_procedures(*registry);
+  add_history_procedures(*registry);
   add_system_procedures(registry);
   if (dialect == Dialect::kTuGraph) adapt_to_tugraph_dialect(*registry);
   return registry;
