@@ -86,7 +86,7 @@ bool wait_for_memory() noexcept {
 }
 
 // Not inline: a fiber may resume on another thread, whose variable has another address.
-Expendable::Expendable() : outer_(std::exchange(is_expendable, true)) {}
+Expendable::Expendable(bool expendable) : outer_(std::exchange(is_expendable, expendable)) {}
 Expendable::~Expendable() { is_expendable = outer_; }
 
 }  // namespace graft::env

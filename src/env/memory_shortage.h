@@ -31,7 +31,7 @@ bool wait_for_memory() noexcept;
 // that one's work is expendable too.
 class Expendable {
  public:
-  Expendable();
+  explicit Expendable(bool expendable = true);
   ~Expendable();
   Expendable(const Expendable&) = delete;
   Expendable& operator=(const Expendable&) = delete;

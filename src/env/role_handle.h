@@ -18,6 +18,10 @@ class RoleHandle {
     runner_->post(guarded(std::move(f)));
   }
   template <class F>
+  void dispatch(F f) const {
+    runner_->dispatch(guarded(std::move(f)));
+  }
+  template <class F>
   TimerId post_after(Duration delay, F f) const {
     return runner_->post_after(delay, guarded(std::move(f)));
   }

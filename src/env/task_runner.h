@@ -36,13 +36,16 @@ class Task {
 
 using TimerId = uint64_t;
 
-// Door 3: a thread role. A serial runner (io, raft, log, lane, apply, background) runs its tasks one after another in
+// Door 3: a role. A serial runner (io, raft, log, lane, apply, background) runs its tasks one after another in
 // the order posted, so data that only its tasks touch needs no lock; the worker pool runs several at once. All calls
 // are safe from any thread. Tasks posted after stop() are dropped.
 class TaskRunner {
  public:
   virtual ~TaskRunner() = default;
   virtual void post(Task task) = 0;
+  // Like post, but if the role is idle the task runs inside this call, which saves waking a thread. So it has to be
+  // short, and the caller must hold no lock.
+  virtual void dispatch(Task task) { post(std::move(task)); }
   virtual TimerId post_after(Duration delay, Task task) = 0;
   // True if the task had not started and will not run.
   virtual bool cancel(TimerId timer) = 0;

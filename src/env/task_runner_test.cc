@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -41,6 +42,57 @@ void expect_order_timers_and_cancel(TaskRunner& runner) {
     EXPECT_EQ(i, last_timer + 1);
     last_timer = i;
   }
+}
+
+// Dispatches until the runner's thread has gone to sleep, so that the task runs here.
+void dispatch_here(ThreadRunner& runner, const std::function<void()>& task) {
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  for (bool here = false; !here; std::this_thread::yield()) {
+    ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+    const auto ran_here = std::make_shared<std::promise<bool>>();
+    runner.dispatch([&task, ran_here, caller = std::this_thread::get_id()] {
+      if (std::this_thread::get_id() == caller) task();
+      ran_here->set_value(std::this_thread::get_id() == caller);
+    });
+    here = ran_here->get_future().get();
+  }
+}
+
+TEST(ThreadRunner, WhatADispatchedTaskPostsRunsAfterIt) {
+  std::promise<bool> posted, timed;
+  std::atomic<bool> over = false;
+  ThreadRunner runner("test"), other("other");
+  dispatch_here(runner, [&] {
+    EXPECT_FALSE(other.is_current());
+    runner.post([&] { posted.set_value(over); });
+    runner.post_after(milliseconds(0), [&] { timed.set_value(over); });
+    for (int i = 0; i < 100; i++) std::this_thread::yield();
+    over = true;
+  });
+  EXPECT_TRUE(posted.get_future().get());
+  EXPECT_TRUE(timed.get_future().get());
+}
+
+TEST(ThreadRunner, DispatchedTasksKeepTheirOrderAndNeverOverlap) {
+  constexpr int kCallers = 3, kTasks = 2000;
+  std::vector<int> next(kCallers);
+  int total = 0;
+  std::promise<void> done;
+  ThreadRunner runner("test");
+  std::vector<std::jthread> callers;
+  callers.reserve(kCallers);
+  for (int caller = 0; caller < kCallers; caller++) {
+    callers.emplace_back([&, caller] {
+      for (int i = 0; i < kTasks; i++) {
+        runner.dispatch([&, caller, i] {
+          EXPECT_EQ(next[caller]++, i);
+          if (++total == kCallers * kTasks) done.set_value();
+        });
+        std::this_thread::yield();
+      }
+    });
+  }
+  EXPECT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
 }
 
 TEST(ThreadRunner, RunsInOrderWithTimersAndCancel) {

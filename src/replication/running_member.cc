@@ -148,13 +148,29 @@ void RunningMember::on_applied(const AppliedPoint& point, std::vector<AppliedCha
     clients_.drop_unfinished(point, leadership->term);
   }
   lane_.kick();
-  context_.raft.post([this, index = point.index, term = point.term, changes = std::move(changes)]() mutable {
-    outgrow_forgotten(term);
-    if (!changes.empty()) membership_.on_applied(changes.back().entry.index, driver_.configuration().voters);
-    driver_.applied(index, std::move(changes));
-    context_.monitor.on_applied(term, index);
-    context_.transport.set_applied(doubts_.vouched(index));
-  });
+  bool urgent = leadership != nullptr || !changes.empty();
+  {
+    MutexLock lock(unreported_mutex_);
+    urgent |= std::exchange(unreported_.term, point.term) != point.term;
+    unreported_.index = point.index;
+    std::ranges::move(changes, std::back_inserter(unreported_.changes));
+  }
+  if (urgent) context_.raft.post([this] { report_applied(); });
+}
+
+// A follower's raft role is not woken for every entry: the next tick is soon enough.
+void RunningMember::report_applied() {
+  AppliedNews news;
+  {
+    MutexLock lock(unreported_mutex_);
+    news = std::exchange(unreported_, {.term = unreported_.term});
+  }
+  if (news.index == 0) return;
+  outgrow_forgotten(news.term);
+  if (!news.changes.empty()) membership_.on_applied(news.changes.back().entry.index, driver_.configuration().voters);
+  driver_.applied(news.index, std::move(news.changes));
+  context_.monitor.on_applied(news.term, news.index);
+  context_.transport.set_applied(doubts_.vouched(news.index));
 }
 
 void RunningMember::outgrow_forgotten(raft::Term applied) {
@@ -212,6 +228,7 @@ void RunningMember::on_raft_state(const RaftState& state) {
 }
 
 void RunningMember::on_tick(const raft::RaftStatus& status) {
+  context_.raft.post([this] { report_applied(); });  // not here: it may change the status
   context_.board.set_raft(status);
   context_.board.expire_waiters();
   chain_.expire();
@@ -265,6 +282,7 @@ void RunningMember::measure() {
 // The log is kept for a snapshot in flight, and, while it is not too long, for followers that are a little behind: a
 // snapshot would cost them more.
 void RunningMember::compact_log(raft::LogIndex durable) {
+  report_applied();
   raft::LogIndex limit = durable;
   if (const raft::LogIndex lowest = context_.snapshots.lowest_index(); lowest != 0) limit = std::min(limit, lowest);
   const uint64_t max_kept = kKeptLogFactor * context_.options.checkpoint_log_bytes;
@@ -340,6 +358,7 @@ void RunningMember::install_snapshot(std::shared_ptr<storage::Store> store, std:
       driver_.restart_from_snapshot(index, term, configuration, [this, index, term, done](Status restarted) {
         // Not before the log covers the snapshot: the log is all that remains if the pages are lost.
         if (restarted.ok() && driver_.running()) outgrow_forgotten(term);
+        report_applied();  // what is older than the snapshot must not be reported after it
         context_.transport.set_applied(doubts_.vouched(index));
         done(std::move(restarted));
       });

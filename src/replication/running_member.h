@@ -110,6 +110,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void on_snapshot_failed(Error error) override { host_.fail(std::move(error)); }
 
   void publish_applied(const AppliedPoint& point);
+  void report_applied();
   void outgrow_forgotten(raft::Term applied);
   void catch_up();
   void lead();
@@ -143,6 +144,14 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Doubts doubts_;
   HealOffers heal_offers_;
   ClientWork clients_;
+
+  struct AppliedNews {         // what the apply role has done and the raft role does not know yet
+    raft::LogIndex index = 0;  // 0: nothing
+    raft::Term term = 0;
+    std::vector<AppliedChange> changes;
+  };
+  Mutex unreported_mutex_;
+  AppliedNews unreported_ ABSL_GUARDED_BY(unreported_mutex_);
 
   std::shared_ptr<Leadership> last_leadership_;  // apply role
   // raft role

@@ -47,7 +47,7 @@ def names(server):
     return server.query("MATCH (n:Write) RETURN collect(n.name) AS names", access=neo4j.WRITE_ACCESS)[0]["names"]
 
 
-@pytest.mark.parametrize("role", ["bolt-io", "raft-io", "raft", "log", "lane", "apply"])
+@pytest.mark.parametrize("role", ["bolt-io", "raft", "log", "lane", "apply"])
 def test_a_blocked_leader_is_replaced(cluster, role):
     old, others = cluster.leader(), cluster.followers()
     old.write("CREATE (:Write {name: 'before'})")
@@ -82,7 +82,10 @@ def test_a_follower_applies_a_password_before_the_leader_answers(cluster):
     leader, follower = cluster.leader(), cluster.followers()[0]
     leader.write("CREATE (:Write {name: 'before'})")
     with Bolt(follower.address, (5, 8), AUTH) as changer, Bolt(follower.address, (5, 8), AUTH) as other:
-        with blocked(leader, "apply"):
+        with blocked(leader, "apply"), Bolt(leader.address, (5, 8), AUTH) as writer:
+            # Small commits do not need the blocked thread, unless one that does is ahead of them.
+            writer.send(RUN, "CREATE (:Large {text: $text})", {"text": "x" * 1_000_000}, {})
+            wait_for(lambda: follower.query("MATCH (n:Large) RETURN 1", access=neo4j.READ_ACCESS), "it is committed")
             changer.send(RUN, "CALL dbms.security.changePassword($old, 'a better one')", {"old": AUTH[1]}, {})
             while other.socket.recv(4096):  # until the follower ends logins with the old password
                 pass

@@ -2,6 +2,8 @@
 
 #include <pthread.h>
 
+#include <utility>
+
 #include "env/posix/crash_report.h"
 #include "env/posix/stream_connection.h"
 
@@ -9,7 +11,10 @@ namespace graft::env {
 
 namespace {
 constexpr size_t kReadBufferBytes = 64 << 10;
-}
+// Asio asks the kernel about the sockets before it runs what a handler has posted. So many tasks that others have
+// posted run without that system call; then the sockets have their turn.
+constexpr size_t kFollowUpTasks = 4;
+}  // namespace
 
 IoThread::IoThread(const std::string& name) : work_(asio::make_work_guard(context_)), read_buffer_(kReadBufferBytes) {
   std::string shown = name.substr(0, 15);
@@ -49,19 +54,24 @@ void IoThread::post(Task task) {
     std::lock_guard lock(tasks_mutex_);
     if (stopped_) return;
     tasks_.push_back(std::move(task));
+    if (std::exchange(scheduled_, true)) return;
   }
-  asio::post(context_, [this] { run_next(); });
+  asio::post(context_, [this] { run_tasks(); });
 }
 
-void IoThread::run_next() {
-  Task task;
-  {
-    std::lock_guard lock(tasks_mutex_);
-    if (tasks_.empty()) return;
-    task = std::move(tasks_.front());
-    tasks_.pop_front();
+void IoThread::run_tasks() {
+  for (size_t left = backlog() + kFollowUpTasks; left > 0 && !stopped_; --left) {
+    Task task;
+    {
+      std::lock_guard lock(tasks_mutex_);
+      scheduled_ = !tasks_.empty();
+      if (!scheduled_) return;
+      task = std::move(tasks_.front());
+      tasks_.pop_front();
+    }
+    task();
   }
-  task();
+  asio::post(context_, [this] { run_tasks(); });
 }
 
 size_t IoThread::backlog() const {

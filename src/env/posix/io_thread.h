@@ -38,7 +38,7 @@ class IoThread final : public TaskRunner {
   void remove(const std::shared_ptr<StreamConnection>& connection) { connections_.erase(connection); }
 
  private:
-  void run_next();
+  void run_tasks();
   void expire(TimerId timer);
 
   asio::io_context context_{1};
@@ -51,6 +51,7 @@ class IoThread final : public TaskRunner {
   // destroyed earlier.
   mutable std::mutex tasks_mutex_;
   std::deque<Task> tasks_;
+  bool scheduled_ = false;  // run_tasks is posted or running
 
   struct Timer {
     std::unique_ptr<asio::steady_timer> timer;

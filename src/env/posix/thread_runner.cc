@@ -7,11 +7,12 @@
 #include <utility>
 
 #include "base/check.h"
+#include "env/memory_shortage.h"
 #include "env/posix/crash_report.h"
 
 namespace graft::env {
 
-ThreadRunner::ThreadRunner(const std::string& name, size_t threads) : name_(name) {
+ThreadRunner::ThreadRunner(const std::string& name, size_t threads) : name_(name), serial_(threads == 1) {
   GRAFT_CHECK(threads > 0);
   for (size_t i = 0; i < threads; i++) add_thread(threads > 1);
 }
@@ -46,9 +47,25 @@ void ThreadRunner::post(Task task) {
     std::lock_guard lock(mutex_);
     if (stopped_) return;
     queue_.push_back(std::move(task));
-    if (!claim_wakeup()) return;
+    if (dispatching_ || !claim_wakeup()) return;
   }
   wake_.release();  // so that the woken thread finds the lock free
+}
+
+void ThreadRunner::dispatch(Task task) {
+  std::unique_lock lock(mutex_);
+  const bool idle = serial_ && sleeping_ == 1 && wakeups_ == 0 && queue_.empty() && !dispatching_ && !stopped_;
+  dispatching_ |= idle;
+  lock.unlock();
+  if (!idle) return post(std::move(task));
+  {
+    const Expendable as_on_own_thread(false);
+    run(std::move(task));
+  }
+  lock.lock();
+  dispatching_ = false;
+  // Its thread may have been woken meanwhile, and then sleeps without a deadline.
+  if ((!queue_.empty() || !timers_.empty() || stopped_) && claim_wakeup()) wake_.release();
 }
 
 TimerId ThreadRunner::post_after(Duration delay, Task task) {
@@ -135,8 +152,8 @@ bool ThreadRunner::claim_wakeup() {
 
 void ThreadRunner::serve() {
   std::unique_lock lock(mutex_);
-  while (!stopped_) {
-    if (Task task = take_ready()) {
+  while (!stopped_ || dispatching_) {
+    if (Task task = dispatching_ ? Task() : take_ready()) {
       task_taken_ = true;
       lock.unlock();
       run(std::move(task));
@@ -144,7 +161,7 @@ void ThreadRunner::serve() {
       continue;
     }
     sleeping_++;
-    const Moment due = timers_.empty() ? Moment::max() : timers_.begin()->first;
+    const Moment due = timers_.empty() || dispatching_ ? Moment::max() : timers_.begin()->first;
     lock.unlock();
     const bool woken = due == Moment::max() ? wake_.acquire() : wake_.acquire_until(due);
     lock.lock();

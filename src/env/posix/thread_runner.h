@@ -22,6 +22,7 @@ class ThreadRunner final : public TaskRunner {
   ~ThreadRunner() override;  // stop()
 
   void post(Task task) override;
+  void dispatch(Task task) override;
   TimerId post_after(Duration delay, Task task) override;
   bool cancel(TimerId timer) override;
   size_t backlog() const override;
@@ -51,6 +52,7 @@ class ThreadRunner final : public TaskRunner {
   bool claim_wakeup();
 
   const std::string name_;
+  const bool serial_;
   mutable std::mutex mutex_;
   Semaphore wake_;  // a condition variable would cost one more system call for each wakeup
   std::deque<Task> queue_;
@@ -58,8 +60,9 @@ class ThreadRunner final : public TaskRunner {
   std::unordered_map<TimerId, std::multimap<Moment, Timer>::iterator> timer_by_id_;
   TimerId next_timer_ = 1;
   size_t sleeping_ = 0;
-  size_t wakeups_ = 0;       // releases of wake_ that no thread has returned from yet
-  bool task_taken_ = false;  // since grow_if_stuck
+  size_t wakeups_ = 0;        // releases of wake_ that no thread has returned from yet
+  bool task_taken_ = false;   // since grow_if_stuck
+  bool dispatching_ = false;  // another thread runs a task of this role, so its own must not
   bool stopped_ = false;
   std::vector<std::thread> threads_;
 };

@@ -16,10 +16,11 @@ void Applier::enqueue(std::vector<raft::LogEntry> entries) {
     for (raft::LogEntry& entry : entries) queue_.push_back(std::move(entry));
   }
   if (scheduled_.exchange(true)) return;
-  role_.post([this] {
+  const auto task = [this] {
     scheduled_ = false;
     run();
-  });
+  };
+  chain_.advances_quickly() ? role_.dispatch(task) : role_.post(task);
 }
 
 void Applier::clear() {

@@ -8,6 +8,7 @@ namespace graft::replication {
 namespace {
 
 constexpr size_t kTermChangesKept = 16;  // more than there are elections in kWatchTime
+constexpr uint64_t kQuicklyFreedBytes = 256 << 10;
 
 Error lost_leadership() {
   return Error{ErrorCode::kLeadershipLost,
@@ -58,6 +59,12 @@ Chain::Standing Chain::standing() const {
 std::shared_ptr<Leadership> Chain::leadership() const {
   MutexLock lock(mutex_);
   return leadership_;
+}
+
+bool Chain::advances_quickly() const {
+  MutexLock lock(mutex_);
+  const auto is_small = [](const Item& item) { return item.versions == 1 && item.page_bytes <= kQuicklyFreedBytes; };
+  return leadership_ != nullptr && std::ranges::all_of(items_, is_small);
 }
 
 Chain::Flight Chain::in_flight() const {
@@ -238,9 +245,10 @@ std::optional<storage::VersionNo> Chain::append(const Batch& batch, std::unique_
   batch_running_ = false;
   if (batch.generation != generation_) return std::nullopt;
   GRAFT_CHECK(batch.mark.number > last_number_ && (items_.empty() || items_.back().mark < batch.mark));
+  const uint64_t page_bytes = fork->bytes_made();
   storage::VersionNo version = store_->append_head(std::move(fork)).number();
   bytes_ += envelope->size();
-  items_.push_back(Item{batch.mark, std::move(envelope), 1, std::move(waiters), clock_.monotonic()});
+  items_.push_back(Item{batch.mark, std::move(envelope), 1, std::move(waiters), clock_.monotonic(), page_bytes});
   last_number_ = batch.mark.number;
   predecessor_ = batch.mark.number;
   return version;

@@ -77,6 +77,8 @@ class Chain {
   };
   Standing standing() const;
   std::shared_ptr<Leadership> leadership() const;  // null while closed
+  // Committed entries need no replay, and free few pages.
+  bool advances_quickly() const;
   // The applied point, and the envelopes of all in-flight entries after it, in order.
   struct Flight {
     AppliedPoint applied;
@@ -163,7 +165,8 @@ class Chain {
     std::shared_ptr<const std::string> envelope;
     uint32_t versions = 1;
     std::vector<FateCallback> waiters;
-    env::Duration since{0};  // when it was proposed; later, when watching began
+    env::Duration since{0};   // when it was proposed; later, when watching began
+    uint64_t page_bytes = 0;  // that its fork made: about what it replaces
   };
   struct TermChange {  // the first entry of a term that took effect
     ChainMark previous;

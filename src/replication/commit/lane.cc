@@ -53,15 +53,21 @@ Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::Ro
       max_transaction_bytes_(max_transaction_bytes) {}
 
 void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
-  bool full = false;
+  bool full = false, alone = false;
   {
     MutexLock lock(mutex_);
     full = !first && queue_.size_of(job->database) >= kMaxQueued;
+    alone = queue_.size() == 0;
     if (first) queue_.push_first(job);
     else if (!full) queue_.push(job->database, job);
   }
-  if (!full) return kick();
-  job->finish(Error{ErrorCode::kOverloaded, fmt::format("{} writes are waiting already; try again later", kMaxQueued)});
+  if (full) {
+    return job->finish(
+        Error{ErrorCode::kOverloaded, fmt::format("{} writes are waiting already; try again later", kMaxQueued)});
+  }
+  // While commits are in flight there are other writers, and the lane's own thread makes batches of their jobs.
+  if (!alone || !job->is_short() || !chain_.drained()) return kick();
+  role_.dispatch([this] { run_batch(true); });
 }
 
 size_t Lane::queued() const {
@@ -70,10 +76,10 @@ size_t Lane::queued() const {
 }
 
 void Lane::kick() {
-  if (scheduled_.exchange(true)) return;
+  if ((queued() == 0 && !sums_wanted_) || scheduled_.exchange(true)) return;
   role_.post([this] {
     scheduled_ = false;
-    run_batch();
+    run_batch(false);
   });
 }
 
@@ -89,6 +95,7 @@ void Lane::abandon(const Error& error) {
 std::shared_ptr<LaneJob> Lane::take(bool batch_is_empty) {
   MutexLock lock(mutex_);
   if (queue_.size() == 0 || (!batch_is_empty && queue_.front()->stands_alone())) return nullptr;
+  if (dispatched_ && !queue_.front()->is_short()) return nullptr;
   return queue_.pop();
 }
 
@@ -134,8 +141,9 @@ void Lane::propose_sums(const Chain::Batch& batch) {
   consensus_.propose(std::move(proposal));
 }
 
-void Lane::run_batch() {
+void Lane::run_batch(bool dispatched) {
   GRAFT_CHECK(role_.is_current());
+  dispatched_ = dispatched;
   if (queued() == 0 && !sums_wanted_) return;
   Chain::Batch batch;
   switch (chain_.begin_batch(&batch)) {
@@ -179,7 +187,7 @@ void Lane::run_batch() {
   } else {
     seal(batch, own ? own->release_fork() : std::move(fork), std::move(made));
   }
-  if (queued() > 0) kick();
+  kick();
 }
 
 // The job's own fork, if it is based on the current head. Then the job has the batch to itself.

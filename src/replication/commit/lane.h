@@ -50,6 +50,8 @@ class LaneJob {
   virtual std::optional<Ready> ready(const Chain::Batch&, const RecentWrites&, bool /*others_wait*/, Header) {
     return std::nullopt;
   }
+  // Whether it is sure to take so little time that the thread that submits it may run it.
+  virtual bool is_short() const { return false; }
   // Whether the job needs its own batch, as every configuration change does.
   virtual bool stands_alone() const { return configuration_change().has_value(); }
   virtual std::optional<ConfigurationChange> configuration_change() const { return std::nullopt; }
@@ -97,7 +99,7 @@ class Lane {
   const graph::CommitHeader* header_for(const Chain::Batch& batch, const LaneJob& job, const graph::GraphView& records);
   uint64_t advance_time();
   void run_again(std::vector<Ran> ran);
-  void run_batch();
+  void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);
   void propose_sums(const Chain::Batch& batch);
   std::shared_ptr<LaneJob> take(bool batch_is_empty);
@@ -120,6 +122,7 @@ class Lane {
   std::atomic<bool> sums_wanted_{false};
 
   // lane role
+  bool dispatched_ = false;                 // the batch may be running on a thread that has other work
   uint64_t last_time_us_ = 0;               // of the newest batch or entry; never decreases
   storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
   std::shared_ptr<Leadership> leadership_;  // that recent_writes_ and guard_ belong to

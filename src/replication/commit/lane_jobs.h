@@ -41,6 +41,7 @@ class ForkTransaction final : public ExplicitTransaction {
 
   // Runs a write as the whole transaction.
   Status run(std::shared_ptr<ClientWrite> write);
+  bool may_need_repair() const { return write_ != nullptr; }
   // See ClientWrite::repair. Adds to the counters. kConflict.
   Status repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters) const;
 
@@ -74,6 +75,7 @@ class AutocommitJob final : public LaneJob {
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
+  bool is_short() const override { return beside_ != nullptr; }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
  private:
@@ -123,9 +125,11 @@ class CommitJob final : public LaneJob {
   // If other jobs are waiting, applies only from kReadyBytes up, where a replay costs more than a separate batch.
   std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool others_wait,
                              Header header) override;
+  bool is_short() const override { return change_set_.size() <= kShortBytes && !transaction_->may_need_repair(); }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, repeated_ ? counters : written_); }
 
   static constexpr size_t kReadyBytes = 64 << 10;
+  static constexpr size_t kShortBytes = 4 << 10;
 
  private:
   Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes);

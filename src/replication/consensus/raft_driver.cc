@@ -61,6 +61,7 @@ Status RaftDriver::create_node(raft::LogIndex applied, const raft::Configuration
   hard_state_ = options.hard_state;
   GRAFT_TRY_ASSIGN(node_, raft::RaftNode::create(options, *this));
   ++node_number_;
+  last_ready_written_ = last_ready_persisted_ = 0;
   held_.clear();
   if (!ticking_) {
     ticking_ = true;
@@ -86,6 +87,7 @@ void RaftDriver::restart_from_snapshot(raft::LogIndex index, raft::Term term, ra
 
 void RaftDriver::suspend() {
   GRAFT_CHECK(role_.is_current());
+  write_commit_index();
   node_.reset();
   held_.clear();
   chain_.close();
@@ -95,6 +97,7 @@ void RaftDriver::suspend() {
 void RaftDriver::stop() {
   GRAFT_CHECK(role_.is_current());
   stopped_ = true;
+  write_commit_index();
   node_.reset();
   held_.clear();
   writer_.stop();
@@ -136,6 +139,7 @@ void RaftDriver::tick() {
   if (!node_) return;
   if (tick_counts()) node_->tick();
   reads_.tick(*node_);
+  write_commit_index();
   update_state();
   host_.on_tick(status());
   schedule_ready();
@@ -345,22 +349,34 @@ void RaftDriver::hand_over_committed(raft::Ready& ready, bool hold) {
   }
 }
 
+// Most Readies have nothing that must be durable, and the log role is not woken for them. A new commit index goes with
+// the next entries or the next tick: a member that loses it learns it again.
 void RaftDriver::persist(raft::Ready& ready, bool force_sync) {
   if (ready.hard_state) hard_state_ = *ready.hard_state;
-  LogWriter::Write write;
+  hard_state_unwritten_ |= ready.hard_state.has_value() || force_sync;
+  const bool must_sync = ready.must_sync || !ready.entries.empty() || force_sync;
+  if (!must_sync && last_ready_persisted_ >= last_ready_written_)
+    return on_written({node_number_, ready.number, std::move(ready.persisted_messages)});
+  last_ready_written_ = ready.number;
+  write_to_log(
+      {.entries = std::move(ready.entries), .must_sync = must_sync, .messages = std::move(ready.persisted_messages)});
+}
+
+void RaftDriver::write_to_log(LogWriter::Write write) {
   write.node_number = node_number_;
-  write.ready_number = ready.number;
-  write.entries = std::move(ready.entries);
-  write.hard_state = ready.hard_state;
-  write.must_sync = ready.must_sync || !write.entries.empty() || force_sync;
-  write.messages = std::move(ready.persisted_messages);
-  if (force_sync && !write.hard_state) write.hard_state = hard_state_;
+  write.ready_number = last_ready_written_;
+  if (std::exchange(hard_state_unwritten_, false)) write.hard_state = hard_state_;
   writer_.enqueue(std::move(write));
+}
+
+void RaftDriver::write_commit_index() {
+  if (hard_state_unwritten_) write_to_log({});
 }
 
 void RaftDriver::on_written(LogWriter::Written written) {
   GRAFT_CHECK(role_.is_current());
   if (!node_ || written.node_number != node_number_) return;
+  last_ready_persisted_ = std::max(last_ready_persisted_, written.ready_number);
   node_->on_persisted(written.ready_number);
   send(std::move(written.messages));
   while (!held_.empty() && held_.front().ready_number <= written.ready_number) {

@@ -129,6 +129,8 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   void send(std::vector<raft::OutgoingMessage> messages);
   bool may_not_win(std::string_view message) const;
   void persist(raft::Ready& ready, bool force_sync);
+  void write_to_log(LogWriter::Write write);
+  void write_commit_index();
   void hand_over_committed(raft::Ready& ready, bool hold);
   void on_written(LogWriter::Written written);
   void update_state();
@@ -157,7 +159,9 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   uint32_t ticks_since_grace_ = 0;
   bool ready_scheduled_ = false;
   RaftState state_;
-  raft::HardState hard_state_;  // the newest one handed to the log
+  raft::HardState hard_state_;  // of the newest Ready
+  bool hard_state_unwritten_ = false;
+  uint64_t last_ready_written_ = 0, last_ready_persisted_ = 0;  // handed to the log; durable
   std::optional<Promises> forgotten_;
   std::deque<Held> held_;
 
