@@ -36,7 +36,7 @@ PosixServer::PosixServer(const Config& config, uint64_t descriptors)
       helper_("helper", std::max<size_t>(env::processor_count(), 2) - 1),
       worker_("worker", worker_threads()),
       login_("login", login_threads()),
-      raft_transport_("raft-io", 1, descriptors_of_members(descriptors)),
+      raft_transport_("raft", 1, descriptors_of_members(descriptors)),
       bolt_transport_("bolt-io", 1, descriptors_of_clients(descriptors)),
       web_sockets_(
           bolt_transport_, advertised_http(config_).port,
@@ -48,7 +48,7 @@ ServerDoors PosixServer::doors() {
 }
 
 ServerRoles PosixServer::roles() {
-  return {{raft_, log_, lane_, apply_, background_, bolt_transport_.runner(), worker_},
+  return {{raft_transport_.runner(), log_, lane_, apply_, background_, bolt_transport_.runner(), worker_},
           raft_transport_.runner(),
           helper_,
           control_,
@@ -122,7 +122,7 @@ Status PosixServer::try_port(const char* key, uint16_t port, const env::TlsFiles
 
 Status PosixServer::start(std::string_view first_password) {
   // Their tasks are short and latency-critical: heartbeats, for example.
-  for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&raft_, &log_, &raft_transport_.runner()})
+  for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&log_, &raft_transport_.runner()})
     role->post(env::raise_thread_priority);
   bolt_transport_.runner().post(env::wait_briefly_for_memory_here);
   replication::ReplicaOptions options = replica_options(config_);

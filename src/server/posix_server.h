@@ -43,9 +43,10 @@ class PosixServer {
   env::KernelRandom random_;
   env::PosixFileSystem files_;
   env::CurlDownloader downloader_;
-  env::ThreadRunner raft_{"raft"}, log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
+  env::ThreadRunner log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
   env::ThreadRunner helper_, worker_, control_{"control"}, login_, watch_{"watch"}, load_{"load"}, audit_{"audit"},
       backup_{"backup"}, vector_{"vector"};
+  // The raft role is the thread of the members' transport: nearly all that it does begins or ends with a message.
   env::AsioTransport raft_transport_, bolt_transport_;
   env::WebSocketTransport web_sockets_;
   Server server_;  // last: it stops the threads before anything else is destroyed
