@@ -13,8 +13,8 @@ struct DriverTraits {
   // Its receive timeout also runs while the application keeps the event loop busy, and it repeats a transaction whose
   // COMMIT has timed out. A short timeout would make it write twice.
   bool needs_long_timeout = false;
-  // With a TTL of 0 a driver fetches the table for each transaction, and finds a new leader at its first retry. The Go
-  // driver treats such a table as stale, and its VerifyConnectivity fails.
+  // The least lifetime of its routing tables (session/route_lifetime.h). The Go driver treats a table that lives 0 s as
+  // stale, and its VerifyConnectivity fails.
   int64_t routing_table_seconds = 0;
   bool follows_routing_table = true;  // if it sends `routing`: the JDBC driver does, but never asks for a table
   bool reads_java_zones = true;       // see ValueFormat

@@ -29,6 +29,7 @@
 #include "server/session/leader_client.h"
 #include "server/session/member_clients.h"
 #include "server/session/request_flow.h"
+#include "server/session/route_lifetime.h"
 
 namespace graft::server {
 
@@ -158,6 +159,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Set by HELLO and LOGON.
   StatementSetting setting_;
   std::string routing_address_;
+  RouteLifetime route_lifetime_;
   std::string user_agent_;
   std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;

@@ -192,8 +192,10 @@ void Session::answer_route(const RouteRequest& request) {
     std::string own_address;
     if (services_.route_to_client_address && status.members.size() == 1)
       own_address = request.routing_address.empty() ? routing_address_ : request.routing_address;
-    channel_.succeed(
-        {{"rt", routing_table(status, routes, own_address, request.database, driver_.routing_table_seconds)}});
+    const bool settled = status.leader != 0 && status.away.empty();
+    const int64_t seconds =
+        std::max(driver_.routing_table_seconds, route_lifetime_.seconds(services_.clock.monotonic(), settled));
+    channel_.succeed({{"rt", routing_table(status, routes, own_address, request.database, seconds)}});
   };
   const replication::ReplicaStatus status = services_.replica.status();
   if (!expects_leader(status)) return answer(status);
