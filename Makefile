@@ -95,11 +95,14 @@ differential: build
 	@.venv/bin/python tests/differential/run.py --peer "$(PEER)" \
 	  --seed $(or $(SEED),1) --queries $(or $(QUERIES),20000)
 
-# Against embedded graph databases; BENCH holds the options of bench/README.md.
+# Against other databases and libraries; the variables hold the options of bench/README.md.
 bench: programs
 	@[ -x build/bench-venv/bin/pip ] || python3 -m venv build/bench-venv
 	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
 	build/bench-venv/bin/python bench/peers/compare.py $(BENCH)
+	build/bench-venv/bin/python bench/peers/vectors.py $(VECTORS)
+	cmake --build build -j $(JOBS) --target bench_load
+	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
 
 # Against loops over plain arrays.
 bench-loops: build
