@@ -101,7 +101,8 @@ bench: programs
 	@build/bench-venv/bin/pip install -q --disable-pip-version-check -r bench/peers/requirements.txt
 	build/bench-venv/bin/python bench/peers/compare.py $(BENCH)
 	build/bench-venv/bin/python bench/peers/vectors.py $(VECTORS)
-	cmake --build build -j $(JOBS) --target bench_load
+	cmake --build build -j $(JOBS) --target bench_load bench_algorithms
+	build/bench-venv/bin/python bench/peers/algorithms.py $(ALGORITHMS)
 	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
 
 # Against loops over plain arrays.
