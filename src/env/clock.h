@@ -13,9 +13,6 @@ class Clock {
   virtual ~Clock() = default;
   virtual Duration monotonic() const = 0;  // since an arbitrary moment; never goes back
   virtual Duration wall() const = 0;       // since 1970-01-01T00:00Z; may jump
-  // What the calling thread has used so far; unlike elapsed time it does not grow with the machine's load. A system
-  // call. Always 0 on a simulated clock.
-  virtual Duration processor_time() const { return Duration(0); }
 };
 
 }  // namespace graft::env

@@ -15,7 +15,7 @@ class SeedTest : public ReplicaTest {
     graph::IdAllocator ids{graph::GraphView(seed->store().applied())};
     graph::GraphTransaction transaction(seed->fork(), ids, nullptr);
     for (int i = 0; i < nodes; ++i)
-      ASSERT_TRUE(create_node("person", i)->run(transaction, ClientWrite::Budget::kNone).ok());
+      ASSERT_TRUE(create_node("person", i)->run(transaction, ClientWrite::Budget::kWorker).ok());
     set_cluster_record(transaction, {"former", 1});
     set_member(transaction, member(9));
     remove_member(transaction, 1);

@@ -84,7 +84,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
                    context.raft),
       clients_({context.options.max_transaction_bytes, context.options.large_bytes}, context.board, context.room,
                chain_, lane_, waiters_, schema_builder_, driver_, flow_, context.files.log(), context.clock,
-               context.worker) {}
+               context.worker, context.options.metrics->registry) {}
 
 std::function<void(Error)> RunningMember::failure_callback() {
   return [this](Error error) {

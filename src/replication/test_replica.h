@@ -68,7 +68,7 @@ class TestWork final : public ClientWrite {
   using Body = std::function<Result<Outcome>(graph::GraphTransaction&, bool with_budget)>;
   explicit TestWork(Body body) : body_(std::move(body)) {}
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-    return body_(transaction, budget == Budget::kShort);
+    return body_(transaction, budget == Budget::kLane);
   }
 
  private:

@@ -29,16 +29,10 @@ Duration ProcessClock::monotonic() const {
   const bool runs_statements = role == &process_.lane || role == &process_.worker || role == &process_.io;
   if (runs_statements && process_.random().chance(process_.stall_chance))
     role->work_for(microseconds(process_.random().between(20, role == &process_.io ? 800 : 6000)));
-  return clock_.monotonic();
-}
-
-// The server asks around writes on a worker. Some take long enough to count as large, or to be kept off the lane.
-Duration ProcessClock::processor_time() const {
-  SimTaskRunner* const role = process_.running_;
-  if (role == nullptr) return Duration::zero();
-  if (process_.random().chance(process_.stall_chance / 10))
+  // Some writes take long enough to be kept off the lane for good.
+  if (role == &process_.worker && process_.random().chance(process_.stall_chance / 200))
     role->work_for(milliseconds(process_.random().between(200, 1100)));
-  return role->processor_time_;
+  return clock_.monotonic();
 }
 
 void SimTaskRunner::work_for(Duration time) {

@@ -35,7 +35,6 @@ class ProcessClock final : public env::Clock {
   ProcessClock(SimProcess& process, const SimClock& clock) : process_(process), clock_(clock) {}
   Duration monotonic() const override;
   Duration wall() const override { return clock_.wall(); }
-  Duration processor_time() const override;
 
  private:
   SimProcess& process_;

@@ -39,7 +39,10 @@ class FileMap {
     return slots == nullptr ? 0 : reinterpret_cast<const uint64_t*>(slots)[i];
   }
   // Address of a slot's bytes, unchecked: for prefetching.
-  const char* peek(uint64_t slot) const { return (slot & kSlotFileBit ? base_ : nullptr) + slot_address(slot); }
+  const char* peek(uint64_t slot) const {
+    const uintptr_t base = slot & kSlotFileBit ? reinterpret_cast<uintptr_t>(base_) : 0;
+    return reinterpret_cast<const char*>(base + slot_address(slot));
+  }
   // Asks the disk for an extent that has not been read yet, without waiting.
   virtual void request(uint64_t slot) const = 0;
   bool verified(uint64_t offset) const {

@@ -74,7 +74,6 @@ class BatchTransaction {
   virtual std::string name() const = 0;  // "neo4j-transaction-12", for REPORT STATUS
   bool repeatable = false;               // false: the writes of clauses outside the subquery
   size_t heap_before = 0;                // the statement's memory when the batch began; for BatchRunner
-  env::Duration processor_time{0};       // that the batch took; set before its commit
 };
 class BatchTransactions {
  public:

@@ -9,7 +9,6 @@ class PosixClock final : public Clock {
  public:
   Duration monotonic() const override;
   Duration wall() const override;
-  Duration processor_time() const override;
 };
 
 }  // namespace graft::env

@@ -11,7 +11,8 @@ namespace graft::graph {
 namespace {
 
 // A step holds up other writers for about as long as one of their batches.
-constexpr uint64_t kCopiedPerStep = 1024, kCopiedBytesPerStep = 64 << 10;
+constexpr uint64_t kCopiedPerStep = 1024;
+constexpr ReplayCost kCostOfCopyStep = std::chrono::milliseconds(40);
 
 // These return where to continue, or kNoId.
 
@@ -43,12 +44,10 @@ Result<uint64_t> copy_schema(const CatalogData& catalog, GraphTransaction& targe
 }
 
 Result<uint64_t> copy_entities(const GraphView& source, EntityKind kind, uint64_t from, GraphTransaction& target) {
-  const size_t max_bytes = target.change_bytes() + kCopiedBytesPerStep;
-  const uint64_t max_text_bytes = target.indexed_text_bytes() + GraphTransaction::kBriefTextBytes / 16;
+  const ReplayCost max_cost = target.replay_cost() + kCostOfCopyStep;
   uint64_t left_at = kNoId;
   const auto copy = [&](uint64_t id) -> Status {
-    const bool full = target.change_bytes() >= max_bytes || target.indexed_text_bytes() >= max_text_bytes;
-    if (left_at == kNoId && full) left_at = id;
+    if (left_at == kNoId && target.replay_cost() >= max_cost) left_at = id;
     if (left_at != kNoId) return {};
     const PropertyList properties = properties_of(source, {kind, id});
     return kind == EntityKind::kNode ? target.restore_node(id, source.labels(id), properties)

@@ -131,8 +131,9 @@ TEST(SearchBuild, SlicesBesideWritesGiveTheWholeIndex) {
   EXPECT_EQ(content(t->view(), "vector"), vector);
 }
 
-// Two fit into kBriefTextBytes, three do not.
-constexpr size_t kSizableText = GraphTransaction::kBriefTextBytes * 2 / 5;
+// Two fit into the limit, three do not.
+constexpr size_t kSizableText = GraphTransaction::kTextBuiltAtOnce * 2 / 5;
+constexpr ReplayCost kCostLimit = GraphTransaction::kTextBuiltAtOnce * kCostOfTextByte;
 
 Result<NodeId> node_with_text(GraphTransaction& t, size_t bytes, std::string_view key = "text") {
   std::string text = "word";
@@ -146,7 +147,7 @@ TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
   ASSERT_TRUE(t->create_index(definition(*t, IndexKind::kFulltext, "text")).ok());
   const NodeId large = node_with_text(*t, 3 * kSizableText).value();
 
-  t->keep_brief(true);
+  t->limit_cost(kCostLimit);
   EXPECT_TRUE(node_with_text(*t, 3 * kSizableText, "not indexed").ok());
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
   const Result<NodeId> third = node_with_text(*t, kSizableText);
@@ -154,32 +155,34 @@ TEST(SearchBuild, TheLimitOnIndexedTextCountsFromWhenItIsSet) {
   EXPECT_EQ(third.error().code, ErrorCode::kTimeout);
   EXPECT_EQ(t->view().node_count(), 4u);
 
-  t->keep_brief(true);
+  t->limit_cost(kCostLimit);
   EXPECT_TRUE(node_with_text(*t, kSizableText).ok());
   EXPECT_FALSE(t->delete_node(large).ok());  // removals count too
-  t->keep_brief(false);
+  t->limit_cost(std::nullopt);
   EXPECT_TRUE(t->delete_node(large).ok());
 }
 
-TEST(BriefTransaction, NeitherCreatesNorDeletesAWideNode) {
+TEST(CostLimit, NeitherCreatesNorDeletesAWideNode) {
+  constexpr size_t kProperties = 1000;
   TestGraph graph;
   auto t = graph.begin();
   PropertyList properties;
-  for (size_t i = 0; i <= GraphTransaction::kBriefProperties; ++i)
+  for (size_t i = 0; i <= kProperties; ++i)
     properties.emplace_back(t->property_key(std::to_string(i)), Value::integer(1));
   const NodeId wide = t->create_node({}, properties).value();
   const StateSums before = state_sums(t->view());
 
-  t->keep_brief(true);
+  t->limit_cost(kProperties * kCostOfChange);
   EXPECT_EQ(t->create_node({}, properties).error().code, ErrorCode::kTimeout);
+  t->limit_cost(kProperties * kCostOfChange);
   EXPECT_EQ(t->delete_node(wide).error().code, ErrorCode::kTimeout);
   EXPECT_EQ(state_sums(t->view()), before);
-  t->keep_brief(false);
+  t->limit_cost(std::nullopt);
   EXPECT_TRUE(t->delete_node(wide).ok());
 }
 
-TEST(BriefTransaction, NeitherOverwritesNorDeletesAHugeValue) {
-  constexpr size_t kHuge = GraphTransaction::kBriefReplacedBytes + 1;
+TEST(CostLimit, NeitherOverwritesNorDeletesAHugeValue) {
+  constexpr size_t kHuge = kCostLimit / kCostOfByte + 1;
   for (bool among_numbers : {false, true}) {  // the two layouts of a column page
     TestGraph graph;
     auto t = graph.begin();
@@ -188,23 +191,23 @@ TEST(BriefTransaction, NeitherOverwritesNorDeletesAHugeValue) {
     const NodeId huge = node_with_text(*t, kHuge).value();
     const StateSums before = state_sums(t->view());
 
-    t->keep_brief(true);
+    t->limit_cost(kCostLimit);
     EXPECT_EQ(t->set_node_property(huge, key, Value::integer(2)).error().code, ErrorCode::kTimeout);
-    t->keep_brief(true);
+    t->limit_cost(kCostLimit);
     EXPECT_EQ(t->delete_node(huge).error().code, ErrorCode::kTimeout);
     EXPECT_EQ(state_sums(t->view()), before);
-    t->keep_brief(true);
+    t->limit_cost(kCostLimit);
     EXPECT_TRUE(t->delete_node(small).ok());
     EXPECT_TRUE(t->set_node_property(huge, t->property_key("other"), Value::integer(2)).ok());
 
-    t->keep_brief(false);
-    const uint64_t counted = t->replaced_bytes();
+    t->limit_cost(std::nullopt);
+    const ReplayCost counted = t->replay_cost();
     EXPECT_TRUE(t->delete_node(huge).ok());
-    EXPECT_GE(t->replaced_bytes() - counted, kHuge);
+    EXPECT_GE(t->replay_cost() - counted, kHuge * kCostOfByte);
   }
 }
 
-TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {
+TEST(SearchBuild, ASliceEndsWithTheEntityThatExceedsTheLimit) {
   TestGraph graph;
   auto t = graph.begin();
   for (size_t times : {1u, 1u, 1u, 3u, 1u}) ASSERT_TRUE(node_with_text(*t, times * kSizableText / 16).ok());
@@ -212,13 +215,13 @@ TEST(SearchBuild, ABriefSliceEndsWithTheEntityThatExceedsTheLimit) {
   index.state = IndexState::kPopulating;
   const IndexId id = t->create_index(index).value();
 
-  EXPECT_EQ(t->brief_slice(id, 2), 2u);
-  EXPECT_EQ(t->brief_slice(id, 100), 3u);
+  EXPECT_EQ(t->slice_size(id, 2), 2u);
+  EXPECT_EQ(t->slice_size(id, 100), 3u);
   ASSERT_TRUE(t->index_build_slice(id, 3).value());
-  EXPECT_EQ(t->brief_slice(id, 100), 1u);  // too large, but the build must go on
+  EXPECT_EQ(t->slice_size(id, 100), 1u);  // too large, but the build must go on
   ASSERT_TRUE(t->index_build_slice(id, 1).value());
-  EXPECT_EQ(t->brief_slice(id, 100), 100u);
-  EXPECT_EQ(t->brief_slice(id + 1, 100), 100u);  // no such index
+  EXPECT_EQ(t->slice_size(id, 100), 100u);
+  EXPECT_EQ(t->slice_size(id + 1, 100), 100u);  // no such index
 }
 
 }  // namespace

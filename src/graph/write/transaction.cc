@@ -243,6 +243,12 @@ void GraphTransaction::rollback_to(Savepoint savepoint) {
 
 const WriteCounters& GraphTransaction::counters() const { return state_->counters; }
 bool GraphTransaction::has_changes() const { return !state_->changes.empty(); }
+ReplayCost GraphTransaction::replay_cost() const { return state_->writer.cost() + change_bytes() * kCostOfByte; }
+
+void GraphTransaction::limit_cost(std::optional<ReplayCost> more) {
+  state_->max_cost = more ? state_->writer.cost() + *more : ReplayCost::max();
+}
+
 size_t GraphTransaction::change_bytes() const { return state_->changes.size(); }
 
 const WriteSet& GraphTransaction::write_set() const { return state_->terms; }

@@ -20,6 +20,7 @@
 #include "graph/history/commit_header.h"
 #include "graph/read/view.h"
 #include "graph/write/id_allocator.h"
+#include "graph/write/replay_cost.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -109,24 +110,14 @@ class GraphTransaction {  // many methods: one for each kind of change
   // validating) this is left to SchemaTasks, over several transactions; new writes must comply from now on. Empty names
   // are generated.
   static constexpr uint64_t kBuiltAtOnce = 1000;
+  static constexpr uint64_t kTextBuiltAtOnce = 128 << 10;  // bytes; a full-text index with more is left to a task too
   Result<IndexId> create_index(IndexDefinition definition);
   // Processes the next max_entities entities; the last slice makes the index kOnline. If the index cannot be built it
   // becomes kFailed, or is removed with its constraint: *failure says why. The same on every replica. Returns false
   // when nothing is left to do. An outdated full-text index is rebuilt (search/analysis_version.h).
   Result<bool> index_build_slice(IndexId index, uint64_t max_entities, std::string* failure = nullptr);
-  // Lowers max_entities for the next slice if they hold more than kBriefTextBytes / 16. At least 1.
-  uint64_t brief_slice(IndexId index, uint64_t max_entities) const;
-
-  // Full-text indexing is slow per byte, and cannot be interrupted. This much may hold up other writers.
-  static constexpr uint64_t kBriefTextBytes = 128 << 10;
-  uint64_t indexed_text_bytes() const;  // an upper bound, removals included
-  // Overwriting or deleting a value takes few bytes in a change set, but time in proportion to the old value.
-  static constexpr uint64_t kBriefReplacedBytes = 2 << 20;
-  uint64_t replaced_bytes() const;  // of long values (column.h)
-  // While on, a change fails with kTimeout instead of indexing more than kBriefTextBytes in all, of replacing more than
-  // kBriefReplacedBytes in all, or of creating or deleting an entity with more than kBriefProperties.
-  static constexpr size_t kBriefProperties = 1000;
-  void keep_brief(bool on);
+  // Lowers max_entities for the next slice if they hold much text to index. At least 1.
+  uint64_t slice_size(IndexId index, uint64_t max_entities) const;
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;
   // writes nothing. Returns the entity to continue with, kNoId at the end. kConstraintCreationFailed: one violates it.
   Result<uint64_t> check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities);
@@ -164,6 +155,10 @@ class GraphTransaction {  // many methods: one for each kind of change
   bool has_changes() const;
   size_t change_bytes() const;        // approximate size of the change set so far
   ChangeSetBytes change_set() const;  // so far, without a header; empty if nothing changed
+  // Of everything since construction, including what was rolled back.
+  ReplayCost replay_cost() const;
+  // From now on a change fails with kTimeout, before it is made, if the cost would grow by more than this in all.
+  void limit_cost(std::optional<ReplayCost> more);
   // Ends a commit, and returns its change set. Work may continue in the same fork: that is how the lane puts many
   // commits into one version. With a header the commit gets a txId and a record in the history; without one, a change
   // of entities or of the schema ends the history's window.

@@ -19,8 +19,8 @@ std::string joined(const CatalogData& catalog, const std::vector<PropertyKeyId>&
   return text;
 }
 
-// Less than kBriefTextBytes, because one slice follows another.
-constexpr uint64_t kSliceTextBytes = GraphTransaction::kBriefTextBytes / 16;
+// Less than is built at once, because one slice follows another.
+constexpr uint64_t kSliceTextBytes = GraphTransaction::kTextBuiltAtOnce / 16;
 
 Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
 
@@ -34,8 +34,8 @@ bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint
   return (nodes ? everything.node_count(tokens[0]) : everything.relationship_count(tokens[0])) > kBuiltAtOnce;
 }
 
-uint64_t GraphTransaction::State::entities_indexed_briefly(const IndexDefinition& index, uint64_t from,
-                                                           uint64_t max_entities, uint64_t max_bytes) const {
+uint64_t GraphTransaction::State::entities_within_text(const IndexDefinition& index, uint64_t from,
+                                                       uint64_t max_entities, uint64_t max_bytes) const {
   if (index.kind != IndexKind::kFulltext) return max_entities;
   const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
   uint64_t entities = 0, bytes = 0;
@@ -47,17 +47,18 @@ uint64_t GraphTransaction::State::entities_indexed_briefly(const IndexDefinition
   return all.ok() ? max_entities : entities;
 }
 
-Status GraphTransaction::State::count_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key,
-                                                   const Value& added) {
+Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key,
+                                                    const Value& added) {
   if (!recording) return {};
+  uint64_t bytes = 0;
   for (const IndexDefinition& index : writer.catalog().indexes()) {
     if (index.kind != IndexKind::kFulltext || index.entity != kind) continue;
     for (PropertyKeyId indexed : index.keys) {
       if (key == kNoToken || key == indexed)
-        indexed_text += writer.property(kind, id, indexed).heap_bytes() + added.heap_bytes();
+        bytes += writer.property(kind, id, indexed).heap_bytes() + added.heap_bytes();
     }
   }
-  return indexed_text <= max_indexed_text ? Status() : too_much_text();
+  return charge(bytes * kCostOfTextByte);
 }
 
 // Adds the entity's entries to the index, unless they are already there.
@@ -276,21 +277,11 @@ Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_ent
   return state_->build_slice(index, max_entities, failure);
 }
 
-uint64_t GraphTransaction::brief_slice(IndexId index, uint64_t max_entities) const {
+uint64_t GraphTransaction::slice_size(IndexId index, uint64_t max_entities) const {
   const IndexDefinition* found = state_->writer.catalog().index(index);
   if (found == nullptr) return max_entities;
   const uint64_t from = state_->writer.index_progress(successor_of(*found).value_or(*found).id);
-  return state_->entities_indexed_briefly(*found, from, max_entities, kSliceTextBytes);
-}
-
-uint64_t GraphTransaction::indexed_text_bytes() const { return state_->indexed_text; }
-
-uint64_t GraphTransaction::replaced_bytes() const { return state_->replaced; }
-
-void GraphTransaction::keep_brief(bool on) {
-  state_->brief = on;
-  state_->max_replaced = on ? state_->replaced + kBriefReplacedBytes : UINT64_MAX;
-  state_->max_indexed_text = on ? state_->indexed_text + kBriefTextBytes : UINT64_MAX;
+  return state_->entities_within_text(*found, from, max_entities, kSliceTextBytes);
 }
 
 Result<uint64_t> GraphTransaction::check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities) {

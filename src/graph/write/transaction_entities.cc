@@ -109,22 +109,20 @@ Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId ty
   return {};
 }
 
-Status GraphTransaction::State::check_brief(size_t properties) const {
-  if (!brief || properties <= kBriefProperties) return {};
-  return Error{ErrorCode::kTimeout, "too many properties to change while others wait"};
+Status GraphTransaction::State::charge(ReplayCost cost) {
+  writer.add_cost(cost);
+  if (writer.cost() <= max_cost) return {};
+  return Error{ErrorCode::kTimeout, "too much to change while others wait"};
 }
 
-Status GraphTransaction::State::count_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
-  if (!recording) return {};
-  replaced += writer.long_value_bytes(kind, id, key);
-  if (replaced <= max_replaced) return {};
-  return Error{ErrorCode::kTimeout, "too much data to replace while others wait"};
+Status GraphTransaction::State::charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
+  return recording ? charge(kCostOfChange + writer.long_value_bytes(kind, id, key) * kCostOfByte) : Status();
 }
 
 // Nulls are skipped; the last value of a repeated key wins.
 Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
                                                  PropertyList* written) {
-  GRAFT_TRY(check_brief(properties.size()));
+  GRAFT_TRY(charge((1 + properties.size()) * kCostOfChange));  // and the new entity
   // A new entity's record needs no old values, unless the same commit may have deleted it before.
   const bool captured = capturing;
   capturing = captured && counters.nodes_deleted + counters.relationships_deleted != 0;
@@ -144,7 +142,7 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
-    GRAFT_TRY(count_indexed_text(kind, id, key, *value));
+    GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
     if (!value->is_null() && writer.catalog().any_index(kind)) GRAFT_TRY(check_unique(kind, id, key, *value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
@@ -167,7 +165,7 @@ Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, Prope
   bool exists = id <= kMaxEntityId && (relationship ? writer.relationship_exists(id) : writer.node_exists(id));
   if (!exists) return missing(kind, id);
   const bool known = writer.catalog().key_tokens().has(key);
-  if (known) GRAFT_TRY(count_replaced(kind, id, key));
+  if (known) GRAFT_TRY(charge_replaced(kind, id, key));
   const bool removal_of_nothing = value.is_null() && !(known && writer.has_property(kind, id, key));
   if (removal_of_nothing) return {};
   GRAFT_TRY(write_property(kind, id, key, &value));
@@ -194,7 +192,8 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   if (has == add) return {};
   if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
   if (add && recording) GRAFT_TRY(check_new_label(id, label));
-  GRAFT_TRY(count_indexed_text(EntityKind::kNode, id));
+  GRAFT_TRY(charge(kCostOfChange));
+  GRAFT_TRY(charge_indexed_text(EntityKind::kNode, id));
   if (add) labels.insert(at, label);
   else labels.erase(at);
   writer.set_labels(id, writer.label_set_id(labels));
@@ -211,8 +210,8 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
 
 Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) {
   const std::vector<PropertyKeyId> keys = writer.property_keys(kind, id);
-  GRAFT_TRY(check_brief(keys.size()));
-  for (PropertyKeyId key : keys) GRAFT_TRY(count_replaced(kind, id, key));
+  GRAFT_TRY(charge(kCostOfChange));  // the deleted entity
+  for (PropertyKeyId key : keys) GRAFT_TRY(charge_replaced(kind, id, key));
   for (PropertyKeyId key : keys) {
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());
@@ -229,7 +228,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
     reads()->read_adjacency(id, Direction::kBoth, kNoToken);
   }
   if (id > kMaxEntityId || !writer.node_exists(id)) return missing(EntityKind::kNode, id);
-  GRAFT_TRY(count_indexed_text(EntityKind::kNode, id));
+  GRAFT_TRY(charge_indexed_text(EntityKind::kNode, id));
   GRAFT_TRY(remove_properties(EntityKind::kNode, id));
   LabelSetId set = writer.label_set_of(id);
   writer.erase_node(id);
@@ -244,7 +243,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
 Status GraphTransaction::State::delete_relationship(RelationshipId id) {
   if (reads() != nullptr) reads()->read_entity(id, true);
   if (id > kMaxEntityId || !writer.relationship_exists(id)) return missing(EntityKind::kRelationship, id);
-  GRAFT_TRY(count_indexed_text(EntityKind::kRelationship, id));
+  GRAFT_TRY(charge_indexed_text(EntityKind::kRelationship, id));
   GRAFT_TRY(remove_properties(EntityKind::kRelationship, id));
   RelationshipRecord r = writer.relationship(id);
   writer.erase_relationship(id, r.type, r.start, r.end);

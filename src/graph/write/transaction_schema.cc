@@ -290,7 +290,7 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
   if (definition.kind == IndexKind::kFulltext)
     set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);
   if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
-                                state_->entities_indexed_briefly(definition, 0, kNoId, kBriefTextBytes) != kNoId))
+                                state_->entities_within_text(definition, 0, kNoId, kTextBuiltAtOnce) != kNoId))
     definition.state = IndexState::kPopulating;
   IndexId id = definition.id;
   const bool checks_later = pair_unique && definition.state == IndexState::kPopulating;

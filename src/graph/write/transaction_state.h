@@ -118,8 +118,8 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status write_properties(EntityKind kind, uint64_t id, const PropertyList& properties, PropertyList* written);
   Status remove_properties(EntityKind kind, uint64_t id);
-  Status check_brief(size_t properties) const;
-  Status count_replaced(EntityKind kind, uint64_t id, PropertyKeyId key);  // call before the old value is read
+  Status charge(ReplayCost cost);                                           // call before the work is done
+  Status charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key);  // call before the old value is read
   Status change_label(NodeId id, LabelId label, bool add);
   Status delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
@@ -168,10 +168,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
 
   // Building indexes and validating existing data (transaction_build.cc).
   // How many entities, starting at `from`, hold max_bytes of text for this index; max_entities if those hold less.
-  uint64_t entities_indexed_briefly(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
-                                    uint64_t max_bytes) const;
+  uint64_t entities_within_text(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
+                                uint64_t max_bytes) const;
   // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
-  Status count_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
+  Status charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
   bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
   Status index_existing(const IndexDefinition& index, uint64_t id);
   Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);
@@ -242,13 +242,11 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   size_t next_node = 0, next_relationship = 0;  // position in `repeated`
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
-  uint64_t indexed_text = 0, max_indexed_text = UINT64_MAX;  // bytes
-  uint64_t replaced = 0, max_replaced = UINT64_MAX;          // bytes
-  bool brief = false;                                        // see keep_brief
-  bool recording = true;                                     // false: replay without check
-  std::shared_ptr<const AccessRights> rights;                // null: everything is allowed
-  std::optional<Error> refused_name;                         // the statement wanted to create a name
-  bool capturing = false;                                    // replay without check, but with an undo log
+  ReplayCost max_cost = ReplayCost::max();
+  bool recording = true;                       // false: replay without check
+  std::shared_ptr<const AccessRights> rights;  // null: everything is allowed
+  std::optional<Error> refused_name;           // the statement wanted to create a name
+  bool capturing = false;                      // replay without check, but with an undo log
   std::optional<DecodedHeader> replayed_header;
   std::unique_ptr<HeldCommit> held;
   EventDraft events;  // these two only keep their buffers from one commit to the next

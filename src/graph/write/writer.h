@@ -14,6 +14,7 @@
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/view.h"
+#include "graph/write/replay_cost.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -36,6 +37,9 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   storage::PageReader reader() const { return graph_.fork->reader(); }
   storage::Fork& fork() { return *graph_.fork; }
   bool cancelled() const { return graph_.fork->cancelled(); }
+  // The writer adds the cost of index entries and counts; its caller adds that of the changes themselves.
+  ReplayCost cost() const { return cost_; }
+  void add_cost(ReplayCost more) { cost_ += more; }
   // Records the keys of added and removed index entries there; null: nowhere.
   void note_writes_in(WriteSet* terms) { terms_ = terms; }
   const CatalogData& catalog() const { return *graph_.catalog; }
@@ -140,6 +144,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
 
   OpenGraph graph_;
   WriteSet* terms_ = nullptr;
+  ReplayCost cost_{0};
   // Catalogs that were shared when changed: views may keep reading the old ones until the flush.
   std::vector<std::shared_ptr<const CatalogData>> retired_;
   bool catalog_changed_ = false, label_sets_changed_ = false;

@@ -9,6 +9,7 @@
 namespace graft::graph {
 
 void GraphWriter::add_count(LocalTable table, storage::PageNo no, uint32_t index, int64_t change) {
+  cost_ += kCostOfCount;
   storage::TableId id = id_of(table);
   char* p;
   if (reader().page(id, no).data() == nullptr) {

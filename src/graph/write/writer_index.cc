@@ -73,6 +73,7 @@ bool GraphWriter::index_key(const IndexDefinition& index, uint64_t id, IndexKey*
 }
 
 bool GraphWriter::insert_index_entry(const IndexDefinition& index, const IndexKey& key_of, uint64_t id) {
+  cost_ += kCostOfChange;
   std::string key = key_of.bytes;
   append_id(id, &key);
   TreeWriter tree(*graph_.fork, index_table(graph_.meta.generation, index.id), false);
@@ -85,6 +86,7 @@ bool GraphWriter::insert_index_entry(const IndexDefinition& index, const IndexKe
 }
 
 void GraphWriter::erase_index_entry(const IndexDefinition& index, const IndexKey& key_of, uint64_t id) {
+  cost_ += kCostOfChange;
   std::string key = key_of.bytes;
   append_id(id, &key);
   TreeWriter tree(*graph_.fork, index_table(graph_.meta.generation, index.id), false);

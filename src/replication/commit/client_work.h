@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "env/role_handle.h"
-#include "graph/write/change_targets.h"
 #include "raft/log_file.h"
 #include "replication/commit/applied_waiters.h"
 #include "replication/commit/flow_control.h"
@@ -15,6 +14,7 @@
 #include "replication/commit/lane_jobs.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/schema_builder.h"
+#include "replication/commit/write_route.h"
 #include "replication/disk/disk_room.h"
 
 namespace graft::replication {
@@ -30,7 +30,7 @@ class ClientWork {
 
   ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& room, Chain& chain, Lane& lane,
              AppliedWaiters& waiters, SchemaBuilder& schema_builder, Consensus& consensus, FlowControl& flow,
-             const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker);
+             const raft::LogFile& log, const env::Clock& clock, env::RoleHandle worker, prometheus::Registry& metrics);
 
   ReadVersion applied() const;
   void read(ReadRequest request, std::function<void(Result<ReadVersion>)> done);
@@ -46,23 +46,14 @@ class ClientWork {
   void drop_unfinished(const AppliedPoint& point, raft::Term term);
 
  private:
+  class RoutedWrite;
   Position position_at(raft::LogIndex index) const;
   ReadVersion version_of(const AppliedPoint& point) const;
   void wait_applied(raft::LogIndex index, env::Duration deadline, bool for_bookmark,
                     std::function<void(Result<ReadVersion>)> done);
   Result<std::unique_ptr<ForkTransaction>> fork_transaction(graph::DatabaseNo database,
                                                             std::shared_ptr<Turn> turn = nullptr);
-  void run_beside_lane(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
-  void run_on_fork(std::shared_ptr<ClientWrite> write, CommitCallback done, int attempt);
-  void check_and_submit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> again,
-                        CommitCallback done);
-  // write: the statement, when it is the whole transaction. again: see Replica::commit.
-  void submit_commit(std::unique_ptr<ForkTransaction> transaction, std::shared_ptr<ClientWrite> write,
-                     std::shared_ptr<ClientWrite> again, CommitCallback done);
-  void commit_large(std::unique_ptr<ForkTransaction> transaction, std::string change_set, graph::ChangeTargets targets,
-                    graph::WriteCounters counters, JobCallback done);
   Status check_room(size_t bytes = 0) const;
-  JobCallback deliver(graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done);
 
   const Limits limits_;
   const StatusBoard& board_;
@@ -76,6 +67,7 @@ class ClientWork {
   const raft::LogFile& log_;
   const env::Clock& clock_;
   env::RoleHandle worker_;
+  RouteCounters routes_;
   const std::shared_ptr<Turns> turns_;
   std::atomic<uint64_t> large_commits_{0};
 };

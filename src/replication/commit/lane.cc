@@ -8,6 +8,7 @@
 #include "graph/history/history_writer.h"
 #include "graph/read/stored_format.h"
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/write_limits.h"
 
 namespace graft::replication {
 namespace {
@@ -215,7 +216,7 @@ void Lane::run_again(std::vector<Ran> ran) {
 }
 
 void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made) {
-  env::Duration end = clock_.monotonic() + kMaxBatchTime;
+  env::Duration end = clock_.monotonic() + kLaneTime;
   while (job) {
     bool alone = job->stands_alone();
     run_job(batch, writer, std::move(job), made);

@@ -67,9 +67,6 @@ class LaneJob {
 class Lane {
  public:
   static constexpr size_t kMaxQueued = 20'000;  // for each database
-  static constexpr size_t kMaxBatchJobs = 256;
-  static constexpr size_t kMaxBatchBytes = 1 << 20;
-  static constexpr env::Duration kMaxBatchTime = std::chrono::milliseconds(2);
 
   Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
        uint64_t max_transaction_bytes);

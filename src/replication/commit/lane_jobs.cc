@@ -1,7 +1,7 @@
 #include "replication/commit/lane_jobs.h"
 
 #include "replication/commit/commit_errors.h"
-#include "replication/commit/write_route.h"
+#include "replication/commit/write_limits.h"
 
 namespace graft::replication {
 
@@ -38,42 +38,48 @@ bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
 
 Status ForkTransaction::run(std::shared_ptr<ClientWrite> write) {
   write_ = std::move(write);
-  GRAFT_TRY(write_->run(*transaction_, ClientWrite::Budget::kNone));
+  GRAFT_TRY(write_->run(*transaction_, ClientWrite::Budget::kWorker));
   author = write_->author();
   return transaction_->check_constraints();
 }
 
-Status ForkTransaction::repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters) const {
+Status ForkTransaction::repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters,
+                               RouteCounters& routes) const {
   if (write_ == nullptr) return {};
   const graph::WriteCounters before = on_head.counters();
   if (Status repaired = write_->repair(on_head, base_.version); !repaired.ok())
     return Error{ErrorCode::kConflict, std::move(repaired).error().message};
+  if (on_head.counters() != before) routes.add(WriteRoute::kRepaired);
   *counters += on_head.counters() - before;
   return {};
 }
 
-Result<LaneJob::Next> AutocommitJob::run(graph::GraphTransaction& transaction, const Chain::Batch&,
-                                         const RecentWrites&) {
-  const auto budget = beside_ != nullptr ? ClientWrite::Budget::kShort : ClientWrite::Budget::kLong;
-  GRAFT_TRY_ASSIGN(ClientWrite::Outcome outcome, write_->run(transaction, budget));
+Result<LaneJob::Next> RunJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {
+  GRAFT_TRY_ASSIGN(const ClientWrite::Outcome outcome, write_->run(transaction, budget_));
   author = write_->author();
-  bool too_large = beside_ != nullptr && transaction.change_bytes() > max_bytes_;
-  if (outcome == ClientWrite::Outcome::kDone && !too_large) return Next::kFinish;
-  if (beside_ == nullptr) return kept_conflicting("it takes too long to run while other writes wait");
-  beside_();
+  if (outcome == ClientWrite::Outcome::kDone && transaction.change_bytes() <= max_bytes_) return Next::kFinish;
+  GRAFT_TRY(reroute_({ErrorCode::kConflict, "it takes too long to run while other writes wait"}));
   return Next::kHandedOn;
-}
-
-Error kept_conflicting(const std::string& last_reason) {
-  return Error{ErrorCode::kConflict,
-               "the statement ran several times, and each time others changed data that it had read; match less, or "
-               "split it with CALL { ... } IN TRANSACTIONS (" +
-                   last_reason + ")"};
 }
 
 Error commit_error(Error error) {
   if (error.code == ErrorCode::kConstraintViolation || error.code == ErrorCode::kCorruption) return error;
   return Error{ErrorCode::kConflict, "another transaction has changed the same data: " + error.message};
+}
+
+CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string change_set, RouteCounters& routes,
+                     Reroute reroute, JobCallback done)
+    : transaction_(std::move(transaction)),
+      change_set_(std::move(change_set)),
+      written_(transaction_->graph().counters()),
+      short_(change_set_.size() <= kInlineBytes && transaction_->graph().replay_cost() <= kLaneCost &&
+             !transaction_->may_need_repair()),
+      routes_(routes),
+      reroute_(std::move(reroute)),
+      done_(std::move(done)) {
+  author = transaction_->author;
+  database = transaction_->database();
+  for_client = true;
 }
 
 Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
@@ -83,13 +89,8 @@ Result<LaneJob::Next> CommitJob::run(graph::GraphTransaction& transaction, const
   }
   Status replayed = replay(transaction, recent_writes);
   if (replayed.ok()) return Next::kFinish;
-  if (replayed.error().code != ErrorCode::kConflict || again_ == nullptr) return std::move(replayed).error();
-  Result<ClientWrite::Outcome> outcome = again_->run(transaction, ClientWrite::Budget::kShort);
-  note_route(outcome.ok() ? WriteRoute::kRepeated : WriteRoute::kRepetitionRefused);
-  if (!outcome.ok()) return std::move(replayed).error();  // the client already saw a different result
-  repeated_ = true;
-  if (*outcome == ClientWrite::Outcome::kDone) return Next::kFinish;
-  beside_();
+  if (replayed.error().code != ErrorCode::kConflict) return std::move(replayed).error();
+  GRAFT_TRY(reroute_(std::move(replayed).error()));
   return Next::kHandedOn;
 }
 
@@ -98,25 +99,17 @@ Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrite
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   if (!replayed.ok()) return commit_error(std::move(replayed).error());
-  note_route(WriteRoute::kReplayed);
-  return transaction_->repair(transaction, &written_);
-}
-
-Result<ClientWrite::Outcome> Repetition::run(graph::GraphTransaction& transaction, Budget budget) {
-  transaction.repeat_ids(ids_);
-  Result<Outcome> outcome = write_->run(transaction, budget);
-  transaction.repeat_ids(nullptr);
-  return outcome;
+  return transaction_->repair(transaction, &written_, routes_);
 }
 
 // There is nothing to validate: nobody has written since, and no head was dropped, as the leadership is still the same.
 std::optional<LaneJob::Ready> CommitJob::ready(const Chain::Batch& batch, const RecentWrites&, bool others_wait,
                                                Header header) {
   if (written_.contains_system_updates()) return std::nullopt;  // the lane may have to act on new options
-  if (others_wait && change_set_.size() < kReadyBytes) return std::nullopt;
+  if (others_wait && change_set_.size() < kSealBytes) return std::nullopt;
   if (transaction_->leadership() != batch.leadership || transaction_->base() != batch.head.number())
     return std::nullopt;
-  note_route(WriteRoute::kSealed);
+  routes_.add(WriteRoute::kSealed);
   Ready ready;
   ready.counters = written_;
   ready.change_set = transaction_->graph().take_change_set(header());

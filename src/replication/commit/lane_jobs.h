@@ -11,6 +11,7 @@
 #include "replication/commit/lane.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/turns.h"
+#include "replication/commit/write_route.h"
 
 namespace graft::replication {
 
@@ -43,7 +44,7 @@ class ForkTransaction final : public ExplicitTransaction {
   Status run(std::shared_ptr<ClientWrite> write);
   bool may_need_repair() const { return write_ != nullptr; }
   // See ClientWrite::repair. Adds to the counters. kConflict.
-  Status repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters) const;
+  Status repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters, RouteCounters& routes) const;
 
  private:
   const std::shared_ptr<Turn> turn_;  // destroyed last: others resume once the commit is visible
@@ -60,87 +61,58 @@ class ForkTransaction final : public ExplicitTransaction {
 // The client's error when its change set does not fit the head.
 Error commit_error(Error error);
 
-// The client's error when a statement has run too often.
-Error kept_conflicting(const std::string& last_reason);
+// Called on the lane when a job cannot go on. Ok: the write has taken another route. Otherwise the job fails.
+using Reroute = std::function<Status(Error why)>;
 
-// A statement in a transaction of its own.
-class AutocommitJob final : public LaneJob {
+// Runs a client's write on the head. It is rerouted when it exceeds its budget or writes more than max_bytes.
+class RunJob final : public LaneJob {
  public:
-  // beside: takes over a job that exceeds the lane's budget or writes more than max_bytes. Null: the job has
-  // the long budget, and fails with kConflict beyond it.
-  AutocommitJob(std::shared_ptr<ClientWrite> write, std::function<void()> beside, size_t max_bytes, JobCallback done)
-      : write_(std::move(write)), beside_(std::move(beside)), max_bytes_(max_bytes), done_(std::move(done)) {
+  RunJob(std::shared_ptr<ClientWrite> write, ClientWrite::Budget budget, size_t max_bytes, Reroute reroute,
+         JobCallback done)
+      : write_(std::move(write)),
+        budget_(budget),
+        max_bytes_(max_bytes),
+        reroute_(std::move(reroute)),
+        done_(std::move(done)) {
     database = write_->database();
     for_client = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
-  bool is_short() const override { return beside_ != nullptr; }
+  bool is_short() const override { return budget_ == ClientWrite::Budget::kLane; }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
  private:
-  std::shared_ptr<ClientWrite> write_;
-  std::function<void()> beside_;
-  const size_t max_bytes_;
-  JobCallback done_;
-};
-
-// Repeats a transaction's work in another one. Created entities get the same ids as before, since the client may know
-// them.
-class Repetition final : public ClientWrite {
- public:
-  Repetition(std::shared_ptr<ClientWrite> write, std::shared_ptr<const graph::GivenIds> ids, Author author)
-      : write_(std::move(write)), ids_(std::move(ids)), author_(std::move(author)) {}
-  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
-  bool cancelled() const override { return write_->cancelled(); }
-  Author author() const override { return author_; }
-  graph::DatabaseNo database() const override { return write_->database(); }
-
- private:
   const std::shared_ptr<ClientWrite> write_;
-  const std::shared_ptr<const graph::GivenIds> ids_;
-  const Author author_;
+  const ClientWrite::Budget budget_;
+  const size_t max_bytes_;
+  const Reroute reroute_;
+  const JobCallback done_;
 };
 
-// The commit of a transaction that ran beside the lane. If nobody has written since it began, its fork is sealed as it
-// stands; otherwise it is validated and replayed. If others wrote what it had read, it is repeated here, where
-// possible.
+// Commits a fork. If nobody has written since it began, it is sealed as it stands; otherwise it is validated and
+// replayed. It is rerouted on a conflict.
 class CommitJob final : public LaneJob {
  public:
-  // again: the whole transaction, or null. beside: takes `again` over when that exceeds the lane's budget.
-  CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string change_set, graph::WriteCounters counters,
-            std::shared_ptr<ClientWrite> again, std::function<void()> beside, JobCallback done)
-      : transaction_(std::move(transaction)),
-        change_set_(std::move(change_set)),
-        written_(std::move(counters)),
-        again_(std::move(again)),
-        beside_(std::move(beside)),
-        done_(std::move(done)) {
-    author = transaction_->author;
-    database = transaction_->database();
-    for_client = true;
-  }
+  CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string change_set, RouteCounters& routes,
+            Reroute reroute, JobCallback done);
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
-  // If other jobs are waiting, applies only from kReadyBytes up, where a replay costs more than a separate batch.
   std::optional<Ready> ready(const Chain::Batch& batch, const RecentWrites& recent_writes, bool others_wait,
                              Header header) override;
-  bool is_short() const override { return change_set_.size() <= kShortBytes && !transaction_->may_need_repair(); }
-  void finish(const Result<raft::LogIndex>& result) override { done_(result, repeated_ ? counters : written_); }
-
-  static constexpr size_t kReadyBytes = 64 << 10;
-  static constexpr size_t kShortBytes = 4 << 10;
+  bool is_short() const override { return short_; }
+  void finish(const Result<raft::LogIndex>& result) override { done_(result, written_); }
 
  private:
   Status replay(graph::GraphTransaction& transaction, const RecentWrites& recent_writes);
 
-  std::unique_ptr<ForkTransaction> transaction_;
-  std::string change_set_;
+  const std::unique_ptr<ForkTransaction> transaction_;
+  const std::string change_set_;
   graph::WriteCounters written_;
-  std::shared_ptr<ClientWrite> again_;
-  std::function<void()> beside_;
-  JobCallback done_;
-  bool repeated_ = false;
+  const bool short_;
+  RouteCounters& routes_;
+  const Reroute reroute_;
+  const JobCallback done_;
 };
 
 // A write that the cluster makes itself: membership records, the end of a schema task, dropping staged parts.

@@ -57,6 +57,9 @@ class Side final : public Consensus, public ApplierHost {
     if (!equal.ok()) failure = std::move(equal).error();
   }
 
+  prometheus::Registry metrics;
+  RouteCounters routes{metrics};
+
   graph::GraphView view() const { return graph::GraphView(chain.applied().version); }
   std::string sums() const { return graph::state_sums(view()).to_string(); }
 
@@ -241,17 +244,19 @@ TEST_F(LaneTest, AReaderOfADroppedHeadHasToRunAgain) {
   EXPECT_EQ(reader->result->error().code, ErrorCode::kLeadershipLost);
 }
 
+Status no_other_route(Error why) { return why; }
+
 TEST_F(LaneTest, AWriteThatComesBackAfterConflictsHasABudgetToo) {
   struct Endless final : ClientWrite {
     Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-      EXPECT_EQ(budget, Budget::kLong);
+      EXPECT_EQ(budget, Budget::kLastResort);
       GRAFT_TRY(create(1)(transaction));
       return Outcome::kOverBudget;
     }
   };
   ErrorCode told{};
-  leader.lane.submit(std::make_shared<AutocommitJob>(
-      std::make_shared<Endless>(), nullptr, 0,
+  leader.lane.submit(std::make_shared<RunJob>(
+      std::make_shared<Endless>(), ClientWrite::Budget::kLastResort, SIZE_MAX, no_other_route,
       [&](const Result<raft::LogIndex>& result, const graph::WriteCounters&) { told = result.error().code; }));
   runner.run();
   EXPECT_TRUE(leader.proposals.empty());
@@ -327,10 +332,9 @@ struct Beside {
     auto transaction =
         std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, nullptr, 0);
     EXPECT_TRUE(body(transaction->graph()).ok());
-    graph::WriteCounters counters = transaction->graph().counters();
     std::string change_set = transaction->graph().change_set();
     job = std::make_shared<CommitJob>(
-        std::move(transaction), std::move(change_set), counters, nullptr, nullptr,
+        std::move(transaction), std::move(change_set), side.routes, no_other_route,
         [this](const Result<raft::LogIndex>& index, const graph::WriteCounters&) { result = index; });
   }
 };
@@ -357,7 +361,6 @@ TEST_F(LaneTest, AReplayedWriteIsRepairedInTheSameChangeSetOrNotCommitted) {
     const auto write = std::make_shared<Repaired>();
     write->fails = fails;
     ASSERT_TRUE(fork->run(write).ok());
-    const graph::WriteCounters first = fork->graph().counters();
     std::string change_set = fork->graph().change_set();
     int told = 0;
     const auto done = [&](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
@@ -366,7 +369,7 @@ TEST_F(LaneTest, AReplayedWriteIsRepairedInTheSameChangeSetOrNotCommitted) {
     };
     submit(create(3));
     leader.lane.submit(
-        std::make_shared<CommitJob>(std::move(fork), std::move(change_set), first, nullptr, nullptr, done));
+        std::make_shared<CommitJob>(std::move(fork), std::move(change_set), leader.routes, no_other_route, done));
     runner.run();
     append_proposals();
     commit_all();

@@ -4,7 +4,7 @@
 
 #include "env/trace.h"
 #include "replication/commit/commit_errors.h"
-#include "replication/commit/write_route.h"
+#include "replication/commit/write_limits.h"
 #include "storage/rebase.h"
 
 namespace graft::replication {
@@ -58,13 +58,13 @@ class LargeCommit::LastJob final : public LaneJob {
       c.wait_for_head();
       return Next::kHandedOn;
     }
-    note_route(WriteRoute::kPartsReplayedOnLane);
+    c.around_.routes.add(WriteRoute::kPartsReplayedOnLane);
     env::trace(env::TraceLevel::kInfo, "lane", "other writes wait while a transaction of {} bytes is replayed",
                c.staged_.bytes);
     const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
     Status replayed = transaction.replay(graph::apply_staged(c.staged_), true);
     if (!replayed.ok()) return commit_error(std::move(replayed).error());
-    GRAFT_TRY(c.transaction_->repair(transaction, &c.counters_));
+    GRAFT_TRY(c.transaction_->repair(transaction, &c.counters_, c.around_.routes));
     return Next::kFinish;
   }
   void finish(const Result<raft::LogIndex>& result) override { commit_->finish(result); }
@@ -73,18 +73,17 @@ class LargeCommit::LastJob final : public LaneJob {
   std::shared_ptr<LargeCommit> commit_;
 };
 
-LargeCommit::LargeCommit(Surroundings surroundings, graph::StagedId id, std::unique_ptr<ForkTransaction> transaction,
-                         std::string change_set, graph::ChangeTargets targets, graph::WriteCounters counters,
-                         JobCallback done)
-    : around_(std::move(surroundings)),
+LargeCommit::LargeCommit(Dependencies dependencies, graph::StagedId id, std::unique_ptr<ForkTransaction> transaction,
+                         std::string change_set, JobCallback done)
+    : around_(std::move(dependencies)),
       transaction_(std::move(transaction)),
       change_set_(std::move(change_set)),
-      counters_(std::move(counters)),
+      counters_(transaction_->graph().counters()),
       done_(std::move(done)),
       validated_(transaction_->base()),
-      targets_(std::move(targets)),
+      targets_(change_set_),
       later_(std::in_place, around_.log, around_.chain, transaction_->base_point()),
-      new_forks_left_(targets_.any_order() ? kMaxNewForks : 0),
+      new_forks_left_(targets_.any_order() ? kMaxReplaysOnWorker : 0),
       on_fork_(targets_.any_order()) {
   staged_.id = id;
   staged_.bytes = change_set_.size();
@@ -160,7 +159,7 @@ void LargeCommit::wait_for_head() {
 
 // LastJob reports errors, a lost leadership too.
 void LargeCommit::replay_on_new_fork() {
-  note_route(WriteRoute::kPartsReplayedOnWorker);
+  around_.routes.add(WriteRoute::kPartsReplayedOnWorker);
   Chain::Standing now = around_.chain.standing();
   now.applied.version = now.applied.version.in(transaction_->database());
   if (now.leadership == transaction_->leadership()) {
@@ -192,14 +191,14 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch, 
     for (const std::string& change_set : *change_sets) {
       if (!graph::is_part_of(staged_.id, change_set)) bytes += change_set.size();
     }
-    if (bytes > kLeftForLane && rounds_ < kMaxRounds) return std::nullopt;
+    if (bytes > kCatchUpBytesOnLane && rounds_ < kMaxCatchUps) return std::nullopt;
     more = !change_sets->empty();
   }
   if (!later_->at_head(batch)) return std::nullopt;  // the chain was closed just now
   // Commits in other databases may have changed the system records, which share the root of database 0.
   on_fork_ = transaction_->database() != 0 || fork().view().system_sum() == graph::GraphView(batch.head).system_sum();
   if (!on_fork_) return std::nullopt;
-  repaired_ = transaction_->repair(fork(), &counters_);
+  repaired_ = transaction_->repair(fork(), &counters_, around_.routes);
   if (!repaired_.ok()) return std::nullopt;
   LaneJob::Ready ready;
   ready.counters = counters_;
@@ -209,9 +208,6 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch, 
   ready.write_sets.push_back(fork().take_write_set());
   ready.fork = fork().release_fork();
   storage::rebase(*ready.fork, batch.head);
-  note_route(WriteRoute::kPartsRebased);
-  env::trace(env::TraceLevel::kDebug, "lane", "a transaction of {} bytes is taken as it stands, after {} rounds",
-             staged_.bytes, rounds_);
   return ready;
 }
 

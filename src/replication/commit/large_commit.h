@@ -23,16 +23,17 @@ namespace graft::replication {
 
 class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
  public:
-  struct Surroundings {
+  struct Dependencies {
     Lane& lane;
     const Chain& chain;
     const raft::LogFile& log;
     env::RoleHandle worker;
+    RouteCounters& routes;
     size_t part_bytes;
   };
 
-  LargeCommit(Surroundings surroundings, graph::StagedId id, std::unique_ptr<ForkTransaction> transaction,
-              std::string change_set, graph::ChangeTargets targets, graph::WriteCounters counters, JobCallback done);
+  LargeCommit(Dependencies dependencies, graph::StagedId id, std::unique_ptr<ForkTransaction> transaction,
+              std::string change_set, JobCallback done);
   ~LargeCommit();
 
   void start();  // any role
@@ -40,10 +41,6 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
  private:
   class PartJob;
   class LastJob;
-  // Limits on the work left for the lane, and on the catch-up rounds on a worker to get there.
-  static constexpr size_t kLeftForLane = 256 << 10;
-  static constexpr int kMaxRounds = 20;
-  static constexpr int kMaxNewForks = 3;
   static constexpr size_t kReadBytes = 4 << 20;
 
   void prepare();
@@ -59,7 +56,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   void finish(const Result<raft::LogIndex>& result);
   Status check(const Chain::Batch& batch, const RecentWrites& recent_writes);
 
-  const Surroundings around_;
+  const Dependencies around_;
   graph::StagedChanges staged_;
   std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;  // until all parts are in the log

@@ -36,9 +36,9 @@ struct ReadVersion {
 class ClientWrite {
  public:
   virtual ~ClientWrite() = default;
-  // kShort: on the lane. kNone: beside it. kLong: on the lane after all, because the runs beside it kept conflicting.
-  enum class Budget { kShort, kLong, kNone };
-  // kOverBudget: it takes too long, and is rolled back. After Budget::kShort it runs again beside the lane.
+  // By its route (write_route.h). On a worker it has no limits but its own.
+  enum class Budget { kLane, kLastResort, kWorker };
+  // kOverBudget: it takes too long, and is rolled back.
   enum class Outcome { kDone, kOverBudget };
   // An error: the statement failed; the caller rolls back its effects.
   virtual Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) = 0;
@@ -69,7 +69,6 @@ class ExplicitTransaction {
   virtual void use(graph::DatabaseNo database) = 0;
   virtual Position read_position() const = 0;
   Author author;                           // set before the commit
-  env::Duration processor_time{0};         // of its writes: about the most that a replay takes
   virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
   // Call after each statement, before responding to the client. shown: the statement returned rows. Returns false if
   // other transactions are changing data it used, so the commit would conflict; see Replica::renew. An empty statement

@@ -55,7 +55,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
     const std::string name = index != nullptr ? index->name : std::string();
     const bool online = index != nullptr && index->state == graph::IndexState::kOnline;
-    GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.brief_slice(task_.index, entities_), &failure_));
+    GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.slice_size(task_.index, entities_), &failure_));
     rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
     took_ = builder_.clock_.monotonic() - begun;
     return Next::kFinish;

@@ -1,53 +1,77 @@
 #pragma once
 
-// The ways that a write can take, other than running on the lane at once. Each is a debug line of the trace, by which
-// the simulator counts them.
+// The route of a client's write, as a state machine. routed_write.cc carries it out; write_limits.h has the limits.
+//
+//     statement                            explicit transaction, batch of IN TRANSACTIONS
+//         │                                              │
+//         ▼            over its budget                   ▼            small
+//       kLane ─────────────────────────────────────► kWorker ──────────────────► kFork ──┐
+//         ▲                                            ▲ │            large              │ conflict
+//         │                                            │ └─────────────────────► kParts ─┤
+//         │                                            └───── up to three runs ──────────┤
+//         └───────────────── a small transaction's first conflict ───────────────────────┤
+//                                                  kLastResort ◄──── if it was quick ────┘
+//
+// Every state but kWorker can end in the commit. On the lane a write works on the head and cannot conflict. On a worker
+// it works on a fork, holds up nobody, and is validated afterwards.
 
+#include <array>
 #include <cstdint>
-#include <iterator>
+#include <optional>
 #include <string_view>
 
-#include "env/trace.h"
+#include <prometheus/counter.h>
+#include <prometheus/registry.h>
+
+#include "env/clock.h"
+#include "graph/write/replay_cost.h"
 
 namespace graft::replication {
 
 enum class WriteRoute : uint8_t {
-  kForwarded,
-  kBesideLane,
-  kLaneAfterConflicts,
-  kRenewed,
-  kSealed,
-  kReplayed,
-  kRepeated,
-  kRepetitionRefused,
-  kBatchRepeated,
-  kRepaired,
-  kPartsRebased,
-  kPartsReplayedOnWorker,
+  kLane,
+  kWorker,
+  kFork,
+  kParts,
+  kLastResort,
+  // What may happen within those states. These are only counted.
+  kRenewed,                // kWorker: a transaction has waited for its turn, and goes on in a newer version
+  kSealed,                 // kFork: nobody has written since, so the fork becomes the next version without a replay
+  kRepaired,               // kFork, kParts: the statement ran for entities that others had created meanwhile
+  kPartsReplayedOnWorker,  // kParts: others' commits could not be added to the fork
   kPartsReplayedOnLane,
 };
 
-inline constexpr std::string_view kWriteRouteNames[] = {
-    "forwarded to the leader",
-    "run beside the lane",
-    "run on the lane after conflicts beside it",
-    "renewed after waiting for its turn",
-    "fork sealed as it is",
-    "change set replayed on the head",
-    "repeated after a conflict",
-    "not repeated, as its results differ",
-    "batch run again",
-    "scan repaired",
-    "in parts, fork rebased",
-    "in parts, replayed on a worker",
-    "in parts, replayed on the lane",
-};
-static_assert(std::size(kWriteRouteNames) == static_cast<size_t>(WriteRoute::kPartsReplayedOnLane) + 1);
+// The values of the metric's label `route`.
+inline constexpr auto kWriteRouteNames =
+    std::to_array<std::string_view>({"lane", "worker", "fork", "parts", "last_resort", "renewed", "sealed", "repaired",
+                                     "parts_replayed_on_worker", "parts_replayed_on_lane"});
+static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsReplayedOnLane) + 1);
 
+struct WriteProgress {
+  WriteRoute route = WriteRoute::kLane;
+  bool repeatable = true;  // false: a transaction whose statements were not kept
+  int worker_runs = 0;     // without the one that a client drove itself
+  // Of the last run on a worker:
+  env::Duration run_time{0};
+  uint64_t change_bytes = 0;
+  graph::ReplayCost replay_cost{0};
+};
+
+// Where a write goes after its run on a worker, or when its present route has failed it. Null: the client gets the
+// conflict. has_parts: the cluster's format knows them.
+std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts);
+
+// Each route taken is also a debug line of this component, by which the simulator counts across crashes.
 inline constexpr std::string_view kRouteComponent = "route";
 
-inline void note_route(WriteRoute route) {
-  env::trace(env::TraceLevel::kDebug, kRouteComponent, "{}", kWriteRouteNames[static_cast<size_t>(route)]);
-}
+class RouteCounters {  // any role
+ public:
+  explicit RouteCounters(prometheus::Registry& registry);
+  void add(WriteRoute route);
+
+ private:
+  std::array<prometheus::Counter*, kWriteRouteNames.size()> counters_{};
+};
 
 }  // namespace graft::replication

@@ -1,7 +1,7 @@
 // CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica commits the batch, and
 // then the statement resumes.
 
-#include "replication/commit/write_route.h"
+#include "replication/commit/write_limits.h"
 #include "server/session/autocommit_statement.h"
 #include "server/session/lane_statement.h"
 
@@ -48,10 +48,9 @@ class RepeatedBatch final : public replication::ClientWrite {
       : setting_(std::move(setting)), execution_(std::move(execution)) {}
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-    if (budget == Budget::kShort) return Outcome::kOverBudget;
-    replication::note_route(replication::WriteRoute::kBatchRepeated);
+    if (budget == Budget::kLane) return Outcome::kOverBudget;
     const graph::ActingFor acting(transaction, setting_->limits());
-    const env::Duration limit = budget == Budget::kLong ? kLongLaneTime : env::Duration(0);
+    const env::Duration limit = budget == Budget::kLastResort ? replication::kLastResortTime : env::Duration(0);
     Status status = execution_->repeat_batch(transaction, limit);
     if (status.ok()) return Outcome::kDone;
     return over_budget_or(std::move(status).error(), limit);
@@ -96,7 +95,6 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
 void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
   std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
   transaction->author = author_of(setting_, statement_);
-  transaction->processor_time = batch->processor_time;
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !result_->done()) {
     again = std::make_shared<RepeatedBatch>(std::shared_ptr<const StatementSetting>(shared_from_this(), &setting_),

@@ -1,5 +1,8 @@
 #include "server/session/client_metrics.h"
 
+#include "env/trace.h"
+#include "replication/commit/write_route.h"
+
 namespace graft::server {
 namespace {
 
@@ -19,7 +22,12 @@ ClientMetrics::ClientMetrics()
       by_database_(prometheus::BuildCounter()
                        .Name("graft_database_statements_total")
                        .Help("Statements that were answered, by the databaseID of SHOW DATABASES.")
-                       .Register(registry_)) {
+                       .Register(registry_)),
+      forwarded_(prometheus::BuildCounter()
+                     .Name("graft_forwarded_requests_total")
+                     .Help("Statements and transactions that this member carried on to the leader.")
+                     .Register(registry_)
+                     .Add({})) {
   databases_[0] = &by_database_.Add({{"database_id", "0"}});
   auto& statements = prometheus::BuildHistogram()
                          .Name("graft_statement_seconds")
@@ -40,6 +48,11 @@ void ClientMetrics::answered_in(graph::DatabaseNo database) {
   prometheus::Counter*& counter = databases_[database];
   if (counter == nullptr) counter = &by_database_.Add({{"database_id", std::to_string(database)}});
   counter->Increment();
+}
+
+void ClientMetrics::forwarded() {
+  forwarded_.Increment();
+  env::trace(env::TraceLevel::kDebug, replication::kRouteComponent, "forwarded");
 }
 
 void ClientMetrics::failed(ErrorCode code) { failures_.Add({{"code", std::string(neo4j_status(code))}}).Increment(); }

@@ -26,6 +26,7 @@ class ClientMetrics {
   }
   // By number, not by name: metrics need no login.
   void answered_in(graph::DatabaseNo database);
+  void forwarded();             // a statement or transaction went on to the leader
   void failed(ErrorCode code);  // an error was returned to a client
 
   const prometheus::Collectable& registry() const { return registry_; }
@@ -35,6 +36,7 @@ class ClientMetrics {
   std::array<prometheus::Histogram*, 4> statements_{};  // by QueryType
   prometheus::Family<prometheus::Counter>& failures_;
   prometheus::Family<prometheus::Counter>& by_database_;
+  prometheus::Counter& forwarded_;
   Mutex mutex_;
   std::unordered_map<graph::DatabaseNo, prometheus::Counter*> databases_ ABSL_GUARDED_BY(mutex_);
 };

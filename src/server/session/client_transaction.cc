@@ -278,10 +278,7 @@ Status ClientTransaction::run_write(Step& step) {
   if (graph_->writer == nullptr) return not_leader_error(services_.replica);
   // Open results must not see this write.
   for (auto& [number, open] : results_) GRAFT_TRY(open->produce_all(step.statement->canceller.get()));
-  const env::Duration used = services_.clock.processor_time();
-  GRAFT_TRY(step.result->run_write(*step.statement, graph_->writer->graph(), &changes_));
-  graph_->writer->processor_time += services_.clock.processor_time() - used;
-  return {};
+  return step.result->run_write(*step.statement, graph_->writer->graph(), &changes_);
 }
 
 void ClientTransaction::ran(std::shared_ptr<Step> step, const Status& status) {
@@ -365,10 +362,9 @@ void ClientTransaction::renew(std::shared_ptr<Step> step) {
 Result<bool> ClientTransaction::run_renewed(Step& step, std::unique_ptr<replication::ExplicitTransaction> writer) {
   step.in_turn = true;
   writer->graph().repeat_ids(graph_->writer->graph().given_ids());  // its client may know them
-  if (!history_->run(writer->graph(), TransactionHistory::Budget::kNone).ok())
+  if (!history_->run(writer->graph(), TransactionHistory::Budget::kWorker).ok())
     return true;  // continue as is; the commit decides
   writer->take_turn({}, false);
-  writer->processor_time = graph_->writer->processor_time;
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(writer);
   position_ = graph->writer->read_position();

@@ -2,17 +2,11 @@
 
 #include <absl/cleanup/cleanup.h>
 
-#include "replication/commit/write_route.h"
+#include "replication/commit/write_limits.h"
 
 namespace graft::server {
 namespace {
 
-// How long a statement may run on the lane before it is moved off it.
-constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
-constexpr size_t kLaneRows = 10000;
-// A repair holds up other writes once, and saves a run of seconds.
-constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
-constexpr size_t kRepairBytes = 2 << 20;
 constexpr size_t kRowsPerStep = 1024;
 
 }  // namespace
@@ -42,10 +36,11 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   repaired_ = false;
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
-  const bool brief = budget == Budget::kShort;
+  const bool on_lane = budget == Budget::kLane;
   Limits limits;
-  if (brief) limits = {.time = kLaneTime, .brief = true, .rows = kLaneRows};
-  if (budget == Budget::kLong) limits.time = kLongLaneTime;
+  if (on_lane)
+    limits = {.time = replication::kLaneTime, .cost = replication::kLaneCost, .rows = replication::kLaneRows};
+  if (budget == Budget::kLastResort) limits.time = replication::kLastResortTime;
   // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
     Result<Prepared> prepared = prepare(*setting_, *statement_, transaction.view(), RunOn::kWorker, limits.time);
@@ -53,12 +48,12 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
     prepared_ = std::move(prepared).value();
     catalog_version_ = now;
   }
-  if (brief && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
+  if (on_lane && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
     return Outcome::kOverBudget;
   const env::Duration begun = setting_->services->clock.monotonic();
-  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kNone ? &repair_ : nullptr));
+  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kWorker ? &repair_ : nullptr));
   prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
-                                       setting_->services->clock.monotonic() - begun > kLaneTime);
+                                       setting_->services->clock.monotonic() - begun > replication::kLaneTime);
   return outcome;
 }
 
@@ -66,12 +61,12 @@ Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage
   if (!repair_.needed) return {};
   // The lane runs a job again when it drops a batch. The rows of the dropped repair cannot be taken back.
   if (std::exchange(repaired_, true)) return Error{ErrorCode::kConflict, "its batch was dropped"};
-  replication::note_route(replication::WriteRoute::kRepaired);
   const graph::GraphView earlier(before);
   repair_.before = &earlier;
   if (!repair_.counts.empty()) rows_.clear();
   const graph::ActingFor acting(transaction, setting_->limits());
-  const Limits limits{.time = kRepairTime, .brief = true, .change_bytes = kRepairBytes};
+  const Limits limits{
+      .time = replication::kRepairTime, .cost = replication::kRepairCost, .change_bytes = replication::kRepairBytes};
   const Result<Outcome> outcome = with_memory_errors([&] { return execute(transaction, limits, &repair_); });
   repair_.before = nullptr;
   if (outcome.ok() && *outcome == Outcome::kDone) return {};
@@ -84,14 +79,14 @@ Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTra
   cypher::ExecutionOptions options =
       execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
   if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
-  options.brief = limits.brief;
+  options.brief = limits.cost.has_value();
   options.repair = repair;
   const std::shared_ptr<cypher::Execution> execution =
       setting_->services->engine.start(prepared_, transaction.view(), &transaction, std::move(options));
   statement_->canceller->attach(execution);
-  transaction.keep_brief(limits.brief);
+  transaction.limit_cost(limits.cost);
   const absl::Cleanup over = [&] {
-    transaction.keep_brief(false);
+    transaction.limit_cost(std::nullopt);
     statement_->canceller->detach();
   };
   Result<Outcome> outcome = drain(*execution, transaction, limits.rows);

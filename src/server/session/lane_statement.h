@@ -9,9 +9,6 @@
 
 namespace graft::server {
 
-// How long a write may run when it has come back to the lane, after less than a second beside it.
-inline constexpr env::Duration kLongLaneTime = std::chrono::milliseconds(1500);
-
 // The outcome of a run that has failed. budget: its time limit on the lane; 0: none.
 Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget);
 
@@ -34,10 +31,10 @@ class LaneStatement final : public replication::ClientWrite {
 
  private:
   struct Limits {
-    env::Duration time{0};    // 0: only the statement's own
-    bool brief = false;       // no long library calls or changes
-    size_t rows = SIZE_MAX;   // returned
-    size_t change_bytes = 0;  // added to the transaction; 0: only the server's limit
+    env::Duration time{0};                  // 0: only the statement's own
+    std::optional<graph::ReplayCost> cost;  // set: no long library calls either
+    size_t rows = SIZE_MAX;                 // returned
+    size_t change_bytes = 0;                // added to the transaction; 0: only the server's limit
   };
 
   Result<Outcome> run_now(graph::GraphTransaction& transaction, Budget budget);

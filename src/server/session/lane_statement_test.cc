@@ -25,7 +25,7 @@ class LaneStatementTest : public SessionTest {
   }
   void commit(const char* text) {
     auto transaction = graph_.begin();
-    ASSERT_TRUE(statement(text, clock_).run(*transaction, Budget::kNone).ok());
+    ASSERT_TRUE(statement(text, clock_).run(*transaction, Budget::kWorker).ok());
     graph_.commit(std::move(transaction));
   }
 
@@ -38,7 +38,7 @@ TEST_F(LaneStatementTest, IsRepairedOnceOnly) {
   const storage::VersionRef before = graph_.store().applied();
   LaneStatement update = statement("MATCH (n:A) SET n.x = 1 RETURN n.x", clock_);
   const auto fork = graph_.begin(std::make_shared<graph::ReadSet>());
-  ASSERT_TRUE(update.run(*fork, Budget::kNone).ok());
+  ASSERT_TRUE(update.run(*fork, Budget::kWorker).ok());
   const graph::ChangeSetBytes changes = fork->take_change_set();
   commit("CREATE (:A)");
   for (const bool first : {true, false}) {
@@ -51,7 +51,7 @@ TEST_F(LaneStatementTest, IsRepairedOnceOnly) {
 
 TEST_F(LaneStatementTest, CannotKeepTheLane) {
   env::PosixClock real_clock;
-  for (const Budget budget : {Budget::kShort, Budget::kLong}) {
+  for (const Budget budget : {Budget::kLane, Budget::kLastResort}) {
     LaneStatement endless =
         statement("CREATE (n) WITH n UNWIND range(1, 1000000000000) AS i WITH i WHERE i < 0 FINISH", real_clock);
     EXPECT_EQ(endless.run(*graph_.begin(), budget).value(), Outcome::kOverBudget);

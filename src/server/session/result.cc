@@ -154,12 +154,9 @@ Error pin_lost() {
 
 Status StatementResult::produce_batch(size_t max_rows) {
   bool ended = false;
-  const env::Clock& clock = setting_.services->clock;
-  const env::Duration used = runs_batches() ? clock.processor_time() : env::Duration(0);
   GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution_->next(max_rows, &ended));
   if (view_->pin_cancelled()) return pin_lost();
   batch_ = execution_->batch_to_commit();
-  if (batch_ != nullptr) batch_->processor_time = clock.processor_time() - used;
   const graph::GraphView& view = execution_->view() != nullptr ? *execution_->view() : *view_;
   GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
   had_rows_ |= batch.rows() > 0;

@@ -1,7 +1,6 @@
 // Server-side routing: forwards leader-only work for clients that do no routing themselves.
 
 #include "base/secret.h"
-#include "replication/commit/write_route.h"
 #include "server/session/session.h"
 
 namespace graft::server {
@@ -35,7 +34,7 @@ bool Session::knows_leader_elsewhere() const {
 }
 
 void Session::begin_on_leader() {
-  replication::note_route(replication::WriteRoute::kForwarded);
+  services_.metrics->forwarded();
   std::string request = std::exchange(for_leader_, {});
   drop_work();
   state_ = State::kOnLeader;

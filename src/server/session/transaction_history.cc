@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "replication/commit/write_limits.h"
+
 namespace graft::server {
 namespace {
 
 constexpr size_t kEntryBytes = 512;  // about what an entry takes beside its text and parameters
 constexpr size_t kFreeBytes = size_t{64} << 10;
-constexpr env::Duration kTimeOnLane = std::chrono::milliseconds(2),
-                        kTooLongForLane = 10 * kTimeOnLane;  // first runs wait for processors
 
 size_t bytes_of(const Statement& statement) {
   size_t bytes = kEntryBytes + statement.text.size() + statement.sources->bytes();
@@ -37,9 +37,10 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
 }
 
 Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
-  const bool with_budget = budget == Budget::kShort;  // else it has a limit of its own
-  if (with_budget && took_ > kTooLongForLane) return Outcome::kOverBudget;
-  const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? kTimeOnLane : 2 * kLongest;
+  const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
+  if (with_budget && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
+  const env::Duration begun = setting_.services->clock.monotonic(),
+                      limit = with_budget ? replication::kLaneTime : 2 * kLongest;
   cypher::MemoryShare held(setting_.services->limits.memory_pool);
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));

@@ -1,0 +1,233 @@
+// Takes a client's write along the routes of write_route.h.
+
+#include <utility>
+
+#include "replication/commit/client_work.h"
+#include "replication/commit/commit_errors.h"
+#include "replication/commit/large_commit.h"
+#include "replication/commit/write_limits.h"
+
+namespace graft::replication {
+namespace {
+
+// A large transaction's number: the term, and a count within the process.
+constexpr uint32_t kLargeCountBits = 20;
+
+Error kept_conflicting(const std::string& last_reason) {
+  return Error{ErrorCode::kConflict,
+               "the statement ran several times, and each time others changed data that it had read; match less, or "
+               "split it with CALL { ... } IN TRANSACTIONS (" +
+                   last_reason + ")"};
+}
+
+// A transaction's work, to be done again in another one. Created entities get the same ids as before, since the client
+// may know them. Those ids are reserved only while the leadership lasts.
+class Repetition final : public ClientWrite {
+ public:
+  Repetition(std::shared_ptr<ClientWrite> write, ForkTransaction& first)
+      : write_(std::move(write)),
+        ids_(first.graph().given_ids()),
+        author_(first.author),
+        leadership_(first.leadership()),
+        turn_(first.turn()) {}
+
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+    if (!leadership_->alive) return leadership_lost_in_transaction();
+    transaction.repeat_ids(ids_);
+    Result<Outcome> outcome = write_->run(transaction, budget);
+    transaction.repeat_ids(nullptr);
+    return outcome;
+  }
+  bool cancelled() const override { return write_->cancelled(); }
+  Author author() const override { return author_; }
+  graph::DatabaseNo database() const override { return write_->database(); }
+
+ private:
+  const std::shared_ptr<ClientWrite> write_;
+  const std::shared_ptr<const graph::GivenIds> ids_;
+  const Author author_;
+  const std::shared_ptr<Leadership> leadership_;
+  const std::shared_ptr<Turn> turn_;  // those who wait for the transaction wait for its repetition too
+};
+
+}  // namespace
+
+// One role at a time: each step hands it to the next.
+class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
+ public:
+  // write: null for a transaction that cannot be repeated.
+  RoutedWrite(ClientWork& work, graph::DatabaseNo database, std::shared_ptr<ClientWrite> write, CommitCallback done)
+      : work_(work), database_(database), write_(std::move(write)), done_(std::move(done)) {
+    progress_.repeatable = write_ != nullptr;
+  }
+
+  // On the lane or on a worker.
+  void run(WriteRoute route) {
+    enter(route);
+    if (route == WriteRoute::kWorker) return run_on_worker();
+    const auto budget = route == WriteRoute::kLane ? ClientWrite::Budget::kLane : ClientWrite::Budget::kLastResort;
+    work_.lane_.submit(std::make_shared<RunJob>(
+        write_, budget, work_.limits_.large_bytes,
+        [self = shared_from_this()](Error why) { return self->reroute(why); }, on_end()));
+  }
+
+  void commit(std::unique_ptr<ForkTransaction> fork) {
+    Result<std::string> change_set = change_set_of(*fork);
+    if (!change_set.ok()) return done_(change_set.error());
+    progress_.route = WriteRoute::kWorker;
+    progress_.change_bytes = change_set->size();
+    progress_.replay_cost = fork->graph().replay_cost();
+    if (next() == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set).value());
+    enter(WriteRoute::kFork);
+    // The head holds the write that was in the way, so a run there need not wait until that is committed.
+    auto on_conflict = [self = shared_from_this()](Error why) {
+      return self->next() == WriteRoute::kLane ? self->reroute(why) : Status(std::move(why));
+    };
+    work_.lane_.submit(std::make_shared<CommitJob>(std::move(fork), std::move(change_set).value(), work_.routes_,
+                                                   std::move(on_conflict), on_end()));
+  }
+
+ private:
+  std::optional<WriteRoute> next() const {
+    return next_route(progress_, work_.limits_.large_bytes, work_.board_.format() >= kFormatWithParts);
+  }
+
+  void enter(WriteRoute route) {
+    progress_.route = route;
+    work_.routes_.add(route);
+  }
+
+  // Takes the next route, or returns the client's error.
+  Status reroute(const Error& why) {
+    const std::optional<WriteRoute> route = next();
+    if (!route) return progress_.repeatable ? kept_conflicting(why.message) : why;
+    if (route == WriteRoute::kLane) first_conflict_ = why;
+    run(*route);
+    return {};
+  }
+
+  // The fork is of a version that holds everything committed: another member may have applied and shown more than this
+  // one, and a statement that writes nothing must not read stale data.
+  void run_on_worker() {
+    ++progress_.worker_runs;
+    work_.read({.linearizable = true}, [self = shared_from_this()](const Result<ReadVersion>& version) {
+      if (!version.ok()) return self->done_(version.error());
+      self->work_.worker_.post([self] { self->run_on_fork(); });
+    });
+  }
+
+  void run_on_fork() {
+    Result<std::unique_ptr<ForkTransaction>> forked = work_.fork_transaction(database_);
+    if (!forked.ok()) return done_(forked.error());
+    ForkTransaction& fork = **forked;
+    const env::Duration begun = work_.clock_.monotonic();
+    const Status ran = fork.run(write_);
+    progress_.run_time = work_.clock_.monotonic() - begun;
+    if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
+    Result<CommitOutcome> outcome = CommitOutcome{fork.read_position(), {}};
+    if (!ran.ok()) outcome = ran.error();
+    work_.consensus_.confirm_leadership(fork.leadership()->term, [done = done_, outcome](const Status& confirmed) {
+      confirmed.ok() ? done(outcome) : done(confirmed.error());
+    });
+  }
+
+  Result<std::string> change_set_of(ForkTransaction& fork) const {
+    if (fork.outlived_term()) return leadership_lost_in_transaction();
+    GRAFT_TRY(fork.graph().check_constraints());
+    std::string change_set = fork.graph().change_set();
+    if (change_set.size() > work_.limits_.max_transaction_bytes)
+      return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
+    GRAFT_TRY(work_.check_room(change_set.size()));
+    return change_set;
+  }
+
+  void commit_in_parts(std::unique_ptr<ForkTransaction> fork, std::string change_set) {
+    enter(WriteRoute::kParts);
+    const graph::StagedId id =
+        fork->leadership()->term << kLargeCountBits | (work_.large_commits_++ & ((1u << kLargeCountBits) - 1));
+    LargeCommit::Dependencies dependencies{work_.lane_,   work_.chain_,  work_.log_,
+                                           work_.worker_, work_.routes_, work_.limits_.large_bytes / kPartsAtThreshold};
+    std::make_shared<LargeCommit>(std::move(dependencies), id, std::move(fork), std::move(change_set), on_end())
+        ->start();
+  }
+
+  JobCallback on_end() {
+    return [self = shared_from_this()](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
+      index.ok() ? self->committed(*index, counters) : self->failed(index.error());
+    };
+  }
+
+  void failed(const Error& error) {
+    if (error.code != ErrorCode::kConflict) return done_(error);
+    // A repetition that gave other results cannot say who was in the way.
+    if (progress_.route == WriteRoute::kLane) return done_(first_conflict_.value_or(error));
+    if (progress_.route == WriteRoute::kLastResort) return done_(error);
+    if (const Status rerouted = reroute(error); !rerouted.ok()) done_(rerouted.error());
+  }
+
+  void committed(raft::LogIndex index, const graph::WriteCounters& counters) {
+    if (progress_.route == WriteRoute::kParts)
+      work_.flow_.expect(index, std::chrono::duration_cast<env::Duration>(progress_.replay_cost));
+    if (counters.unfinished.empty()) return done_(CommitOutcome{work_.position_at(index), counters});
+    // A former leader may know of the commit before it has applied it, and would take the work for done.
+    if (index > work_.chain_.applied().index) {
+      return done_(Error{ErrorCode::kUnknownOutcome,
+                         "leadership moved while existing data was being checked; that goes on under the next leader"});
+    }
+    std::vector<graph::SchemaTask> tasks = counters.unfinished;
+    for (graph::SchemaTask& task : tasks) task.database = database_;
+    work_.schema_builder_.await(
+        std::move(tasks), SchemaBuilder::kForever, [write = write_] { return write != nullptr && write->cancelled(); },
+        [&work = work_, done = done_, counters](const Status& status) {
+          if (!status.ok()) return done(status.error());
+          done(CommitOutcome{work.position_at(work.chain_.applied().index), counters});
+        });
+  }
+
+  ClientWork& work_;
+  const graph::DatabaseNo database_;
+  const std::shared_ptr<ClientWrite> write_;
+  const CommitCallback done_;
+  WriteProgress progress_;
+  std::optional<Error> first_conflict_;
+};
+
+// bytes: the size of a change set.
+Status ClientWork::check_room(size_t bytes) const {
+  GRAFT_TRY(board_.check_room());
+  // A large change set has to fit twice: into the log, and into the page file.
+  if (bytes <= limits_.large_bytes / 2) return {};
+  const std::optional<std::string> lack = room_.lacks(2 * bytes);
+  return lack ? Status(no_room_error(*lack)) : Status();
+}
+
+void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) {
+  Status serving = board_.check_serving();
+  if (!serving.ok()) return done(serving.error());
+  if (chain_.leadership() == nullptr && !board_.leads()) return done(board_.not_leader_error());
+  if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
+  if (Status room = check_room(); !room.ok()) return done(room.error());
+  const graph::DatabaseNo database = write->database();
+  std::make_shared<RoutedWrite>(*this, database, std::move(write), std::move(done))->run(WriteRoute::kLane);
+}
+
+void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
+                        CommitCallback done) {
+  std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
+  if (!fork->graph().has_changes()) return done(CommitOutcome{fork->read_position(), fork->graph().counters()});
+  if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
+  auto write = std::make_shared<RoutedWrite>(*this, fork->database(), std::move(again), std::move(done));
+  if (fork->graph().change_bytes() <= kInlineBytes) return write->commit(std::move(fork));
+  worker_.post([write, fork = std::move(fork)]() mutable { write->commit(std::move(fork)); });
+}
+
+void ClientWork::drop_unfinished(const AppliedPoint& point, raft::Term term) {
+  graph::StagedId first = term << kLargeCountBits;
+  auto drop = [first](graph::GraphTransaction& transaction) {
+    return transaction.replay(graph::drop_staged(0, first), true);
+  };
+  for (const graph::DatabaseNo database : graph::databases_with_staged(point.version, first))
+    lane_.submit(std::make_shared<SystemJob>(drop, std::nullopt, [](const Result<raft::LogIndex>&) {}, database), true);
+}
+
+}  // namespace graft::replication

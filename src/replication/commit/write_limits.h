@@ -1,0 +1,62 @@
+#pragma once
+
+// The limits that choose the route of a write (write_route.h). All writers wait for the lane, so each limit weighs one
+// write's progress against the others' latency.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "env/clock.h"
+#include "graph/write/replay_cost.h"
+
+namespace graft::replication {
+
+// ---- on the lane
+
+// Of one write, and of one batch. About as long as the sync that the others wait for anyway.
+inline constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
+// The clock cannot interrupt a single change, such as indexing a long text. This refuses it beforehand.
+inline constexpr graph::ReplayCost kLaneCost = std::chrono::milliseconds(100);
+// A transaction whose first run took longer is not even tried there. First runs also wait for processors.
+inline constexpr env::Duration kFirstRunForLane = 10 * kLaneTime;
+// Rows that a write returns are kept until its commit.
+inline constexpr size_t kLaneRows = 10'000;
+// One batch is one Raft entry, and heartbeats must not wait long behind it.
+inline constexpr size_t kMaxBatchJobs = 256, kMaxBatchBytes = 1 << 20;
+
+// ---- on a worker
+
+// If others have changed what a write read this often, they will go on doing so.
+inline constexpr int kMaxWorkerRuns = 3;
+// Then one that took less than this returns to the lane, where it cannot conflict, and may take half as long again.
+inline constexpr env::Duration kWorkerTimeForLastResort = std::chrono::seconds(1);
+inline constexpr env::Duration kLastResortTime = kWorkerTimeForLastResort * 3 / 2;
+// A repair (ADR 0017) holds up other writes once, and saves a run of seconds.
+inline constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
+inline constexpr graph::ReplayCost kRepairCost = 8 * kRepairTime;
+inline constexpr size_t kRepairBytes = 2 << 20;
+
+// ---- the commit of a fork
+
+// A change set up to this size is checked and replayed by the thread at hand, which may have clients to serve.
+inline constexpr size_t kInlineBytes = 4 << 10;
+// From this size on, a replay costs more than a batch of its own for the fork as it is.
+inline constexpr size_t kSealBytes = 64 << 10;
+// A transaction that costs more, or exceeds ReplicaOptions::large_bytes, goes in parts and is not replayed on the lane.
+inline constexpr graph::ReplayCost kMaxReplayCost = std::chrono::milliseconds(500);
+
+// ---- in parts (ADR 0009)
+
+// Parts in large_bytes. Other commits wait for one part, so parts are small.
+inline constexpr uint64_t kPartsAtThreshold = 8;
+// Of others' commits, the lane adds this much to the fork. More is left to a worker, but not for ever.
+inline constexpr size_t kCatchUpBytesOnLane = 256 << 10;
+inline constexpr int kMaxCatchUps = 20;
+// Where the order matters a worker replays the parts, this often; then the lane does.
+inline constexpr int kMaxReplaysOnWorker = 3;
+
+static_assert(kLaneCost < kMaxReplayCost, "what ran on the lane could also be replayed there");
+static_assert(kInlineBytes * graph::kCostOfByte < kLaneTime && kInlineBytes < kSealBytes);
+
+}  // namespace graft::replication

@@ -1,0 +1,43 @@
+#include "replication/commit/write_route.h"
+
+#include <string>
+
+#include "env/trace.h"
+#include "replication/commit/write_limits.h"
+
+namespace graft::replication {
+
+std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts) {
+  const bool fits_an_entry = write.change_bytes <= large_bytes;
+  switch (write.route) {
+    case WriteRoute::kLane: return WriteRoute::kWorker;
+    case WriteRoute::kWorker:
+      return !has_parts || (fits_an_entry && write.replay_cost <= kMaxReplayCost) ? WriteRoute::kFork
+                                                                                  : WriteRoute::kParts;
+    case WriteRoute::kFork:
+    case WriteRoute::kParts:
+      if (!write.repeatable) return std::nullopt;
+      if (write.worker_runs == 0 && write.route == WriteRoute::kFork) return WriteRoute::kLane;
+      if (write.worker_runs < kMaxWorkerRuns) return WriteRoute::kWorker;
+      if (fits_an_entry && write.run_time < kWorkerTimeForLastResort) return WriteRoute::kLastResort;
+      return std::nullopt;
+    default: return std::nullopt;
+  }
+}
+
+RouteCounters::RouteCounters(prometheus::Registry& registry) {
+  auto& family = prometheus::BuildCounter()
+                     .Name("graft_write_routes_total")
+                     .Help("How often a write took each route while this member led. One write may take several.")
+                     .Register(registry);
+  for (size_t i = 0; i < counters_.size(); ++i)
+    counters_[i] = &family.Add({{"route", std::string(kWriteRouteNames[i])}});
+}
+
+void RouteCounters::add(WriteRoute route) {
+  counters_[static_cast<size_t>(route)]->Increment();
+  if (route != WriteRoute::kLane)  // a line for every small write would drown the rest
+    env::trace(env::TraceLevel::kDebug, kRouteComponent, "{}", kWriteRouteNames[static_cast<size_t>(route)]);
+}
+
+}  // namespace graft::replication

@@ -1,0 +1,54 @@
+#include "replication/commit/write_route.h"
+
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "replication/commit/write_limits.h"
+
+namespace graft::replication {
+namespace {
+
+using enum WriteRoute;
+using Routes = std::vector<WriteRoute>;
+constexpr uint64_t kLarge = 1000;
+
+// The routes after the first, if every one of them fails the write.
+Routes all_routes(WriteProgress write, bool has_parts = true) {
+  Routes routes;
+  while (const std::optional<WriteRoute> next = next_route(write, kLarge, has_parts)) {
+    routes.push_back(write.route = *next);
+    if (*next == kWorker) ++write.worker_runs;
+  }
+  return routes;
+}
+
+TEST(WriteRoute, AQuickStatementThatKeepsConflictingEndsOnTheLane) {
+  EXPECT_EQ(all_routes({.change_bytes = kLarge}),
+            (Routes{kWorker, kFork, kWorker, kFork, kWorker, kFork, kLastResort}));
+}
+
+TEST(WriteRoute, ASlowOrLargeStatementNeverReturnsToTheLane) {
+  EXPECT_EQ(all_routes({.run_time = kWorkerTimeForLastResort}),
+            (Routes{kWorker, kFork, kWorker, kFork, kWorker, kFork}));
+  EXPECT_EQ(all_routes({.change_bytes = kLarge + 1}), (Routes{kWorker, kParts, kWorker, kParts, kWorker, kParts}));
+}
+
+TEST(WriteRoute, OnlyASmallTransactionIsRepeatedOnTheLaneFirst) {
+  EXPECT_EQ(all_routes({.route = kWorker}),
+            (Routes{kFork, kLane, kWorker, kFork, kWorker, kFork, kWorker, kFork, kLastResort}));
+  EXPECT_EQ(all_routes({.route = kParts}).at(0), kWorker);
+}
+
+TEST(WriteRoute, ATransactionThatCannotBeRepeatedHasOneTry) {
+  EXPECT_EQ(all_routes({.route = kWorker, .repeatable = false}), Routes{kFork});
+}
+
+TEST(WriteRoute, ACostlyTransactionGoesInPartsWhereTheFormatHasThem) {
+  const WriteProgress costly{.route = kWorker, .repeatable = false, .replay_cost = 2 * kMaxReplayCost};
+  EXPECT_EQ(all_routes(costly), Routes{kParts});
+  EXPECT_EQ(all_routes(costly, false), Routes{kFork});
+}
+
+}  // namespace
+}  // namespace graft::replication
