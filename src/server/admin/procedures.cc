@@ -7,7 +7,9 @@
 #include "graph/write/transaction.h"
 #include "server/admin/health_procedures.h"
 #include "server/config/advertised.h"
+#include "server/session/backup_calls.h"
 #include "server/session/cluster_transactions.h"
+#include "server/session/index_wait.h"
 #include "server/session/member_calls.h"
 #include "server/session/routing_table.h"
 
@@ -46,7 +48,7 @@ bool is_voter(const replication::ReplicaStatus& status, raft::MemberId id) {
 }
 
 ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureInput> inputs, std::string description,
-                                std::any handler = {}) {
+                                ServerCallHandler handler) {
   ProcedureInfo info;
   info.name = std::move(name);
   info.inputs = std::move(inputs);
@@ -58,18 +60,19 @@ ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureI
   return info;
 }
 
-// session/autocommit_backup.cc runs them.
 void add_backup_procedures(cypher::ProcedureRegistry& registry) {
-  ProcedureInfo begin = waiting_procedure("dbms.backup.begin", {{"linearizable", "BOOLEAN", Value::boolean(true)}},
-                                          "For lgraph_backup: pins this member's newest version.");
+  ProcedureInfo begin =
+      waiting_procedure("dbms.backup.begin", {{"linearizable", "BOOLEAN", Value::boolean(true)}},
+                        "For lgraph_backup: pins this member's newest version.", begin_backup_handler());
   begin.outputs = {{"session", "STRING"}};
   registry.add(std::move(begin));
-  ProcedureInfo read = waiting_procedure("dbms.backup.read", {{"session", "STRING", {}}, {"request", "ANY", {}}},
-                                         "For lgraph_backup: reads pages of the pinned version, or the log.");
+  ProcedureInfo read =
+      waiting_procedure("dbms.backup.read", {{"session", "STRING", {}}, {"request", "ANY", {}}},
+                        "For lgraph_backup: reads pages of the pinned version, or the log.", read_backup_handler());
   read.outputs = {{"answer", "ANY"}};
   registry.add(std::move(read));
   registry.add(waiting_procedure("dbms.backup.end", {{"session", "STRING", {}}},
-                                 "For lgraph_backup: releases the pinned version."));
+                                 "For lgraph_backup: releases the pinned version.", end_backup_handler()));
 }
 
 Value config_value(const ConfigKey& key, const Config& config) {
@@ -262,6 +265,7 @@ void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Rep
   add_information_procedures(registry, config, clock);
   add_config_update_procedure(registry, config);
   add_backup_procedures(registry);
+  add_index_wait_handlers(registry);
   add_routing_procedure(registry, replica, config);
   add_health_procedures(registry, replica);
   add_transaction_procedures(registry);

@@ -1,11 +1,6 @@
 // Procedures that the server runs itself, because they have to wait for the cluster.
 
-#include <algorithm>
-
-#include <fmt/format.h>
-
 #include "server/session/autocommit_statement.h"
-#include "server/session/index_wait.h"
 #include "server/session/refusals.h"
 #include "server/session/server_call.h"
 
@@ -59,31 +54,11 @@ class BulkChangeCleanup final : public replication::ClientWrite {
 }  // namespace
 
 void AutocommitStatement::run_server_call() {
-  const std::string& name = call_->procedure;
-  if (std::any_of(call_->arguments.begin(), call_->arguments.end(), [](const Value& v) { return v.is_null(); }))
-    return finish(Error{ErrorCode::kArgument, fmt::format("An argument of {} is null.", name)});
-  if (name.starts_with("dbms.backup.")) return run_backup_call();
-  if (call_->waits_for_indexes()) return await_indexes();
-  if (const auto* handler = std::any_cast<ServerCallHandler>(&call_->handler)) return run_handler(*handler);
-  if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, name + " has no handler."});
+  if (Status given = check_no_null_argument(*call_); !given.ok()) return finish(std::move(given));
+  if (const ServerCallHandler* handler = handler_of(*call_)) return run_handler(*handler);
+  if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, call_->procedure + " has no handler."});
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
   when_leader_known([self = shared_from_this()] { self->run_bulk_change({}); });
-}
-
-// Returns the replica's completion callback for a call that yields no rows.
-std::function<void(Status)> AutocommitStatement::call_ended(RequestFlow::Wait wait) {
-  return flow_.callback<void>(wait, [self = shared_from_this()](Status status) {
-    self->result_ = std::make_shared<StatementResult>(self->setting_, self->prepared_, self->statement_.canceller);
-    self->position_ = self->services_.replica.applied().position;
-    self->finish(std::move(status));
-  });
-}
-
-void AutocommitStatement::await_indexes() {
-  const replication::ReadVersion applied = services_.replica.applied();
-  Result<IndexWait> wait = index_wait(*call_, graph::GraphView(setting_.bound(applied.version)));
-  if (!wait.ok()) return finish(wait.error());
-  services_.replica.await_schema(std::move(wait->tasks), wait->timeout, call_ended(RequestFlow::Wait::kVersion));
 }
 
 void AutocommitStatement::run_handler(const ServerCallHandler& handler) {

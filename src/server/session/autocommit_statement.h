@@ -67,10 +67,6 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),
                  std::optional<cypher::PlanDescription> profile = std::nullopt);
 
-  // autocommit_backup.cc
-  void run_backup_call();
-  void answer_backup_call();
-
   // autocommit_batches.cc
   void run_batches();
   void start_batches(replication::ReadVersion version);
@@ -83,10 +79,8 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
 
   // autocommit_call.cc
   void run_server_call();
-  std::function<void(Status)> call_ended(RequestFlow::Wait wait);
   void run_handler(const ServerCallHandler& handler);
   void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
-  void await_indexes();
   void run_bulk_change(const cypher::BulkPosition& from);
 
   RequestFlow& flow_;

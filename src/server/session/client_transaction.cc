@@ -6,7 +6,9 @@
 
 #include "server/session/admission.h"
 #include "server/session/change_wait.h"
+#include "server/session/index_wait.h"
 #include "server/session/refusals.h"
+#include "server/session/server_call.h"
 
 namespace graft::server {
 namespace {
@@ -246,7 +248,7 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
     return true;
   }
   if (call) GRAFT_TRY(run_call(step, *call));
-  if (step.wait) return true;
+  if (step.call) return true;
   if (reads) {
     GRAFT_TRY_ASSIGN(step.result, StatementResult::read(setting_, statement, prepared, view, role));
     if (step.result == nullptr) return false;
@@ -259,13 +261,11 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   return true;
 }
 
-// Waits for indexes, or runs a bulk change as an ordinary write.
+// Notes a call for its handler. A bulk change runs as an ordinary write.
 Status ClientTransaction::run_call(Step& step, const cypher::ServerCall& server_call) {
-  if (server_call.waits_for_indexes()) {
-    // The state of indexes created by this transaction is unknown until it commits.
-    const replication::ReadVersion applied = services_.replica.applied();
-    GRAFT_TRY_ASSIGN(step.wait, index_wait(server_call, graph::GraphView(setting_.bound(applied.version))));
-    return {};
+  if (const ServerCallHandler* handler = handler_of(server_call); handler != nullptr && handler->in_transactions) {
+    step.call = server_call;
+    return check_no_null_argument(server_call);
   }
   if (server_call.bulk_change != nullptr) return {};
   return Error{ErrorCode::kProcedureCallFailed,
@@ -297,7 +297,7 @@ void ClientTransaction::ran(std::shared_ptr<Step> step, const Status& status) {
     if (step->result != nullptr) results_[next_result_++] = std::move(step->result);  // ends with what it reads
     return step->done(why ? *why : status.error());
   }
-  if (step->wait) return await_indexes(std::move(step));
+  if (step->call) return run_handler(step, *step->call);
   if (!step->in_turn && can_renew(*step)) return renew(std::move(step));
   opened(*step);
 }
@@ -307,7 +307,7 @@ void ClientTransaction::opened(const Step& step) {
   results_[number] = step.result;
   step.result->keep_charge(std::move(step.statement->memory));
   record(step, {});
-  if (history_ != nullptr && step.result->prepared()->mode() != cypher::QueryMode::kExplain && !step.wait)
+  if (history_ != nullptr && step.result->prepared()->mode() != cypher::QueryMode::kExplain && !step.call)
     history_->add(step.statement, *step.result, step.took);
   step.done(number);
 }
@@ -322,15 +322,17 @@ void ClientTransaction::record(const Step& step, const Status& status) {
   if (services_.audit != nullptr) services_.audit->write(entry);
 }
 
-void ClientTransaction::await_indexes(std::shared_ptr<Step> step) {
-  IndexWait wait = *step->wait;
-  auto then = [self = shared_from_this(), step = std::move(step)](const Status& status) {
-    if (auto why = self->over()) return step->done(*why);
-    if (!status.ok()) return step->done(status.error());
-    self->opened(*step);
+void ClientTransaction::run_handler(const std::shared_ptr<Step>& step, const cypher::ServerCall& call) {
+  auto then = [self = shared_from_this(), step](const Result<cypher::RowBatch>& rows) {
+    std::optional<Error> why = self->over();
+    if (!why && !rows.ok()) why = rows.error();
+    if (!why) return self->opened(*step);
+    self->record(*step, *why);
+    step->done(*why);
   };
-  services_.replica.await_schema(std::move(wait.tasks), wait.timeout,
-                                 flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(then)));
+  const ServerCallHandler& handler = *handler_of(call);
+  handler.run(setting_, call, *step->result->prepared(),
+              flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
 
 // ---- continuing on a newer version ----

@@ -13,7 +13,6 @@
 
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
-#include "server/session/index_wait.h"
 #include "server/session/request_flow.h"
 #include "server/session/result.h"
 #include "server/session/transaction_history.h"
@@ -70,7 +69,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     std::shared_ptr<Statement> statement;
     std::function<void(Result<int64_t>)> done;
     std::shared_ptr<StatementResult> result;
-    std::optional<IndexWait> wait;
+    std::optional<cypher::ServerCall> call;  // for its handler
     env::Duration took{0};
     bool in_turn = true;  // false: other transactions are changing data that it used
     bool behind = false;  // it has not run, since it needs a linearizable version
@@ -97,7 +96,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool can_renew(const Step& step) const;
   void renew(std::shared_ptr<Step> step);
   Result<bool> run_renewed(Step& step, std::unique_ptr<replication::ExplicitTransaction> writer);
-  void await_indexes(std::shared_ptr<Step> step);
+  void run_handler(const std::shared_ptr<Step>& step, const cypher::ServerCall& call);
   void opened(const Step& step);
   void record(const Step& step, const Status& status);
   std::function<void(Result<replication::Position>)> recorded(std::function<void(Result<replication::Position>)> done);

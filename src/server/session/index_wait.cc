@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "cypher/query.h"
-#include "server/session/statement.h"
+#include "server/session/refusals.h"
+#include "server/session/server_call.h"
 
 namespace graft::server {
 namespace {
@@ -20,16 +21,38 @@ bool mentions(const Statement& statement, const std::string& name) {
          });
 }
 
-}  // namespace
-
-Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::GraphView& view) {
+Result<std::vector<graph::SchemaTask>> tasks_of_call(const cypher::ServerCall& call, const graph::GraphView& view) {
   try {
-    const int64_t seconds = std::clamp<int64_t>(call.arguments.back().as_integer(), 0, kMaxSeconds);
-    IndexWait wait{cypher::awaited_tasks(call, view.catalog()), std::chrono::seconds(seconds)};
-    for (graph::SchemaTask& task : wait.tasks) task.database = view.database();
-    return wait;
+    std::vector<graph::SchemaTask> tasks = cypher::awaited_tasks(call, view.catalog());
+    for (graph::SchemaTask& task : tasks) task.database = view.database();
+    return tasks;
   } catch (const cypher::QueryError& error) {
     return to_error(error);
+  }
+}
+
+// On the applied version, also in a transaction: the state of the indexes that it creates is unknown until it commits.
+void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery&,
+                    const ServerCallHandler::Done& done) {
+  replication::Replica& replica = setting.services->replica;
+  const replication::ReadVersion applied = replica.applied();
+  if (!applied.version) return done(unavailable_error(replica));
+  auto tasks = tasks_of_call(call, graph::GraphView(setting.bound(applied.version)));
+  if (!tasks.ok()) return done(tasks.error());
+  const std::chrono::seconds timeout(std::clamp<int64_t>(call.arguments.back().as_integer(), 0, kMaxSeconds));
+  replica.await_schema(std::move(tasks).value(), timeout,
+                       [done](const Status& status) { status.ok() ? done(cypher::RowBatch()) : done(status.error()); });
+}
+
+}  // namespace
+
+void add_index_wait_handlers(cypher::ProcedureRegistry& registry) {
+  for (const char* name : {"db.awaitIndex", "db.awaitIndexes"}) {
+    const cypher::ProcedureInfo* built_in = registry.find(name);
+    GRAFT_CHECK(built_in != nullptr);
+    cypher::ProcedureInfo info = *built_in;
+    info.server_handler = ServerCallHandler{.run = run_index_wait, .in_transactions = true};
+    registry.add(std::move(info));
   }
 }
 

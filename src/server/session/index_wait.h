@@ -11,13 +11,8 @@
 
 namespace graft::server {
 
-// The wait condition of a db.awaitIndex or db.awaitIndexes call.
-struct IndexWait {
-  std::vector<graph::SchemaTask> tasks;
-  env::Duration timeout{0};
-};
-// Invalid arguments are reported as Cypher errors.
-Result<IndexWait> index_wait(const cypher::ServerCall& call, const graph::GraphView& view);
+// Gives db.awaitIndex and db.awaitIndexes the handler with which they wait for this member.
+void add_index_wait_handlers(cypher::ProcedureRegistry& registry);
 
 // Holds a statement back while a full-text index that it seems to search is being built, and takes the time off its
 // limit. That only saves work: whenever the statement runs earlier, each search reads the entities instead of the
