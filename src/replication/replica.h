@@ -70,7 +70,7 @@ struct Roles {  // all outlive the replica
   env::TaskRunner& lane;
   env::TaskRunner& apply;
   env::TaskRunner& background;
-  env::TaskRunner& io;
+  env::TaskRunner& io;      // `accept_client` and its connections run there
   env::TaskRunner& worker;  // the pool: runs statements beside the lane
 };
 
@@ -128,8 +128,9 @@ class Replica {
                             std::function<void(Status)> done) = 0;
 
   // Opens a connection to a member's `accept_client` on behalf of a client, "address:port". The handler's calls come
-  // on the io role, after `done`. kUnavailable: there is no such member, or it does not answer.
-  virtual void reach_member(raft::MemberId id, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
+  // on `io`, after `done`. kUnavailable: there is no such member, or it does not answer.
+  virtual void reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+                            std::shared_ptr<env::ConnectionHandler> handler,
                             std::function<void(Result<std::shared_ptr<env::Connection>>)> done) = 0;
 
   // Leader only; call back when applied.

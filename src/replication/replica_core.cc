@@ -271,12 +271,13 @@ void ReplicaCore::stop(std::function<void()> done) {
   running->stop(std::move(done));
 }
 
-void ReplicaCore::reach_member(raft::MemberId id, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
+void ReplicaCore::reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+                               std::shared_ptr<env::ConnectionHandler> handler,
                                std::function<void(Result<std::shared_ptr<env::Connection>>)> done) {
   const ReplicaStatus status = board_.status();
   const Member* member = find_member(status.members, id);
   if (member == nullptr) return done(Error{ErrorCode::kUnavailable, "there is no such member"});
-  auto stream = std::make_shared<ClientStream>(roles_.io, std::move(client));
+  auto stream = std::make_shared<ClientStream>(io, std::move(client));
   stream->set_handler(std::move(handler));
   role(roles_.raft).post([this, member = *member, stream = std::move(stream), done = std::move(done)] {
     peers_->open_client_stream(member, stream, [stream, done](const Status& opened) {

@@ -49,7 +49,8 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   RunningMember* running() const { return published_; }  // null until the files are open, and while pages heal
   std::vector<std::shared_ptr<storage::Store>> stores() const;
   void stop(std::function<void()> done);
-  void reach_member(raft::MemberId id, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
+  void reach_member(raft::MemberId id, std::string client, env::TaskRunner& io,
+                    std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done);
 
   void give_up(const Error& error);  // the core could not be replaced; raft role

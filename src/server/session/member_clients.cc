@@ -23,14 +23,15 @@ class MemberClients::Link : public std::enable_shared_from_this<Link> {
 
   void connect(raft::MemberId member, const std::string& client) {
     using Made = Result<std::shared_ptr<env::Connection>>;
-    services_->replica.reach_member(member, client, remote_, [weak = weak_from_this(), &io = services_->io](Made made) {
-      io.post([weak, made = std::move(made)] {
-        const auto self = weak.lock();
-        if (self != nullptr && self->done_ != nullptr)
-          return made.ok() ? self->log_in(*made) : self->finish(made.error());
-        if (made.ok()) (*made)->abort();
-      });
-    });
+    services_->replica.reach_member(member, client, services_->io, remote_,
+                                    [weak = weak_from_this(), &io = services_->io](Made made) {
+                                      io.post([weak, made = std::move(made)] {
+                                        const auto self = weak.lock();
+                                        if (self != nullptr && self->done_ != nullptr)
+                                          return made.ok() ? self->log_in(*made) : self->finish(made.error());
+                                        if (made.ok()) (*made)->abort();
+                                      });
+                                    });
   }
 
   void run(std::string request, Done done) {

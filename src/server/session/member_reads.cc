@@ -56,14 +56,16 @@ class MemberReadLink : public std::enable_shared_from_this<MemberReadLink> {
 
   void connect(const StatementServices& services, raft::MemberId member, const std::string& client) {
     using Made = Result<std::shared_ptr<env::Connection>>;
-    services.replica.reach_member(member, client, remote_, [weak = weak_from_this(), &io = services.io](Made made) {
-      io.post([weak, made = std::move(made)] {
-        const auto self = weak.lock();
-        if (self != nullptr && self->inbox_ != nullptr)
-          return made.ok() ? self->log_in(*made) : self->finish(Error{ErrorCode::kUnavailable, made.error().message});
-        if (made.ok()) (*made)->abort();
-      });
-    });
+    services.replica.reach_member(
+        member, client, services.io, remote_, [weak = weak_from_this(), &io = services.io](Made made) {
+          io.post([weak, made = std::move(made)] {
+            const auto self = weak.lock();
+            if (self != nullptr && self->inbox_ != nullptr)
+              return made.ok() ? self->log_in(*made)
+                               : self->finish(Error{ErrorCode::kUnavailable, made.error().message});
+            if (made.ok()) (*made)->abort();
+          });
+        });
   }
 
   void run(std::string request, std::shared_ptr<MemberReadInbox> inbox) {
