@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "env/clock.h"
@@ -19,8 +20,8 @@ struct Address {
   std::string to_string() const;  // host:port, [v6]:port
 };
 
-// Door 5: byte streams. Connection's methods are thread-safe. Handler callbacks run serially on the io role, never from
-// inside a Connection method.
+// Door 5: byte streams. Connection's methods are thread-safe. A connection belongs to one io role for its whole life.
+// Handler callbacks run serially there, never from inside a Connection method.
 class Connection {
  public:
   virtual ~Connection() = default;
@@ -60,13 +61,19 @@ class Transport {
  public:
   virtual ~Transport() = default;
 
-  // accept runs on the io role for each new connection and returns its handler (kept until on_closed).
+  // accept runs for each new connection, on its io role, and returns its handler (kept until on_closed).
   using Accept = std::function<std::shared_ptr<ConnectionHandler>(std::shared_ptr<Connection>)>;
-  // tls: if not null, connections may begin with a TLS handshake (recognised by the first byte). Plain text remains
-  // allowed unless TLS is required.
-  virtual Result<std::unique_ptr<Listener>> listen(const Address& address, const TlsFiles* tls, Accept accept) = 0;
+  // Spreads the connections over the transport's first io roles, one for each of `accepts`. tls: if not null,
+  // connections may begin with a TLS handshake (recognised by the first byte). Plain text remains allowed unless TLS is
+  // required.
+  virtual Result<std::unique_ptr<Listener>> listen_spread(const Address& address, const TlsFiles* tls,
+                                                          std::vector<Accept> accepts) = 0;
+  // With all connections on the first io role.
+  Result<std::unique_ptr<Listener>> listen(const Address& address, const TlsFiles* tls, Accept accept) {
+    return listen_spread(address, tls, {std::move(accept)});
+  }
 
-  // Resolves and connects; then either on_closed of the handler (on failure) or `connected` runs on the io role.
+  // Resolves and connects; then either on_closed of the handler (on failure) or `connected` runs on the first io role.
   virtual void connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                        std::function<void(std::shared_ptr<Connection>)> connected) = 0;
 };

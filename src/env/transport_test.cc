@@ -7,6 +7,35 @@
 namespace graft::env {
 namespace {
 
+TEST(AsioTransport, AConnectionGoesToTheThreadThatHasTheFewest) {
+  AsioTransport transport("io", 3), clients("clients");
+  Collector seen;
+  std::vector<std::shared_ptr<Echo>> accepted;
+  std::vector<Transport::Accept> accepts;
+  for (TaskRunner* role : transport.runners()) {
+    accepts.emplace_back([&, role, name = std::to_string(accepts.size())](std::shared_ptr<Connection> connection) {
+      EXPECT_TRUE(role->is_current());
+      auto echo = std::make_shared<Echo>(std::move(connection));
+      seen.change([&] { accepted.push_back(echo); });
+      role->post([&seen, name] { seen.on_data(name); });  // when the transport has finished with it
+      return echo;
+    });
+  }
+  const auto listener = transport.listen_spread({"127.0.0.1", 0}, nullptr, std::move(accepts)).value();
+  std::vector<std::shared_ptr<Collector>> open;
+  const auto goes_to = [&](const std::string& all_so_far) {
+    open.push_back(connect_to(clients, listener->address()));
+    return seen.wait_data(all_so_far);
+  };
+  ASSERT_TRUE(goes_to("0") && goes_to("01") && goes_to("012"));
+  open[1]->connection_->close();
+  EXPECT_TRUE(accepted[1]->wait_closed());
+  EXPECT_TRUE(goes_to("0121"));
+  EXPECT_TRUE(goes_to("01212"));  // equal ones take turns
+  transport.stop();
+  clients.stop();
+}
+
 TEST(AsioTransport, EchoesOverNamesIPv4AndIPv6) {
   for (const char* host : {"127.0.0.1", "localhost", "::1"}) {
     AsioTransport transport("io", 2);

@@ -1,10 +1,6 @@
 #include "server/bolt_server.h"
 
-#include <deque>
-
 #include "env/trace.h"
-#include "graph/access/access_records.h"
-#include "server/auth/users.h"
 #include "server/session/projection_sweep.h"
 
 namespace graft::server {
@@ -16,163 +12,154 @@ constexpr env::Duration kIdleUnderPressure = std::chrono::seconds(1);
 
 }  // namespace
 
-struct BoltServer::Shared : std::enable_shared_from_this<Shared> {
-  explicit Shared(SessionServices s) : services(std::move(s)) {}
-
-  SessionServices services;
-  std::unique_ptr<env::Listener> listener;
-  // Io role only.
-  std::unordered_map<uint64_t, std::weak_ptr<Session>> sessions;
-  std::deque<std::weak_ptr<Session>> strangers;  // oldest first; some have logged in or ended since
-  uint64_t next_number = 1;
-  uint64_t refusals = 0;  // refused memory requests as of the last sweep
-  bool stopped = false;
-
-  std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false) {
-    GRAFT_CHECK(services.io.is_current());
-    const uint64_t number = next_number++;
-    auto session = std::make_shared<Session>(std::shared_ptr<SessionServices>(shared_from_this(), &services),
-                                             std::move(connection), number, forwarded);
-    sessions.emplace(number, session);
-    strangers.push_back(session);
-    if (strangers.size() > services.max_unauthenticated) make_room_for_strangers();
-    return session;
-  }
-
-  void make_room_for_strangers() {
-    std::erase_if(strangers, [](const std::weak_ptr<Session>& stranger) {
-      const std::shared_ptr<Session> session = stranger.lock();
-      return session == nullptr || !session->is_stranger();
-    });
-    if (strangers.size() <= services.max_unauthenticated) return;
-    const std::shared_ptr<Session> oldest = strangers.front().lock();
-    strangers.pop_front();
-    if (oldest != nullptr) oldest->close();
-  }
-
-  void sweep_later() {
-    services.io.post_after(kSweepInterval, [self = shared_from_this()] {
-      if (self->stopped) return;
-      self->sweep();
-      self->sweep_later();
-    });
-  }
-
-  void sweep() {
-    GRAFT_CHECK(services.io.is_current());
-    const env::Duration now = services.clock.monotonic();
-    std::vector<std::shared_ptr<Session>> open;  // closing one changes the map
-    for (const auto& [number, session] : sessions) {
-      if (auto alive = session.lock()) open.push_back(std::move(alive));
-    }
-    for (const auto& session : open) session->sweep(now);
-    check_logins(open);
-    sweep_projections(services);
-    const cypher::MemoryPool* memory = services.limits.memory_pool;
-    const bool short_of_memory = memory != nullptr && memory->refusals() != refusals;
-    if (auto unused = services.past->take_unused(short_of_memory ? env::Duration::max() : now); !unused.empty())
-      services.worker.post([unused = std::move(unused)] {});
-    if (!short_of_memory) return;
-    refusals = memory->refusals();
-    end_largest_idle(open, now);
-  }
-
-  void check_logins(const std::vector<std::shared_ptr<Session>>& open) const {
-    const replication::ReadVersion applied = services.replica.applied();
-    if (!applied.version) return;
-    const graph::GraphView newest(applied.version);
-    std::unordered_map<std::string, uint64_t> stamps;  // many sessions have the same user
-    const auto stamp_of = [&](const std::string& user) {
-      const auto [found, added] = stamps.try_emplace(user);
-      if (added) found->second = password_stamp(newest.system_record(graph::user_key(user)));
-      return found->second;
-    };
-    for (const auto& session : open) {
-      session->check_login(stamp_of);
-      session->check_database(newest);
-    }
-  }
-
-  // A statement was refused memory: the idle session that holds most of it has to give it back.
-  static void end_largest_idle(const std::vector<std::shared_ptr<Session>>& open, env::Duration now) {
-    std::shared_ptr<Session> largest;
-    uint64_t most = 0;
-    for (const auto& session : open) {
-      if (const uint64_t bytes = session->bytes_held_idle(now, kIdleUnderPressure); bytes > most) {
-        most = bytes;
-        largest = session;
-      }
-    }
-    if (largest == nullptr) return;
-    largest->end_work(
-        {ErrorCode::kOutOfMemory,
-         "The transaction was rolled back: it held much memory while it was idle, and others had none left "
-         "(total_query_memory_mb). Try again."});
-  }
-
-  void drain(env::Duration deadline, const std::function<void()>& done) {
-    GRAFT_CHECK(services.io.is_current());
-    listener.reset();
-    bool busy = false;
-    for (const auto& [number, session] : std::unordered_map(sessions)) {  // closing one changes the map
-      const std::shared_ptr<Session> alive = session.lock();
-      if (alive == nullptr) continue;
-      busy |= alive->is_busy();
-      if (!alive->is_busy()) alive->close();
-    }
-    if (!busy || services.clock.monotonic() >= deadline) return done();
-    services.io.post_after(kDrainInterval, [this, deadline, done] { drain(deadline, done); });
-  }
-
-  void stop() {
-    stopped = true;
-    services.past->close();
-    listener.reset();
-    for (const auto& [number, session] : std::unordered_map(std::move(sessions))) {
-      if (auto alive = session.lock()) alive->close();
-    }
-    sessions.clear();
-  }
-};
-
-Result<std::unique_ptr<BoltServer>> BoltServer::start(SessionServices services, env::Transport& transport,
+Result<std::unique_ptr<BoltServer>> BoltServer::start(std::vector<SessionServices> services, env::Transport& transport,
                                                       const env::Address& address, const env::TlsFiles* tls) {
-  auto shared = std::make_shared<Shared>(std::move(services));
-  shared->services.on_closed = [weak = std::weak_ptr<Shared>(shared)](uint64_t number) {
-    if (auto alive = weak.lock()) alive->sessions.erase(number);
-  };
-  GRAFT_TRY_ASSIGN(shared->listener,
-                   transport.listen(address, tls, [shared](std::shared_ptr<env::Connection> connection) {
-                     return shared->accept(std::move(connection));
-                   }));
-  shared->sweep_later();
-  env::trace(env::TraceLevel::kInfo, "bolt", "listening on {}{}", shared->listener->address().to_string(),
+  std::unique_ptr<BoltServer> server(new BoltServer());
+  BoltServer* const self = server.get();
+  std::vector<env::Transport::Accept> accepts;
+  for (SessionServices& of_role : services) {
+    of_role.on_logged_in = [self](uint64_t number) { self->forget_stranger(number); };
+    of_role.on_closed = [self, index = accepts.size()](uint64_t number) {
+      self->groups_[index].remove(number);
+      self->forget_stranger(number);
+      --self->connections_;
+    };
+    IoSessions& group = self->groups_.emplace_back(std::move(of_role));
+    accepts.emplace_back([self, &group](std::shared_ptr<env::Connection> connection) {
+      return self->accept_into(group, std::move(connection), false);
+    });
+  }
+  GRAFT_TRY_ASSIGN(self->listener_, transport.listen_spread(address, tls, std::move(accepts)));
+  for (IoSessions& group : self->groups_) self->sweep_later(group);
+  env::trace(env::TraceLevel::kInfo, "bolt", "listening on {}{}", self->listener_->address().to_string(),
              tls == nullptr  ? ""
              : tls->required ? " (TLS only)"
                              : " (TLS offered)");
-  return std::unique_ptr<BoltServer>(new BoltServer(std::move(shared)));
+  return server;
 }
 
-BoltServer::~BoltServer() { shared_->stop(); }
-
-void BoltServer::drain(env::Duration timeout, const std::function<void()>& done) {
-  shared_->drain(shared_->services.clock.monotonic() + timeout, done);
+BoltServer::~BoltServer() {
+  services().past->close();
+  for (IoSessions& group : groups_) group.close_all();
 }
 
-void BoltServer::stop() {
-  GRAFT_CHECK(shared_->services.io.is_current());
-  shared_->stop();
-}
+// ---- new connections ----
 
 std::shared_ptr<env::ConnectionHandler> BoltServer::accept(std::shared_ptr<env::Connection> connection,
                                                            bool forwarded) {
-  return shared_->accept(std::move(connection), forwarded);
+  return accept_into(groups_.front(), std::move(connection), forwarded);
 }
 
-env::Address BoltServer::address() const { return shared_->listener->address(); }
-size_t BoltServer::connections() const {
-  GRAFT_CHECK(shared_->services.io.is_current());
-  return shared_->sessions.size();
+std::shared_ptr<env::ConnectionHandler> BoltServer::accept_into(IoSessions& group,
+                                                                std::shared_ptr<env::Connection> connection,
+                                                                bool forwarded) {
+  const uint64_t number = next_number_++;
+  std::shared_ptr<Session> session = group.add(std::move(connection), number, forwarded);
+  ++connections_;
+  note_stranger(group, number);
+  return session;
+}
+
+// Beyond the limit, the oldest one makes room.
+void BoltServer::note_stranger(IoSessions& group, uint64_t number) {
+  std::pair<uint64_t, IoSessions*> oldest;
+  {
+    MutexLock lock(mutex_);
+    strangers_.emplace(number, &group);
+    if (strangers_.size() <= services().max_unauthenticated) return;
+    oldest = *strangers_.begin();
+    strangers_.erase(strangers_.begin());
+  }
+  oldest.second->role().post([oldest] {
+    const std::shared_ptr<Session> session = oldest.second->find(oldest.first);
+    if (session != nullptr && session->is_stranger()) session->close();
+  });
+}
+
+void BoltServer::forget_stranger(uint64_t number) {
+  MutexLock lock(mutex_);
+  strangers_.erase(number);
+}
+
+// ---- periodic work ----
+
+void BoltServer::sweep_later(IoSessions& group) {
+  group.role().post_after(kSweepInterval, [this, &group] {
+    group.sweep();
+    if (&group == &groups_.front()) sweep_shared();
+    sweep_later(group);
+  });
+}
+
+void BoltServer::sweep_shared() {
+  const SharedServices& shared = services();
+  sweep_projections(shared);
+  const cypher::MemoryPool* memory = shared.limits.memory_pool;
+  const bool short_of_memory = memory != nullptr && memory->refusals() != refusals_;
+  if (auto unused = shared.past->take_unused(short_of_memory ? env::Duration::max() : shared.clock.monotonic());
+      !unused.empty())
+    shared.worker.post([unused = std::move(unused)] {});
+  if (!short_of_memory) return;
+  refusals_ = memory->refusals();
+  end_largest_idle(0, nullptr, {});
+}
+
+// A statement was refused memory: the idle session that holds most of it has to give it back. The search passes from
+// role to role. `largest` is that of the groups before `next`, and belongs to `holder`.
+void BoltServer::end_largest_idle(size_t next, IoSessions* holder, IoSessions::Idle largest) {
+  if (next < groups_.size()) {
+    return groups_[next].role().post([this, next, holder, largest] {
+      const IoSessions::Idle own = groups_[next].largest_idle(kIdleUnderPressure);
+      if (own.bytes > largest.bytes) return end_largest_idle(next + 1, &groups_[next], own);
+      end_largest_idle(next + 1, holder, largest);
+    });
+  }
+  if (holder == nullptr) return;
+  holder->role().post([holder, number = largest.number] {
+    const std::shared_ptr<Session> session = holder->find(number);
+    const env::Duration now = holder->services().clock.monotonic();
+    if (session == nullptr || session->bytes_held_idle(now, kIdleUnderPressure) == 0) return;  // it has moved on
+    session->end_work({ErrorCode::kOutOfMemory,
+                       "The transaction was rolled back: it held much memory while it was idle, and others had none "
+                       "left (total_query_memory_mb). Try again."});
+  });
+}
+
+// ---- the end ----
+
+// Each group calls the result once.
+std::function<void()> BoltServer::when_all_groups_done(std::function<void()> done) {
+  return
+      [&first = services().io, left = std::make_shared<std::atomic<size_t>>(groups_.size()), done = std::move(done)] {
+        if (--*left == 0) first.post(done);
+      };
+}
+
+void BoltServer::drain(env::Duration timeout, std::function<void()> done) {
+  GRAFT_CHECK(services().io.is_current());
+  listener_.reset();
+  const env::Duration deadline = services().clock.monotonic() + timeout;
+  const std::function<void()> drained = when_all_groups_done(std::move(done));
+  for (IoSessions& group : groups_)
+    group.role().post([this, &group, deadline, drained] { drain_group(group, deadline, drained); });
+}
+
+void BoltServer::drain_group(IoSessions& group, env::Duration deadline, const std::function<void()>& done) {
+  if (group.close_unless_busy() || services().clock.monotonic() >= deadline) return done();
+  group.role().post_after(kDrainInterval, [this, &group, deadline, done] { drain_group(group, deadline, done); });
+}
+
+void BoltServer::stop(std::function<void()> done) {
+  GRAFT_CHECK(services().io.is_current());
+  listener_.reset();
+  services().past->close();
+  const std::function<void()> closed = when_all_groups_done(std::move(done));
+  for (IoSessions& group : groups_) {
+    group.role().post([&group, closed] {
+      group.close_all();
+      closed();
+    });
+  }
 }
 
 }  // namespace graft::server

@@ -1,42 +1,70 @@
 #pragma once
 
-// Listens for Bolt connections and gives each its session.
+// Listens for Bolt connections, and gives each its session on one of the io roles. What concerns the sessions of all
+// roles is decided here, and carried out by a task on the session's own role.
 
+#include <atomic>
+#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
-#include <unordered_map>
+#include <vector>
 
+#include "base/mutex.h"
 #include "env/transport.h"
-#include "server/session/session.h"
+#include "server/io_sessions.h"
 
 namespace graft::server {
 
 class BoltServer {
  public:
-  // Listens at once. Errors: the address is in use or not this machine's, the certificate or key cannot be used. The
-  // services and the transport outlive the server; services.on_closed is set by the server.
-  static Result<std::unique_ptr<BoltServer>> start(SessionServices services, env::Transport& transport,
+  // services: one for each io role, in the transport's order; the server sets their callbacks. Listens at once. Errors:
+  // the address is in use or not this machine's, the certificate or key cannot be used. The transport outlives the
+  // server.
+  static Result<std::unique_ptr<BoltServer>> start(std::vector<SessionServices> services, env::Transport& transport,
                                                    const env::Address& address, const env::TlsFiles* tls);
 
-  // Call after the io role and the workers have stopped. Frees what sessions hold, even if something still refers to
+  // Call after the io roles and the workers have stopped. Frees what sessions hold, even if something still refers to
   // them.
   ~BoltServer();
 
+  size_t connections() const { return connections_; }  // any thread
+
+  // Call the others on the first io role. `done` runs there too.
+
   // Stops accepting connections and closes each open one when its transaction ends. Drivers do not retry a transaction
-  // whose COMMIT hit a closed connection, even a read. Calls `done` when all are closed or the timeout has
-  // expired. Io role.
-  void drain(env::Duration timeout, const std::function<void()>& done);
-  // Stops accepting connections, closes the open ones and cancels their work. Io role.
-  void stop();
-  // Accepts an in-process connection, or one that another member forwards for its client. Io role.
+  // whose COMMIT hit a closed connection, even a read. Calls `done` when all are closed or the timeout has expired.
+  void drain(env::Duration timeout, std::function<void()> done);
+  // Stops accepting connections, closes the open ones and cancels their work.
+  void stop(std::function<void()> done);
+  // Accepts an in-process connection, or one that another member forwards for its client.
   std::shared_ptr<env::ConnectionHandler> accept(std::shared_ptr<env::Connection> connection, bool forwarded = false);
-  env::Address address() const;
-  size_t connections() const;  // io role
 
  private:
-  struct Shared;  // posted tasks may keep it alive after the server
-  explicit BoltServer(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
-  std::shared_ptr<Shared> shared_;
+  BoltServer() = default;
+  const SessionServices& services() const { return groups_.front().services(); }
+
+  // These three run on the role of their group.
+  std::shared_ptr<env::ConnectionHandler> accept_into(IoSessions& group, std::shared_ptr<env::Connection> connection,
+                                                      bool forwarded);
+  void sweep_later(IoSessions& group);
+  void drain_group(IoSessions& group, env::Duration deadline, const std::function<void()>& done);
+
+  void note_stranger(IoSessions& group, uint64_t number);
+  void forget_stranger(uint64_t number);
+  void sweep_shared();
+  void end_largest_idle(size_t next, IoSessions* holder, IoSessions::Idle largest);
+  std::function<void()> when_all_groups_done(std::function<void()> done);
+
+  std::deque<IoSessions> groups_;  // one for each io role
+  std::atomic<uint64_t> next_number_{1};
+  std::atomic<size_t> connections_{0};
+  Mutex mutex_;
+  std::map<uint64_t, IoSessions*> strangers_ ABSL_GUARDED_BY(mutex_);  // not logged in yet; by number: oldest first
+
+  // First io role.
+  std::unique_ptr<env::Listener> listener_;
+  uint64_t refusals_ = 0;  // refused memory requests as of the last sweep
 };
 
 }  // namespace graft::server

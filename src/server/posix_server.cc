@@ -26,6 +26,12 @@ uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
 // More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
 size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
 
+// Short reads run on these threads. Half of the processors are left to the roles that commit, the workers and the
+// kernel's network code. Each read takes a few locks that all share, so ever more threads would only wait for those.
+size_t io_threads(const Config& config) {
+  return config.io_threads != 0 ? config.io_threads : std::clamp<size_t>(env::processor_count() / 2, 1, 16);
+}
+
 // Hashing a password takes 20 ms of CPU time, so logins must never occupy all processors.
 size_t login_threads() { return std::clamp<size_t>(env::processor_count() / 4, 1, 4); }
 
@@ -37,7 +43,7 @@ PosixServer::PosixServer(const Config& config, uint64_t descriptors)
       worker_("worker", worker_threads()),
       login_("login", login_threads()),
       raft_transport_("raft", 1, descriptors_of_members(descriptors)),
-      bolt_transport_("bolt-io", 1, descriptors_of_clients(descriptors)),
+      bolt_transport_("bolt-io", io_threads(config), descriptors_of_clients(descriptors)),
       web_sockets_(
           bolt_transport_, advertised_http(config_).port,
           [this](std::string_view origin, std::string_view host) { return server_.check_page_origin(origin, host); }),
@@ -57,6 +63,7 @@ ServerRoles PosixServer::roles() {
           load_,
           audit_,
           backup_,
+          bolt_transport_.runners(),
           &vector_};
 }
 
@@ -72,7 +79,7 @@ ServerPlatform PosixServer::platform(uint64_t descriptors) {
 
 void PosixServer::stop_role(env::TaskRunner& role) {
   for (env::AsioTransport* transport : {&raft_transport_, &bolt_transport_}) {
-    if (&role == &transport->runner()) return transport->stop();
+    if (std::ranges::count(transport->runners(), &role) > 0) return transport->stop();
   }
   dynamic_cast<env::ThreadRunner&>(role).stop();
 }
@@ -124,7 +131,7 @@ Status PosixServer::start(std::string_view first_password) {
   // Their tasks are short and latency-critical: heartbeats, for example.
   for (env::TaskRunner* role : std::initializer_list<env::TaskRunner*>{&log_, &raft_transport_.runner()})
     role->post(env::raise_thread_priority);
-  bolt_transport_.runner().post(env::wait_briefly_for_memory_here);
+  for (env::TaskRunner* role : bolt_transport_.runners()) role->post(env::wait_briefly_for_memory_here);
   replication::ReplicaOptions options = replica_options(config_);
   options.store.retained_budget_bytes = std::min(options.store.retained_budget_bytes, env::memory_bytes() / 4);
   options.default_password_record = default_user_record(random_, first_password);

@@ -72,14 +72,19 @@ Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles
       roles_(roles),
       platform_(std::move(platform)),
       processors_(roles_.helper, doors_.clock,
-                  {platform_.processors, threads_per_query(config_, platform_.processors)}) {}
+                  {platform_.processors, threads_per_query(config_, platform_.processors)}),
+      io_statements_(roles_.io_roles.size()) {
+  GRAFT_CHECK(!roles_.io_roles.empty() && roles_.io_roles.front() == &roles_.io);
+}
 
 // No handler or task may be running when a component is destroyed.
 Server::~Server() {
   if (roles_.vector != nullptr) platform_.stop_role(*roles_.vector);
   if (backup_schedule_) backup_schedule_->cancel();
-  for (env::TaskRunner* role : {&roles_.watch, &roles_.io, &roles_.worker, &roles_.control, &roles_.login, &roles_.load,
-                                &roles_.backup, &roles_.helper})
+  platform_.stop_role(roles_.watch);
+  for (env::TaskRunner* role : roles_.io_roles) platform_.stop_role(*role);
+  for (env::TaskRunner* role :
+       {&roles_.worker, &roles_.control, &roles_.login, &roles_.load, &roles_.backup, &roles_.helper})
     platform_.stop_role(*role);
   http_.reset();
   bolt_.reset();
@@ -111,8 +116,7 @@ Status Server::start(replication::ReplicaOptions options) {
   if (config_.enable_audit_log) GRAFT_TRY(start_audit_log());
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
-  SessionServices services = session_services(authenticator);
-  services.io_statement = &io_statement_;
+  SharedServices services = shared_services();
   services.information = &information_.emplace(config_, doors_.clock, services.transactions);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   GRAFT_TRY(start_backups(options.metrics->registry));
@@ -130,8 +134,8 @@ Status Server::start(replication::ReplicaOptions options) {
                               [this] { return bolt_->connections(); },
                               certificates_};
   const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
-  GRAFT_TRY_ASSIGN(bolt_,
-                   BoltServer::start(std::move(services), doors_.bolt, {config_.host, config_.bolt_port}, tls.get()));
+  GRAFT_TRY_ASSIGN(bolt_, BoltServer::start(session_services(services, session_options(authenticator)), doors_.bolt,
+                                            {config_.host, config_.bolt_port}, tls.get()));
   clients_ = bolt_.get();
   GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
   watch_for_stalls();
@@ -140,26 +144,41 @@ Status Server::start(replication::ReplicaOptions options) {
   return {};
 }
 
-SessionServices Server::session_services(Authenticator& authenticator) {
-  SessionServices services{{doors_.clock, doors_.random, roles_.io, roles_.worker, *replica_, *engine_}, authenticator};
-  services.disable_auth = config_.disable_auth;
-  services.require_password_change = config_.require_password_change;
-  services.check_hosts = config_.enable_ip_check;
-  services.server_side_routing = config_.server_side_routing;
-  services.receive_timeout_s = config_.receive_timeout_s;
-  services.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;
+SharedServices Server::shared_services() {
+  SharedServices services{doors_.clock, doors_.random, roles_.worker, *replica_, *engine_};
   services.audit = audit_log();
-  services.route_to_client_address = routes_to_client_address(config_);
   services.limits.memory_bytes = uint64_t{config_.query_memory_mb} << 20;
   services.limits.memory_pool = &query_memory_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
   services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
-  services.io_backoff = std::make_shared<DiskWaitBackoff>(platform_.disk_waits);
   services.control = &roles_.control;
   services.timers = &roles_.watch;
   services.processors = &processors_;
-  services.max_unauthenticated = std::min<size_t>(services.max_unauthenticated, platform_.descriptors / 4);
   return services;
+}
+
+SessionOptions Server::session_options(Authenticator& authenticator) {
+  SessionOptions options{authenticator};
+  options.disable_auth = config_.disable_auth;
+  options.require_password_change = config_.require_password_change;
+  options.check_hosts = config_.enable_ip_check;
+  options.server_side_routing = config_.server_side_routing;
+  options.receive_timeout_s = config_.receive_timeout_s;
+  options.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;
+  options.route_to_client_address = routes_to_client_address(config_);
+  options.max_unauthenticated = std::min<size_t>(options.max_unauthenticated, platform_.descriptors / 4);
+  return options;
+}
+
+std::vector<SessionServices> Server::session_services(const SharedServices& shared, const SessionOptions& options) {
+  std::vector<SessionServices> by_role;
+  by_role.reserve(roles_.io_roles.size());
+  for (size_t i = 0; i < roles_.io_roles.size(); ++i) {
+    by_role.push_back(
+        {{shared, *roles_.io_roles[i], &io_statements_[i], std::make_shared<DiskWaitBackoff>(platform_.disk_waits)},
+         options});
+  }
+  return by_role;
 }
 
 void Server::stop(std::function<void()> done) {
@@ -168,10 +187,7 @@ void Server::stop(std::function<void()> done) {
     if (std::exchange(closing_connections_, true)) return;
     bolt_->drain(kDrainTime, [this, done] {
       http_->stop();
-      roles_.io.post([this, done] {  // behind the task that closes the HTTP connections
-        bolt_->stop();
-        done();
-      });
+      bolt_->stop(done);  // its tasks follow the one that closes the HTTP connections
     });
   };
   roles_.io.post_after(kReplicaStopTime, close_connections);
@@ -248,15 +264,17 @@ void Server::watch_for_stalls() {
     return StallWatch::Role{name, role, effect, [this, &role] { return platform_.processor_time(role); },
                             [this, reason] { replica_->hand_over_because(reason); }};
   };
-  const auto on_silence = [this](bool begins) {
-    if (begins) {
-      io_statement_.cancel();
-      env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
-                 StallWatch::kLimit / std::chrono::seconds(1));
-    }
-    replica_->hand_over_because("this member does not answer its clients");
-  };
-  stalls_.add({.name = "io", .runner = roles_.io, .on_stalled = on_silence});
+  for (size_t i = 0; i < roles_.io_roles.size(); ++i) {
+    const auto on_silence = [this, i](bool begins) {
+      if (begins) {
+        io_statements_[i].cancel();
+        env::trace(env::TraceLevel::kWarning, "server", "clients have had no answer for {} s",
+                   StallWatch::kLimit / std::chrono::seconds(1));
+      }
+      replica_->hand_over_because("this member does not answer its clients");
+    };
+    stalls_.add({.name = "io", .runner = *roles_.io_roles[i], .on_stalled = on_silence});
+  }
   stalls_.add({"raft", roles_.raft, "this node neither votes nor replicates"});
   stalls_.add({"log", roles_.log, "writes to the Raft log wait"});
   stalls_.add(needed_to_lead("lane", roles_.lane, "writes wait"));

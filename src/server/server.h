@@ -4,10 +4,12 @@
 // run the same object.
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "backup/schedule.h"
 #include "backup/sessions.h"
@@ -34,8 +36,8 @@ struct ServerDoors {
   env::FileSystem& files;
   env::DiskMeter& disk;
   env::MemberTransport& members;          // its handlers run on the role `members_io`
-  env::Transport& bolt;                   // its handlers run on the role `io`
-  env::Transport& http;                   // likewise
+  env::Transport& bolt;                   // its handlers run on the `io_roles`
+  env::Transport& http;                   // its handlers run on the first of them
   env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts
 };
 
@@ -49,6 +51,9 @@ struct ServerRoles : replication::Roles {
   env::TaskRunner& load;
   env::TaskRunner& audit;
   env::TaskRunner& backup;
+  // Bolt connections are spread over these. The first is `io`: it also serves HTTP and the clients that other members
+  // forward, and owns the authenticator's state.
+  std::vector<env::TaskRunner*> io_roles;
   env::TaskRunner* vector = nullptr;  // null: the role `load` builds vector indexes too
 };
 
@@ -83,7 +88,7 @@ class Server {
   // Recovers the data and listens on all ports. Once; after an error, destroy the server.
   Status start(replication::ReplicaOptions options);
   // Hands over leadership while clients are still served, and then ends their connections. Any thread, once, after a
-  // successful start. `done` runs on the io role; then destroy the server.
+  // successful start. `done` runs on the first io role; then destroy the server.
   void stop(std::function<void()> done);
 
   // Any thread, after a successful start.
@@ -98,7 +103,9 @@ class Server {
   Status start_backups(prometheus::Registry& metrics);
   Status start_audit_log();
   std::shared_ptr<cypher::VectorIndexes> make_vector_indexes();
-  SessionServices session_services(Authenticator& authenticator);
+  SharedServices shared_services();
+  SessionOptions session_options(Authenticator& authenticator);
+  std::vector<SessionServices> session_services(const SharedServices& shared, const SessionOptions& options);
   HttpServices http_services(const Site& site);
   void watch_for_stalls();
   void warn_of_default_password();
@@ -125,7 +132,7 @@ class Server {
   std::unique_ptr<backup::Schedule> backup_schedule_;
   std::optional<AuditLog> audit_log_;
   std::optional<Authenticator> authenticator_;
-  IoStatement io_statement_;
+  std::deque<IoStatement> io_statements_;  // one for each io role
   StallWatch stalls_{roles_.watch, doors_.clock};
   std::optional<env::FileLoader> loader_;  // load role only
   std::unique_ptr<BoltServer> bolt_;
@@ -133,7 +140,7 @@ class Server {
   std::optional<Site> site_;
   std::optional<QueryApi> query_api_;
   std::unique_ptr<HttpServer> http_;
-  bool closing_connections_ = false;  // io role only
+  bool closing_connections_ = false;  // first io role only
 };
 
 }  // namespace graft::server

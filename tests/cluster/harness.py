@@ -12,6 +12,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -24,6 +25,8 @@ CLEAN_EXIT = bool(os.environ.get("GRAFT_CLEAN_EXIT"))
 PROGRAM = BUILD / "bin" / "lgraph_server"
 SHELL = BUILD / "bin" / "lgraph_cli"
 AUTH = ("admin", "73@TuGraph")
+# Tests cover what crosses io threads on a machine of any size. Benchmarks and `make cluster` get the server's defaults.
+TEST_KEYS = {"io_threads": 3} if "pytest" in sys.modules else {}
 os.environ.pop("GRAFT_PASSWORD", None)  # a developer's own would become that of the servers
 
 
@@ -116,6 +119,7 @@ class Server:
                 "bolt_port": bolt,
                 "bolt_raft_port": raft,
                 "bolt_raft_node_id": 1,
+                **TEST_KEYS,
                 **keys,
             },
         )
@@ -274,6 +278,7 @@ class Cluster:
                 "bolt_raft_port": raft,
                 "bolt_raft_node_id": node_id,
                 "bolt_raft_init_peers": peers,
+                **TEST_KEYS,
                 **self.keys,
             },
         )

@@ -5,11 +5,12 @@ import ctypes
 import os
 import pathlib
 import re
+import select
 import time
 
 import neo4j
 import pytest
-from bolt import PULL, RUN, SUCCESS, Bolt
+from bolt import PULL, RESET, RUN, SUCCESS, Bolt
 from harness import AUTH, wait_for
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREADS = 17, 0x4206, 0x4207, 0x40000000
@@ -19,7 +20,7 @@ libc = ctypes.CDLL(None, use_errno=True)
 @contextlib.contextmanager
 def blocked(server, role):
     tasks = pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
-    threads = [int(task.name) for task in tasks if (task / "comm").read_text().strip() == role]
+    threads = [int(task.name) for task in tasks if re.fullmatch(rf"{role}(-\d+)?\n", (task / "comm").read_text())]
     assert threads
     with contextlib.ExitStack() as stack:
         for thread in threads:
@@ -47,7 +48,7 @@ def names(server):
     return server.query("MATCH (n:Write) RETURN collect(n.name) AS names", access=neo4j.WRITE_ACCESS)[0]["names"]
 
 
-@pytest.mark.parametrize("role", ["bolt-io", "raft", "log", "lane", "apply"])
+@pytest.mark.parametrize("role", ["bolt-io", "bolt-io-1", "raft", "log", "lane", "apply"])
 def test_a_blocked_leader_is_replaced(cluster, role):
     old, others = cluster.leader(), cluster.followers()
     old.write("CREATE (:Write {name: 'before'})")
@@ -76,6 +77,19 @@ def test_a_member_that_is_elected_while_blocked_hands_over(cluster, role):
         new = wait_for(lambda: next(filter(leads, (leader, healthy)), None), "another member leads", 20)
         new.write("CREATE (:Write {name: 'after'})")
     assert wait_for(lambda: names(stuck), "it is back") == ["after"]
+
+
+def test_a_blocked_io_thread_holds_up_only_its_own_clients(standalone):
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(Bolt(standalone.address, (5, 8), AUTH)) for _ in range(9)]
+        sockets = [client.socket for client in clients]
+        with blocked(standalone, "bolt-io-2"):
+            for client in clients:
+                client.send(RESET)
+            wait_for(lambda: "had no answer" in standalone.console(), "it notices")
+            answered = select.select(sockets, [], [], 0)[0]
+        assert 5 <= len(answered) <= 7  # two thirds; a connection that was just closing may have counted
+        assert all(client.receive().tag == SUCCESS for client in clients)
 
 
 def test_a_follower_applies_a_password_before_the_leader_answers(cluster):

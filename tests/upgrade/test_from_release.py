@@ -8,7 +8,7 @@ import subprocess
 import neo4j
 import pytest
 from application import Application
-from harness import AUTH, BUILD, Cluster, Server, wait_for
+from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
 
 NEW = BUILD / "bin"
 
@@ -57,7 +57,8 @@ class Daemon(Server):
 class Daemons(Cluster):
     def __init__(self, directory, programs):
         super().__init__(directory)
-        self.servers = {node: Daemon(s.directory, s.config) for node, s in self.servers.items()}
+        for node, s in self.servers.items():  # with the keys that the release knows
+            self.servers[node] = Daemon(s.directory, {k: v for k, v in s.config.items() if k not in TEST_KEYS})
         for server in self.servers.values():
             server.install(programs)
 

@@ -18,12 +18,9 @@ struct AsioTransport::Impl {
 
   NameResolver resolver;
   std::vector<std::unique_ptr<IoThread>> threads;
-  std::atomic<size_t> turn{0};
   uint64_t descriptors = UINT64_MAX;
   Mutex mutex;
   std::vector<std::weak_ptr<ServerTls>> listeners_tls ABSL_GUARDED_BY(mutex);
-
-  IoThread& next_thread() { return *threads[turn.fetch_add(1, std::memory_order_relaxed) % threads.size()]; }
 
   // A process has one key. Making a context takes longer than a handshake.
   std::shared_ptr<TlsContext> member_tls(const KeyPair& own) {
@@ -47,28 +44,46 @@ constexpr Duration kFreshAnswerTime = std::chrono::milliseconds(50);
 
 // The accepting socket; lives until the Listener and the pending accept are gone.
 struct Acceptor : std::enable_shared_from_this<Acceptor> {
-  Acceptor(AsioTransport::Impl& transport, Transport::Accept accept)
-      : transport(transport), home(*transport.threads[0]), socket(home.context()), on_accept(std::move(accept)) {}
+  Acceptor(AsioTransport::Impl& transport, std::vector<Transport::Accept> accepts)
+      : transport(transport), home(*transport.threads[0]), socket(home.context()), accepts(std::move(accepts)) {}
 
+  // A socket is bound to its event loop when it is accepted, so the thread is chosen only once a client waits.
   void accept_next() {
     if (closed) return;
-    IoThread& thread = transport.next_thread();
-    socket.async_accept(thread.context(),
-                        [self = shared_from_this(), &thread](const SystemError& error, Tcp::socket peer) {
-                          if (self->closed) return;
-                          if (error) return self->retry(error);
-                          // The system assigns the lowest free descriptor, so its number tells how many are open.
-                          if (static_cast<uint64_t>(peer.native_handle()) >= self->transport.descriptors)
-                            return self->refuse(std::move(peer));
-                          self->refusing = false;
-                          auto connection = std::make_shared<StreamConnection>(thread, std::move(peer));
-                          // On the connection's own thread: its handler must not be called from anywhere else.
-                          asio::post(thread.context(), [self, connection] {
-                            if (auto handler = self->on_accept(connection))
-                              connection->start(std::move(handler), self->tls == nullptr ? nullptr : self->tls());
-                          });
-                          self->accept_next();
-                        });
+    socket.async_wait(Tcp::acceptor::wait_read, [self = shared_from_this()](const SystemError& error) {
+      if (!self->closed) error ? self->retry(error) : self->accept();
+    });
+  }
+
+  void accept() {
+    const size_t chosen = least_loaded();
+    IoThread& thread = *transport.threads[chosen];
+    SystemError error;
+    Tcp::socket peer = socket.accept(thread.context(), error);
+    if (closed) return;
+    if (error == asio::error::would_block || error == asio::error::connection_aborted) return accept_next();
+    if (error) return retry(error);
+    // The system assigns the lowest free descriptor, so its number tells how many are open.
+    if (static_cast<uint64_t>(peer.native_handle()) >= transport.descriptors) return refuse(std::move(peer));
+    refusing = false;
+    turn = chosen + 1;
+    auto connection = std::make_shared<StreamConnection>(thread, std::move(peer));
+    // Not by asio::post: that thread's context would keep this object until the first context may be gone.
+    thread.post_arrival([self = shared_from_this(), chosen, connection = std::move(connection)] {
+      if (auto handler = self->accepts[chosen](connection))
+        connection->start(std::move(handler), self->tls == nullptr ? nullptr : self->tls());
+    });
+    accept_next();
+  }
+
+  // Equal ones take turns.
+  size_t least_loaded() const {
+    size_t least = turn % accepts.size();
+    for (size_t i = 1; i < accepts.size(); ++i) {
+      const size_t other = (turn + i) % accepts.size();
+      if (transport.threads[other]->load() < transport.threads[least]->load()) least = other;
+    }
+    return least;
   }
 
   void refuse(Tcp::socket peer) {
@@ -99,10 +114,11 @@ struct Acceptor : std::enable_shared_from_this<Acceptor> {
   AsioTransport::Impl& transport;
   IoThread& home;
   Tcp::acceptor socket;
-  const Transport::Accept on_accept;
-  AsioTransport::TlsSource tls;  // of each new connection; null: plain connections only
+  const std::vector<Transport::Accept> accepts;  // by thread
+  AsioTransport::TlsSource tls;                  // of each new connection; null: plain connections only
   std::atomic<bool> closed{false};
-  std::atomic<bool> refusing{false};
+  bool refusing = false;
+  size_t turn = 0;
 };
 
 class AsioListener final : public Listener {
@@ -134,6 +150,9 @@ Status open_acceptor(Tcp::acceptor& socket, const Tcp::endpoint& endpoint, const
   SystemError error;
   socket.open(endpoint.protocol(), error);
   if (!error) socket.set_option(Tcp::acceptor::reuse_address(true), error);
+  // With these two, accept never waits.
+  if (!error) socket.non_blocking(true, error);
+  if (!error) socket.set_option(Tcp::acceptor::enable_connection_aborted(true), error);
   if (!error && endpoint.address().is_v6()) {
     SystemError ignored;  // :: accepts IPv4 too where the system allows it
     socket.set_option(asio::ip::v6_only(false), ignored);
@@ -268,30 +287,37 @@ void AsioTransport::stop() {
 
 TaskRunner& AsioTransport::runner() { return *impl_->threads[0]; }
 
-Result<std::unique_ptr<Listener>> AsioTransport::listen(const Address& address, const TlsFiles* tls,
-                                                        Transport::Accept accept) {
-  if (tls == nullptr) return listen_with(address, nullptr, std::move(accept));
+std::vector<TaskRunner*> AsioTransport::runners() {
+  std::vector<TaskRunner*> all;
+  all.reserve(impl_->threads.size());
+  for (const auto& thread : impl_->threads) all.push_back(thread.get());
+  return all;
+}
+
+Result<std::unique_ptr<Listener>> AsioTransport::listen_spread(const Address& address, const TlsFiles* tls,
+                                                               std::vector<Transport::Accept> accepts) {
+  if (tls == nullptr) return listen_with(address, nullptr, std::move(accepts));
   GRAFT_TRY_ASSIGN(const std::shared_ptr<ServerTls> server_tls, ServerTls::open(*tls));
   {
     MutexLock lock(impl_->mutex);
     impl_->listeners_tls.push_back(server_tls);
   }
-  return listen_with(address, [server_tls] { return server_tls->context(); }, std::move(accept));
+  return listen_with(address, [server_tls] { return server_tls->context(); }, std::move(accepts));
 }
 
 Result<std::unique_ptr<Listener>> AsioTransport::listen(const Address& address, const KeyPair& own,
                                                         MemberTransport::Accept accept) {
-  return listen_with(
-      address, [tls = impl_->member_tls(own)] { return tls; },
-      [accept = std::move(accept)](std::shared_ptr<Connection> connection) {
-        return accept(std::static_pointer_cast<StreamConnection>(std::move(connection)));
-      });
+  Transport::Accept as_member = [accept = std::move(accept)](std::shared_ptr<Connection> connection) {
+    return accept(std::static_pointer_cast<StreamConnection>(std::move(connection)));
+  };
+  return listen_with(address, [tls = impl_->member_tls(own)] { return tls; }, {std::move(as_member)});
 }
 
 Result<std::unique_ptr<Listener>> AsioTransport::listen_with(const Address& address, TlsSource tls,
-                                                             Transport::Accept accept) {
+                                                             std::vector<Transport::Accept> accepts) {
+  GRAFT_CHECK(!accepts.empty() && accepts.size() <= impl_->threads.size());
   GRAFT_TRY_ASSIGN(const Tcp::endpoint endpoint, resolve_now(address));
-  auto acceptor = std::make_shared<Acceptor>(*impl_, std::move(accept));
+  auto acceptor = std::make_shared<Acceptor>(*impl_, std::move(accepts));
   acceptor->tls = std::move(tls);
   GRAFT_TRY(open_acceptor(acceptor->socket, endpoint, address));
   SystemError ignored;
@@ -317,7 +343,7 @@ std::optional<TlsValidity> AsioTransport::renew_certificates() {
 
 void AsioTransport::connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                             std::function<void(std::shared_ptr<Connection>)> connected) {
-  IoThread& thread = impl_->next_thread();
+  IoThread& thread = *impl_->threads[0];
   auto connector =
       std::make_shared<Connector>(thread, impl_->resolver, address, std::move(handler), std::move(connected));
   asio::post(thread.context(), [connector, timeout] { connector->start(timeout, nullptr); });
@@ -326,7 +352,7 @@ void AsioTransport::connect(const Address& address, Duration timeout, std::share
 void AsioTransport::connect(const Address& address, const KeyPair& own, Duration timeout,
                             std::shared_ptr<ConnectionHandler> handler,
                             std::function<void(std::shared_ptr<MemberConnection>)> connected) {
-  IoThread& thread = impl_->next_thread();
+  IoThread& thread = *impl_->threads[0];
   auto connector =
       std::make_shared<Connector>(thread, impl_->resolver, address, std::move(handler), std::move(connected));
   asio::post(thread.context(), [connector, timeout, tls = impl_->member_tls(own)]() mutable {

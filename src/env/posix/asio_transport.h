@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "env/member_transport.h"
 #include "env/posix/certificate.h"
@@ -15,8 +16,8 @@ namespace graft::env {
 
 class TlsContext;
 
-// TCP and TLS on Boost.Asio: the io role. Each connection belongs to one of `threads` threads for its whole life; with
-// one thread, all handlers and everything posted to runner() run one after another.
+// TCP and TLS on Boost.Asio. Each of `threads` threads is an io role with its own event loop. The first one accepts all
+// connections; a listener that spreads them gives each to the thread that has the fewest.
 //
 // An idle connection holds no buffers (each thread has one read buffer), so ten thousand of them cost little memory.
 // Everything made here must be finished before the transport is destroyed; handlers of connections still open then are
@@ -29,8 +30,9 @@ class AsioTransport final : public Transport, public MemberTransport {
                          NameLookup lookup = look_up_in_system);
   ~AsioTransport() override;
 
-  Result<std::unique_ptr<Listener>> listen(const Address& address, const TlsFiles* tls,
-                                           Transport::Accept accept) override;
+  using Transport::listen;
+  Result<std::unique_ptr<Listener>> listen_spread(const Address& address, const TlsFiles* tls,
+                                                  std::vector<Transport::Accept> accepts) override;
   void connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                std::function<void(std::shared_ptr<Connection>)> connected) override;
 
@@ -45,8 +47,8 @@ class AsioTransport final : public Transport, public MemberTransport {
   void connect(const Address& address, const KeyPair& own, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                std::function<void(std::shared_ptr<MemberConnection>)> connected) override;
 
-  // The first io thread as a serial runner.
-  TaskRunner& runner();
+  TaskRunner& runner();                // the first io role
+  std::vector<TaskRunner*> runners();  // all of them
 
   // Stops the threads: no handler runs afterwards. The destructor does it too.
   void stop();
@@ -56,7 +58,8 @@ class AsioTransport final : public Transport, public MemberTransport {
   using TlsSource = std::function<std::shared_ptr<TlsContext>()>;
 
  private:
-  Result<std::unique_ptr<Listener>> listen_with(const Address& address, TlsSource tls, Transport::Accept accept);
+  Result<std::unique_ptr<Listener>> listen_with(const Address& address, TlsSource tls,
+                                                std::vector<Transport::Accept> accepts);
 
   std::unique_ptr<Impl> impl_;
 };

@@ -59,6 +59,14 @@ void IoThread::post(Task task) {
   asio::post(context_, [this] { run_tasks(); });
 }
 
+void IoThread::post_arrival(Task task) {
+  ++load_;
+  post([this, task = std::move(task)]() mutable {
+    task();
+    --load_;
+  });
+}
+
 void IoThread::run_tasks() {
   for (size_t left = backlog() + kFollowUpTasks; left > 0 && !stopped_; --left) {
     Task task;

@@ -34,8 +34,12 @@ class IoThread final : public TaskRunner {
   asio::io_context& context() { return context_; }
   // The buffer that sockets read into. This thread only.
   std::vector<char>& read_buffer() { return read_buffer_; }
-  void add(const std::shared_ptr<StreamConnection>& connection) { connections_.insert(connection); }
-  void remove(const std::shared_ptr<StreamConnection>& connection) { connections_.erase(connection); }
+  void add(const std::shared_ptr<StreamConnection>& connection) { load_ += connections_.insert(connection).second; }
+  void remove(const std::shared_ptr<StreamConnection>& connection) { load_ -= connections_.erase(connection); }
+
+  // Posts a task that may add a connection. That one counts from now on, so a burst of them is spread too.
+  void post_arrival(Task task);
+  size_t load() const { return load_; }  // its connections; any thread
 
  private:
   void run_tasks();
@@ -45,6 +49,7 @@ class IoThread final : public TaskRunner {
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   std::vector<char> read_buffer_;
   std::set<std::shared_ptr<StreamConnection>> connections_;  // open ones
+  std::atomic<size_t> load_{0};
   std::atomic<bool> stopped_{false};
 
   // Kept outside the Asio context, which holds unrun handlers until its destruction. Tasks own objects that must be

@@ -321,19 +321,19 @@ class ClientHandler final : public ConnectionHandler {
 
 }  // namespace
 
-Result<std::unique_ptr<Listener>> WebSocketTransport::listen(const Address& address, const TlsFiles* tls,
-                                                             Accept accept) {
-  return transport_.listen(
-      address, tls,
-      [accept = std::move(accept), port = page_port_, check = check_origin_](std::shared_ptr<Connection> connection) {
-        auto stream = std::make_shared<ClientStream>(std::static_pointer_cast<StreamConnection>(std::move(connection)),
-                                                     port, check);
-        std::shared_ptr<ConnectionHandler> handler = accept(stream);
-        if (handler == nullptr) return handler;
-        stream->set_handler(handler);
-        return std::shared_ptr<ConnectionHandler>(
-            std::make_shared<ClientHandler>(std::move(stream), std::move(handler)));
-      });
+Result<std::unique_ptr<Listener>> WebSocketTransport::listen_spread(const Address& address, const TlsFiles* tls,
+                                                                    std::vector<Accept> accepts) {
+  for (Accept& each : accepts) {
+    each = [accept = each, port = page_port_, check = check_origin_](std::shared_ptr<Connection> connection) {
+      auto stream = std::make_shared<ClientStream>(std::static_pointer_cast<StreamConnection>(std::move(connection)),
+                                                   port, check);
+      std::shared_ptr<ConnectionHandler> handler = accept(stream);
+      if (handler == nullptr) return handler;
+      stream->set_handler(handler);
+      return std::shared_ptr<ConnectionHandler>(std::make_shared<ClientHandler>(std::move(stream), std::move(handler)));
+    };
+  }
+  return transport_.listen_spread(address, tls, std::move(accepts));
 }
 
 void WebSocketTransport::connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,

@@ -17,7 +17,8 @@ class WebSocketTransport final : public Transport {
   WebSocketTransport(AsioTransport& transport, uint16_t page_port, OriginCheck check_origin)
       : transport_(transport), page_port_(page_port), check_origin_(std::move(check_origin)) {}
 
-  Result<std::unique_ptr<Listener>> listen(const Address& address, const TlsFiles* tls, Accept accept) override;
+  Result<std::unique_ptr<Listener>> listen_spread(const Address& address, const TlsFiles* tls,
+                                                  std::vector<Accept> accepts) override;
   void connect(const Address& address, Duration timeout, std::shared_ptr<ConnectionHandler> handler,
                std::function<void(std::shared_ptr<Connection>)> connected) override;
 

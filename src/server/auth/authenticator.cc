@@ -102,6 +102,10 @@ bool Authenticator::remembered(const std::string& key) {
 }
 
 void Authenticator::check(LoginAttempt attempt) {
+  io_.post([this, attempt = std::move(attempt)]() mutable { admit(std::move(attempt)); });
+}
+
+void Authenticator::admit(LoginAttempt attempt) {
   GRAFT_CHECK(io_.is_current());
   report_outcome(&attempt);
   if (attempt.password.size() > kLongestPassword) return attempt.done(wrong());
@@ -140,7 +144,7 @@ void Authenticator::report_outcome(LoginAttempt* attempt) {
       audit_->write(entry);
       return done(std::move(user));
     }
-    audit_->write(entry, [&io = io_, done, user] { io.post([done, user] { done(user); }); });
+    audit_->write(entry, [done, user] { done(user); });
   };
 }
 

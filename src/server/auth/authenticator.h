@@ -29,23 +29,24 @@ struct User {
 struct LoginAttempt {
   std::string name;
   Secret password;
-  std::string record;            // the user's system record; empty: there is no such user
-  std::string client;            // its address, with or without the port
+  std::string record;  // the user's system record; empty: there is no such user
+  std::string client;  // its address, with or without the port
+  // Both are called on any role.
   std::function<bool()> wanted;  // false: the client has disconnected; skip the check
   // Errors: kUnauthorized, after a delay that doubles with each wrong password of this (user, host) up
   // to 2 s; kAuthRateLimit when too many passwords wait to be checked.
   std::function<void(Result<User>)> done;
 };
 
-// Used on the io role only; calls back there. Must outlive its posted tasks: stop the runners first.
+// One for all io roles, so that its limits hold for the server. Must outlive its posted tasks: stop the runners first.
 class Authenticator {
  public:
-  // hashing: a dedicated runner that runs up to `max_at_once` tasks at a time. audit: where logins are recorded; may
-  // be null.
+  // io: the role that owns its state. hashing: a dedicated runner that runs up to `max_at_once` tasks at a time. audit:
+  // where logins are recorded; may be null.
   Authenticator(env::Clock& clock, env::Random& random, env::TaskRunner& io, env::TaskRunner& hashing,
                 size_t max_at_once = 1, AuditLog* audit = nullptr);
 
-  void check(LoginAttempt attempt);
+  void check(LoginAttempt attempt);  // any role
 
  private:
   struct Check {      // verification of one password
@@ -61,6 +62,7 @@ class Authenticator {
   };
   using Checks = std::list<Check>;
 
+  void admit(LoginAttempt attempt);
   void report_outcome(LoginAttempt* attempt);
   bool join(const std::string& key, LoginAttempt& attempt);
   bool has_room_for(const std::string& source) const;

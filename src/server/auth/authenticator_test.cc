@@ -21,6 +21,7 @@ class AuthenticatorTest : public testing::Test {
                               ++(user.error().code == ErrorCode::kUnauthorized ? wrong_ : refused_);
                             }
                           }});
+    io_.run();
   }
   // Gives how many passwords were hashed.
   int settle() {

@@ -50,6 +50,7 @@ struct Config {
   std::string web;
   uint32_t vector_index_memory_mb = 1024;
   bool test_procedures = false;
+  uint32_t io_threads = 0;
   uint32_t query_threads = 0;
   uint32_t query_memory_mb = 0;
   uint32_t total_query_memory_mb = 0;

@@ -281,6 +281,14 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "MiB of the newest log that stay on this node for archiving, unless its disk is nearly full. 0: 256 "
                "with backup_archive, otherwise none.",
        .medium = &Config::backup_log_keep_mb},
+      {.name = "io_threads",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = 64,
+       .fallback = "0",
+       .help = "Threads that serve Bolt connections and run their short reads. A new connection goes to the one that "
+               "has the fewest. 0: half of the processors, at least 1 and at most 16.",
+       .medium = &Config::io_threads},
       {.name = "query_threads",
        .type = KeyType::kInteger,
        .low = 0,

@@ -21,7 +21,7 @@ struct MetricSources {
   const TransactionRegistry& transactions;
   std::shared_ptr<const replication::MemberMetrics> member;
   std::shared_ptr<const ClientMetrics> clients;
-  std::function<size_t()> bolt_connections;  // io role
+  std::function<size_t()> bolt_connections;
   const CertificateWatch& certificates;
 };
 

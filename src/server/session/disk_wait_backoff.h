@@ -10,7 +10,7 @@
 
 namespace graft::server {
 
-// Decides whether reads may run on the io role. Disk waits there block other clients, so reads stay off it for a while
+// Decides whether reads may run on one io role. Disk waits there block other clients, so reads stay off it for a while
 // after one. While much of the data is not in memory, one read per second is tried. Io role.
 class DiskWaitBackoff {
  public:

@@ -1,6 +1,6 @@
 #pragma once
 
-// The statement that is running on the io role, so that another role can end it when clients get no answers.
+// The statement that is running on one io role, so that another role can end it when clients get no answers.
 
 #include <memory>
 

@@ -17,7 +17,7 @@ class LaneStatementTest : public SessionTest {
   LaneStatement statement(const char* text, env::Clock& clock) {
     const auto setting = std::make_shared<StatementSetting>();
     setting->services =
-        std::make_shared<StatementServices>(StatementServices{clock, random_, io_, worker_, *replica_, *cypher_});
+        std::make_shared<StatementServices>(StatementServices{{clock, random_, worker_, *replica_, *cypher_}, io_});
     auto given = std::make_shared<Statement>();
     given->text = text;
     const graph::GraphView view = graph_.view();

@@ -5,7 +5,7 @@
 namespace graft::server {
 
 // Frees, on a worker, the projections that nobody may use any more. Call periodically.
-inline void sweep_projections(const StatementServices& services) {
+inline void sweep_projections(const SharedServices& services) {
   if (!cypher::gds::has_projections(*services.projections)) return;
   services.worker.post([projections = services.projections, &replica = services.replica] {
     cypher::gds::drop_orphans(*projections, [&]() -> std::optional<graph::GraphView> {

@@ -276,6 +276,7 @@ void Session::fail_and_close(const Error& error) {
 void Session::end(bool at_once) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
+  presence_ = nullptr;
   cancel_running();
   give_up_wait();
   drop_work();

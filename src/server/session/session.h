@@ -11,7 +11,7 @@
 // Messages are handled one at a time, in order, and may have to wait (RequestFlow). A RESET takes effect when it
 // arrives: it cancels running work, and messages queued ahead of it are ignored.
 //
-// Everything here runs on the io role; nothing here blocks.
+// Everything here runs on the connection's io role; nothing here blocks.
 
 #include <functional>
 #include <memory>
@@ -33,20 +33,24 @@
 
 namespace graft::server {
 
-// Services shared by all sessions of a server. The referenced objects outlive the sessions.
-struct SessionServices : StatementServices {
-  Authenticator& authenticator;
+// The same for all sessions of a server.
+struct SessionOptions {
+  Authenticator& authenticator;  // outlives the sessions
   bool disable_auth = false;
   bool require_password_change = false;  // for users with the default password
   bool check_hosts = false;              // graph/access/allowed_hosts.h
   bool server_side_routing = true;       // for clients that do not find the leader themselves
   // A standalone server cannot know how its port is mapped: ROUTE answers with the address that the client used.
   bool route_to_client_address = false;
-  std::function<void(uint64_t session)> on_closed;
   size_t max_unauthenticated = 4096;  // connections that have not logged in; the oldest is closed for a new one
   // How long drivers are told to wait for a silent server.
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
+};
+
+// What the sessions of one io role use.
+struct SessionServices : StatementServices, SessionOptions {
+  std::function<void(uint64_t session)> on_logged_in, on_closed;  // optional; called on that role
 };
 
 class Session final : public env::ConnectionHandler, public RequestFlow {
@@ -155,6 +159,9 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   bool processing_ = false;
   env::Duration stranger_since_;
   env::Duration last_request_{0};
+
+  // The authenticator, on its own role, skips the password of a client that has left: it sees this object expire.
+  std::shared_ptr<void> presence_ = std::make_shared<bool>();
 
   // Set by HELLO and LOGON.
   StatementSetting setting_;

@@ -104,18 +104,14 @@ void Session::handle_logon(const AuthToken& token) {
   if (record.empty() && replication::cluster_record(view).id.empty())
     return fail_and_close(unavailable_error(services_.replica));
   password_stamp_ = password_stamp(record);
+  auto wanted = [presence = std::weak_ptr(presence_)] { return !presence.expired(); };
   // The authenticator does not keep a session whose client is gone.
-  const std::weak_ptr<Session> weak = self();
-  const uint64_t number = begin_wait(Wait::kLogin);
-  auto wanted = [weak, number] {
-    const std::shared_ptr<Session> session = weak.lock();
-    return session != nullptr && session->waits_for() == Wait::kLogin && session->wait_number() == number;
-  };
-  auto done = [weak, number](Result<User> user) {
-    const std::shared_ptr<Session> session = weak.lock();
-    if (session == nullptr || !session->end_wait(number)) return;
-    session->go_on(
-        [&] { user.ok() ? session->logged_in(std::move(user).value()) : session->fail_and_close(user.error()); });
+  auto done = [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io](Result<User> user) {
+    io.post([weak, number, user = std::move(user)] {
+      const std::shared_ptr<Session> session = weak.lock();
+      if (session == nullptr || !session->end_wait(number)) return;
+      session->go_on([&] { user.ok() ? session->logged_in(*user) : session->fail_and_close(user.error()); });
+    });
   };
   services_.authenticator.check(
       {token.principal, token.credentials, std::move(record), channel_.peer(), std::move(wanted), std::move(done)});
@@ -137,6 +133,7 @@ void Session::logged_in(User user) {
                   OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
   const bool by_hello = state_ == State::kConnected;
   state_ = State::kReady;
+  if (services_.on_logged_in) services_.on_logged_in(number_);
   channel_.set_message_limit(kMessageLimit);
   graph::Map metadata = by_hello ? hello_metadata() : graph::Map{};
   if (setting_.must_change_password()) metadata.emplace_back("credentials_expired", graph::Value::boolean(true));

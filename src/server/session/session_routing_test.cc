@@ -13,7 +13,7 @@ class RoutingTest : public SessionTest {
     replica_->self_id = 2;
     leader_replica_ = std::make_unique<FakeReplica>(*store_);
     leader_services_ = std::make_shared<SessionServices>(
-        SessionServices{{clock_, random_, io_, worker_, *leader_replica_, engine_}, *authenticator_});
+        SessionServices{{{clock_, random_, worker_, *leader_replica_, engine_}, io_}, {*authenticator_}});
     leader_services_->disable_auth = true;
   }
   void TearDown() override {

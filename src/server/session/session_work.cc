@@ -147,6 +147,8 @@ void Session::handle_begin(BeginRequest& request) {
 
 // From here on nobody else can end the transaction: its outcome must be reported.
 void Session::handle_commit() {
+  // Whoever terminated it may have been answered on another io role before this one has got the message.
+  if (entry_->terminated()) end_work({ErrorCode::kTransactionTerminated, Canceller::kTerminatedMessage});
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   auto committed = [this, entry = std::exchange(entry_, nullptr)](const Result<replication::Position>& position) {

@@ -47,11 +47,11 @@ struct StatementLimits {
   env::Duration idle_timeout = std::chrono::minutes(10);  // without a request in between; 0: none
 };
 
-// Services shared by all statements of a server. The referenced objects outlive the statements.
-struct StatementServices {
+// Services shared by all statements of a server, and so by all io roles: each has to be thread-safe. The referenced
+// objects outlive the statements.
+struct SharedServices {
   env::Clock& clock;
   env::Random& random;
-  env::TaskRunner& io;  // clients are served there
   env::TaskRunner& worker;
   replication::Replica& replica;
   cypher::QueryEngine& engine;
@@ -64,8 +64,6 @@ struct StatementServices {
   env::TaskRunner* control = nullptr;
   env::TaskRunner* timers = nullptr;  // see ExecutionOptions
   env::Processors* processors = nullptr;
-  IoStatement* io_statement = nullptr;  // null: no watchdog for the io role
-  std::shared_ptr<DiskWaitBackoff> io_backoff = std::make_shared<DiskWaitBackoff>();
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
@@ -73,6 +71,13 @@ struct StatementServices {
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
   std::shared_ptr<cypher::gds::Catalog> projections = cypher::gds::make_catalog();
+};
+
+// What the statements of one io role use.
+struct StatementServices : SharedServices {
+  env::TaskRunner& io;                  // their clients are served there
+  IoStatement* io_statement = nullptr;  // null: no watchdog for the role
+  std::shared_ptr<DiskWaitBackoff> io_backoff = std::make_shared<DiskWaitBackoff>();
 };
 
 // Context shared by all statements of one client.
@@ -132,7 +137,7 @@ inline constexpr env::Duration kLeaderWait = std::chrono::seconds(1);
 // Requests a version that includes everything the client must see.
 replication::ReadRequest read_request(const TransactionExtra& extra, bool linearizable);
 
-// The io role serves all clients, so it runs only what is known to be short. The lane counts as a worker.
+// An io role serves many clients, so it runs only what is known to be short. The lane counts as a worker.
 enum class RunOn : uint8_t { kIo, kWorker };
 
 // Plans the statement against `view`. On the io role, returns only a cached plan that needs nothing from the server, or

@@ -142,7 +142,8 @@ class FakeReplica final : public replication::Replica {
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration, std::function<void(Status)> done) override {
     schema_waits.emplace_back(std::move(tasks), std::move(done));
   }
-  void reach_member(raft::MemberId, std::string client, std::shared_ptr<env::ConnectionHandler> handler,
+  void reach_member(raft::MemberId, std::string client, env::TaskRunner&,
+                    std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(Result<std::shared_ptr<env::Connection>>)> done) override {
     ways_to_leader.push_back({std::move(client), std::move(handler), std::move(done)});
   }
@@ -185,7 +186,7 @@ class SessionTest : public testing::Test {
     replica_ = std::make_unique<FakeReplica>(*store_);
     authenticator_ = std::make_unique<Authenticator>(clock_, random_, io_, worker_);
     services_ = std::make_shared<SessionServices>(
-        SessionServices{{clock_, random_, io_, worker_, *replica_, engine_}, *authenticator_});
+        SessionServices{{{clock_, random_, worker_, *replica_, engine_}, io_}, {*authenticator_}});
     services_->disable_auth = true;
     session_ = std::make_shared<Session>(services_, connection_, 1);
   }

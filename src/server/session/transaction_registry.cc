@@ -1,5 +1,6 @@
 #include "server/session/transaction_registry.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/format.h>
@@ -103,43 +104,43 @@ RunningTransaction::Query RunningTransaction::query() const {
 
 std::shared_ptr<RunningTransaction> TransactionRegistry::enter(TransactionOrigin origin,
                                                                std::function<void()> on_terminate) {
-  MutexLock lock(mutex_);
   const uint64_t number = ++transactions_;
   auto transaction =
       std::make_shared<RunningTransaction>(shared_from_this(), number, std::move(origin), std::move(on_terminate));
-  running_.emplace(number, transaction);
+  Stripe& stripe = stripes_[number % kStripes];
+  MutexLock lock(stripe.mutex);
+  stripe.running.emplace(number, transaction);
   return transaction;
 }
 
 void TransactionRegistry::leave(uint64_t number) {
-  MutexLock lock(mutex_);
-  running_.erase(number);
+  Stripe& stripe = stripes_[number % kStripes];
+  MutexLock lock(stripe.mutex);
+  stripe.running.erase(number);
 }
 
 std::vector<std::shared_ptr<RunningTransaction>> TransactionRegistry::all() const {
-  std::vector<std::shared_ptr<RunningTransaction>> alive;  // released outside the lock: destruction unregisters
-  MutexLock lock(mutex_);
-  for (const auto& [number, weak] : running_) {
-    if (auto transaction = weak.lock()) alive.push_back(std::move(transaction));
+  std::vector<std::shared_ptr<RunningTransaction>> alive;  // released outside the locks: destruction unregisters
+  for (const Stripe& stripe : stripes_) {
+    MutexLock lock(stripe.mutex);
+    for (const auto& [number, weak] : stripe.running) {
+      if (auto transaction = weak.lock()) alive.push_back(std::move(transaction));
+    }
   }
+  std::ranges::sort(alive, {}, &RunningTransaction::number);
   return alive;
 }
 
 std::shared_ptr<RunningTransaction> TransactionRegistry::find(uint64_t number) const {
-  MutexLock lock(mutex_);
-  const auto found = running_.find(number);
-  return found == running_.end() ? nullptr : found->second.lock();
+  const Stripe& stripe = stripes_[number % kStripes];
+  MutexLock lock(stripe.mutex);
+  const auto found = stripe.running.find(number);
+  return found == stripe.running.end() ? nullptr : found->second.lock();
 }
 
-std::string TransactionRegistry::next_name(std::string_view database) {
-  MutexLock lock(mutex_);
-  return name(database, ++transactions_);
-}
+std::string TransactionRegistry::next_name(std::string_view database) { return name(database, ++transactions_); }
 
-uint64_t TransactionRegistry::next_query() {
-  MutexLock lock(mutex_);
-  return ++queries_;
-}
+uint64_t TransactionRegistry::next_query() { return ++queries_; }
 
 std::string TransactionRegistry::name(std::string_view database, uint64_t number) {
   return fmt::format("{}{}{}", database, kInfix, number);

@@ -1,8 +1,9 @@
 #pragma once
 
-// The running transactions, for SHOW and TERMINATE TRANSACTIONS. Thread-safe: sessions add and remove entries on the io
-// role; commands read them from any role.
+// The running transactions, for SHOW and TERMINATE TRANSACTIONS. Thread-safe: sessions add and remove entries on their
+// io roles; commands read them from any role.
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -105,9 +106,15 @@ class TransactionRegistry : public std::enable_shared_from_this<TransactionRegis
   friend class RunningTransaction;
   void leave(uint64_t number);
 
-  mutable Mutex mutex_;
-  uint64_t transactions_ ABSL_GUARDED_BY(mutex_) = 0, queries_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::map<uint64_t, std::weak_ptr<RunningTransaction>> running_ ABSL_GUARDED_BY(mutex_);
+  // Every statement enters and leaves, so the io roles would queue for a single lock.
+  struct alignas(64) Stripe {
+    mutable Mutex mutex;
+    std::map<uint64_t, std::weak_ptr<RunningTransaction>> running ABSL_GUARDED_BY(mutex);
+  };
+  static constexpr size_t kStripes = 32;
+
+  std::atomic<uint64_t> transactions_{0}, queries_{0};
+  std::array<Stripe, kStripes> stripes_;  // by the transaction's number
 };
 
 }  // namespace graft::server

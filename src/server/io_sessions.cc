@@ -1,0 +1,85 @@
+#include "server/io_sessions.h"
+
+#include "graph/access/access_records.h"
+#include "server/auth/users.h"
+
+namespace graft::server {
+
+std::shared_ptr<Session> IoSessions::add(std::shared_ptr<env::Connection> connection, uint64_t number, bool forwarded) {
+  GRAFT_CHECK(role().is_current());
+  auto session = std::make_shared<Session>(services_, std::move(connection), number, forwarded);
+  sessions_.emplace(number, session);
+  return session;
+}
+
+void IoSessions::remove(uint64_t number) {
+  GRAFT_CHECK(role().is_current());
+  sessions_.erase(number);
+}
+
+std::shared_ptr<Session> IoSessions::find(uint64_t number) const {
+  GRAFT_CHECK(role().is_current());
+  const auto found = sessions_.find(number);
+  return found == sessions_.end() ? nullptr : found->second.lock();
+}
+
+std::vector<std::shared_ptr<Session>> IoSessions::open() const {
+  GRAFT_CHECK(role().is_current());
+  std::vector<std::shared_ptr<Session>> all;
+  for (const auto& [number, session] : sessions_) {
+    if (auto alive = session.lock()) all.push_back(std::move(alive));
+  }
+  return all;
+}
+
+void IoSessions::sweep() {
+  const std::vector<std::shared_ptr<Session>> sessions = open();
+  if (sessions.empty()) return;
+  const env::Duration now = services_->clock.monotonic();
+  for (const auto& session : sessions) session->sweep(now);
+  check_logins(sessions);
+}
+
+void IoSessions::check_logins(const std::vector<std::shared_ptr<Session>>& sessions) const {
+  const replication::ReadVersion applied = services_->replica.applied();
+  if (!applied.version) return;
+  const graph::GraphView newest(applied.version);
+  std::unordered_map<std::string, uint64_t> stamps;  // many sessions have the same user
+  const auto stamp_of = [&](const std::string& user) {
+    const auto [found, added] = stamps.try_emplace(user);
+    if (added) found->second = password_stamp(newest.system_record(graph::user_key(user)));
+    return found->second;
+  };
+  for (const auto& session : sessions) {
+    session->check_login(stamp_of);
+    session->check_database(newest);
+  }
+}
+
+IoSessions::Idle IoSessions::largest_idle(env::Duration idle) const {
+  GRAFT_CHECK(role().is_current());
+  const env::Duration now = services_->clock.monotonic();
+  Idle largest;
+  for (const auto& [number, session] : sessions_) {
+    const std::shared_ptr<Session> alive = session.lock();
+    const uint64_t bytes = alive == nullptr ? 0 : alive->bytes_held_idle(now, idle);
+    if (bytes > largest.bytes) largest = {number, bytes};
+  }
+  return largest;
+}
+
+bool IoSessions::close_unless_busy() {
+  bool all = true;
+  for (const auto& session : open()) {
+    if (session->is_busy()) all = false;
+    else session->close();
+  }
+  return all;
+}
+
+void IoSessions::close_all() {
+  for (const auto& session : open()) session->close();
+  sessions_.clear();
+}
+
+}  // namespace graft::server

@@ -1,0 +1,46 @@
+#pragma once
+
+// The sessions of one io role, and what has to be done for them from time to time.
+
+#include <memory>
+#include <unordered_map>
+#include <vector>
+
+#include "server/session/session.h"
+
+namespace graft::server {
+
+// That role only, unless a method says otherwise.
+class IoSessions {
+ public:
+  explicit IoSessions(SessionServices services) : services_(std::make_shared<SessionServices>(std::move(services))) {}
+
+  const SessionServices& services() const { return *services_; }  // any thread
+  env::TaskRunner& role() const { return services_->io; }         // any thread
+
+  std::shared_ptr<Session> add(std::shared_ptr<env::Connection> connection, uint64_t number, bool forwarded);
+  void remove(uint64_t number);
+  std::shared_ptr<Session> find(uint64_t number) const;  // null: it has ended
+
+  // Call periodically. Sends keep-alives, and enforces time limits, changed passwords and stopped databases.
+  void sweep();
+
+  struct Idle {
+    uint64_t number = 0, bytes = 0;
+  };
+  // The session that holds most memory while it has been idle for longer than `idle`. No bytes: there is none.
+  Idle largest_idle(env::Duration idle) const;
+
+  // Closes the sessions that have no request or transaction under way. False: there are others.
+  bool close_unless_busy();
+  void close_all();
+
+ private:
+  std::vector<std::shared_ptr<Session>> open() const;  // a copy: closing one changes the map
+  void check_logins(const std::vector<std::shared_ptr<Session>>& sessions) const;
+
+  const std::shared_ptr<SessionServices> services_;  // sessions and their tasks may outlive this object
+  std::unordered_map<uint64_t, std::weak_ptr<Session>> sessions_;
+};
+
+}  // namespace graft::server
