@@ -99,7 +99,8 @@ Status SimCluster::start_server(Machine& m) {
                                   p.watch,
                                   p.load,
                                   p.audit,
-                                  p.backup};
+                                  p.backup,
+                                  {&p.io, &p.second_io}};
   const server::Config configured = config(m);
   m.server = std::make_shared<server::Server>(configured, doors, roles, simulated_platform(p));
   GRAFT_TRY(m.server->start(options(m, configured)));

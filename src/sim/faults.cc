@@ -126,8 +126,8 @@ void FaultInjector::inject_crash(Kind kind, int i) {
 void FaultInjector::block_role(int i) {
   SimProcess& p = *cluster_.machine(i).process;
   // Raft more often: while it stands still, its member does not notice that it was deposed.
-  SimTaskRunner* const roles[] = {&p.raft,       &p.raft, &p.log,        &p.lane,  &p.apply,
-                                  &p.background, &p.io,   &p.members_io, &p.worker};
+  SimTaskRunner* const roles[] = {&p.raft,       &p.raft, &p.log,       &p.lane,       &p.apply,
+                                  &p.background, &p.io,   &p.second_io, &p.members_io, &p.worker};
   roles[random_.below(std::size(roles))]->block(milliseconds(random_.between(5, random_.chance(0.7) ? 800 : 3000)));
 }
 

@@ -147,17 +147,18 @@ SimTransport::SimTransport(SimNetwork& network, std::shared_ptr<SimProcess> proc
 
 Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& address, const env::KeyPair& own,
                                                             MemberTransport::Accept accept) {
-  return listen_with(address.port, own.fingerprint(), std::move(accept));
+  return listen_with(address.port, own.fingerprint(), {std::move(accept)});
 }
 
-Result<std::unique_ptr<env::Listener>> SimTransport::listen(const env::Address& address, const env::TlsFiles* tls,
-                                                            Transport::Accept accept) {
-  GRAFT_CHECK(tls == nullptr);
-  return listen_with(address.port, {}, std::move(accept));
+Result<std::unique_ptr<env::Listener>> SimTransport::listen_spread(const env::Address& address,
+                                                                   const env::TlsFiles* tls,
+                                                                   std::vector<Transport::Accept> accepts) {
+  GRAFT_CHECK(tls == nullptr && accepts.size() <= 2);
+  return listen_with(address.port, {}, {accepts.begin(), accepts.end()});
 }
 
 Result<std::unique_ptr<env::Listener>> SimTransport::listen_with(uint16_t port, std::string key,
-                                                                 MemberTransport::Accept accept) {
+                                                                 std::vector<MemberTransport::Accept> accepts) {
   if (!process_->alive()) return Error{ErrorCode::kIo, "the simulated process is dead"};
   env::Address own{host_, port};
   const uint64_t number = network_.next_number_++;
@@ -167,7 +168,7 @@ Result<std::unique_ptr<env::Listener>> SimTransport::listen_with(uint16_t port, 
     return Error{ErrorCode::kIo, "cannot listen on " + own.to_string() + ": Address already in use"};
   }
   network_.listening_.emplace(own.to_string(),
-                              SimNetwork::Listening{process_, std::move(accept), std::move(key), number});
+                              SimNetwork::Listening{process_, std::move(accepts), std::move(key), number});
   return std::unique_ptr<env::Listener>(std::make_unique<SimListener>(network_, own, number));
 }
 
@@ -216,14 +217,15 @@ struct SimConnect : std::enable_shared_from_this<SimConnect> {
     done = true;
     auto client_end =
         std::make_shared<SimConnection>(process, role_for(*process, own_key), address.to_string(), server.key);
+    const size_t chosen = network.next_number_ % server.accepts.size();
+    SimTaskRunner& server_role = chosen == 0 ? role_for(*server.process, server.key) : server.process->second_io;
     auto server_end = std::make_shared<SimConnection>(
-        server.process, role_for(*server.process, server.key),
-        own_host + ":" + std::to_string(50000 + network.next_number_++ % 10000), own_key);
+        server.process, server_role, own_host + ":" + std::to_string(50000 + network.next_number_++ % 10000), own_key);
     auto link = std::make_shared<SimLink>(network, client_end, server_end);
     client_end->attach(link, 0);
     server_end->attach(link, 1);
     network.add_link(link);
-    role_for(*server.process, server.key).post([server_end, accept = server.accept] {
+    server_role.post([server_end, accept = server.accepts[chosen]] {
       if (auto accepted = accept(server_end)) server_end->start(std::move(accepted));
       else server_end->abort();
     });

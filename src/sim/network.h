@@ -66,8 +66,8 @@ class SimNetwork {
   friend struct SimConnect;
   struct Listening {
     std::shared_ptr<SimProcess> process;
-    env::MemberTransport::Accept accept;
-    std::string key;  // its fingerprint; empty for clients' ports
+    std::vector<env::MemberTransport::Accept> accepts;  // a second one is for `second_io`
+    std::string key;                                    // its fingerprint; empty for clients' ports
     uint64_t number = 0;
   };
 
@@ -94,7 +94,7 @@ class SimNetwork {
 };
 
 // The Transport door for one process lifetime. No cryptography: each side is simply given the other's key.
-// Handlers of connections between members run on the role `members_io`, the others on `io`.
+// Handlers of connections between members run on the role `members_io`, the others on `io` or `second_io`.
 class SimTransport final : public env::Transport, public env::MemberTransport {
  public:
   SimTransport(SimNetwork& network, std::shared_ptr<SimProcess> process, std::string host);
@@ -106,14 +106,16 @@ class SimTransport final : public env::Transport, public env::MemberTransport {
                std::function<void(std::shared_ptr<env::MemberConnection>)> connected) override;
 
   // Without TLS.
-  Result<std::unique_ptr<env::Listener>> listen(const env::Address& address, const env::TlsFiles* tls,
-                                                Transport::Accept accept) override;
+  using Transport::listen;
+  Result<std::unique_ptr<env::Listener>> listen_spread(const env::Address& address, const env::TlsFiles* tls,
+                                                       std::vector<Transport::Accept> accepts) override;
   void connect(const env::Address& address, Duration timeout, std::shared_ptr<env::ConnectionHandler> handler,
                std::function<void(std::shared_ptr<env::Connection>)> connected) override;
 
  private:
   // key: a fingerprint; empty for clients.
-  Result<std::unique_ptr<env::Listener>> listen_with(uint16_t port, std::string key, MemberTransport::Accept accept);
+  Result<std::unique_ptr<env::Listener>> listen_with(uint16_t port, std::string key,
+                                                     std::vector<MemberTransport::Accept> accepts);
   void connect_with(const env::Address& address, std::string key, Duration timeout,
                     std::shared_ptr<env::ConnectionHandler> handler,
                     std::function<void(std::shared_ptr<env::MemberConnection>)> connected);

@@ -26,9 +26,10 @@ Duration SimClock::wall() const { return kWallStart + monotonic() + wall_offset_
 
 Duration ProcessClock::monotonic() const {
   SimTaskRunner* const role = process_.running_;
-  const bool runs_statements = role == &process_.lane || role == &process_.worker || role == &process_.io;
+  const bool is_io = role == &process_.io || role == &process_.second_io;
+  const bool runs_statements = role == &process_.lane || role == &process_.worker || is_io;
   if (runs_statements && process_.random().chance(process_.stall_chance))
-    role->work_for(microseconds(process_.random().between(20, role == &process_.io ? 800 : 6000)));
+    role->work_for(microseconds(process_.random().between(20, is_io ? 800 : 6000)));
   // Some writes take long enough to be kept off the lane for good.
   if (role == &process_.worker && process_.random().chance(process_.stall_chance / 200))
     role->work_for(milliseconds(process_.random().between(200, 1100)));
@@ -128,8 +129,8 @@ void SimProcess::die() {
 }
 
 void SimProcess::reap() {
-  for (SimTaskRunner* runner : {&raft, &log, &lane, &apply, &background, &io, &members_io, &control, &login, &watch,
-                                &load, &audit, &backup, &worker, &helper})
+  for (SimTaskRunner* runner : {&raft, &log, &lane, &apply, &background, &io, &second_io, &members_io, &control, &login,
+                                &watch, &load, &audit, &backup, &worker, &helper})
     runner->drop_all();
 }
 
