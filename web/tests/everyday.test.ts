@@ -116,7 +116,7 @@ describe.skipIf(!ready)('the query page', () => {
     await page.getByRole('alert').getByText('There is no such database').waitFor();
     await run(page, ':use system\nSHOW USERS YIELD user');
     await expect.poll(cells, patient).toEqual(['admin']);
-    await page.getByText('Database “system”').waitFor();
+    await page.getByRole('button', { name: 'Database: system' }).waitFor();
     await run(page, ':use default\n:begin');
     await page.getByRole('alert').getByText('works in the shell').waitFor();
   });

@@ -118,6 +118,7 @@ export class Sample {
     if (/\baple\b/.test(text)) return { failure: unknown(text) };
     if (explained)
       return { summary: { plan: profile, type: /CREATE|MERGE|DELETE|CALL db.bolt/.test(text) ? 'w' : 'r' } };
+    if (text.startsWith('SHOW HOME DATABASE')) return table(['name'], [['default']]);
     if (text.includes('listRaftHealth')) return records(this.health(member));
     if (text.includes('listRaftEvents')) {
       const summary = 'node 2 was elected after node 1 stopped answering';

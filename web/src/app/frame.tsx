@@ -1,8 +1,12 @@
 // The frame around every page: navigation and commands above, cluster status below.
+import { AccessPage } from '../access/page';
 import { shortVerdict } from '../cluster/facts';
 import { ClusterPage } from '../cluster/page';
 import { Mark, Sign } from '../cluster/sign';
 import { cluster, lost } from '../cluster/state';
+import { Banner } from '../database/banner';
+import { ChooserButton } from '../database/chooser';
+import { HistoryPage } from '../history/page';
 import { QueryPage } from '../query/page';
 import { SchemaPage } from '../schema/page';
 import { Icon } from '../ui/icons';
@@ -16,8 +20,14 @@ import { session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
 import { switchTheme } from './theme';
 
-const titles: Record<Page, string> = { query: 'Query', schema: 'Schema', cluster: 'Cluster' };
-const bodies = { query: QueryPage, schema: SchemaPage, cluster: ClusterPage };
+const titles: Record<Page, string> = {
+  query: 'Query',
+  schema: 'Schema',
+  history: 'History',
+  access: 'Access',
+  cluster: 'Cluster',
+};
+const bodies = { query: QueryPage, schema: SchemaPage, history: HistoryPage, access: AccessPage, cluster: ClusterPage };
 
 const Navigation = () => {
   const tone = lost.value ? 'bad' : cluster.value ? shortVerdict(cluster.value).tone : 'ok';
@@ -54,6 +64,7 @@ const Top = () => {
         <Mark state={cluster.value} />
         <span>Graft</span>
       </a>
+      <ChooserButton />
       <Navigation />
       <div class="top-end">
         {usesFirstPassword && (
@@ -74,7 +85,7 @@ const Top = () => {
           aria-haspopup="menu"
           onClick={openAccount}
         >
-          <Icon name="access" />
+          <Icon name="user" />
           <span>{user}</span>
         </button>
       </div>
@@ -114,6 +125,7 @@ export const Frame = () => {
   return (
     <div class="frame">
       <Top />
+      <Banner />
       <Body />
       <Strip />
     </div>

@@ -1,4 +1,5 @@
 // Global shortcuts. Single-key shortcuts work only outside text fields, and can be disabled.
+import { openChooser } from '../database/chooser';
 import { focusEditor } from '../query/editor';
 import { chooseView } from '../query/page';
 import { phase, run, stop, type View } from '../query/run';
@@ -9,7 +10,7 @@ import { session } from './session';
 import { openShortcuts, singleKeys } from './shortcuts';
 import { switchTheme } from './theme';
 
-const pagesByKey: Record<string, Page> = { q: 'query', s: 'schema', c: 'cluster' };
+const pagesByKey: Record<string, Page> = { q: 'query', s: 'schema', h: 'history', a: 'access', c: 'cluster' };
 const views: View[] = ['graph', 'table', 'json', 'plan'];
 const chord = 900; // ms in which the second key has to follow G
 let leading = 0;
@@ -25,6 +26,7 @@ const single = (key: string) => {
     go(pagesByKey[key]);
   } else if (key === 'g') leading = performance.now();
   else if (key === '?') openShortcuts();
+  else if (key === 'd') openChooser();
   else if (key === 't') switchTheme();
   else if (key === '/') {
     go('query');

@@ -1,13 +1,15 @@
 // Every action is available as a typed command.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { addMember, transfer } from '../cluster/dialogs';
 import { alive } from '../cluster/facts';
 import { cluster } from '../cluster/state';
+import { openChooser } from '../database/chooser';
 import { examples, runExample } from '../query/examples';
 import { saved } from '../query/history';
 import { run, text } from '../query/run';
 import { Keys } from '../ui/controls';
 import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
+import { Picker } from '../ui/picker';
 import { openPassword } from './password';
 import { go } from './routes';
 import { session, signOut } from './session';
@@ -39,7 +41,10 @@ const clusterCommands = (): Command[] => {
 const commands = (): Command[] => [
   { group: 'Go to', text: 'Query', keys: 'G Q', run: () => go('query') },
   { group: 'Go to', text: 'Schema', keys: 'G S', run: () => go('schema') },
+  { group: 'Go to', text: 'History: undo a commit', keys: 'G H', run: () => go('history') },
+  { group: 'Go to', text: 'Access: users and roles', keys: 'G A', run: () => go('access') },
   { group: 'Go to', text: 'Cluster', keys: 'G C', run: () => go('cluster') },
+  { group: 'Go to', text: 'Another database…', keys: 'D', run: openChooser },
   ...saved.value.map((query) => ({
     group: 'Run',
     text: query.title,
@@ -66,72 +71,21 @@ const commands = (): Command[] => [
 
 const Palette = () => {
   const [typed, setTyped] = useState('');
-  const [at, setAt] = useState(0);
-  const list = useRef<HTMLDivElement>(null);
   const words = typed.toLowerCase().split(/\s+/);
-  const found = commands().filter((command) =>
-    words.every((word) => `${command.group} ${command.text}`.toLowerCase().includes(word)),
-  );
-  useEffect(
-    () => list.current?.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest' }),
-    [at, typed],
-  );
-  const choose = (command: Command | undefined) => {
-    if (!command) return;
-    closeDialog();
-    queueMicrotask(command.run); // after this dialog has gone: it may open another
-  };
-  const keys = (event: KeyboardEvent) => {
-    if (event.key === 'ArrowDown') setAt((at + 1) % Math.max(1, found.length));
-    else if (event.key === 'ArrowUp') setAt((at + found.length - 1) % Math.max(1, found.length));
-    else if (event.key === 'Enter') choose(found[at]);
-    else return;
-    event.preventDefault();
-  };
+  const found = commands()
+    .filter((command) => words.every((word) => `${command.group} ${command.text}`.toLowerCase().includes(word)))
+    .map(({ keys, run: act, ...command }) => ({
+      ...command,
+      aside: keys && <Keys>{keys}</Keys>,
+      run: () => {
+        closeDialog();
+        queueMicrotask(act); // after this dialog has gone: it may open another
+      },
+    }));
   return (
-    <>
-      <input
-        placeholder="What do you want to do?"
-        role="combobox"
-        aria-expanded="true"
-        aria-controls="commands"
-        aria-label="Command"
-        data-autofocus
-        aria-activedescendant={found.length ? `command-${at}` : undefined}
-        value={typed}
-        onKeyDown={keys}
-        onInput={(e) => {
-          setTyped(e.currentTarget.value);
-          setAt(0);
-        }}
-      />
-      {found.length ? (
-        <div class="palette-list" role="listbox" id="commands" aria-label="Commands" ref={list}>
-          {found.map((command, i) => [
-            command.group !== found[i - 1]?.group && (
-              <div class="group" role="presentation" key={command.group}>
-                {command.group}
-              </div>
-            ),
-            <div
-              class="option"
-              role="option"
-              id={`command-${i}`}
-              key={command.group + command.text}
-              aria-selected={i === at}
-              onClick={() => choose(command)}
-            >
-              <span>{command.text}</span>
-              {command.keys && <Keys>{command.keys}</Keys>}
-            </div>,
-          ])}
-        </div>
-      ) : (
-        <p class="note" id="commands">
-          No command has these words. Try “leader” or “dark”.
-        </p>
-      )}
-    </>
+    <Picker label="Command" placeholder="What do you want to do?" typed={typed} onType={setTyped} options={found}>
+      {!found.length && <p class="note">No command has these words. Try “leader” or “dark”.</p>}
+    </Picker>
   );
 };
 

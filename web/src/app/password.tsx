@@ -6,13 +6,14 @@ import { changePassword, session } from './session';
 
 const shortest = 8;
 
-export const NewPassword = () => (
+export const NewPassword = ({ label = 'New password', first }: { label?: string; first?: boolean }) => (
   <>
     <label class="field">
-      New password
+      {label}
       <input
         type="password"
         name="next"
+        data-autofocus={first}
         required
         minLength={shortest}
         autocomplete="new-password"

@@ -1,7 +1,8 @@
 // The signed-in user, the server, and the user's rights.
 import { signal } from '@preact/signals';
-import { Connections, type Login } from '../bolt/connections';
-import { readCallables, refreshNames } from '../schema/names';
+import { Connections, system, type Login } from '../bolt/connections';
+import { openFirstDatabase } from '../database/state';
+import { readCallables } from '../schema/names';
 
 export interface SignedIn {
   connections: Connections;
@@ -19,12 +20,13 @@ export const signIn = async (login: Login, newPassword?: string) => {
   const connections = new Connections(login);
   try {
     if (newPassword) await connections.changePassword(login.password, newPassword);
-    await connections.ask('CALL db.ping()');
+    await connections.ask(system, 'CALL db.ping()');
+    await openFirstDatabase(connections);
   } catch (error) {
     void connections.close();
     throw error;
   }
-  const admin = await connections.ask('CALL dbms.config.list() YIELD name RETURN count(name) AS keys').then(
+  const admin = await connections.ask(system, 'CALL dbms.config.list() YIELD name RETURN count(name) AS keys').then(
     () => true,
     () => false,
   );
@@ -34,7 +36,6 @@ export const signIn = async (login: Login, newPassword?: string) => {
     admin,
     usesFirstPassword: (newPassword ?? login.password) === firstPassword,
   };
-  void refreshNames(connections).catch(() => {});
   void readCallables(connections).catch(() => {});
 };
 

@@ -1,6 +1,5 @@
 // The connections of one signed-in user: a driver for each member that the page has to talk to. Passwords live here
 // only.
-import { signal } from '@preact/signals';
 import neo4j, { type Driver, type Record as Row, type ResultSummary, type Session } from 'neo4j-driver-lite';
 import { leaderIn, MovedError } from './errors';
 
@@ -22,11 +21,18 @@ export interface Stream {
   stop: () => Promise<void>; // ends the statement on the server too
 }
 
+export interface Statement {
+  text: string;
+  parameters?: Parameters;
+}
+
+// Holds no graph, and answers every user about users, databases and the cluster, whatever state other databases are in.
+export const system = 'system';
+
 export class Connections {
   private drivers = new Map<string, Driver>();
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
-  readonly database = signal('default'); // of the user's statements
 
   constructor(login: Login) {
     this.login = login;
@@ -42,11 +48,11 @@ export class Connections {
     this.login = { ...this.login, address };
   }
   async changePassword(current: string, next: string) {
-    await this.write('CALL dbms.security.changePassword($current, $next)', { current, next });
+    await this.write(system, 'CALL dbms.security.changePassword($current, $next)', { current, next });
     this.login = { ...this.login, password: next };
     await this.close();
     // A follower may not have applied it yet; it delays each refusal.
-    const ping = () => this.ask('CALL db.ping()');
+    const ping = () => this.ask(system, 'CALL db.ping()');
     await ping().catch(ping).catch(ping);
   }
 
@@ -71,26 +77,8 @@ export class Connections {
     return this.driver(address).session({ database, defaultAccessMode: mode, bookmarks: this.bookmarks });
   }
 
-  // Changes the database, if the server has one of that name.
-  async use(database: string) {
-    const session = this.session(this.home, 'READ', database);
-    try {
-      await (await session.beginTransaction()).rollback();
-    } finally {
-      await session.close();
-    }
-    this.database.value = database;
-  }
-
-  // Runs a statement and streams its rows.
-  stream(
-    address: string,
-    mode: Mode,
-    text: string,
-    parameters: Parameters,
-    to: Receiver,
-    database = this.database.peek(),
-  ): Stream {
+  // Runs a statement and streams its rows. The database '' is the user's home database.
+  stream(database: string, address: string, mode: Mode, text: string, parameters: Parameters, to: Receiver): Stream {
     const session = this.session(address, mode, database);
     let close: Promise<void> | undefined;
     const stop = () => (close ??= session.close());
@@ -109,35 +97,54 @@ export class Connections {
   }
 
   // All rows at once, for the page's own small queries.
-  async ask(
-    text: string,
-    parameters: Parameters = {},
-    address = this.home,
-    mode: Mode = 'READ',
-  ): Promise<Parameters[]> {
+  async answer(database: string, text: string, parameters: Parameters = {}, address = this.home, mode: Mode = 'READ') {
     const rows: Parameters[] = [];
     let names: string[] = [];
     const row = (values: unknown[]) => rows.push(Object.fromEntries(names.map((name, i) => [name, values[i]])));
-    const chosen = this.database.peek();
-    const database = chosen.toLowerCase() === 'system' ? 'default' : chosen; // system holds no graph
-    await this.stream(address, mode, text, parameters, { keys: (keys) => (names = keys), row }, database).done;
-    return rows;
+    const summary = await this.stream(database, address, mode, text, parameters, {
+      keys: (keys) => (names = keys),
+      row,
+    }).done;
+    return { rows, summary };
   }
 
-  async write(text: string, parameters: Parameters = {}): Promise<Parameters[]> {
-    return this.ask(text, parameters, this.home, 'WRITE').catch((error) => {
+  async ask(database: string, text: string, parameters: Parameters = {}, address = this.home): Promise<Parameters[]> {
+    return (await this.answer(database, text, parameters, address)).rows;
+  }
+
+  private onLeader<T>(work: (address: string) => Promise<T>): Promise<T> {
+    return work(this.home).catch((error) => {
       const leader = leaderIn(error);
       if (!leader) throw error;
-      return this.ask(text, parameters, leader, 'WRITE');
+      return work(leader);
+    });
+  }
+
+  async write(database: string, text: string, parameters: Parameters = {}): Promise<Parameters[]> {
+    return (await this.onLeader((address) => this.answer(database, text, parameters, address, 'WRITE'))).rows;
+  }
+
+  // All of them take effect, or none.
+  writeTogether(database: string, statements: Statement[]): Promise<void> {
+    return this.onLeader(async (address) => {
+      const session = this.session(address, 'WRITE', database);
+      try {
+        const transaction = await session.beginTransaction();
+        for (const { text, parameters } of statements) await transaction.run(text, parameters);
+        await transaction.commit();
+        this.bookmarks = session.lastBookmarks();
+      } finally {
+        await session.close();
+      }
     });
   }
 
   // The plan and the kind of a statement; nothing is run. Positions, in errors too, are those of `text`.
-  async explain(text: string, parameters: Parameters = {}): Promise<ResultSummary> {
+  async explain(database: string, text: string, parameters: Parameters = {}): Promise<ResultSummary> {
     const written = /^\s*(EXPLAIN|PROFILE)\s+/i.exec(text)?.[0] ?? '';
     const by = 'EXPLAIN '.length - written.length;
     try {
-      return await this.stream(this.home, 'READ', `EXPLAIN ${text.slice(written.length)}`, parameters, {
+      return await this.stream(database, this.home, 'READ', `EXPLAIN ${text.slice(written.length)}`, parameters, {
         row: () => {},
       }).done;
     } catch (error) {

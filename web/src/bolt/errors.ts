@@ -65,6 +65,9 @@ const plain = (text: string): string =>
 const titles: [RegExp, string][] = [
   [/^Command /, 'This command does not work'],
   [/DatabaseNotFound/, 'There is no such database'],
+  [/DatabaseUnavailable .* is stopped/, 'The database is stopped'],
+  [/WriteOnReadOnly/, 'This can only be read'],
+  [/DatabaseLimitReached/, 'The database is full'],
   [/not defined|Unknown function|no procedure|non-existing column|Unknown procedure output/, 'This name is not known'],
   [/ConstraintValidationFailed/, 'A constraint forbids this'],
   [/SyntaxError/, 'This is not valid Cypher'],
@@ -79,6 +82,8 @@ const titles: [RegExp, string][] = [
   [/ServiceUnavailable|SessionExpired/, 'The connection was lost'],
   [/DeadlockDetected/, 'Another transaction was quicker'],
 ];
+
+export const isForbidden = (failure: Failure) => /Forbidden/.test(failure.code);
 
 export const titleOf = (failure: Failure): string =>
   titles.find(([words]) => words.test(`${failure.code} ${failure.message}`))?.[1] ?? 'The statement failed';

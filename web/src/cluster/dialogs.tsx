@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
+import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
@@ -43,7 +44,7 @@ const Confirmation = ({ title, act, call, after, points, danger, done, children 
     setBusy(true);
     setProblem('');
     try {
-      await connections().write(call);
+      await connections().write(system, call);
       closeDialog();
       toast(done);
     } catch (error) {

@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connections, session } from '../app/session';
+import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { oneLine } from '../cypher/tokens';
@@ -26,7 +27,7 @@ const ownQuestion = /^CALL db\.bolt\.list\w+\(\)$/; // of this page, here or in 
 
 const refresh = async () => {
   try {
-    const rows = await connections().ask(question);
+    const rows = await connections().ask(system, question);
     gaps.value = rows.filter((row) => row.error).map((row) => `Node ${row.node_id} is not included: ${row.error}.`);
     running.value = rows
       .filter((row) => !row.error && !ownQuestion.test(String(row.statement)))
@@ -47,7 +48,7 @@ const refresh = async () => {
 
 const end = async (statement: Running) => {
   try {
-    const [outcome] = await connections().ask('CALL db.bolt.terminateTransaction($node, $id)', {
+    const [outcome] = await connections().ask(system, 'CALL db.bolt.terminateTransaction($node, $id)', {
       node: BigInt(statement.node),
       id: statement.id,
     });

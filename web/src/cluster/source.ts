@@ -1,6 +1,6 @@
 // Where the cluster's state comes from: db.bolt.listRaftHealth() and listRaftEvents() of the member that this page
 // talks to. All times are the servers', in ms since 1970.
-import type { Connections, Parameters } from '../bolt/connections';
+import { system, type Connections, type Parameters } from '../bolt/connections';
 
 // failed: it answers, but serves no more.
 export type Health = 'up' | 'lagging' | 'filling' | 'healing' | 'failed' | 'away';
@@ -86,8 +86,8 @@ const within = <T>(ms: number, promise: Promise<T>): Promise<T> =>
 
 const ask = async (connections: Connections, address: string): Promise<ClusterState> =>
   stateOf(
-    await connections.ask('CALL db.bolt.listRaftHealth()', {}, address),
-    await connections.ask('CALL db.bolt.listRaftEvents()', {}, address),
+    await connections.ask(system, 'CALL db.bolt.listRaftHealth()', {}, address),
+    await connections.ask(system, 'CALL db.bolt.listRaftEvents()', {}, address),
   );
 
 // Asks the home member. Another one becomes the home if it does not answer, or has been without a leader since the

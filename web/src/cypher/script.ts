@@ -57,3 +57,17 @@ export const replaceAt = (statement: string, offset: number, wrong: string, righ
   statement.slice(offset).startsWith(wrong)
     ? statement.slice(0, offset) + right + statement.slice(offset + wrong.length)
     : statement.replace(wrong, right);
+
+const expression = String.raw`(?:[\p{L}\p{N}_$.-]|${'`[^`]*`'}|'[^']*'|"[^"]*")+(?:\s*\((?:'[^']*'|"[^"]*"|[^()]|\([^()]*\))*\))?`;
+const use = new RegExp(
+  String.raw`^\s*(?:(?:EXPLAIN|PROFILE|CYPHER|[\d.]+|\w+\s*=\s*\w+)\s+)*(USE\b\s*${expression}(?:\s+AT\b\s*${expression})?)`,
+  'iu',
+);
+
+// The `USE name [AT moment]` with which a statement begins.
+export const useClause = (statement: string): string | undefined =>
+  use.exec(
+    tokenize(statement)
+      .map((token) => (token.kind === 'comment' ? ' ' : token.text))
+      .join(''),
+  )?.[1];

@@ -8,8 +8,8 @@ const among =
   'MATCH (a) WHERE elementId(a) IN $ids WITH collect(a) AS nodes ' +
   'UNWIND nodes AS a MATCH (a)-[r]->(b) WHERE b IN nodes RETURN r LIMIT $most';
 
-const readConnecting = async (graph: GraphData) => {
-  const rows = await connections().ask(among, { ids: [...graph.nodes.keys()], most: BigInt(mostConnecting) });
+const readConnecting = async (database: string, graph: GraphData) => {
+  const rows = await connections().ask(database, among, { ids: [...graph.nodes.keys()], most: BigInt(mostConnecting) });
   graph.connecting = rows.map((row) => row.r as Relationship);
 };
 
@@ -20,7 +20,7 @@ export const connect = async (on: boolean) => {
   const graph = shown.graph.copy();
   graph.connecting = null;
   try {
-    if (on) await readConnecting(graph);
+    if (on) await readConnecting(shown.source, graph);
   } finally {
     if (result.value === shown) result.value = { ...shown, graph };
   }
@@ -30,11 +30,15 @@ export const connect = async (on: boolean) => {
 export const expand = async (id: string): Promise<number> => {
   const shown = result.value;
   if (!shown) return 0;
-  const rows = await connections().ask('MATCH (n)-[r]-(m) WHERE elementId(n) = $id RETURN r, m LIMIT 200', { id });
+  const rows = await connections().ask(
+    shown.source,
+    'MATCH (n)-[r]-(m) WHERE elementId(n) = $id RETURN r, m LIMIT 200',
+    { id },
+  );
   const graph = shown.graph.copy();
   const before = graph.nodes.size;
   for (const row of rows) Object.values(row).forEach((value) => graph.add(value));
-  if (graph.connecting) await readConnecting(graph);
+  if (graph.connecting) await readConnecting(shown.source, graph);
   if (result.value === shown) result.value = { ...shown, graph };
   return graph.nodes.size - before;
 };

@@ -21,8 +21,12 @@ export const picture = () => renderer?.picture();
 
 export const expandSelected = async () => {
   if (!selected.value) return;
-  const added = await expand(selected.value);
-  toast(added ? `${plural(added, 'node')} added` : 'All its neighbours are here already.');
+  try {
+    const added = await expand(selected.value);
+    toast(added ? `${plural(added, 'node')} added` : 'All its neighbours are here already.');
+  } catch (error) {
+    toast(readFailure(error).message);
+  }
 };
 
 const switchConnecting = (on: boolean) => connect(on).catch((error) => toast(readFailure(error).message));

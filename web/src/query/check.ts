@@ -3,6 +3,7 @@ import { effect, signal } from '@preact/signals';
 import { connections, session } from '../app/session';
 import { noticesOf, readFailure, type Failure } from '../bolt/errors';
 import { inScript, isCommand, split } from '../cypher/script';
+import { database } from '../database/state';
 import { parameterValues } from './parameters';
 import { phase, text } from './run';
 
@@ -24,7 +25,7 @@ export const lengthOfName = (statement: string, offset: number, wrong?: string) 
 
 const explain = async (statement: string): Promise<Finding | null> => {
   try {
-    const summary = await connections().explain(statement, parameterValues(statement));
+    const summary = await connections().explain(database.peek(), statement, parameterValues(statement));
     const [notice] = noticesOf(summary);
     if (notice?.offset === undefined) return null;
     return found(statement, notice, notice.offset - explained(statement), false);
@@ -69,7 +70,7 @@ export const watchText = () => {
     const asked = ++number;
     clearTimeout(timer);
     finding.value = null;
-    if (!statement.trim() || running || !session.value) return;
+    if (!statement.trim() || running || !session.value || !database.value) return;
     timer = window.setTimeout(async () => {
       const answer = await check(statement).catch(() => null);
       if (asked === number) finding.value = answer;

@@ -1,14 +1,16 @@
 // The shell's commands, which begin with a colon. Each answers with a small table.
 import { go, type Page } from '../app/routes';
 import { connections } from '../app/session';
+import { system } from '../bolt/connections';
 import { CommandError, readFailure } from '../bolt/errors';
 import { unquoted } from '../cypher/tokens';
-import { refreshNames } from '../schema/names';
+import { chooseDatabase, homeDatabase } from '../database/state';
 import { assignParameter, parameters, parameterValues } from './parameters';
 
 export interface Answer {
   columns: string[];
   rows: unknown[][];
+  database?: string; // for the statements that follow
 }
 
 const help: Answer = {
@@ -19,42 +21,47 @@ const help: Answer = {
     [':param {NAME: VALUE}', 'sets several parameters'],
     [':param', 'lists all parameters'],
     [':param clear', 'deletes them'],
-    [':use DATABASE', 'changes the database'],
+    [':use DATABASE', 'changes the database; without a name, to your home database'],
+    [':use DATABASE@MOMENT', 'reads it as it was after a commit (41), at a time, or some time ago (-PT10M)'],
     [':schema', 'shows labels, relationship types, indexes and constraints'],
     [':cluster', 'shows the members'],
     [':help', 'shows this table'],
   ],
 };
 
-const evaluate = async (expression: string): Promise<unknown> => {
+const evaluate = async (database: string, expression: string): Promise<unknown> => {
   try {
-    return (await connections().ask(`RETURN ${expression} AS value`, parameterValues(expression)))[0].value;
+    return (
+      await connections().ask(
+        database === system ? '' : database,
+        `RETURN ${expression} AS value`,
+        parameterValues(expression),
+      )
+    )[0].value;
   } catch (error) {
     const { code, message } = readFailure(error);
     throw code.includes('.Statement.') ? new CommandError(`Not a valid value: ${message}`) : error;
   }
 };
 
-const param = async (rest: string): Promise<Answer> => {
+const param = async (database: string, rest: string): Promise<Answer> => {
   if (rest === 'clear') parameters.value = new Map();
   else if (rest.startsWith('{')) {
-    const map = await evaluate(rest);
+    const map = await evaluate(database, rest);
     if (!map || Object.getPrototypeOf(map) !== Object.prototype)
       throw new CommandError('Write `:param {NAME: VALUE, ...}`.');
     for (const [name, value] of Object.entries(map)) assignParameter(name, value);
   } else if (rest) {
     const [, name, expression] = /^\$?(`[^`]+`|[\p{L}\p{N}_]+)(?:\s*=>|\s+(?![\s=]))\s*(\S.*)$/su.exec(rest) ?? [];
     if (!name) throw new CommandError('Write `:param NAME => VALUE`.');
-    assignParameter(unquoted(name), await evaluate(expression));
+    assignParameter(unquoted(name), await evaluate(database, expression));
   }
   return { columns: ['parameter', 'value'], rows: [...parameters.value].map(([name, { value }]) => [name, value]) };
 };
 
 const use = async (rest: string): Promise<Answer> => {
-  if (!rest) throw new CommandError('Write `:use DATABASE`.');
-  await connections().use(unquoted(rest));
-  void refreshNames(connections()).catch(() => {});
-  return { columns: ['database'], rows: [[connections().database.value]] };
+  const database = await chooseDatabase(connections(), rest.replaceAll('`', '') || (await homeDatabase(connections())));
+  return { columns: ['database'], rows: [[database]], database };
 };
 
 const open = (page: Page): Answer => {
@@ -62,14 +69,14 @@ const open = (page: Page): Answer => {
   return { columns: ['page'], rows: [[page]] };
 };
 
-export const runCommand = async (line: string): Promise<Answer> => {
+export const runCommand = async (database: string, line: string): Promise<Answer> => {
   const [, name, rest] = /^:(\S*)\s*(.*)$/s.exec(line)!;
   switch (name) {
     case 'help':
       return help;
     case 'param':
     case 'params':
-      return param(rest);
+      return param(database, rest);
     case 'use':
       return use(rest);
     case 'schema':

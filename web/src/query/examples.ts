@@ -1,4 +1,6 @@
 // Queries to begin with: only such as show something in the database at hand.
+import { system } from '../bolt/connections';
+import { database } from '../database/state';
 import { names, nodeCount } from '../schema/names';
 import { appleTree, tour, type Example } from './apple-tree';
 import { typeParameter } from './parameters';
@@ -36,7 +38,13 @@ const general: Example[] = [
   { title: 'What is indexed', note: 'Indexes with their state', view: 'table', text: 'SHOW INDEXES' },
 ];
 
+const administration: Example[] = [
+  { title: 'Databases', note: 'With their state', view: 'table', text: 'SHOW DATABASES' },
+  { title: 'What you may do', note: 'Your privileges', view: 'table', text: 'SHOW USER PRIVILEGES AS COMMANDS' },
+];
+
 export const examples = (): Example[] => {
+  if (database.value === system) return administration;
   const { labels, types } = names.value;
   if (nodeCount.value === 0)
     return [{ title: 'Load the apple tree', note: 'A small graph', view: 'table', text: appleTree() }];

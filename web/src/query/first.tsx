@@ -1,5 +1,8 @@
 // Before the first result: a small graph to load, and queries to begin with.
-import { connections } from '../app/session';
+import { system } from '../bolt/connections';
+import { NoGraph } from '../database/banner';
+import { isPast } from '../database/name';
+import { database, trouble } from '../database/state';
 import { counted, nodeCount } from '../schema/names';
 import { Button } from '../ui/controls';
 import { plural } from '../ui/text';
@@ -31,15 +34,26 @@ const Tour = ({ list, disabled }: { list: Example[]; disabled: boolean }) => (
 );
 
 export const First = () => {
+  if (database.value === system || trouble.value)
+    return (
+      <div class="waiting">
+        <NoGraph />
+      </div>
+    );
   if (!counted.value) return <div class="first" />;
   const empty = nodeCount.value === 0;
-  const database = connections().database.value;
+  if (empty && isPast(database.value))
+    return (
+      <div class="waiting">
+        <p>The database was empty at that moment.</p>
+      </div>
+    );
   return (
     <div class="first" tabIndex={0} role="region" aria-label="First steps">
       <div class="first-in">
         {empty ? (
           <>
-            <p class="kicker">The database “{database}” is empty</p>
+            <p class="kicker">The database “{database.value}” is empty</p>
             <h2 class="h1">Start with an apple tree</h2>
             <p>
               Twenty-one apples, who their parents are, and what they are grafted on. One statement loads it, and{' '}
@@ -55,7 +69,7 @@ export const First = () => {
         ) : (
           <>
             <p class="kicker">
-              The database “{database}” has {plural(nodeCount.value, 'node')}
+              The database “{database.value}” has {plural(nodeCount.value, 'node')}
             </p>
             <h2 class="h1">Ask it something</h2>
             <p>Type a statement above, or begin with one of these.</p>

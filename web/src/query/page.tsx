@@ -1,11 +1,11 @@
 // The query page: editor above, result below, lists at the side.
 import { useEffect, useReducer } from 'preact/hooks';
 import { linkTo, route } from '../app/routes';
-import { connections } from '../app/session';
 import { noticesOf } from '../bolt/errors';
 import { nameOfMember } from '../cluster/state';
 import { isCommand, replaceAt } from '../cypher/script';
 import { isSecret, parametersOf } from '../cypher/tokens';
+import { database } from '../database/state';
 import { GraphView, picture, selected } from '../graph/view';
 import { Button, IconButton, Keys, modifier, Tabs } from '../ui/controls';
 import { openMenu, toast } from '../ui/overlay';
@@ -79,7 +79,6 @@ const Hint = () => {
 
 const EditorSection = () => {
   const running = phase.value.name === 'running';
-  const database = connections().database.value;
   return (
     <section class="editor" aria-label="Editor">
       <Editor />
@@ -88,7 +87,7 @@ const EditorSection = () => {
         <IconButton
           icon="side"
           class="quiet"
-          label="Saved queries and history"
+          label="Saved and recent queries"
           aria-expanded={sideOpen.value}
           onClick={toggleSide}
         />
@@ -98,7 +97,6 @@ const EditorSection = () => {
             <Parameter key={name} name={name} />
           ))}
         </div>
-        {database !== 'default' && <span class="note">Database “{database}”</span>}
         <span class="note keys-note">
           <Keys>{`${modifier} ↵`}</Keys> runs
         </span>
@@ -144,6 +142,7 @@ const Summary = ({ shown }: { shown: Result }) => {
   return (
     <p class="sum">
       <b>{shown.cut ? `the first ${number(mostRows)} rows` : size}</b>
+      {!isCommand(shown) && shown.source !== database.value && <span class="tag source">from {shown.source}</span>}
       <span hidden={isCommand(shown)}>
         {changes && `${changes}, `}
         {shown.wrote ? 'written through' : 'read on'} {nameOfMember(shown.address)} in {duration(shown.ms ?? 0)}
@@ -181,6 +180,11 @@ const exports = (event: Event, shown: Result) => {
   ]);
 };
 
+const deleted = ({ summary }: Result) => {
+  const counts = summary?.counters.updates();
+  return !!(counts?.nodesDeleted || counts?.relationshipsDeleted);
+};
+
 const Body = ({ shown }: { shown: Result }) => {
   const count = arrived.value;
   if (view.value === 'plan' && !isCommand(shown)) return <Plan result={shown} />;
@@ -195,6 +199,11 @@ const Body = ({ shown }: { shown: Result }) => {
             {shown.wrote || isCommand(shown)
               ? 'The statement returns no rows.'
               : 'Nothing in the database fits the statement.'}
+          </p>
+        )}
+        {deleted(shown) && shown.source === database.value && (
+          <p class="note">
+            Deleted by mistake? <a href="#/history">Find the commit and undo it</a>
           </p>
         )}
       </div>

@@ -59,13 +59,13 @@ export const Plan = ({ result }: { result: Result }) => {
     setPlan(own || null);
     if (own) return;
     connections()
-      .explain(result.text, result.parameters)
+      .explain(result.database, result.text, result.parameters)
       .then(
         (summary) =>
           summary.plan ? setPlan(summary.plan) : setProblem('This statement has no plan: it is a command.'),
         (error) => setProblem(readFailure(error).message),
       );
-  }, [result.text, own]);
+  }, [result.text, result.database, own]);
   if (!plan)
     return (
       <div class="plan scroll">
@@ -86,7 +86,7 @@ export const Plan = ({ result }: { result: Result }) => {
             : 'In the order in which it runs. Rows are estimates.'}
         </p>
         {!measured && (
-          <Button onClick={() => run(`PROFILE ${bare(result.text)}`, 'plan')}>
+          <Button onClick={() => run(`PROFILE ${bare(result.text)}`, 'plan', 0, result.database)}>
             {result.wrote ? 'Run again and measure' : 'Measure it'}
           </Button>
         )}

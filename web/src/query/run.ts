@@ -1,12 +1,12 @@
 // Runs the statements in the editor. The last result stays until the next one has something to show.
-import { batch, signal } from '@preact/signals';
+import { batch, effect, signal } from '@preact/signals';
 import type { ResultSummary } from 'neo4j-driver-lite';
 import { connections, session } from '../app/session';
 import type { Mode, Parameters, Stream } from '../bolt/connections';
 import { leaderIn, readFailure, type Failure } from '../bolt/errors';
-import { inScript, isCommand, split, type Part } from '../cypher/script';
+import { inScript, isCommand, split, useClause, type Part } from '../cypher/script';
+import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
-import { refreshNames } from '../schema/names';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
 import { runCommand } from './commands';
@@ -19,6 +19,8 @@ const mostResults = 100; // of a script, the last ones
 export type View = 'graph' | 'table' | 'json' | 'plan';
 export interface Result extends Part {
   script: string; // the text that it is a part of
+  database: string; // that it was sent to
+  source: string; // the database, and moment, that its rows are from: USE may name another one
   parameters: Parameters;
   columns: string[];
   rows: unknown[][];
@@ -46,15 +48,17 @@ let stream: Stream | null = null;
 let current = 0; // counts runs: late results of a stopped run are ignored
 
 // Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
-const modeOf = async (statement: string, parameters: Parameters): Promise<Mode> => {
+const modeOf = async ({ database, text: statement, parameters }: Result): Promise<Mode> => {
   if (/^(EXPLAIN|SHOW)\b/i.test(statement)) return 'READ';
-  const summary = await connections().explain(statement, parameters);
+  const summary = await connections().explain(database, statement, parameters);
   return summary.queryType === 'r' ? 'READ' : 'WRITE';
 };
 
-const resultOf = (script: string, part: Part): Result => ({
+const resultOf = (script: string, part: Part, database: string): Result => ({
   ...part,
   script,
+  database,
+  source: database,
   parameters: parameterValues(part.text),
   columns: [],
   rows: [],
@@ -64,8 +68,9 @@ const resultOf = (script: string, part: Part): Result => ({
   cut: false,
 });
 
-// Runs a script's parts in order, until one fails. `first`: the parts before it have run already.
-export const run = async (script = text.value, show?: View, first = 0) => {
+// Runs a script's parts in order, until one fails. `first`: the parts before it have run already. The script stays
+// in its database when another one is chosen meanwhile; only its own `:use` moves it.
+export const run = async (script = text.value, show?: View, first = 0, where = database.value) => {
   const parts = split(script);
   if (first >= parts.length || !session.value) return;
   if (phase.value.name === 'running') await stop();
@@ -76,11 +81,12 @@ export const run = async (script = text.value, show?: View, first = 0) => {
   phase.value = { name: 'running', since };
   progress.value = { total: parts.length, done: first, results: first ? progress.value.results : [] };
   for (let part = first; part < parts.length && number === current; part++) {
-    const next = resultOf(script, parts[part]);
+    const next = resultOf(script, parts[part], where);
     const last = part === parts.length - 1;
     try {
       await execute(next, number, last, show);
       if (number !== current) break;
+      where = next.database;
       const results = [...progress.value.results, next].slice(-mostResults);
       progress.value = { total: parts.length, done: part + 1, results };
       if (!last) continue;
@@ -91,21 +97,22 @@ export const run = async (script = text.value, show?: View, first = 0) => {
       const failure = inScript(readFailure(error), script, next);
       phase.value = { name: 'failed', text: script, failure, wrote: next.wrote, part };
       say(failure.message);
+      void checkDatabase();
       remember({ text: script, at, failed: true });
       break;
     } finally {
       wrote ||= next.wrote;
     }
   }
-  if (wrote) void refreshNames(connections()).catch(() => {});
+  if (wrote) void refreshDatabase();
 };
 
 // Fills `next`. `visible`: its rows are shown while they arrive.
 const execute = async (next: Result, number: number, visible: boolean, show?: View) => {
   const since = performance.now();
-  if (isCommand(next)) Object.assign(next, await runCommand(next.text));
+  if (isCommand(next)) Object.assign(next, await runCommand(next.database, next.text));
   else {
-    const mode = await modeOf(next.text, next.parameters);
+    const mode = await modeOf(next);
     if (number !== current) return;
     next.wrote = mode === 'WRITE';
     const shown = () => visible && number === current;
@@ -117,7 +124,16 @@ const execute = async (next: Result, number: number, visible: boolean, show?: Vi
       return receive(next, 'WRITE', shown, show);
     });
   }
-  next.ms = performance.now() - since;
+  const ms = performance.now() - since;
+  next.source = await sourceOf(next);
+  next.ms = ms;
+};
+
+const sourceOf = async ({ text: statement, database: sentTo, summary }: Result): Promise<string> => {
+  const use = useClause(statement);
+  if (!use) return sentTo;
+  const named = summary?.database.name ?? sentTo;
+  return resolve(connections(), sentTo, use, parameterValues(use)).catch(() => named);
 };
 
 // Shows the result as soon as it has rows, and updates the displayed count several times a second.
@@ -139,7 +155,7 @@ const receive = async (
   const timer = setInterval(paint, 100);
   let first = true;
   try {
-    stream = connections().stream(next.address, mode, next.text, next.parameters, {
+    stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, {
       keys: (columns) => (next.columns = columns),
       row: (values) => {
         if (next.rows.length === mostRows) {
@@ -186,6 +202,11 @@ const finish = (next: Result, show?: View) => {
   });
   say(`${plural(next.rows.length, 'row')}.`);
 };
+
+// An error belongs to the database that gave it: its correction must not run in another one.
+effect(() => {
+  if (database.value && /failed|stopped/.test(phase.peek().name)) phase.value = { name: 'idle' };
+});
 
 // Shows the result of one of a script's statements.
 export const revisit = (earlier: Result) => finish(earlier);

@@ -91,7 +91,7 @@ const History = () => {
         ))}
       </ul>
       <Button class="quiet" onClick={clearHistory}>
-        Clear the history
+        Clear the list
       </Button>
     </>
   );
@@ -100,16 +100,16 @@ const History = () => {
 export const Side = () => {
   const tabs: { id: List; text: string }[] = [
     { id: 'saved', text: 'Saved' },
-    { id: 'history', text: 'History' },
+    { id: 'history', text: 'Recent' },
   ];
   const choose = (list: List) => {
     chosen.value = list;
     store('side.list', list);
   };
   return (
-    <aside class="side" aria-label="Saved queries and history">
+    <aside class="side" aria-label="Saved and recent queries">
       <Tabs label="Lists" tabs={tabs} chosen={chosen.value} panel="side-list" choose={choose} />
-      <div id="side-list" role="tabpanel" aria-label={chosen.value === 'saved' ? 'Saved' : 'History'}>
+      <div id="side-list" role="tabpanel" aria-label={chosen.value === 'saved' ? 'Saved' : 'Recent'}>
         {chosen.value === 'saved' ? <Saved /> : <History />}
       </div>
     </aside>

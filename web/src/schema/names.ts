@@ -1,6 +1,6 @@
-// Names for completion and label counts, loaded at sign-in and after each write.
+// Names for completion and label counts, loaded when a database is chosen and after each write.
 import { signal } from '@preact/signals';
-import type { Connections } from '../bolt/connections';
+import { system, type Connections } from '../bolt/connections';
 import { meet } from './look';
 
 export interface Callable {
@@ -21,16 +21,26 @@ export const counted = signal(false); // false until the server has answered: an
 export const nodeCount = signal(0);
 
 const callables = async (connections: Connections, procedure: string): Promise<Callable[]> => {
-  const rows = await connections.ask(`CALL ${procedure}() YIELD name, signature, description`);
+  const rows = await connections.ask(system, `CALL ${procedure}() YIELD name, signature, description`);
   return rows.map((row) => row as unknown as Callable).sort((a, b) => a.name.localeCompare(b.name));
 };
 
-export const refreshNames = async (connections: Connections) => {
+let owner = ''; // the database that the names are of
+
+export const forgetNames = (database: string) => {
+  owner = database;
+  names.value = { ...names.peek(), labels: new Map(), types: new Map(), keys: [] };
+  nodeCount.value = 0;
+  counted.value = false;
+};
+
+export const refreshNames = async (connections: Connections, database: string) => {
   const [counts, keys, total] = await Promise.all([
-    connections.ask('CALL dbms.meta.countDetail()'),
-    connections.ask('CALL db.propertyKeys()'),
-    connections.ask('MATCH (n) RETURN count(n) AS nodes'),
+    connections.ask(database, 'CALL dbms.meta.countDetail()'),
+    connections.ask(database, 'CALL db.propertyKeys()'),
+    connections.ask(database, 'MATCH (n) RETURN count(n) AS nodes'),
   ]);
+  if (database !== owner) return;
   const pick = (nodes: boolean) =>
     new Map(
       counts.filter((row) => row.is_vertex === nodes && row.label).map((row) => [String(row.label), Number(row.count)]),

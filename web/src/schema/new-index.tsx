@@ -3,6 +3,7 @@ import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { quoted } from '../cypher/tokens';
+import { database } from '../database/state';
 import { Button } from '../ui/controls';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
 import { names } from './names';
@@ -29,7 +30,7 @@ const Form = ({ done }: { done: () => void }) => {
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     try {
-      await connections().write(statement);
+      await connections().write(database.value, statement);
       closeDialog();
       toast('Created');
       done();

@@ -3,9 +3,13 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { go } from '../app/routes';
 import { connections } from '../app/session';
+import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { quoted } from '../cypher/tokens';
+import { NoGraphPage } from '../database/banner';
+import { isPast } from '../database/name';
+import { checkDatabase, database, trouble } from '../database/state';
 import { run, text } from '../query/run';
 import { Button, IconButton } from '../ui/controls';
 import { closeDialog, openDialog, openMenu, toast } from '../ui/overlay';
@@ -15,17 +19,23 @@ import { names, refreshNames } from './names';
 import { newIndex } from './new-index';
 import { readSchema, type ConstraintInfo, type IndexInfo, type LabelInfo, type Pattern, type Schema } from './source';
 
-const schema = signal<Schema | null>(null);
-const problem = signal('');
+// The last answer, which is shown while the next one is read.
+const latest = signal<{ database: string; schema?: Schema; problem?: string } | null>(null);
 
-export const refresh = async () => {
-  try {
-    await refreshNames(connections());
-    schema.value = await readSchema(connections(), names.value);
-    problem.value = '';
-  } catch (error) {
-    problem.value = readFailure(error).message;
-  }
+const refresh = async () => {
+  const name = database.peek();
+  if (name === system) return;
+  const answer = await refreshNames(connections(), name)
+    .then(() => readSchema((statement) => connections().ask(name, statement), names.value))
+    .then(
+      (schema) => ({ schema }),
+      (error) => {
+        void checkDatabase();
+        const before = latest.peek();
+        return { ...(before?.database === name && before), problem: readFailure(error).message };
+      },
+    );
+  if (name === database.peek()) latest.value = { ...answer, database: name };
 };
 
 const show = (statement: string) => {
@@ -115,7 +125,7 @@ const LabelCard = ({ label, all }: { label: LabelInfo; all: Schema }) => (
 const Drop = ({ statement, note }: { statement: string; note: string }) => {
   const drop = async () => {
     try {
-      await connections().write(statement);
+      await connections().write(database.value, statement);
       closeDialog();
       toast('Dropped');
     } catch (error) {
@@ -161,7 +171,11 @@ const actions = (event: Event, rule: IndexInfo | ConstraintInfo, isIndex: boolea
     {
       text: 'Drop it…',
       bad: true,
-      disabled: owner ? `It belongs to the constraint ${owner}` : undefined,
+      disabled: isPast(database.value)
+        ? 'The past is read-only'
+        : owner
+          ? `It belongs to the constraint ${owner}`
+          : undefined,
       run: () => openDialog('Drop', <Drop statement={statement} note={note} />, 'small'),
     },
   ]);
@@ -235,20 +249,24 @@ const Rules = ({ all }: { all: Schema }) => {
 };
 
 export const SchemaPage = () => {
-  const all = schema.value;
+  const { schema: all, problem } =
+    latest.value?.database === database.value ? latest.value : { schema: undefined, problem: '' };
+  const usable = !trouble.value;
   useEffect(() => {
+    if (!usable) return;
     void refresh();
     const timer = setInterval(
-      () => schema.value?.indexes.some((i) => i.state === 'POPULATING') && void refresh(),
+      () => latest.value?.schema?.indexes.some((i) => i.state === 'POPULATING') && void refresh(),
       2000,
     );
     return () => clearInterval(timer);
-  }, []);
+  }, [database.value, usable]);
+  if (database.value === system || !usable) return <NoGraphPage title="Schema" />;
   if (!all)
     return (
       <main class="page" id="main">
-        <h1>{problem.value ? 'The schema cannot be read' : 'Reading the schema'}</h1>
-        {problem.value && <p>{problem.value}</p>}
+        <h1>{problem ? 'The schema cannot be read' : 'Reading the schema'}</h1>
+        {problem && <p>{problem}</p>}
       </main>
     );
   const most = Math.max(1, ...all.patterns.map((pattern) => pattern.count));
@@ -263,9 +281,11 @@ export const SchemaPage = () => {
             {!all.rulesHidden && (rules === 1 ? ', 1 index or constraint' : `, ${rules} indexes and constraints`)}
           </p>
         </div>
-        <Button icon="plus" onClick={() => newIndex(refresh)}>
-          New index
-        </Button>
+        {!isPast(database.value) && (
+          <Button icon="plus" onClick={() => newIndex(refresh)}>
+            New index
+          </Button>
+        )}
       </header>
       <section aria-labelledby="patterns">
         <h2 id="patterns">How nodes are connected</h2>

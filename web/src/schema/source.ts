@@ -1,5 +1,5 @@
 // Data for the schema page. Counts are exact; keys and patterns are sampled, so that a large graph responds at once.
-import type { Connections, Parameters } from '../bolt/connections';
+import type { Parameters } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { quoted } from '../cypher/tokens';
 import type { Names } from './names';
@@ -48,11 +48,13 @@ export interface Schema {
   rulesHidden: boolean; // the user may not see indexes, or constraints
 }
 
+type Ask = (statement: string) => Promise<Parameters[]>;
+
 const sample = 200;
 const mostLabels = 60; // described; the rest is only counted
 
-const keysOf = async (connections: Connections, label: string): Promise<Key[]> => {
-  const rows = await connections.ask(`MATCH (n:${quoted(label)}) WITH n LIMIT ${sample} WITH collect(n) AS all
+const keysOf = async (ask: Ask, label: string): Promise<Key[]> => {
+  const rows = await ask(`MATCH (n:${quoted(label)}) WITH n LIMIT ${sample} WITH collect(n) AS all
     UNWIND all AS n UNWIND keys(n) AS key
     RETURN key, head(collect(valueType(n[key]))) AS type, count(*) AS times, max(size(all)) AS total
     ORDER BY times DESC, key`);
@@ -63,8 +65,8 @@ const keysOf = async (connections: Connections, label: string): Promise<Key[]> =
   }));
 };
 
-const patternOf = async (connections: Connections, type: string, count: number): Promise<Pattern> => {
-  const rows = await connections.ask(`MATCH (a)-[:${quoted(type)}]->(b) WITH a, b LIMIT ${sample}
+const patternOf = async (ask: Ask, type: string, count: number): Promise<Pattern> => {
+  const rows = await ask(`MATCH (a)-[:${quoted(type)}]->(b) WITH a, b LIMIT ${sample}
     RETURN head(labels(a)) AS from, head(labels(b)) AS to, count(*) AS times ORDER BY times DESC`);
   return {
     type,
@@ -84,7 +86,7 @@ const base = (row: Parameters) => ({
   statement: String(row.createStatement ?? ''),
 });
 
-export const readSchema = async (connections: Connections, names: Names): Promise<Schema> => {
+export const readSchema = async (ask: Ask, names: Names): Promise<Schema> => {
   const byCount = (all: Map<string, number>) => [...all].sort((a, b) => b[1] - a[1]);
   let rulesHidden = false;
   const unlessForbidden = (error: unknown): Parameters[] => {
@@ -97,17 +99,17 @@ export const readSchema = async (connections: Connections, names: Names): Promis
       byCount(names.labels).map(async ([name, count], i) => ({
         name,
         count,
-        keys: i < mostLabels ? await keysOf(connections, name) : [],
+        keys: i < mostLabels ? await keysOf(ask, name) : [],
       })),
     ),
     Promise.all(
       byCount(names.types)
         .filter(([, count]) => count > 0)
         .slice(0, mostLabels)
-        .map(([type, count]) => patternOf(connections, type, count)),
+        .map(([type, count]) => patternOf(ask, type, count)),
     ),
-    connections.ask('SHOW INDEXES YIELD *').catch(unlessForbidden),
-    connections.ask('SHOW CONSTRAINTS YIELD *').catch(unlessForbidden),
+    ask('SHOW INDEXES YIELD *').catch(unlessForbidden),
+    ask('SHOW CONSTRAINTS YIELD *').catch(unlessForbidden),
   ]);
   return {
     labels,

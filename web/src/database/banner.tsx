@@ -1,0 +1,103 @@
+// Above the pages that show a database: that it is the past, or why it cannot be used.
+import { useEffect } from 'preact/hooks';
+import { route } from '../app/routes';
+import { connections, session } from '../app/session';
+import { system } from '../bolt/connections';
+import { isForbidden, readFailure, type Failure } from '../bolt/errors';
+import { backticked } from '../cypher/tokens';
+import { Button } from '../ui/controls';
+import { Icon } from '../ui/icons';
+import { toast } from '../ui/overlay';
+import { openChooser } from './chooser';
+import { isPast, momentOf, presentOf } from './name';
+import { checkDatabase, chooseDatabase, database, trouble } from './state';
+
+const tell = (error: unknown) => toast(readFailure(error).message);
+export const toPresent = () => chooseDatabase(connections(), presentOf(database.value)).catch(tell);
+const start = () =>
+  connections()
+    .write(system, `START DATABASE ${backticked(presentOf(database.value))}`)
+    .then(checkDatabase, tell);
+
+const isStopped = (failure: Failure) => / is stopped/.test(failure.message);
+
+const reasonOf = (failure: Failure): string => {
+  const name = presentOf(database.value);
+  if (isStopped(failure)) return `The database “${name}” is stopped. Its data is kept.`;
+  if (/DatabaseNotFound/.test(failure.code)) return `The database “${name}” has been dropped.`;
+  if (isForbidden(failure)) return `You have no access to “${name}”, or it has been dropped.`;
+  return failure.message;
+};
+
+const Content = () => {
+  const name = database.value;
+  const failure = trouble.value;
+  const back = isPast(name) && <Button onClick={toPresent}>Back to the present</Button>;
+  if (failure)
+    return (
+      <div class="banner bad">
+        <Icon name="alert" />
+        <p>{reasonOf(failure)}</p>
+        {isStopped(failure) && session.value?.admin ? (
+          <Button onClick={start}>Start it</Button>
+        ) : (
+          back || <Button onClick={checkDatabase}>Try again</Button>
+        )}
+      </div>
+    );
+  if (!back) return null;
+  return (
+    <div class="banner warn">
+      <Icon name="history" />
+      <p>
+        This is “{presentOf(name)}” as it was{' '}
+        {momentOf(name) === '0' ? 'before its first commit' : `after commit ${momentOf(name)}`}. The past is read-only.
+      </p>
+      {back}
+    </div>
+  );
+};
+
+export const Banner = () => {
+  const { page } = route.value;
+  const shown = page !== 'access' && page !== 'cluster';
+  // Somebody else may have stopped or dropped it meanwhile.
+  useEffect(() => {
+    if (!shown) return;
+    void checkDatabase();
+    addEventListener('focus', checkDatabase);
+    return () => removeEventListener('focus', checkDatabase);
+  }, [page]);
+  return (
+    <section aria-label="State of the database" aria-live="polite">
+      {shown && <Content />}
+    </section>
+  );
+};
+
+// In place of what needs a graph.
+export const NoGraph = () => (
+  <>
+    <p>
+      {trouble.value
+        ? `“${database.value}” cannot be read at the moment.`
+        : '“system” holds no graph. It runs the statements about users, databases and the cluster.'}
+    </p>
+    <div class="row">
+      <Button icon="database" onClick={openChooser}>
+        Choose another database
+      </Button>
+    </div>
+  </>
+);
+
+export const NoGraphPage = ({ title }: { title: string }) => (
+  <main class="page" id="main">
+    <header class="verdict">
+      <h1>{title}</h1>
+    </header>
+    <section>
+      <NoGraph />
+    </section>
+  </main>
+);

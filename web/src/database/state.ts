@@ -1,0 +1,100 @@
+// The database that the page works in, and whether it can be used.
+import { batch, signal } from '@preact/signals';
+import { load, store } from '../app/storage';
+import { system, type Connections, type Parameters } from '../bolt/connections';
+import { readFailure, type Failure } from '../bolt/errors';
+import { forgetNames, refreshNames } from '../schema/names';
+import { toast } from '../ui/overlay';
+import { isPast, presentOf } from './name';
+
+export const database = signal(system);
+export const trouble = signal<Failure | null>(null); // stopped, dropped, forbidden, or a moment outside the window
+
+let open: Connections | undefined;
+let choices = 0; // counts them: a slow one must not overrule a later one
+
+const isUnavailable = (failure: Failure) => /DatabaseUnavailable/.test(failure.code);
+const isAboutDatabase = (failure: Failure) => /Database|Forbidden|ArgumentError/.test(failure.code);
+
+// The database's own name in place of an alias, and a commit in place of a time: "ten minutes ago" would be another
+// state for each statement. `use` is a USE clause, which overrules the name.
+export const resolve = async (connections: Connections, name: string, use = '', parameters: Parameters = {}) => {
+  if (!use && name.toLowerCase() === system) return system;
+  const past = use ? /\sAT\b|@/i.test([use, ...Object.values(parameters)].join(' ')) : isPast(name);
+  const question = past ? 'CALL db.history.window() YIELD lastTxId RETURN lastTxId' : 'RETURN 1';
+  const { rows, summary } = await connections.answer(name, `${use} ${question}`.trim(), parameters);
+  return `${summary.database.name ?? presentOf(name)}${past ? `@${rows[0].lastTxId}` : ''}`;
+};
+
+// Finds out why the database refuses statements, or that it takes them again.
+export const checkDatabase = async () => {
+  const name = database.peek();
+  if (!open) return;
+  const failure = await resolve(open, name).then(() => null, readFailure);
+  if (name !== database.peek() || (failure && !isAboutDatabase(failure))) return;
+  const recovered = trouble.peek() && !failure;
+  trouble.value = failure;
+  if (failure) forgetNames(name);
+  if (recovered) await refreshNames(open, name).catch(() => {});
+};
+
+export const refreshDatabase = async () => {
+  const name = database.peek();
+  if (!open || name === system) return;
+  await (trouble.peek() ? checkDatabase() : refreshNames(open, name).catch(checkDatabase));
+};
+
+const enter = (connections: Connections, name: string, failure: Failure | null) => {
+  open = connections;
+  batch(() => {
+    if (name !== database.peek() || failure) forgetNames(name);
+    database.value = name;
+    trouble.value = failure;
+  });
+  if (!failure) void refreshDatabase();
+};
+
+// A stopped database can be chosen, to be started. Any other refusal is thrown.
+const probe = (connections: Connections, name: string): Promise<[string, Failure | null]> =>
+  resolve(connections, name).then(
+    (resolved) => [resolved, null],
+    (error) => {
+      if (!isUnavailable(readFailure(error))) throw error;
+      return [name, readFailure(error)];
+    },
+  );
+
+const keyFor = (connections: Connections) => `database.${connections.user}`;
+
+// Gives the name that the page then has. A moment is not remembered: it soon leaves the window.
+export const chooseDatabase = async (connections: Connections, wanted: string): Promise<string> => {
+  const choice = ++choices;
+  const [name, failure] = await probe(connections, wanted);
+  if (choice === choices) {
+    enter(connections, name, failure);
+    store(keyFor(connections), presentOf(name));
+  }
+  return name;
+};
+
+// For a user whose home database is gone or forbidden, another one.
+export const homeDatabase = async (connections: Connections): Promise<string> => {
+  const first = async (statement: string) => (await connections.ask(system, statement))[0]?.name as string | undefined;
+  return (
+    (await first('SHOW HOME DATABASE YIELD name')) ??
+    (await first("SHOW DATABASES YIELD name, type WHERE type <> 'system' RETURN name LIMIT 1")) ??
+    system
+  );
+};
+
+export const openFirstDatabase = async (connections: Connections) => {
+  const remembered = String(load(keyFor(connections), ''));
+  const found = remembered && (await probe(connections, remembered).catch(() => null));
+  if (found) return enter(connections, ...found);
+  const home = await homeDatabase(connections);
+  const [name, failure] = await probe(connections, home).catch((error) => [home, readFailure(error)] as const);
+  enter(connections, name, failure);
+  if (!remembered || remembered === name) return;
+  store(keyFor(connections), '');
+  toast(`“${remembered}” is gone, or not open to you. You are in “${name}”.`);
+};

@@ -1,0 +1,31 @@
+// Shows the graph as it was before a commit, around what the commit changed.
+import { go } from '../app/routes';
+import { connections } from '../app/session';
+import { readFailure } from '../bolt/errors';
+import { chooseDatabase } from '../database/state';
+import { assignParameter } from '../query/parameters';
+import { run, text } from '../query/run';
+import { closeDialog, toast } from '../ui/overlay';
+import { endsOf, readChanges } from './source';
+
+const around = 'MATCH (n) WHERE elementId(n) IN $changed\nOPTIONAL MATCH (n)-[r]-(m)\nRETURN n, r, m\nLIMIT 300';
+const anywhere = 'MATCH (n)\nRETURN n\nLIMIT 50';
+
+export const lookBefore = async (database: string, txId: number) => {
+  // A commit that changed only the schema has no preview.
+  const changes = await readChanges(database, txId).catch(() => []);
+  const created = new Set(changes.filter(({ action }) => action === 'delete').map(({ elementId }) => elementId));
+  const changed = changes
+    .flatMap((change) => (change.entity === 'node' ? [change.elementId] : endsOf(change)))
+    .filter((id) => !created.has(id));
+  try {
+    await chooseDatabase(connections(), `${database}@${txId - 1}`);
+  } catch (error) {
+    return toast(readFailure(error).message);
+  }
+  closeDialog();
+  if (changed.length) assignParameter('changed', [...new Set(changed)]);
+  text.value = changed.length ? around : anywhere;
+  go('query');
+  await run(text.value, 'graph');
+};

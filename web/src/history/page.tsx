@@ -1,0 +1,217 @@
+// The commits that the database keeps, newest first, each with a way to look before it and to undo it.
+import { useEffect, useState } from 'preact/hooks';
+import { go } from '../app/routes';
+import { system } from '../bolt/connections';
+import { isForbidden, type Failure } from '../bolt/errors';
+import { toText } from '../bolt/values';
+import { backticked } from '../cypher/tokens';
+import { NoGraphPage } from '../database/banner';
+import { momentOf, presentOf } from '../database/name';
+import { checkDatabase, database as chosen, trouble } from '../database/state';
+import { Button } from '../ui/controls';
+import { useLoaded } from '../ui/load';
+import { clock, day, list, plural } from '../ui/text';
+import { lookBefore } from './before';
+import { pageSize, readCommits, readWindow, type Commit, type Window } from './source';
+import { openUndo } from './undo';
+
+const interval = 2000; // ms between looks for newer commits
+
+const Counts = ({ commit: { counts, schemaChanged } }: { commit: Commit }) => {
+  const parts = ['Deleted', 'Updated', 'Created'].flatMap((verb) => {
+    const things = ['node', 'relationship']
+      .filter((noun) => counts[`${noun}s${verb}`])
+      .map((noun) => plural(counts[`${noun}s${verb}`], noun));
+    return things.length ? [`${verb} ${list(things)}`] : [];
+  });
+  if (schemaChanged) parts.push('Changed the schema');
+  return (
+    <>
+      {parts.map((part) => (
+        <div key={part} class={part.startsWith('Deleted') ? 'deleted' : ''}>
+          {part}
+        </div>
+      ))}
+      {!parts.length && <div class="note">No net change</div>}
+    </>
+  );
+};
+
+const Row = ({ database, commit, undone }: { database: string; commit: Commit; undone: () => void }) => {
+  const { txId, at, user } = commit;
+  const metadata = Object.entries(commit.metadata)
+    .map(([key, value]) => `${key}: ${toText(value)}`)
+    .join(' · ');
+  const undoable = Object.values(commit.counts).some(Boolean);
+  return (
+    <li>
+      <b class="num">
+        <span class="sr">Commit </span>
+        {txId}
+      </b>
+      <time dateTime={new Date(at).toISOString()} title={new Date(at).toString()}>
+        {day(at) !== day(Date.now()) && `${day(at)}, `}
+        {clock(at, true)}
+      </time>
+      <span class="who" title={user === null ? 'To see other users, you need the privilege SHOW TRANSACTION' : user}>
+        {user || <span class="note">{user === null ? 'another user' : 'the cluster'}</span>}
+      </span>
+      <div class="what">
+        <Counts commit={commit} />
+        {metadata && <small title={metadata}>{metadata}</small>}
+        {momentOf(chosen.value) === String(txId) && (
+          <small class="warn">You are looking at the state after this commit</small>
+        )}
+      </div>
+      <div class="acts">
+        <Button
+          class="quiet"
+          aria-label={`See before commit ${txId}`}
+          title="The graph as it was before this commit"
+          onClick={() => lookBefore(database, txId)}
+        >
+          See before
+        </Button>
+        <Button
+          aria-label={`Undo commit ${txId}…`}
+          disabled={!undoable}
+          title={undoable ? 'Shows what would change first' : 'An undo leaves indexes and constraints as they are'}
+          onClick={() => openUndo({ database, txId, done: undone })}
+        >
+          Undo…
+        </Button>
+      </div>
+    </li>
+  );
+};
+
+const Refusal = ({ database, failure, retry }: { database: string; failure: Failure; retry: () => void }) => (
+  <section>
+    <h2>{isForbidden(failure) ? 'You may not see this history' : 'The history cannot be read'}</h2>
+    <p role="alert">{failure.message}</p>
+    {isForbidden(failure) && (
+      <p class="note">
+        An administrator can give one of your roles{' '}
+        <code>
+          MATCH {'{*}'} ON GRAPH {backticked(database)}
+        </code>
+        . None of them may be denied any of it.
+      </p>
+    )}
+    <div class="row">
+      <Button onClick={retry}>Try again</Button>
+    </div>
+  </section>
+);
+
+const Empty = ({ database, window }: { database: string; window: Window }) => (
+  <section>
+    {window.last === 0 ? (
+      <div class="row">
+        <p>Nothing has been written yet. Each commit will be listed here, and can be undone.</p>
+        <Button onClick={() => go('query')}>Write the first nodes</Button>
+      </div>
+    ) : (
+      <>
+        <p>Its history is switched off, or has been purged. To keep the commits of an hour:</p>
+        <pre class="call">ALTER DATABASE {backticked(database)} SET OPTION history '1h'</pre>
+      </>
+    )}
+  </section>
+);
+
+// The list stands still while it is read: newer commits are announced, not inserted.
+const useLastCommit = (database: string) => {
+  const [last, setLast] = useState(0);
+  useEffect(() => {
+    const look = () => readWindow(database).then((window) => setLast(window.last), checkDatabase);
+    const timer = setInterval(() => document.hidden || look(), interval);
+    return () => clearInterval(timer);
+  }, []);
+  return last;
+};
+
+const Commits = ({ database }: { database: string }) => {
+  const [starts, setStarts] = useState<number[]>([]); // of the pages after the first, up to the one that is shown
+  const [onlyDeletions, setOnlyDeletions] = useState(false);
+  const { value, failure } = useLoaded(async () => {
+    const window = await readWindow(database);
+    return { window, commits: await readCommits(database, starts.at(-1) ?? window.last + 1, onlyDeletions) };
+  }, [starts, onlyDeletions]);
+  const newer = useLastCommit(database) - (value?.window.last ?? Infinity);
+  const toNewest = () => setStarts([]);
+  const turnTo = (next: number[]) => {
+    setStarts(next);
+    document.getElementById('main')?.scrollTo(0, 0);
+  };
+  const kept = value ? value.window.last - value.window.earliest : 0;
+  const shown = value?.commits.slice(0, pageSize) ?? [];
+  const older = (value?.commits.length ?? 0) > pageSize;
+  return (
+    <main class="page" id="main">
+      <header class="verdict">
+        <div>
+          <h1>History</h1>
+          {!failure && (
+            <p>
+              {!value
+                ? 'Reading the commits'
+                : kept
+                  ? `“${database}” keeps its last ${kept === 1 ? 'commit' : plural(kept, 'commit')}. See the graph as it was, or undo a mistake.`
+                  : `“${database}” has no commits to show.`}
+            </p>
+          )}
+        </div>
+        {newer > 0 && <Button onClick={toNewest}>Show {plural(newer, 'newer commit')}</Button>}
+      </header>
+      {failure && <Refusal database={database} failure={failure} retry={toNewest} />}
+      {value && !kept && <Empty database={database} window={value.window} />}
+      {kept > 0 && (
+        <section aria-labelledby="commits">
+          <div class="section-top">
+            <h2 id="commits">Commits, newest first</h2>
+            <label class="choice">
+              <input
+                type="checkbox"
+                checked={onlyDeletions}
+                onChange={(event) => {
+                  setOnlyDeletions(event.currentTarget.checked);
+                  toNewest();
+                }}
+              />
+              <span>Only those that deleted</span>
+            </label>
+          </div>
+          {shown.length ? (
+            <ol class="commits" style={{ '--id-width': `${String(shown[0].txId).length + 1}ch` }}>
+              {shown.map((commit) => (
+                <Row key={commit.txId} database={database} commit={commit} undone={toNewest} />
+              ))}
+            </ol>
+          ) : (
+            <p class="note">
+              {starts.length ? 'Older commits are not kept.' : 'None of them deleted a node or a relationship.'}
+            </p>
+          )}
+          {(older || starts.length > 0) && (
+            <div class="row">
+              <Button disabled={!starts.length} onClick={() => turnTo(starts.slice(0, -1))}>
+                Newer
+              </Button>
+              <Button disabled={!older} onClick={() => turnTo([...starts, shown.at(-1)!.txId])}>
+                Older
+              </Button>
+              <span class="note">Page {starts.length + 1}</span>
+            </div>
+          )}
+        </section>
+      )}
+    </main>
+  );
+};
+
+export const HistoryPage = () => {
+  const database = presentOf(chosen.value);
+  if (database === system || trouble.value) return <NoGraphPage title="History" />;
+  return <Commits key={database} database={database} />;
+};

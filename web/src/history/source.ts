@@ -1,0 +1,121 @@
+// A database's commits, and what the undo of one would change.
+import { connections } from '../app/session';
+import type { Parameters } from '../bolt/connections';
+import type { Node } from '../bolt/values';
+
+export interface Commit {
+  txId: number;
+  at: number; // ms since 1970
+  user: string | null; // null: hidden from this user; '': the cluster itself
+  metadata: Parameters;
+  counts: Record<string, number>; // nodesCreated and so on
+  schemaChanged: boolean;
+}
+export interface Window {
+  earliest: number; // commits above it are kept
+  last: number;
+}
+
+// A node has labels, a relationship the other three.
+export interface Entity {
+  labels?: string[];
+  type?: string;
+  start?: string;
+  end?: string;
+  properties: Parameters;
+}
+export interface Change {
+  action: 'restore' | 'revert' | 'delete';
+  entity: 'node' | 'relationship';
+  elementId: string;
+  now: Entity | null;
+  then: Entity | null;
+  conflict: string | null;
+  conflictTxId: bigint | null;
+}
+export type Total = Pick<Change, 'action' | 'entity' | 'conflictTxId'> & { count: number };
+export interface Preview {
+  changes: Change[]; // the first ones, conflicts first
+  totals: Total[];
+  nodes: Map<string, Entity>; // for naming the ends of relationships
+}
+
+export const pageSize = 25;
+const mostChanges = 50; // of nodes, and of relationships
+
+const counters = ['Deleted', 'Updated', 'Created'].flatMap((verb) => [`nodes${verb}`, `relationships${verb}`]);
+
+export const readWindow = async (database: string): Promise<Window> => {
+  const [row] = await connections().ask(database, 'CALL db.history.window()');
+  return { earliest: Number(row.earliestTxId), last: Number(row.lastTxId) };
+};
+
+// One more than a page, if there are older ones.
+export const readCommits = async (database: string, before: number, onlyDeletions: boolean): Promise<Commit[]> => {
+  const rows = await connections().ask(
+    database,
+    `CALL db.history($before) YIELD txId, time, user, metadata, schemaChanged, ${counters.join(', ')}
+     ${onlyDeletions ? 'WHERE nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
+    { before: BigInt(before) },
+  );
+  return rows.map((row) => ({
+    txId: Number(row.txId),
+    at: (row.time as { toStandardDate: () => Date }).toStandardDate().getTime(),
+    user: row.user as string | null,
+    metadata: (row.metadata ?? {}) as Parameters,
+    counts: Object.fromEntries(counters.map((name) => [name, Number(row[name])])),
+    schemaChanged: row.schemaChanged === true,
+  }));
+};
+
+export const readChanges = async (database: string, txId: number): Promise<Change[]> => {
+  const of = async (entity: string) =>
+    (await connections().ask(
+      database,
+      `CALL db.undo.preview($txId) YIELD action, entity, elementId, now, then, conflict, conflictTxId
+       WHERE entity = $entity RETURN * LIMIT ${mostChanges}`,
+      { txId: BigInt(txId), entity },
+    )) as unknown as Change[];
+  const all = [...(await of('node')), ...(await of('relationship'))];
+  return all.sort((a, b) => Number(!a.conflict) - Number(!b.conflict));
+};
+
+const readTotals = async (database: string, txId: number): Promise<Total[]> => {
+  const rows = await connections().ask(
+    database,
+    `CALL db.undo.preview($txId) YIELD action, entity, conflictTxId
+     RETURN action, entity, conflictTxId, count(*) AS count`,
+    { txId: BigInt(txId) },
+  );
+  return rows.map((row) => ({ ...(row as unknown as Total), count: Number(row.count) }));
+};
+
+export const endsOf = ({ now, then }: Change): string[] => {
+  const { start, end } = then ?? now ?? {};
+  return start && end ? [start, end] : [];
+};
+
+const readNodes = async (database: string, ids: string[]): Promise<[string, Entity][]> => {
+  if (!ids.length) return [];
+  const rows = await connections().ask(database, 'MATCH (n) WHERE elementId(n) IN $ids RETURN n', { ids });
+  return rows.map(({ n }) => [(n as Node).elementId, n as Node]);
+};
+
+export const readPreview = async (database: string, txId: number): Promise<Preview> => {
+  const changes = await readChanges(database, txId);
+  const totals =
+    changes.length < mostChanges
+      ? changes.map((change) => ({ ...change, count: 1 }))
+      : await readTotals(database, txId);
+  const nodes = new Map<string, Entity>();
+  for (const { entity, elementId, now, then } of changes) {
+    const known = now ?? then;
+    if (entity === 'node' && known) nodes.set(elementId, known);
+  }
+  // The names of ends are a courtesy: the preview stands without them.
+  for (const state of [database, `${database}@${txId - 1}`]) {
+    const unknown = changes.flatMap(endsOf).filter((id) => !nodes.has(id));
+    for (const [id, node] of await readNodes(state, unknown).catch(() => [])) nodes.set(id, node);
+  }
+  return { changes, totals, nodes };
+};

@@ -1,0 +1,201 @@
+// What the undo of a commit would change, or which later commits are in its way; and the undo itself.
+import { connections } from '../app/session';
+import { toJsonText } from '../bolt/values';
+import { toPresent } from '../database/banner';
+import { isPast } from '../database/name';
+import { database as chosen, refreshDatabase } from '../database/state';
+import { captionOf } from '../query/cell';
+import { changesOf } from '../query/changes';
+import { Label } from '../schema/label';
+import { Action, Points } from '../ui/action';
+import { Button } from '../ui/controls';
+import { useLoaded } from '../ui/load';
+import { openDialog } from '../ui/overlay';
+import { capital, list, number, plural } from '../ui/text';
+import { lookBefore } from './before';
+import { readPreview, type Change, type Entity, type Preview, type Total } from './source';
+
+const longest = 120; // characters of a value
+const mostInTheWay = 5; // commits that are named
+
+const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
+const sum = (totals: Total[]) => totals.reduce((all, { count }) => all + count, 0);
+
+const consequences = (totals: Total[]) =>
+  Object.entries({ restore: 'Brings back', revert: 'Gives earlier values to', delete: 'Deletes' }).map(
+    ([action, verb]) => {
+      const counts = ['node', 'relationship'].flatMap((entity) => {
+        const count = sum(totals.filter((total) => total.action === action && total.entity === entity));
+        return count ? [plural(count, entity)] : [];
+      });
+      return counts.length > 0 && `${verb} ${list(counts)}.`;
+    },
+  );
+
+const Subject = ({ change, nodes }: { change: Change; nodes: Preview['nodes'] }) => {
+  const name = (id = '') => {
+    const node = nodes.get(id);
+    return node && Object.keys(node.properties).length
+      ? cut(captionOf(node.labels ?? [], node.properties))
+      : `node ${id.split(':').at(-1)}`;
+  };
+  const { labels, type, start, end } = change.now ?? change.then ?? {};
+  if (change.entity === 'node')
+    return (
+      <>
+        {labels?.[0] && <Label name={labels[0]} />} <b>{name(change.elementId)}</b>
+      </>
+    );
+  return (
+    <>
+      {name(start)} <code>{type}</code> → {name(end)}
+    </>
+  );
+};
+
+const Difference = ({ now, then }: { now: Entity; then: Entity }) => {
+  const fields = ({ labels, properties }: Entity) =>
+    new Map([
+      [':labels', labels?.map((label) => `:${label}`).join('') || undefined],
+      ...Object.entries(properties).map(([key, value]) => [key, toJsonText(value)] as const),
+    ]);
+  const [from, to] = [fields(now), fields(then)];
+  const value = (text?: string) => (text === undefined ? <i>none</i> : <code>{cut(text)}</code>);
+  return (
+    <>
+      {[...new Set([...from.keys(), ...to.keys()])]
+        .filter((key) => from.get(key) !== to.get(key))
+        .map((key) => (
+          <div key={key}>
+            {key === ':labels' ? 'labels' : key}: {value(from.get(key))} → {value(to.get(key))}
+          </div>
+        ))}
+    </>
+  );
+};
+
+const Values = ({ change: { now, then, conflict } }: { change: Change }) => {
+  if (conflict)
+    return (
+      <span class="bad">{capital(conflict.replace(/^.*? cannot be undone: |\. Undo that one first.*$/g, ''))}</span>
+    );
+  if (now && then) return <Difference now={now} then={then} />;
+  const properties = Object.entries((now ?? then)?.properties ?? {});
+  return <code>{cut(properties.map(([key, value]) => `${key}: ${toJsonText(value)}`).join(', '))}</code>;
+};
+
+const Changes = ({ preview: { changes, totals, nodes } }: { preview: Preview }) => (
+  <div>
+    <ul class="changes" tabIndex={0} aria-label="What would change">
+      {changes.map((change) => (
+        <li key={change.elementId} title={change.elementId}>
+          <span class={change.conflict ? 'bad' : 'note'}>{change.conflict ? 'Conflict' : capital(change.action)}</span>
+          <span>
+            <Subject change={change} nodes={nodes} />
+          </span>
+          <div>
+            <Values change={change} />
+          </div>
+        </li>
+      ))}
+    </ul>
+    {sum(totals) > changes.length && (
+      <p class="note">
+        {number(changes.length)} of {plural(sum(totals), 'change')} are listed.
+      </p>
+    )}
+  </div>
+);
+
+interface Props {
+  database: string;
+  txId: number;
+  done: () => void;
+}
+
+const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
+  const all = [
+    ...new Set(totals.flatMap(({ conflictTxId }) => (conflictTxId === null ? [] : [Number(conflictTxId)]))),
+  ].sort((a, b) => b - a);
+  const named =
+    all.length > mostInTheWay ? [...all.slice(0, mostInTheWay), `${number(all.length - mostInTheWay)} more`] : all;
+  if (!all.length)
+    return (
+      <p class="form-error" role="alert">
+        Later changes are in the way.
+      </p>
+    );
+  return (
+    <div class="conflicts">
+      <p role="alert">
+        <b>{all.length > 1 ? `Commits ${list(named)} are` : `Commit ${all[0]} is`} in the way.</b>{' '}
+        {all.length > 1
+          ? 'They changed the same data later. Undo them first, the newest first.'
+          : 'It changed the same data later. Undo that one first.'}
+      </p>
+      <Button onClick={() => openUndo({ ...props, txId: all[0] })}>Go to commit {all[0]}</Button>
+    </div>
+  );
+};
+
+const Undo = (props: Props) => {
+  const { database, txId, done } = props;
+  const { value: preview, failure } = useLoaded(() => readPreview(database, txId), []);
+  const blocked = preview?.changes.some(({ conflict }) => conflict);
+  const statement = `CALL db.undo(${txId})`;
+  const run = async () => {
+    const [counts] = await connections().write(database, statement);
+    await (isPast(chosen.value) ? toPresent() : refreshDatabase());
+    done();
+    const changes = changesOf(Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, Number(count)])));
+    return `Commit ${txId} is undone${changes && `: ${changes}`}`;
+  };
+  const body = () => {
+    if (failure)
+      return (
+        <p class="form-error" role="alert">
+          {failure.message}
+        </p>
+      );
+    if (!preview)
+      return (
+        <p class="note" role="status">
+          Working out what would change
+        </p>
+      );
+    if (!preview.changes.length) return <p>There is nothing to undo: later commits have reversed all of it.</p>;
+    return (
+      <>
+        {blocked ? (
+          <Conflicts {...props} totals={preview.totals} />
+        ) : (
+          <Points>
+            {[
+              ...consequences(preview.totals),
+              'Later commits stay. The undo is a new commit, which can itself be undone.',
+            ]}
+          </Points>
+        )}
+        <Changes preview={preview} />
+      </>
+    );
+  };
+  return (
+    <Action
+      title={blocked ? `Commit ${txId} of “${database}” cannot be undone yet` : `Undo commit ${txId} of “${database}”?`}
+      act={`Undo commit ${txId}`}
+      statements={preview?.changes.length && !blocked ? [statement] : []}
+      run={run}
+      danger={preview?.totals.some(({ action }) => action === 'delete')}
+      other={
+        <Button icon="history" class="quiet other" onClick={() => lookBefore(database, txId)}>
+          See the graph before it
+        </Button>
+      }
+    >
+      {body()}
+    </Action>
+  );
+};
+
+export const openUndo = (props: Props) => openDialog(`Undo commit ${props.txId}`, <Undo {...props} />, 'wide undo');
