@@ -76,7 +76,7 @@ describe.skipIf(!ready)('databases in the page', () => {
     await go('History');
     await click('Undo commit 2…');
     await see('Brings back 26 nodes and 37 relationships.');
-    await dialog().getByText('Granny Smith', { exact: true }).waitFor();
+    await dialog().getByText('Granny Smith', { exact: true }).first().waitFor();
     expect(await faults(page)).toEqual([]);
     expect(await elsewhere('MATCH (n) RETURN count(n)')).toEqual([[0]]);
     await confirm('Undo commit 2');

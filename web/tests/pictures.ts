@@ -1,16 +1,18 @@
-// The pictures of docs/browser.md, from three real members: npx vite-node tests/pictures.ts FOLDER
+// The pictures of docs/browser.md, of dist/ on three real members: npx vite-node tests/pictures.ts FOLDER
 import fs from 'node:fs';
-import { open, run, signIn, summary, visit } from './pages';
+import { open, run, serve, signIn, summary, visit, type Site } from './pages';
 import { Servers } from './servers';
 
 const [, , folder = '/tmp'] = process.argv;
 const servers = await new Servers(3).start();
 const browser = await open();
+let site: Site | undefined;
 try {
   const leader = await servers.leader();
   const home = (leader % 3) + 1;
   const third = (home % 3) + 1;
-  const { page } = await visit(browser, servers.site(home), { width: 1280, height: 800 });
+  site = await serve([home, leader, third].map((id) => `${servers.host(id)}:7687`));
+  const { page } = await visit(browser, site, { width: 1280, height: 800 });
   const picture = async () => {
     await page.waitForTimeout(2500); // layouts settle, lists are refreshed
     return page.screenshot();
@@ -31,6 +33,32 @@ try {
   await go('Schema');
   await save('schema');
 
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await servers.query(home, "MATCH (a:Apple {name: 'Gala'}) SET a.picked = 0");
+  await servers.query(home, 'MATCH (n) DETACH DELETE n');
+  await go('History');
+  await page.getByRole('button', { name: 'Undo commit 4…' }).click();
+  await page.getByText('Brings back').waitFor();
+  await save('history');
+  await page.getByRole('dialog').getByRole('button', { name: 'Undo commit 4' }).click();
+  await page.getByRole('button', { name: 'Undo commit 5…' }).waitFor();
+
+  for (const statement of [
+    'CREATE DATABASE sales',
+    'CREATE ROLE sellers',
+    'GRANT ACCESS ON DATABASE sales TO sellers',
+    'GRANT ALL ON GRAPH sales TO sellers',
+    'DENY READ {phone} ON GRAPH sales NODES Customer TO sellers',
+    "CREATE USER ann SET PASSWORD 'for one day' SET HOME DATABASE sales",
+    'GRANT ROLE sellers TO ann',
+  ])
+    await servers.query(home, statement);
+  await page.setViewportSize({ width: 1280, height: 800 });
+  await go('Access');
+  await page.getByRole('button', { name: 'sellers' }).click();
+  await save('access');
+
+  await page.setViewportSize({ width: 1280, height: 1000 });
   await servers.query(home, `CALL db.bolt.transferRaftLeader(${third})`);
   await go('Cluster');
   await page.waitForTimeout(8000);
@@ -66,5 +94,6 @@ try {
   await sheet.screenshot({ path: `${folder}/phone.png` });
 } finally {
   await browser.close();
+  site?.close();
   servers.stop();
 }

@@ -78,7 +78,7 @@ const Form = ({ role }: { role: string }) => {
         {offer?.name.includes('{}') && (
           <Field
             label="Properties"
-            placeholder="all, or: name, phone"
+            placeholder="all, or: a, b"
             value={grant.properties}
             set={(properties) => set({ properties })}
           />

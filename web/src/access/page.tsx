@@ -39,7 +39,8 @@ export const AccessPage = () => {
           <h1>Access</h1>
           <p>
             {users.value && roles.value
-              ? `${plural(users.value.length, 'user')} and ${plural(roles.value.length, 'role')}. A user may do what one of their roles grants and none denies.`
+              ? `${plural(users.value.length, 'user')} and ${plural(roles.value.length, 'role')}. ` +
+                'A user may do what one of their roles grants and none denies.'
               : ready
                 ? `You are signed in as “${user}”.`
                 : 'Reading users and roles'}

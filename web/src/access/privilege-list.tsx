@@ -50,7 +50,8 @@ const Item = ({ privilege, editable }: { privilege: Privilege; editable: boolean
   </li>
 );
 
-const order = (a: Privilege, b: Privilege) => Number(b.named) - Number(a.named) || a.scope.localeCompare(b.scope);
+// What applies everywhere comes first: thousands of databases may follow.
+const order = (a: Privilege, b: Privilege) => Number(a.named) - Number(b.named) || a.scope.localeCompare(b.scope);
 
 // `whose`: from ofRole or ofUser. A user's privileges belong to roles, so they are not `editable`.
 export const PrivilegeList = ({ whose, editable = false }: { whose: string; editable?: boolean }) => {

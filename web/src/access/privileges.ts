@@ -88,10 +88,8 @@ export interface Privilege {
 }
 
 const name = '(?:`[^`]*`)+';
-const form = new RegExp(
-  `^(GRANT|DENY) ((?:\`[^\`]*\`|[^\`])+?) ON (HOME \\w+|DBMS|ALL DATA|(?:GRAPH|DATABASE) (\\*|${name}))(.*) TO (${name})$`,
-  's',
-);
+const target = `HOME \\w+|DBMS|ALL DATA|(?:GRAPH|DATABASE) (\\*|${name})`;
+const form = new RegExp(`^(GRANT|DENY) ((?:\`[^\`]*\`|[^\`])+?) ON (${target})(.*) TO (${name})$`, 's');
 const bare = (quoted: string) => quoted.slice(1, -1).replaceAll('``', '`');
 const tidy = (text: string) =>
   text.replace(new RegExp(name, 'g'), (quoted) => (/^`\w+`$/.test(quoted) ? bare(quoted) : quoted));

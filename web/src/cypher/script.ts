@@ -58,11 +58,10 @@ export const replaceAt = (statement: string, offset: number, wrong: string, righ
     ? statement.slice(0, offset) + right + statement.slice(offset + wrong.length)
     : statement.replace(wrong, right);
 
-const expression = String.raw`(?:[\p{L}\p{N}_$.-]|${'`[^`]*`'}|'[^']*'|"[^"]*")+(?:\s*\((?:'[^']*'|"[^"]*"|[^()]|\([^()]*\))*\))?`;
-const use = new RegExp(
-  String.raw`^\s*(?:(?:EXPLAIN|PROFILE|CYPHER|[\d.]+|\w+\s*=\s*\w+)\s+)*(USE\b\s*${expression}(?:\s+AT\b\s*${expression})?)`,
-  'iu',
-);
+const quote = '`[^`]*`|\'[^\']*\'|"[^"]*"';
+const operand = String.raw`(?:[\p{L}\p{N}_$.-]|${quote})+(?:\s*\((?:${quote}|[^()]|\([^()]*\))*\))?`;
+const options = String.raw`(?:(?:EXPLAIN|PROFILE|CYPHER|[\d.]+|\w+\s*=\s*\w+)\s+)*`;
+const use = new RegExp(String.raw`^\s*${options}(USE\b\s*${operand}(?:\s+AT\b\s*${operand})?)`, 'iu');
 
 // The `USE name [AT moment]` with which a statement begins.
 export const useClause = (statement: string): string | undefined =>

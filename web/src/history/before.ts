@@ -6,18 +6,17 @@ import { chooseDatabase } from '../database/state';
 import { assignParameter } from '../query/parameters';
 import { run, text } from '../query/run';
 import { closeDialog, toast } from '../ui/overlay';
-import { endsOf, readChanges } from './source';
+import { nodesOf, readChanges } from './source';
 
 const around = 'MATCH (n) WHERE elementId(n) IN $changed\nOPTIONAL MATCH (n)-[r]-(m)\nRETURN n, r, m\nLIMIT 300';
 const anywhere = 'MATCH (n)\nRETURN n\nLIMIT 50';
 
 export const lookBefore = async (database: string, txId: number) => {
+  toast(`Reading the graph as it was before commit ${txId}`);
   // A commit that changed only the schema has no preview.
   const changes = await readChanges(database, txId).catch(() => []);
   const created = new Set(changes.filter(({ action }) => action === 'delete').map(({ elementId }) => elementId));
-  const changed = changes
-    .flatMap((change) => (change.entity === 'node' ? [change.elementId] : endsOf(change)))
-    .filter((id) => !created.has(id));
+  const changed = changes.flatMap(nodesOf).filter((id) => !created.has(id));
   try {
     await chooseDatabase(connections(), `${database}@${txId - 1}`);
   } catch (error) {

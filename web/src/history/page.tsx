@@ -157,7 +157,8 @@ const Commits = ({ database }: { database: string }) => {
               {!value
                 ? 'Reading the commits'
                 : kept
-                  ? `“${database}” keeps its last ${kept === 1 ? 'commit' : plural(kept, 'commit')}. See the graph as it was, or undo a mistake.`
+                  ? `“${database}” keeps its last ${kept === 1 ? 'commit' : plural(kept, 'commit')}. ` +
+                    'See the graph as it was, or undo a mistake.'
                   : `“${database}” has no commits to show.`}
             </p>
           )}
@@ -183,7 +184,7 @@ const Commits = ({ database }: { database: string }) => {
             </label>
           </div>
           {shown.length ? (
-            <ol class="commits" style={{ '--id-width': `${String(shown[0].txId).length + 1}ch` }}>
+            <ol class="commits">
               {shown.map((commit) => (
                 <Row key={commit.txId} database={database} commit={commit} undone={toNewest} />
               ))}

@@ -37,7 +37,7 @@ export type Total = Pick<Change, 'action' | 'entity' | 'conflictTxId'> & { count
 export interface Preview {
   changes: Change[]; // the first ones, conflicts first
   totals: Total[];
-  nodes: Map<string, Entity>; // for naming the ends of relationships
+  nodes: Map<string, Entity>; // for naming nodes, also as the ends of relationships
 }
 
 export const pageSize = 25;
@@ -90,7 +90,9 @@ const readTotals = async (database: string, txId: number): Promise<Total[]> => {
   return rows.map((row) => ({ ...(row as unknown as Total), count: Number(row.count) }));
 };
 
-export const endsOf = ({ now, then }: Change): string[] => {
+// The node itself, or the ends of the relationship.
+export const nodesOf = ({ entity, elementId, now, then }: Change): string[] => {
+  if (entity === 'node') return [elementId];
   const { start, end } = then ?? now ?? {};
   return start && end ? [start, end] : [];
 };
@@ -108,13 +110,13 @@ export const readPreview = async (database: string, txId: number): Promise<Previ
       ? changes.map((change) => ({ ...change, count: 1 }))
       : await readTotals(database, txId);
   const nodes = new Map<string, Entity>();
-  for (const { entity, elementId, now, then } of changes) {
-    const known = now ?? then;
+  for (const { entity, elementId, now, then, conflict } of changes) {
+    const known = now ?? (conflict ? null : then); // of a node that was deleted later, `then` has only what was changed
     if (entity === 'node' && known) nodes.set(elementId, known);
   }
-  // The names of ends are a courtesy: the preview stands without them.
+  // Names are a courtesy: the preview stands without them.
   for (const state of [database, `${database}@${txId - 1}`]) {
-    const unknown = changes.flatMap(endsOf).filter((id) => !nodes.has(id));
+    const unknown = changes.flatMap(nodesOf).filter((id) => !nodes.has(id));
     for (const [id, node] of await readNodes(state, unknown).catch(() => [])) nodes.set(id, node);
   }
   return { changes, totals, nodes };

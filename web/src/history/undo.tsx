@@ -39,7 +39,7 @@ const Subject = ({ change, nodes }: { change: Change; nodes: Preview['nodes'] })
       ? cut(captionOf(node.labels ?? [], node.properties))
       : `node ${id.split(':').at(-1)}`;
   };
-  const { labels, type, start, end } = change.now ?? change.then ?? {};
+  const { labels, type, start, end } = nodes.get(change.elementId) ?? change.now ?? change.then ?? {};
   if (change.entity === 'node')
     return (
       <>
@@ -48,7 +48,7 @@ const Subject = ({ change, nodes }: { change: Change; nodes: Preview['nodes'] })
     );
   return (
     <>
-      {name(start)} <code>{type}</code> → {name(end)}
+      <b>{name(start)}</b> <code class="note">-[:{type}]→</code> <b>{name(end)}</b>
     </>
   );
 };
@@ -147,7 +147,8 @@ const Undo = (props: Props) => {
     const [counts] = await connections().write(database, statement);
     await (isPast(chosen.value) ? toPresent() : refreshDatabase());
     done();
-    const changes = changesOf(Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, Number(count)])));
+    const numbers = Object.entries(counts).map(([name, count]) => [name, Number(count)]);
+    const changes = changesOf(Object.fromEntries(numbers));
     return `Commit ${txId} is undone${changes && `: ${changes}`}`;
   };
   const body = () => {
