@@ -96,10 +96,7 @@ def test_a_follower_applies_a_password_before_the_leader_answers(cluster):
     leader, follower = cluster.leader(), cluster.followers()[0]
     leader.write("CREATE (:Write {name: 'before'})")
     with Bolt(follower.address, (5, 8), AUTH) as changer, Bolt(follower.address, (5, 8), AUTH) as other:
-        with blocked(leader, "apply"), Bolt(leader.address, (5, 8), AUTH) as writer:
-            # Small commits do not need the blocked thread, unless one that does is ahead of them.
-            writer.send(RUN, "CREATE (:Large {text: $text})", {"text": "x" * 1_000_000}, {})
-            wait_for(lambda: follower.query("MATCH (n:Large) RETURN 1", access=neo4j.READ_ACCESS), "it is committed")
+        with blocked(leader, "log"):  # the followers commit, but the leader applies only what it has on its own disk
             changer.send(RUN, "CALL dbms.security.changePassword($old, 'a better one')", {"old": AUTH[1]}, {})
             while other.socket.recv(4096):  # until the follower ends logins with the old password
                 pass

@@ -4,15 +4,13 @@ them. bench/pauses.py measures the waits, and counts elections with the default 
 import itertools
 import re
 import threading
+import urllib.request
 
 import neo4j
 import pytest
 from harness import CLEAN_EXIT, Server, wait_for
 from write_load import Writes
 
-REPLAYED_ON_LANE = "other writes wait while a transaction"
-FORK_IS_TAKEN = re.compile(r"a transaction of \d{4} bytes is taken as it stands")
-TINY_FORK_IS_TAKEN = re.compile(r"a transaction of \d\d? bytes is taken as it stands")
 TEXT = "x" * 1000
 LARGE = "UNWIND range(1, $n) AS i CREATE (:big {of: $of, number: i, text: $text})"
 
@@ -24,6 +22,11 @@ def write_large(server, megabytes, of):
 
 def count(server, of):
     return server.query("MATCH (n:big {of: $of}) RETURN count(n) AS n", {"of": of})[0]["n"]
+
+
+def taken(server, route):
+    with urllib.request.urlopen(f"http://{server.host}:{server.config['port']}/metrics") as answer:
+        return int(re.search(rf'^graft_write_routes_total{{route="{route}"}} (\d+)', answer.read().decode(), re.M)[1])
 
 
 def equal_sums(cluster):
@@ -92,7 +95,7 @@ def test_large_transactions_of_other_shapes(steady_cluster):
     assert count(leader, "50 MB and an index") == 50_000
     assert leader.query("MATCH (n:leaf|hub) RETURN count(n) AS n") == [{"n": 0}]
     assert equal_sums(steady_cluster)
-    assert REPLAYED_ON_LANE not in leader.console()
+    assert taken(leader, "parts_replayed_on_lane") == 0
 
 
 @pytest.mark.parametrize("meanwhile", ["CREATE INDEX FOR (n:late) ON (n.number)", LARGE], ids=["index", "large"])
@@ -107,8 +110,9 @@ def test_a_worker_replays_what_needs_the_order_of_the_log(cluster, writers, mean
     for writer in writers:
         writer.finish()
     assert leader.query("MATCH (n:late) WHERE n.number > 0 RETURN count(n) AS n") == [{"n": 20_000}]
+    assert taken(leader, "parts_replayed_on_worker") > 0
     assert equal_sums(cluster)
-    assert REPLAYED_ON_LANE not in leader.console()
+    assert taken(leader, "parts_replayed_on_lane") == 0
 
 
 def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
@@ -148,10 +152,11 @@ def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster)
 def test_a_small_but_costly_transaction_is_not_replayed_on_the_lane(tmp_path, kind):
     create = "UNWIND range(1, 300) AS i CREATE (n)-[:R]->(n)"  # each is counted once for each label
     statement = "MATCH (n:L1) " + (f"CALL (n) {{ {create} }} IN TRANSACTIONS" if kind == "batches" else create)
-    with Server.standalone(tmp_path, verbose=2) as server, server.wait_serving().driver() as driver:
+    with Server.standalone(tmp_path) as server, server.wait_serving().driver() as driver:
         server.write("CREATE (:$([i IN range(1, 20000) | 'L' + i]))")
+        before = taken(server, "parts")
         driver.execute_query(statement) if kind == "explicit" else server.write(statement)
-        wait_for(lambda: FORK_IS_TAKEN.search(server.console()), "it is committed like a large one")
+        assert taken(server, "parts") == before + 1 and taken(server, "parts_replayed_on_lane") == 0
 
 
 REMOVALS = ["SET n.text = 'short'", "REMOVE n.text", "SET n = {}", "DELETE n"]
@@ -159,12 +164,13 @@ REMOVALS = ["SET n.text = 'short'", "REMOVE n.text", "SET n = {}", "DELETE n"]
 
 @pytest.mark.parametrize("explicit", [False, True], ids=["autocommit", "explicit"])
 def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
-    with Server.standalone(tmp_path, verbose=2) as server, server.wait_serving().driver() as driver:
+    with Server.standalone(tmp_path) as server, server.wait_serving().driver() as driver:
         run = driver.execute_query if explicit else server.write
-        for done, removal in enumerate(REMOVALS, 1):
+        for removal in REMOVALS:
             server.write("CREATE (:long {text: $text})", {"text": "x" * 3_000_000})
+            before = taken(server, "parts")
             run(f"MATCH (n:long) REMOVE n:long {removal}")
-            wait_for(lambda: len(TINY_FORK_IS_TAKEN.findall(server.console())) == done, f"{removal} counts as large")
+            assert taken(server, "parts") == before + 1, removal
         assert server.query("MATCH (n) RETURN count(n) AS n, collect(n.text) AS t") == [{"n": 3, "t": ["short"]}]
 
 
@@ -182,7 +188,7 @@ def test_removing_a_huge_value_beside_small_writes(steady_cluster):
         writer.finish()
     assert leader.raft_status()["term"] == term
     assert equal_sums(steady_cluster)
-    assert REPLAYED_ON_LANE not in leader.console()
+    assert taken(leader, "parts_replayed_on_lane") == 0
 
 
 def test_unique_values_beside_writers_of_other_values(cluster, writers):
@@ -193,7 +199,7 @@ def test_unique_values_beside_writers_of_other_values(cluster, writers):
         writer.finish()
     assert leader.query("MATCH (n:small) WHERE n.id < 0 RETURN count(n) AS n") == [{"n": 100_000}]
     assert equal_sums(cluster)
-    assert REPLAYED_ON_LANE not in leader.console()
+    assert taken(leader, "parts_replayed_on_lane") == 0
 
 
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
