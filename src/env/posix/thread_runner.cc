@@ -31,7 +31,7 @@ void ThreadRunner::grow_if_stuck(size_t max_threads) {
   {
     std::lock_guard lock(mutex_);
     const bool timer_due = !timers_.empty() && timers_.begin()->first <= std::chrono::steady_clock::now();
-    if (!std::exchange(task_taken_, false) && sleeping_ == 0) waiting = queue_.size() + (timer_due ? 1 : 0);
+    if (!std::exchange(task_taken_, false) && sleepers_.empty()) waiting = queue_.size() + (timer_due ? 1 : 0);
   }
   try {
     for (; waiting > 0 && threads_.size() < max_threads; --waiting) add_thread(true);
@@ -43,18 +43,17 @@ void ThreadRunner::grow_if_stuck(size_t max_threads) {
 ThreadRunner::~ThreadRunner() { stop(); }
 
 void ThreadRunner::post(Task task) {
-  {
-    std::lock_guard lock(mutex_);
-    if (stopped_) return;
-    queue_.push_back(std::move(task));
-    if (dispatching_ || !claim_wakeup()) return;
-  }
-  wake_.release();  // so that the woken thread finds the lock free
+  std::unique_lock lock(mutex_);
+  if (stopped_) return;
+  queue_.push_back(std::move(task));
+  Semaphore* const sleeper = dispatching_ ? nullptr : claim_sleeper(WakeFor::kTask);
+  lock.unlock();
+  if (sleeper != nullptr) sleeper->release();  // so that the woken thread finds the lock free
 }
 
 void ThreadRunner::dispatch(Task task) {
   std::unique_lock lock(mutex_);
-  const bool idle = serial_ && sleeping_ == 1 && wakeups_ == 0 && queue_.empty() && !dispatching_ && !stopped_;
+  const bool idle = serial_ && !sleepers_.empty() && queue_.empty() && !dispatching_ && !stopped_;
   dispatching_ |= idle;
   lock.unlock();
   if (!idle) return post(std::move(task));
@@ -65,7 +64,8 @@ void ThreadRunner::dispatch(Task task) {
   lock.lock();
   dispatching_ = false;
   // Its thread may have been woken meanwhile, and then sleeps without a deadline.
-  if ((!queue_.empty() || !timers_.empty() || stopped_) && claim_wakeup()) wake_.release();
+  if (queue_.empty() && timers_.empty() && !stopped_) return;
+  if (Semaphore* sleeper = claim_sleeper(WakeFor::kTask)) sleeper->release();
 }
 
 TimerId ThreadRunner::post_after(Duration delay, Task task) {
@@ -75,7 +75,8 @@ TimerId ThreadRunner::post_after(Duration delay, Task task) {
   if (stopped_) return id;
   auto it = timers_.emplace(due, Timer{id, std::move(task)});
   timer_by_id_.emplace(id, it);
-  if (it == timers_.begin() && claim_wakeup()) wake_.release();
+  if (it != timers_.begin()) return id;
+  if (Semaphore* sleeper = claim_sleeper(WakeFor::kTimer)) sleeper->release();
   return id;
 }
 
@@ -115,7 +116,7 @@ void ThreadRunner::stop() {
   {
     std::lock_guard lock(mutex_);
     stopped_ = true;
-    while (claim_wakeup()) wake_.release();
+    while (Semaphore* sleeper = claim_sleeper(WakeFor::kTask)) sleeper->release();
   }
   for (std::thread& thread : threads_) {
     GRAFT_CHECK(thread.get_id() != std::this_thread::get_id());
@@ -144,29 +145,35 @@ Task ThreadRunner::take_ready() {
   return task;
 }
 
-bool ThreadRunner::claim_wakeup() {
-  if (wakeups_ >= sleeping_) return false;
-  wakeups_++;
-  return true;
+Semaphore* ThreadRunner::claim_sleeper(WakeFor reason) {
+  if (sleepers_.empty()) return nullptr;
+  Semaphore* const sleeper = reason == WakeFor::kTask ? sleepers_.back() : sleepers_.front();
+  reason == WakeFor::kTask ? sleepers_.pop_back() : sleepers_.pop_front();
+  return sleeper;
 }
 
 void ThreadRunner::serve() {
+  Semaphore wake;
+  bool worked = false;  // since it last slept
   std::unique_lock lock(mutex_);
   while (!stopped_ || dispatching_) {
     if (Task task = dispatching_ ? Task() : take_ready()) {
-      task_taken_ = true;
+      task_taken_ = worked = true;
       lock.unlock();
       run(std::move(task));
       lock.lock();
       continue;
     }
-    sleeping_++;
+    std::exchange(worked, false) ? sleepers_.push_back(&wake) : sleepers_.push_front(&wake);
     const Moment due = timers_.empty() || dispatching_ ? Moment::max() : timers_.begin()->first;
     lock.unlock();
-    const bool woken = due == Moment::max() ? wake_.acquire() : wake_.acquire_until(due);
+    bool woken = due == Moment::max() ? wake.acquire() : wake.acquire_until(due);
     lock.lock();
-    if (woken) wakeups_--;
-    sleeping_--;
+    if (woken || std::erase(sleepers_, &wake) != 0) continue;
+    // It was claimed just as its wait ended, so a release is on its way.
+    lock.unlock();
+    while (!woken) woken = wake.acquire();
+    lock.lock();
   }
 }
 

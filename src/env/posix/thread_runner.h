@@ -48,19 +48,19 @@ class ThreadRunner final : public TaskRunner {
   void serve();
   // Call with the lock held. The next task to run: a due timer first, then the queue. Empty if none is ready.
   Task take_ready();
-  // Call with the lock held. If true, a sleeping thread needs waking and the caller must release wake_.
-  bool claim_wakeup();
+  // Call with the lock held. The semaphore of a sleeping thread, which the caller must release; null if none sleeps.
+  // A task goes to the thread that worked last, whose caches are warm. A timer goes to the one needed least.
+  enum class WakeFor { kTask, kTimer };
+  Semaphore* claim_sleeper(WakeFor reason);
 
   const std::string name_;
   const bool serial_;
   mutable std::mutex mutex_;
-  Semaphore wake_;  // a condition variable would cost one more system call for each wakeup
+  std::deque<Semaphore*> sleepers_;  // a condition variable would cost one more system call for each wakeup
   std::deque<Task> queue_;
   std::multimap<Moment, Timer> timers_;
   std::unordered_map<TimerId, std::multimap<Moment, Timer>::iterator> timer_by_id_;
   TimerId next_timer_ = 1;
-  size_t sleeping_ = 0;
-  size_t wakeups_ = 0;        // releases of wake_ that no thread has returned from yet
   bool task_taken_ = false;   // since grow_if_stuck
   bool dispatching_ = false;  // another thread runs a task of this role, so its own must not
   bool stopped_ = false;
