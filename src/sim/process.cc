@@ -1,6 +1,9 @@
 #include "sim/process.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "env/memory_shortage.h"
 
 namespace graft::sim {
 namespace {
@@ -49,6 +52,15 @@ void SimTaskRunner::post(env::Task task) {
   if (process_.alive()) enqueue(Entry{std::move(task)});
 }
 
+void SimTaskRunner::dispatch(env::Task task) {
+  const bool idle = kind_ == Kind::kSerial && process_.alive() && !in_task_ && queue_.empty() &&
+                    std::max(busy_until_, blocked_until_) <= process_.scheduler().now();
+  // A real role also counts as busy until its thread has gone back to sleep.
+  if (!idle || process_.random().chance(0.3)) return post(std::move(task));
+  const env::Expendable as_on_own_thread(false);
+  run_here(std::move(task));
+}
+
 void SimTaskRunner::enqueue(Entry entry) {
   queue_.push_back(std::move(entry));
   if (!step_scheduled_) schedule_step();
@@ -81,12 +93,18 @@ void SimTaskRunner::run_one() {
       timers_.erase(it);
     }
   }
-  process_.running_ = this;
-  if (entry.task) run(std::move(entry.task));
-  process_.running_ = nullptr;
-  processor_time_ += microseconds(1);
-  if (kind_ == Kind::kSerial) busy_until_ = scheduler.now();
+  run_here(std::move(entry.task));
   if (!queue_.empty() && !step_scheduled_) schedule_step();
+}
+
+void SimTaskRunner::run_here(env::Task task) {
+  SimTaskRunner* const outer = std::exchange(process_.running_, this);
+  in_task_ = true;
+  if (task) run(std::move(task));
+  in_task_ = false;
+  process_.running_ = outer;
+  processor_time_ += microseconds(1);
+  if (kind_ == Kind::kSerial) busy_until_ = process_.scheduler().now();
 }
 
 env::TimerId SimTaskRunner::post_after(Duration delay, env::Task task) {

@@ -49,6 +49,7 @@ class SimTaskRunner final : public env::TaskRunner {
   explicit SimTaskRunner(SimProcess& process, Kind kind = Kind::kSerial) : process_(process), kind_(kind) {}
 
   void post(env::Task task) override;
+  void dispatch(env::Task task) override;  // usually inside the call, if the role is idle
   env::TimerId post_after(Duration delay, env::Task task) override;
   bool cancel(env::TimerId timer) override;
   size_t backlog() const override { return queue_.size(); }
@@ -67,6 +68,7 @@ class SimTaskRunner final : public env::TaskRunner {
   void enqueue(Entry entry);
   void schedule_step();
   void run_one();
+  void run_here(env::Task task);
   void drop_all();
   void work_for(Duration time);
 
@@ -77,7 +79,7 @@ class SimTaskRunner final : public env::TaskRunner {
   env::TimerId next_timer_ = 1;
   Duration busy_until_{0}, blocked_until_{0};
   Duration processor_time_{0};
-  bool step_scheduled_ = false;
+  bool step_scheduled_ = false, in_task_ = false;
 };
 
 // One lifetime of a server process, from start to death. Always held by shared_ptr: events keep it alive.
