@@ -43,12 +43,17 @@ const char* Bytes::map(uint64_t reserve) {
   return region_;
 }
 
-void Bytes::unmap() {
-  if (region_ == nullptr) return;
-  heap_.assign(region_, size_);
-  ::munmap(region_, reserved_);
-  region_ = nullptr;
-  reserved_ = 0;
+// Most of a page file has never been written. Those parts of the copy get no memory either.
+void Bytes::copy_from(const Bytes& other) {
+  constexpr uint64_t kChunk = 4096;
+  static constexpr char kZeros[kChunk] = {};
+  GRAFT_CHECK(size_ == 0);
+  if (other.region_ != nullptr) map(other.reserved_);
+  resize(other.size_);
+  for (uint64_t at = 0; at < size_; at += kChunk) {
+    const uint64_t n = std::min(kChunk, size_ - at);
+    if (std::memcmp(other.data() + at, kZeros, n) != 0) std::memcpy(data() + at, other.data() + at, n);
+  }
 }
 
 void DiskFile::write(uint64_t offset, std::string_view content) {
@@ -85,7 +90,6 @@ void DiskFile::redo(const Pending& p, size_t from, size_t to) {
 }
 
 void DiskFile::crash(SimRandom& random) {
-  bytes.unmap();
   for (auto p = pending_.rbegin(); p != pending_.rend(); ++p) undo(*p);
   // Most crashes keep all or nothing, or a prefix; the rest keep each write at random.
   const uint64_t kind = sync_failed ? 0 : random.below(4);
@@ -244,8 +248,7 @@ void Disk::copy_from(const Disk& other) {
   for (const auto& [path, file] : other.names_) {
     auto copy = std::make_shared<DiskFile>();
     copy->number = next_file_++;
-    copy->write(0, std::string_view(file->bytes.data(), file->bytes.size()));
-    copy->sync();
+    copy->bytes.copy_from(file->bytes);
     names_[path] = durable_names_[path] = copy;
   }
 }

@@ -29,9 +29,9 @@ class Bytes {
   uint64_t size() const { return size_; }
   const char* data() const { return region_ != nullptr ? region_ : heap_.data(); }
   char* data() { return region_ != nullptr ? region_ : heap_.data(); }
-  void resize(uint64_t size);         // new bytes are zero
-  const char* map(uint64_t reserve);  // null: the system refused
-  void unmap();                       // back into a string
+  void resize(uint64_t size);          // new bytes are zero
+  const char* map(uint64_t reserve);   // null: the system refused
+  void copy_from(const Bytes& other);  // while empty
 
  private:
   std::string heap_;
