@@ -13,6 +13,7 @@ class OpeningCall : public std::enable_shared_from_this<OpeningCall> {
 
   void start(const Member& to, Purpose purpose, std::string client = {}) {
     to_ = to;
+    purpose_ = purpose;
     const env::Address address{to.ip, to.bolt_raft_port};
     where_ = address.to_string();
     connection_ = std::make_shared<FrameConnection>(shared_->raft_role, shared_->options.max_undelivered_bytes);
@@ -20,7 +21,9 @@ class OpeningCall : public std::enable_shared_from_this<OpeningCall> {
     auto self = shared_from_this();  // the handlers keep it alive until the end
     connection_->set_handler([self](Frame frame) { self->take_frame(frame); },
                              [self](const Error& reason) { self->finish(unavailable(self->where_, reason.message)); });
-    shared_->raft_role.post_after(shared_->options.call_timeout, [weak = weak_from_this()] {
+    // A transport that stops drops the handlers. A client's session outlives that when the member is rebuilt.
+    auto kept = purpose == Purpose::kClient ? self : nullptr;
+    shared_->raft_role.post_after(shared_->options.call_timeout, [weak = weak_from_this(), kept = std::move(kept)] {
       if (auto opening = weak.lock()) opening->finish(unavailable(opening->where_, "no answer in time"));
     });
     shared_->connect(address, connection_,
@@ -54,12 +57,14 @@ class OpeningCall : public std::enable_shared_from_this<OpeningCall> {
     if (!result.ok()) connection_->abort();
     connection_->set_handler(nullptr, nullptr);
     connection_ = nullptr;
-    if (shared_->handler != nullptr) opened(std::move(result));
+    if (shared_->handler != nullptr) return opened(std::move(result));
+    if (purpose_ == Purpose::kClient) opened(unavailable(where_, "this member has stopped serving"));
   }
 
   std::shared_ptr<PeerShared> shared_;
   Opened opened_;
   Member to_;
+  Purpose purpose_ = Purpose::kCall;
   std::string where_;
   std::shared_ptr<FrameConnection> connection_;
 };

@@ -53,7 +53,8 @@ class PeerTransportImpl final : public PeerTransport {
   }
   void open_client_stream(const Member& to, std::shared_ptr<ClientStream> stream,
                           std::function<void(Status)> done) override {
-    if (!stopped()) start_client_stream(shared_, to, std::move(stream), std::move(done));
+    if (stopped()) return done(Error{ErrorCode::kUnavailable, "this member has stopped serving"});
+    start_client_stream(shared_, to, std::move(stream), std::move(done));
   }
 
  private:

@@ -461,6 +461,26 @@ TEST(PeerTransport, AClientsConnectionIsCarriedOn) {
   doors.stop();
 }
 
+TEST(PeerTransport, AClientsConnectionFailsWhenTheTransportStops) {
+  Peer a(1, "c", 0, [](PeerOptions& o) { o.call_timeout = 100ms; });
+  Peer b(2, "c");
+  std::promise<Status> before, after;
+  const auto carry = [&](std::promise<Status>& opened) {
+    a.transport->open_client_stream(b.self, std::make_shared<ClientStream>(a.doors.transport.runner(), "10.0.0.7:555"),
+                                    [&opened](Status s) { opened.set_value(std::move(s)); });
+  };
+  a.run([&] {
+    carry(before);
+    a.transport->stop();
+    carry(after);
+  });
+  for (std::promise<Status>* opened : {&before, &after}) {
+    std::future<Status> status = opened->get_future();
+    ASSERT_EQ(status.wait_for(60s), std::future_status::ready);
+    EXPECT_EQ(status.get().error().code, ErrorCode::kUnavailable);
+  }
+}
+
 TEST(PeerTransport, WhatAPeerDoesNotTakeIsBounded) {
   Peer a(1, "c", 0, [](PeerOptions& o) {
     o.congested_bytes = 8 << 20;
