@@ -8,6 +8,16 @@
 #include "server/session/refusals.h"
 
 namespace graft::server {
+namespace {
+
+// NotALeader promises that a request had no effect, so a forwarding member would send the statement again.
+Error error_after_batches(Error error) {
+  if (neo4j_status(error.code) != neo4j_status(ErrorCode::kNotLeader)) return error;
+  return {ErrorCode::kUnknownOutcome,
+          "The leader has changed while the statement ran. The batches that it has committed remain: " + error.message};
+}
+
+}  // namespace
 
 AutocommitStatement::AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement,
                                          TransactionExtra extra)
@@ -141,8 +151,7 @@ void AutocommitStatement::finish(Status status) {
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   const std::optional<AuditEvent> event = audited_as(setting_, prepared_.get(), call_);
   // Statements meant for the leader are audited there.
-  if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader && !has_committed()))
-    return done(std::move(status));
+  if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader)) return done(std::move(status));
   const AuditEntry entry = audit_entry(*event, setting_, statement_, status);
   if (is_change(*event)) trace_change(entry);
   if (services_.audit == nullptr) return done(std::move(status));
@@ -229,6 +238,7 @@ void AutocommitStatement::committed(const Result<replication::CommitOutcome>& ou
 void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
   auto then = [self = shared_from_this(), rows, bytes, done = std::move(done)](Status status) mutable {
     std::unique_ptr<cypher::BatchTransaction> batch = self->result_->take_batch();
+    if (!status.ok() && self->has_committed()) return done(error_after_batches(std::move(status).error()));
     if (!status.ok() || batch == nullptr) return done(std::move(status));
     self->commit_batch(std::move(batch),
                        [self, rows, bytes, done = std::move(done)] { self->produce(rows, bytes, done); });
