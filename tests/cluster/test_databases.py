@@ -106,6 +106,19 @@ def test_use_aliases_and_the_query_api(shared, driver):
         assert json.load(answer)["data"]["values"] == [[1]]
 
 
+@pytest.mark.parametrize("mode", [neo4j.READ_ACCESS, neo4j.WRITE_ACCESS])
+@pytest.mark.parametrize("kind", ["copy", "alias"])
+def test_use_of_a_name_that_is_younger_than_the_transaction(shared, kind, mode):
+    with shared.leader().driver() as driver:
+        source = create(driver)
+        with driver.session(default_access_mode=mode) as session, session.begin_transaction() as tx:
+            run(driver, source, "CREATE (), ()")
+            name = source + kind
+            command = "DATABASE $name AS COPY OF $source" if kind == "copy" else "ALIAS $name FOR DATABASE $source"
+            run(driver, "system", f"CREATE {command}", name=name, source=source)
+            assert tx.run(f"USE {name} {COUNT}").value() == [2]
+
+
 def test_wait_names_each_member(driver):
     rows = run(driver, "system", "CREATE DATABASE awaited WAIT")
     assert [row[1:] for row in rows] == [["CaughtUp", "caught up", True]] * 3

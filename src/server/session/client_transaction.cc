@@ -43,6 +43,16 @@ Error batches_in_transaction() {
           "execute in an explicit transaction."};
 }
 
+// A transaction takes its database's record from the newest version. Fails if in its own, older version the name in
+// USE (may be empty) stood for another database or for none, or the database was still being copied.
+Status check_in_own_version(const graph::GraphView& own, const DatabaseChoice& chosen, std::string_view used) {
+  if (chosen.system || (used.empty() && chosen.number() == 0)) return {};
+  const std::optional<graph::DatabaseRecord> record =
+      used.empty() ? graph::database_of(own) : graph::find_database(own.unrecorded(), cypher::split_moment(used).name);
+  if (!used.empty() && (!record || record->number != chosen.number())) return graph::no_such_database(used);
+  return record && !chosen.record.copying ? graph::check_complete(*record) : Status();
+}
+
 }  // namespace
 
 ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra)
@@ -234,6 +244,12 @@ Result<bool> ClientTransaction::run_step(Step& step, RunOn role) {
   GRAFT_TRY_ASSIGN(const bool moved, follow_use(statement, *prepared));
   if (moved) return run_step(step, role);
   step.behind = first && !linearizable_ && (database().is_past() || prepared->reads_changes());
+  if (!step.behind && prepared->needs_graph() && !leaderless_) {
+    GRAFT_TRY_ASSIGN(const std::string used, prepared->used_database(statement.parameters));
+    const Status fits = check_in_own_version(graph_->present(), database(), first ? used : "");
+    if (!first) GRAFT_TRY(fits);
+    step.behind = !fits.ok() && position_.index < services_.replica.applied().position.index;
+  }
   if (step.behind) return true;
   if (first && reads && prepared->reads_changes() && !database().is_past()) {
     if (statement.change_wait == nullptr) statement.change_wait = std::make_shared<cypher::ChangeWait>();
