@@ -134,15 +134,16 @@ class Run {
       return result_.report.violation("no commit in time after the faults ended: " + describe_servers());
     }
     if (!run_until(kAnswerTime, [&] { return open_requests() == 0; })) {
-      return result_.report.violation(fmt::format("{} requests were never answered", open_requests()));
+      return result_.report.violation(fmt::format("{} requests were never answered: {} {}", open_requests(),
+                                                  workload_->describe_open_operations(), describe_servers()));
     }
+    if (!await_agreement()) return;
+    workload_->start_audit();
+    if (!run_until(kAnswerTime, [&] { return open_requests() == 0; }))
+      return result_.report.violation("the audit did not end: " + describe_servers());
     // Reading all pages finds damage that had gone unnoticed. Those members heal, and then all are checked again.
     for (bool damaged = true; damaged;) {
-      if (!run_until(kHealTime, [&] { return agreed(); })) {
-        return result_.report.violation("the members do not agree in time after the faults ended: " +
-                                        describe_servers());
-      }
-      if (!result_.report.ok()) return;
+      if (!await_agreement()) return;
       result_.sums = replicas_.check_pages(&result_.log_index, &damaged).to_string();
       if (!damaged) break;
       result_.report.count("damage found at the end");
@@ -152,6 +153,12 @@ class Run {
     workload_->check_end(graph::GraphView(cluster_.machine(cluster_.leader()).replica->applied().version));
     if (!run_until(kHealTime, [&] { return check_routing(cluster_).ok(); }) && result_.report.ok())
       result_.report.violation("after the faults ended, " + check_routing(cluster_).error().message);
+  }
+
+  bool await_agreement() {
+    if (!run_until(kHealTime, [&] { return agreed(); }))
+      result_.report.violation("the members do not agree in time after the faults ended: " + describe_servers());
+    return result_.report.ok();
   }
 
   int open_requests() const { return workload_->open_operations() + (deposed_leaders_.is_busy() ? 1 : 0); }

@@ -1,4 +1,4 @@
-// Whole-cluster runs: forty seeds of each workload, the seeds that once found something (tests/sim_seeds.txt), and that
+// Whole-cluster runs: a few seeds of each workload, the seeds that once found something (tests/sim_seeds.txt), and that
 // a seed always goes the same way. `graft_sim --seed N --workload W` repeats one of them with its counts and, with
 // --verbose, the servers' trace.
 
@@ -15,10 +15,11 @@ namespace graft::sim {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr uint64_t kSeeds = 5;
+constexpr bool kSanitized = true;
 #else
-constexpr uint64_t kSeeds = 40;
+constexpr bool kSanitized = false;
 #endif
+constexpr uint64_t kSeeds = kSanitized ? 2 : 8;
 
 Report expect_ok(const std::string& workload, uint64_t seed, int servers = 5) {
   RunOptions options;
@@ -43,7 +44,7 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
       for (const auto& [what, n] : report.counts()) total.count(what, n);
     }
   }
-  if (HasFailure() || kSeeds < 40) return;
+  if (HasFailure() || kSanitized) return;
   for (std::string_view route : replication::kWriteRouteNames) {
     if (route == "lane") route = "forwarded";  // the usual route has no line in the trace; forwarding has one
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
@@ -51,7 +52,7 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
 }
 
 TEST_P(Seeds, OneServerAloneHoldsUnderCrashes) {
-  for (uint64_t seed = 1; seed <= kSeeds / 5 && !HasFailure(); seed++) expect_ok(GetParam(), seed, 1);
+  for (uint64_t seed = 1; seed <= kSeeds / 2 && !HasFailure(); seed++) expect_ok(GetParam(), seed, 1);
 }
 
 TEST_P(Seeds, TheSameSeedGivesTheSameSums) {

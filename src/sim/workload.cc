@@ -4,6 +4,8 @@
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
 #include "sim/workloads/bulk.h"
+#include "sim/workloads/databases.h"
+#include "sim/workloads/history.h"
 #include "sim/workloads/schema.h"
 #include "sim/workloads/unique.h"
 
@@ -42,18 +44,33 @@ void Workload::read(int client, const std::string& what, Transaction transaction
 
 void Workload::execute(int client, const std::string& what, Transaction transaction, Done done) {
   open_++;
-  drivers_[static_cast<size_t>(client)]->execute(
-      std::move(transaction), [this, client, what, done = std::move(done)](const Completion& completion) {
-        constexpr const char* kOutcomes[] = {" committed", " failed", " unknown"};
-        report().count(what + kOutcomes[static_cast<size_t>(completion.outcome)]);
-        done(completion);
-        open_--;
-        operate_later(client);
-      });
+  driver(client).execute(std::move(transaction),
+                         [this, client, what, done = std::move(done)](const Completion& completion) {
+                           constexpr const char* kOutcomes[] = {" committed", " failed", " unknown"};
+                           report().count(what + kOutcomes[static_cast<size_t>(completion.outcome)]);
+                           done(completion);
+                           open_--;
+                           operate_later(client);
+                         });
+}
+
+std::string Workload::describe_open_operations() const {
+  std::string text;
+  for (const std::unique_ptr<Driver>& driver : drivers_) text += driver->describe();
+  return text;
+}
+
+std::vector<std::string> Workload::member_hosts() {
+  std::vector<std::string> hosts;
+  const int leader = cluster_.leader();
+  if (leader < 0) return hosts;
+  for (const replication::Member& member : cluster_.machine(leader).replica->status().members)
+    hosts.push_back(member.ip);
+  return hosts;
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank", "append", "unique", "schema", "bulk"};
+  static const std::vector<std::string> kNames = {"bank", "append", "unique", "schema", "bulk", "databases", "history"};
   return kNames;
 }
 
@@ -63,6 +80,8 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "unique") return std::make_unique<UniqueWorkload>(cluster, seed);
   if (name == "schema") return std::make_unique<SchemaWorkload>(cluster, seed);
   if (name == "bulk") return std::make_unique<BulkWorkload>(cluster, seed);
+  if (name == "databases") return std::make_unique<DatabasesWorkload>(cluster, seed);
+  if (name == "history") return std::make_unique<HistoryWorkload>(cluster, seed);
   return nullptr;
 }
 

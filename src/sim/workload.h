@@ -25,12 +25,15 @@ class Workload {
   virtual bool has_large_set_up() const { return false; }
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
+  // Statements that read the result, once the members agree. They count as open operations.
+  virtual void start_audit() {}
   // Once, after all operations are over.
   virtual void check_end(const graph::GraphView& view) = 0;
 
   void start();
   void stop() { running_ = false; }
   int open_operations() const { return open_; }
+  std::string describe_open_operations() const;
 
  protected:
   using Done = std::function<void(const Completion&)>;
@@ -41,6 +44,12 @@ class Workload {
   // are rolled back, or get a time limit that they may miss.
   void write(int client, const std::string& what, Transaction transaction, Done done);
   void read(int client, const std::string& what, Transaction transaction, Done done);
+
+  // For the audit, which uses the clients' drivers itself.
+  Driver& driver(int client) { return *drivers_[static_cast<size_t>(client)]; }
+  void open_audit_step() { open_++; }
+  void close_audit_step() { open_--; }
+  std::vector<std::string> member_hosts();  // as the leader knows them; empty without one
 
   SimRandom& random() { return random_; }
   SimCluster& cluster() { return cluster_; }

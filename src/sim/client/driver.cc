@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "env/trace.h"
+
 namespace graft::sim {
 namespace {
 
@@ -41,6 +43,12 @@ void Driver::execute(Transaction transaction, std::function<void(const Completio
   done_ = std::move(done);
   attempts_ = 0;
   attempt();
+}
+
+std::string Driver::describe() const {
+  if (done_ == nullptr) return {};
+  return fmt::format("[{} on {}, {} of {} statements sent{}]", transaction_.queries[0].text, completion_.server,
+                     completion_.results.size(), transaction_.queries.size(), commit_sent_ ? ", and the commit" : "");
 }
 
 // ---- finding a server
@@ -130,6 +138,8 @@ request::Options Driver::options() const {
   if (transaction_.sends_bookmark) options.bookmark = bookmark_;
   if (transaction_.timeout > Duration::zero())
     options.more.emplace_back("tx_timeout", graph::Value::integer(transaction_.timeout / milliseconds(1)));
+  if (!transaction_.metadata.empty())
+    options.more.emplace_back("tx_metadata", graph::Value::map(transaction_.metadata));
   return options;
 }
 
@@ -213,6 +223,8 @@ void Driver::refused(const server::BoltReply& failure) {
   completion_.status = failure.status();
   const std::string& status = completion_.status;
   cluster_.report().count("answer: " + status);
+  env::trace(env::TraceLevel::kDebug, "client", "{} answered '{}' in '{}' with {}: {}", completion_.server,
+             transaction_.queries[0].text, transaction_.database, status, failure.text("message"));
   if (status.empty() || is_never_right(status))
     cluster_.report().violation(
         fmt::format("{} answered '{}': {}", completion_.server, status, failure.text("message")));

@@ -30,7 +30,8 @@ struct Transaction {
   bool rolls_back = false;    // an explicit one
   Duration timeout{0};        // 0: none
   std::string database = {};  // empty: the default one
-  std::string host = {};      // empty: the driver chooses
+  graph::Map metadata = {};
+  std::string host = {};  // empty: the driver chooses
 };
 
 enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect
@@ -52,6 +53,7 @@ class Driver {
 
   // One at a time. `done` is called once, as an event of its own.
   void execute(Transaction transaction, std::function<void(const Completion&)> done);
+  std::string describe() const;  // the transaction under way; empty without one
 
  private:
   struct RoutingTable {

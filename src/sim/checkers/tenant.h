@@ -1,0 +1,117 @@
+#pragma once
+
+// A model of two database names and an alias, and of the items in the databases that bear those names over time.
+//
+// Commands come one at a time, and none after one whose outcome is unknown, since that may take effect at any later
+// time. So the tenant goes through one sequence of states, and log indexes place the reads and writes in it.
+
+#include <array>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/client/driver.h"
+
+namespace graft::sim {
+
+inline constexpr size_t kAliasName = 2;  // names 0 and 1 are the databases'
+
+// Tells the databases of one name apart: the number of the command that created it.
+using Incarnation = size_t;
+
+struct TenantState {
+  struct Database {
+    Incarnation incarnation = 0;
+    bool stopped = false;
+    bool operator==(const Database&) const = default;
+  };
+  std::array<std::optional<Database>, 2> databases;
+  std::optional<size_t> alias_target;
+
+  std::optional<Database> find(size_t name) const;
+  bool operator==(const TenantState&) const = default;
+};
+
+struct TenantCommand {
+  // kCopy copies the other database. kAlias points the alias at this one.
+  enum class Kind { kCreate, kReplace, kCopy, kDrop, kDropWithAlias, kStop, kStart, kAlias, kDropAlias };
+  Kind kind = Kind::kCreate;
+  size_t name = 0;
+};
+
+// A client's transaction under one of the names.
+struct TenantAccess {
+  size_t name = 0;
+  raft::LogIndex sees = 0;                                    // it has to see the commits up to here
+  size_t commands_sent = std::numeric_limits<size_t>::max();  // by the time that it had chosen its database
+  Outcome outcome = Outcome::kUnknown;
+  raft::LogIndex index = 0;  // of its bookmark
+  bool not_found = false;    // it was told that there is no such database
+};
+
+class TenantModel {
+ public:
+  using Items = std::vector<int64_t>;
+  // An item of a statement's first batch is committed before the bookmark's index; the next item needs it.
+  enum class Batch { kOnly, kFirst, kSecond };
+
+  // The state after a command that is sent now. nullopt: it has to be refused.
+  std::optional<TenantState> after(const TenantCommand& command) const;
+  // Returns the command's number. acknowledged: the newest commit that any client has been told of.
+  size_t send(const TenantCommand& command, raft::LogIndex acknowledged);
+  // refused: it failed because of the tenant's state, not because of a fault.
+  void answer(Outcome outcome, raft::LogIndex index, bool refused);
+  size_t commands_sent() const { return commands_sent_; }
+  bool takes_commands() const { return takes_commands_; }
+  bool is_online(size_t name) const;  // after the commands that have been answered
+
+  void add_write(int64_t item, const TenantAccess& access, Batch batch = Batch::kOnly);
+  void add_read(const TenantAccess& access, Items items);
+
+  // The violations. `items`: those of the two databases at the end.
+  std::vector<std::string> check(const TenantState& end, const std::array<Items, 2>& items);
+
+ private:
+  static constexpr raft::LogIndex kNever = std::numeric_limits<raft::LogIndex>::max();
+  struct Step {
+    TenantState state;
+    size_t command = 0;
+    raft::LogIndex earliest = 0, latest = 0;  // of the commit that led to it
+  };
+  struct Copy {
+    Incarnation source = 0;
+    raft::LogIndex earliest = 0, latest = kNever;  // of the version that was copied
+  };
+  struct Write {
+    TenantAccess access;
+    Batch batch = Batch::kOnly;
+    std::set<Incarnation> homes;  // where it may have gone
+  };
+  enum class Presence { kNo, kMaybe, kYes };
+
+  raft::LogIndex end_of(size_t step) const { return step + 1 < steps_.size() ? steps_[step + 1].latest : kNever; }
+  std::vector<std::optional<Incarnation>> meanings(const TenantAccess& access) const;
+  std::set<Incarnation> served_by(const TenantAccess& access, bool writes) const;
+  Presence presence(const Write& write, Incarnation database, raft::LogIndex index) const;
+  std::string fault_of(Incarnation database, raft::LogIndex index, const Items& items) const;
+  void check_not_found(const TenantAccess& access);
+  void check_read(const TenantAccess& access, const Items& items);
+  void check_end(const TenantState& end, const std::array<Items, 2>& items);
+
+  std::vector<Step> steps_{Step{}};
+  size_t commands_sent_ = 0;
+  bool takes_commands_ = true;
+  TenantCommand open_command_;
+  std::optional<TenantState> open_state_;
+  raft::LogIndex open_after_ = 0;
+  std::map<Incarnation, Copy> copies_;
+  std::map<int64_t, Write> writes_;  // by item
+  std::vector<std::pair<TenantAccess, Items>> reads_;
+  std::vector<std::string> violations_;
+};
+
+}  // namespace graft::sim
