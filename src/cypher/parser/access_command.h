@@ -39,9 +39,10 @@ struct AccessCommand : Command {
   // SET clauses
   Expr *password = nullptr, *old_password = nullptr;
   std::optional<bool> change_required, suspended;
-  std::optional<std::string> home_database;  // empty: the default one
+  Expr* home_database = nullptr;  // an empty literal: the default one
   // GRANT, DENY, REVOKE
   std::vector<graph::Privilege> privileges;
+  std::vector<Expr*> databases;  // one for each privilege; null if it is not about a database
   bool revoke_grants = true, revoke_denials = true;
 };
 

@@ -130,7 +130,7 @@ bool Parser::user_setting(AccessCommand* out) {
   if (out->verb == AccessVerb::kAlterUser && word("REMOVE")) {
     expect_word("HOME");
     expect_word("DATABASE");
-    out->home_database = "";
+    out->home_database = text_literal("");
     return true;
   }
   if (!word("SET")) return false;
@@ -145,7 +145,7 @@ bool Parser::user_setting(AccessCommand* out) {
     if (!*out->suspended) expect_word("ACTIVE");
   } else if (word("HOME")) {
     expect_word("DATABASE");
-    out->home_database = dotted_database_name();
+    out->home_database = database_name();
   } else {
     if (is_word("ENCRYPTED")) fail("A password can only be set as it is, not ENCRYPTED", here());
     word("PLAINTEXT");
@@ -256,7 +256,7 @@ std::vector<std::string> Parser::privilege_details(PrivilegeDetail detail) {
 }
 
 // Parses the scope after ON. ALL exists in every scope, so its action is known only here.
-PrivilegeAction Parser::privilege_scope(const PrivilegeInfo& info, std::vector<std::string>* databases) {
+PrivilegeAction Parser::privilege_scope(const PrivilegeInfo& info, std::vector<Expr*>* databases) {
   const Position position = here();
   expect_word("ON");
   PrivilegeScope scope = PrivilegeScope::kDbms;
@@ -267,8 +267,12 @@ PrivilegeAction Parser::privilege_scope(const PrivilegeInfo& info, std::vector<s
     const bool graph = word("GRAPH") || word("GRAPHS");
     if (!graph && !word("DATABASE")) expect_word("DATABASES");
     scope = graph ? PrivilegeScope::kGraph : PrivilegeScope::kDatabase;
-    *databases = home ? std::vector<std::string>{"HOME"} : name_or_star_list("a database");
-    if (databases->size() == 1 && databases->front().empty()) databases->front() = "*";
+    if (home || symbol("*")) {
+      *databases = {text_literal(home ? "HOME" : "*")};
+    } else {
+      *databases = {database_name()};
+      while (symbol(",")) databases->push_back(database_name());
+    }
   }
   const bool all = info.words.starts_with("ALL");
   if (all && scope == PrivilegeScope::kGraph) return PrivilegeAction::kAllOnGraph;
@@ -292,7 +296,8 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
   if (deny && info.action == PrivilegeAction::kMerge)
     fail("MERGE cannot be denied: deny CREATE or SET PROPERTY", position);
   const std::vector<std::string> details = privilege_details(info.detail);
-  std::vector<std::string> databases = {""}, elements = {""};
+  std::vector<Expr*> databases = {nullptr};
+  std::vector<std::string> elements = {""};
   Privilege privilege{.deny = deny, .immutable = immutable};
   privilege.action = privilege_scope(info, &databases);
   std::vector<EntityKind> kinds = {EntityKind::kNode};
@@ -313,14 +318,14 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
     kinds.push_back(EntityKind::kRelationship);
   }
   size_t bytes = 0;
-  for (const std::string& database : databases) {
+  for (Expr* database : databases) {
     for (EntityKind kind : kinds) {
       for (const std::string& element : elements) {
         for (const std::string& detail : details) {
-          bytes += database.size() + element.size() + detail.size();
+          bytes += element.size() + detail.size();
           if (out->privileges.size() == kMaxPrivileges || bytes > kMaxPrivilegeBytes)
             fail(too_many_privileges(), position);
-          privilege.database = database;
+          out->databases.push_back(database);
           privilege.kind = kind;
           privilege.element = element;
           privilege.detail = detail;

@@ -37,11 +37,14 @@ std::string Parser::dotted_database_name() {
   return name;
 }
 
+Expr* Parser::text_literal(std::string_view text) {
+  Expr* literal = make(ExprKind::kLiteral, here());
+  literal->literal = graph::Value::string(text);
+  return literal;
+}
+
 Expr* Parser::database_name() {
-  if (token().kind == TokenKind::kParameter) return atom();
-  Expr* name = make(ExprKind::kLiteral, here());
-  name->literal = graph::Value::string(dotted_database_name());
-  return name;
+  return token().kind == TokenKind::kParameter ? atom() : text_literal(dotted_database_name());
 }
 
 void Parser::alias_clauses(DatabaseCommand* out) {

@@ -232,7 +232,7 @@ class Parser {
   std::vector<std::string> privilege_details(graph::PrivilegeDetail detail);
   std::string name_pattern();
   std::vector<std::string> name_or_star_list(const char* what);
-  graph::PrivilegeAction privilege_scope(const graph::PrivilegeInfo& info, std::vector<std::string>* databases);
+  graph::PrivilegeAction privilege_scope(const graph::PrivilegeInfo& info, std::vector<Expr*>* databases);
   bool show_access(ShowCommand* out);  // false: it is another SHOW
   Expr* name_expression(const char* what);
   std::vector<Expr*> name_expressions(const char* what);
@@ -240,6 +240,7 @@ class Parser {
   // ---- Databases and aliases (parse_database_command.cc)
   Command* database_command();  // null: none starts here
   std::string dotted_database_name();
+  Expr* text_literal(std::string_view text);
   Expr* database_name();
   void at_moment(UsedDatabase* out);
   void database_clauses(DatabaseCommand* out);

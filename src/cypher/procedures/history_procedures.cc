@@ -107,11 +107,13 @@ class UndoPreviewRows final : public ProcedureRows {
     while (next_event(&event)) {
       const std::optional<graph::UndoConflict> conflict = plan_.conflict(event);
       if (!plan_.has_work(event) || conflict.has_value() != conflicts_) continue;
+      const bool exists = graph::exists(view_, event.entity);
+      const bool will_exist = event.operation == Operation::kDelete || (event.operation == Operation::kUpdate && exists);
       *row = {Value::string(kActions[static_cast<size_t>(event.operation)]),
               Value::string(event.entity.is_node() ? "node" : "relationship"),
               Value::string(graph::element_id_of(view_, event.entity)),
-              graph::exists(view_, event.entity) ? state(event.entity, graph::Event()) : Value(),
-              event.operation != Operation::kCreate ? state(event.entity, event) : Value(),
+              exists ? state(event.entity, graph::Event()) : Value(),
+              will_exist ? state(event.entity, event) : Value(),
               conflict ? Value::string(conflict->message) : Value(),
               conflict && conflict->tx != 0 ? history_number(conflict->tx) : Value()};
       return true;

@@ -202,7 +202,8 @@ void Analyzer::command(Command* c) {
       const auto* access = static_cast<AccessCommand*>(c);
       for (Expr* name : access->users) check(name);
       for (Expr* name : access->roles) check(name);
-      for (Expr* e : {access->other, access->password, access->old_password}) check(e);
+      for (Expr* name : access->databases) check(name);
+      for (Expr* e : {access->other, access->password, access->old_password, access->home_database}) check(e);
       return;
     }
   }

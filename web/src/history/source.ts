@@ -110,8 +110,8 @@ export const readPreview = async (database: string, txId: number): Promise<Previ
       ? changes.map((change) => ({ ...change, count: 1 }))
       : await readTotals(database, txId);
   const nodes = new Map<string, Entity>();
-  for (const { entity, elementId, now, then, conflict } of changes) {
-    const known = now ?? (conflict ? null : then); // of a node that was deleted later, `then` has only what was changed
+  for (const { entity, elementId, now, then } of changes) {
+    const known = now ?? then;
     if (entity === 'node' && known) nodes.set(elementId, known);
   }
   // Names are a courtesy: the preview stands without them.

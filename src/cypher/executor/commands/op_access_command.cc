@@ -12,6 +12,8 @@ using graph::Value;
 
 // Neo4j's default. TuGraph's procedures take shorter ones.
 constexpr size_t kShortestPassword = 8;
+// Each of thousands of privileges holds a copy of the name, so it is checked first.
+constexpr size_t kLongestDatabaseName = 64;
 
 class AccessCommandOperator final : public Operator {
  public:
@@ -37,6 +39,22 @@ class AccessCommandOperator final : public Operator {
   std::string text(const Expr* e) { return std::string(text_value(e).as_string()); }
   std::string text_or_nothing(const Expr* e) { return e == nullptr ? std::string() : text(e); }
 
+  // A parameter names one database, and never stands for all of them or for the home.
+  std::string database(const Expr* e) {
+    std::string name = text(e);
+    const bool special = name.empty() || name == "*" || name == "HOME";
+    if ((special && e->kind != ExprKind::kLiteral) || name.size() > kLongestDatabaseName)
+      throw_error(ErrorCode::kDatabaseNotFound, "Database '" + name.substr(0, kLongestDatabaseName) + "' does not exist.");
+    return name;
+  }
+
+  std::vector<graph::Privilege> named_privileges() {
+    std::vector<graph::Privilege> privileges = command_.privileges;
+    for (size_t i = 0; i < privileges.size(); ++i)
+      if (command_.databases[i] != nullptr) privileges[i].database = database(command_.databases[i]);
+    return privileges;
+  }
+
   std::string_view new_password() {
     password_ = text_value(command_.password);
     const std::string_view password = password_.as_string();
@@ -48,7 +66,8 @@ class AccessCommandOperator final : public Operator {
   }
 
   AccessEditor::UserSettings settings() {
-    AccessEditor::UserSettings out{{}, command_.change_required, command_.suspended, command_.home_database};
+    AccessEditor::UserSettings out{{}, command_.change_required, command_.suspended, {}};
+    if (command_.home_database != nullptr) out.home_database = database(command_.home_database);
     if (command_.password != nullptr) out.password = new_password();
     return out;
   }
@@ -73,15 +92,16 @@ class AccessCommandOperator final : public Operator {
   }
 
   void run_grant(AccessEditor& editor) {
+    const std::vector<graph::Privilege> privileges = named_privileges();
     for (const Expr* name : command_.roles) {
       const std::string role = text(name);
       for (const Expr* user : command_.users) {
         command_.verb == AccessVerb::kGrantRoles ? editor.grant_role(role, text(user))
                                                  : editor.revoke_role(role, text(user));
       }
-      if (command_.verb == AccessVerb::kGrant) editor.grant(command_.privileges, role);
+      if (command_.verb == AccessVerb::kGrant) editor.grant(privileges, role);
       if (command_.verb == AccessVerb::kRevoke)
-        editor.revoke(command_.privileges, role, command_.revoke_grants, command_.revoke_denials);
+        editor.revoke(privileges, role, command_.revoke_grants, command_.revoke_denials);
     }
   }
 
