@@ -108,7 +108,8 @@ class UndoPreviewRows final : public ProcedureRows {
       const std::optional<graph::UndoConflict> conflict = plan_.conflict(event);
       if (!plan_.has_work(event) || conflict.has_value() != conflicts_) continue;
       const bool exists = graph::exists(view_, event.entity);
-      const bool will_exist = event.operation == Operation::kDelete || (event.operation == Operation::kUpdate && exists);
+      const bool will_exist =
+          event.operation == Operation::kDelete || (event.operation == Operation::kUpdate && exists);
       *row = {Value::string(kActions[static_cast<size_t>(event.operation)]),
               Value::string(event.entity.is_node() ? "node" : "relationship"),
               Value::string(graph::element_id_of(view_, event.entity)),

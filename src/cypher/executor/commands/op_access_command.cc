@@ -44,7 +44,8 @@ class AccessCommandOperator final : public Operator {
     std::string name = text(e);
     const bool special = name.empty() || name == "*" || name == "HOME";
     if ((special && e->kind != ExprKind::kLiteral) || name.size() > kLongestDatabaseName)
-      throw_error(ErrorCode::kDatabaseNotFound, "Database '" + name.substr(0, kLongestDatabaseName) + "' does not exist.");
+      throw_error(ErrorCode::kDatabaseNotFound,
+                  "Database '" + name.substr(0, kLongestDatabaseName) + "' does not exist.");
     return name;
   }
 
