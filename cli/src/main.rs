@@ -68,6 +68,10 @@ fn run(options: Options) -> ExitCode {
     }
     let mut session = Session::new(client, options.format, interactive);
     if interactive {
+        if let Err(failure) = shell::database::enter(&mut session.client) {
+            shell::session::report(&failure, "");
+            return ExitCode::FAILURE;
+        }
         shell::run(session);
         return ExitCode::SUCCESS;
     }

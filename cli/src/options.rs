@@ -19,7 +19,7 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
                        bolt://HOST:PORT uses one member. Scheme with +s: TLS; +ssc: TLS with any certificate
                        (default: GRAFT_URI, or neo4j://127.0.0.1:7687)
   -u, --user NAME      (default: GRAFT_USER, or admin)
-  -d, --database NAME  (default: default)
+  -d, --database NAME  NAME@MOMENT reads its past: sales@41, sales@-PT10M (default: the user's home database)
   --client-cert FILE   a PEM certificate, for a server with client_ca (default: GRAFT_CLIENT_CERT)
   --client-key FILE    its private key, if that is not in the same file (default: GRAFT_CLIENT_KEY)
   -f, --format FORMAT  table: fits the terminal
@@ -50,6 +50,7 @@ pub struct Options {
     pub user: String,
     /// Only from a command line in TuGraph's form, with --ip or --port.
     pub password: Option<String>,
+    /// Empty: the user's home database.
     pub database: String,
     pub format: Option<Format>,
     pub statement: Option<String>,
@@ -90,7 +91,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let variable = |name: &str, default: &str| env::var(name).unwrap_or_else(|_| default.to_owned());
     let mut uri = variable("GRAFT_URI", "neo4j://127.0.0.1:7687");
     let mut user = variable("GRAFT_USER", "admin");
-    let mut database = "default".to_owned();
+    let mut database = String::new();
     let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
     let (mut ip, mut port, mut password) = (None, None, None);
@@ -100,7 +101,12 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
         match argument {
             Short('a') | Long("uri") => uri = value_of(&mut parser)?,
             Short('u') | Long("user") => user = value_of(&mut parser)?,
-            Short('d') | Long("database") => database = value_of(&mut parser)?,
+            Short('d') | Long("database" | "graph") => {
+                database = value_of(&mut parser)?;
+                if database.is_empty() {
+                    return Err("the name of the database is empty".to_owned());
+                }
+            }
             Long("client-cert") => certificate = value_of(&mut parser)?,
             Long("client-key") => key = value_of(&mut parser)?,
             Short('f') | Long("format") => {
@@ -114,7 +120,6 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             // TuGraph's
             Long("ip") => ip = Some(value_of(&mut parser)?),
             Long("port") => port = Some(value_of(&mut parser)?),
-            Long("graph") => database = value_of(&mut parser)?,
             Long("print_time") => drop(value_of(&mut parser)?),
             Short('p') | Long("password") => password = Some(value_of(&mut parser)?),
             Value(text) if statement.is_none() => {

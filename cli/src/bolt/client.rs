@@ -18,6 +18,8 @@ const SILENT_TIME: Duration = Duration::from_secs(1); // after that the user is 
 const SEARCH_TIME: Duration = Duration::from_secs(2); // for members that may be down
 static NEVER: AtomicBool = AtomicBool::new(false);
 const BATCH_ROWS: i64 = 1000;
+/// Has no graph, and is open to every user.
+pub const SYSTEM: &str = "system";
 
 /// Receives the rows of a statement, in one or more batches; the last one may be empty.
 pub trait Rows {
@@ -34,6 +36,7 @@ impl Rows for Vec<Vec<Value>> {
 pub struct Client {
     target: Target,
     login: Login,
+    /// Empty: the user's home database.
     pub database: String,
     members: Vec<Address>, // from the latest routing table
     connection: Option<Connection>,
@@ -161,7 +164,8 @@ impl Client {
     }
 
     fn ask_for_writers(&mut self, router: &mut Connection) -> Result<Vec<Address>, Failure> {
-        let table = router.route(&self.database, &self.bookmarks())?;
+        // All databases have the same leader.
+        let table = router.route(SYSTEM, &self.bookmarks())?;
         let of_role = |role| table.iter().filter(move |(r, _)| r == role).map(|(_, address)| address.clone());
         self.members = of_role("ROUTE").collect();
         Ok(of_role("WRITE").collect())
@@ -173,17 +177,27 @@ impl Client {
 
     fn extra(&self, mode: Mode) -> Value {
         let access = Value::text(if mode == Mode::Read { "r" } else { "w" });
-        Value::map([("db", Value::text(&self.database)), ("bookmarks", self.bookmarks()), ("mode", access)])
+        let database = if self.database.is_empty() { Value::Null } else { Value::text(&self.database) };
+        Value::map([("db", database), ("bookmarks", self.bookmarks()), ("mode", access)])
     }
 
     /// Runs one statement and returns its summary. Outside the user's transactions it is retried while the cluster
     /// has no leader, unless rows have already been passed on or the outcome is unknown. One that only reads is
     /// answered without a leader.
     pub fn run(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
+        self.run_in(Mode::Managed, text, parameters, rows)
+    }
+
+    /// The same, for a statement that does less in an explicit transaction.
+    pub fn run_autocommit(&mut self, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
+        self.run_in(Mode::Autocommit, text, parameters, rows)
+    }
+
+    fn run_in(&mut self, mut mode: Mode, text: &str, parameters: &Value, rows: &mut dyn Rows) -> Result<Value, Failure> {
         if self.in_transaction {
             return self.attempt(Mode::Inside, text, parameters, rows, &mut false);
         }
-        let (mut mode, mut may_only_read) = (Mode::Managed, true);
+        let mut may_only_read = true;
         self.repeat(|client| {
             let mut handed_out = false;
             let mut result = client.attempt(mode, text, parameters, rows, &mut handed_out);
@@ -332,9 +346,9 @@ fn needs_write_access(failure: &Failure) -> bool {
     refuses_transaction(failure) || matches!(failure, Failure::Server(f) if f.code.ends_with(".AccessMode"))
 }
 
-/// True for "CALL { } IN TRANSACTIONS" and some procedures, which only run in autocommit mode.
+/// True for "CALL { } IN TRANSACTIONS", copies of databases and some procedures, which only run in autocommit mode.
 fn refuses_transaction(failure: &Failure) -> bool {
-    matches!(failure, Failure::Server(f) if f.message.contains("explicit transaction")
+    matches!(failure, Failure::Server(f) if (f.message.contains("explicit transaction") || f.message.contains("auto-commit transaction"))
         && (f.code.ends_with(".TransactionStartFailed") || f.code.ends_with(".ProcedureCallFailed")))
 }
 

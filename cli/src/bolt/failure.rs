@@ -55,9 +55,14 @@ impl ServerFailure {
         }
     }
 
-    /// The statement had no effect and a retry may succeed; the same rule as in the official drivers.
+    /// The statement had no effect and a retry may succeed; the rule of the official drivers, with one exception.
     fn is_repeatable(&self) -> bool {
-        self.code.starts_with("Neo.TransientError.") || self.is_for_leader()
+        (self.code.starts_with("Neo.TransientError.") && !self.is_closed_database()) || self.is_for_leader()
+    }
+
+    /// The database is stopped, or not complete. The code is that of a missing leader, but waiting will not help.
+    pub fn is_closed_database(&self) -> bool {
+        self.code.ends_with(".DatabaseUnavailable") && self.message.starts_with("The database '")
     }
 
     fn is_for_leader(&self) -> bool {
@@ -82,7 +87,11 @@ impl Failure {
 
     /// The member cannot serve the statement at the moment, as when it has no leader.
     pub fn is_unavailable(&self) -> bool {
-        matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseUnavailable"))
+        matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseUnavailable") && !failure.is_closed_database())
+    }
+
+    pub fn is_unknown_database(&self) -> bool {
+        matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseNotFound"))
     }
 
     /// The user or password is wrong, or there were too many attempts.

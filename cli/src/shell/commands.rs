@@ -9,8 +9,8 @@ use crate::bolt::value::Value;
 use crate::print::output::Format;
 use crate::print::text;
 
-use super::cluster;
 use super::session::Session;
+use super::{cluster, database};
 
 pub const NAMES: [&str; 10] =
     ["begin", "cluster", "commit", "exit", "format", "help", "param", "rollback", "source", "use"];
@@ -25,6 +25,7 @@ Ctrl-C stops the running statement, Ctrl-D leaves the shell.
   :param  :param clear          lists or deletes all parameters
   :source FILE                  runs a script
   :use DATABASE                 changes the database
+  :use DATABASE@MOMENT          reads its past: sales@41, sales@-PT10M
   :format FORMAT                table, csv, spreadsheet, json or plain
   :cluster                      shows the members: roles, log positions, lag
   :exit
@@ -47,8 +48,8 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
         ("param" | "params", rest) => parameters(session, rest),
         ("source", "") => usage(":source FILE"),
         ("source", path) => source(session, path),
-        ("use", "") => usage(":use DATABASE"),
-        ("use", database) => choose(session, database),
+        ("use", "") => usage(":use DATABASE; SHOW DATABASES lists them"),
+        ("use", name) => database::choose(&mut session.client, name),
         ("format", format) => match Format::parse(format) {
             Some(format) => {
                 session.format = format;
@@ -64,18 +65,6 @@ pub fn run(session: &mut Session, line: &str) -> Result<(), Failure> {
         (name, _) if NAMES.contains(&name) => usage(format!(":{name} takes no arguments")),
         (name, _) => usage(format!("there is no command :{name}; see :help")),
     }
-}
-
-fn choose(session: &mut Session, database: &str) -> Result<(), Failure> {
-    if session.client.in_transaction() {
-        return usage("a transaction is open; end it with :commit or :rollback");
-    }
-    let before = std::mem::replace(&mut session.client.database, database.trim_matches('`').to_owned());
-    let result = session.client.begin().and_then(|_| session.client.rollback());
-    if result.is_err() {
-        session.client.database = before;
-    }
-    result
 }
 
 fn source(session: &mut Session, path: &str) -> Result<(), Failure> {

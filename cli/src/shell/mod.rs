@@ -2,6 +2,7 @@
 
 pub mod cluster;
 pub mod commands;
+pub mod database;
 pub mod editor;
 pub mod history;
 pub mod schema;
@@ -14,6 +15,7 @@ use rustyline::error::ReadlineError;
 use rustyline::history::{History as _, MemHistory};
 use rustyline::{CompletionType, Config, Editor};
 
+use crate::print::text::printable;
 use crate::statement::{is_plain_command, Piece, Splitter};
 use crate::style::{say, Look, BOLD};
 use crate::terminal::Interruptible;
@@ -31,7 +33,8 @@ fn welcome(session: &Session) {
 
 fn prompt(session: &Session) -> String {
     let mark = if session.client.in_transaction() { "*" } else { "" };
-    format!("{}{mark}> ", session.client.database)
+    let database = &session.client.database;
+    format!("{}{mark}> ", if database.is_empty() { "home".into() } else { printable(database) })
 }
 
 /// Runs the shell until the user leaves.
@@ -51,7 +54,7 @@ pub fn run(mut session: Session) {
     editor.set_helper(Some(Assistant { schema: schema.clone(), parameters: vec![], colour }));
     welcome(&session);
     while !session.over {
-        schema.refresh();
+        schema.refresh(&session.client.database);
         if let Some(assistant) = editor.helper_mut() {
             assistant.parameters = session.parameters.iter().map(|(name, _)| name.clone()).collect();
         }

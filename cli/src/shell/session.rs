@@ -12,7 +12,7 @@ use crate::script::Script;
 use crate::statement::{tokens, Piece};
 use crate::style::{say, Look, DIM};
 
-use super::commands;
+use super::{commands, database};
 
 pub struct Session {
     pub client: Client,
@@ -80,6 +80,9 @@ impl Session {
         if within && !self.client.in_transaction() {
             say("  The transaction was rolled back.");
         }
+        if self.interactive && failure.is_unknown_database() {
+            database::leave_if_dropped(&mut self.client);
+        }
         result
     }
 
@@ -89,7 +92,8 @@ impl Session {
         let first = tokens(statement).next();
         let explains = first.is_some_and(|token| token.text.eq_ignore_ascii_case("EXPLAIN"));
         let mut rows = Shown { printer: &mut printer, has_columns: false, explains };
-        let summary = self.client.run(statement, &Value::Map(self.parameters.clone()), &mut rows)?;
+        let run = if database::waits_for_members(statement) { Client::run_autocommit } else { Client::run };
+        let summary = run(&mut self.client, statement, &Value::Map(self.parameters.clone()), &mut rows)?;
         let has_columns = rows.has_columns;
         let took = begun.elapsed();
         let look = Look::of(&io::stderr());

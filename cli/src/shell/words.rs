@@ -7,7 +7,7 @@ use crate::statement::{is_word, tokens, Kind, Token};
 use super::commands;
 use super::schema::Names;
 
-pub const KEYWORDS: [&str; 92] = [
+pub const KEYWORDS: [&str; 94] = [
     "ALL",
     "AND",
     "ANY",
@@ -98,6 +98,8 @@ pub const KEYWORDS: [&str; 92] = [
     "YIELD",
     "shortestPath",
     "allShortestPaths",
+    "ALTER",
+    "DATABASE",
     "DATABASES",
     "USERS",
 ];
@@ -113,6 +115,7 @@ enum Wanted {
     Type,
     Key,
     Procedure,
+    Database,
     Parameter,
     Expression,
 }
@@ -137,6 +140,7 @@ fn wanted(before: &str) -> Wanted {
         Some(":" | "|" | "&" | "!") if innermost == Some("[") => Wanted::Type,
         Some(":" | "|" | "&" | "!") if innermost != Some("{") => Wanted::Label,
         Some(word) if word.eq_ignore_ascii_case("CALL") => Wanted::Procedure,
+        Some(word) if word.eq_ignore_ascii_case("USE") || word.eq_ignore_ascii_case("DATABASE") => Wanted::Database,
         _ => Wanted::Expression,
     }
 }
@@ -146,12 +150,12 @@ fn starts_with(name: &str, typed: &str) -> bool {
     typed.chars().flat_map(char::to_lowercase).all(|c| letters.next() == Some(c))
 }
 
-fn of_commands(line: &str, parameters: &[String]) -> (usize, Vec<String>) {
+fn of_commands(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec<String>) {
     let begin = line.rfind(char::is_whitespace).map_or(1, |at| at + 1);
     let words: Vec<String> = match line.split_whitespace().next() {
         _ if begin == 1 => commands::NAMES.iter().map(|name| name.to_string()).collect(),
         Some(":format") => Format::NAMES.iter().map(|name| name.to_string()).collect(),
-        Some(":use") => vec!["default".to_owned(), "system".to_owned()],
+        Some(":use") => names.databases.clone(),
         Some(":param") => parameters.to_vec(),
         _ => vec![],
     };
@@ -161,7 +165,7 @@ fn of_commands(line: &str, parameters: &[String]) -> (usize, Vec<String>) {
 /// The start of the part to complete, and its candidates.
 pub fn complete(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec<String>) {
     if line.starts_with(':') {
-        return of_commands(line, parameters);
+        return of_commands(line, names, parameters);
     }
     let is_dotted = |c: char| is_word(c) || c == '.';
     let begin = line.rfind(|c| !is_dotted(c)).map_or(0, |at| at + line[at..].chars().next().map_or(1, char::len_utf8));
@@ -172,6 +176,9 @@ pub fn complete(line: &str, names: &Names, parameters: &[String]) -> (usize, Vec
     };
     if wanted(&line[..begin]) == Wanted::Procedure {
         return (begin, whole(&names.procedures));
+    }
+    if wanted(&line[..begin]) == Wanted::Database {
+        return (begin, whole(&names.databases).iter().map(|name| identifier(name)).collect());
     }
     if dotted.contains('.') {
         let functions: Vec<String> = whole(&names.functions).into_iter().map(|name| name + "(").collect();
@@ -221,6 +228,8 @@ mod tests {
     fn names() -> Names {
         let list = |text: &str| text.split(',').map(str::to_owned).collect();
         Names {
+            database: "sales".to_owned(),
+            databases: list("sales,my-db"),
             labels: list("person,big city"),
             types: list("KNOWS"),
             keys: list("name,id"),
@@ -244,6 +253,8 @@ mod tests {
         assert_eq!(completed("CALL db.l"), ["CALL db.labels"]);
         assert_eq!(completed("RETURN date.t"), ["RETURN date.truncate("]);
         assert_eq!(completed("RETURN $l"), ["RETURN $limit"]);
+        assert_eq!(completed("USE sa"), ["USE sales"]);
+        assert_eq!(completed("drop database m"), ["drop database `my-db`"]);
         assert_eq!(completed("ret"), ["return"]);
         assert_eq!(completed("MATCH (names) RETURN na"), ["MATCH (names) RETURN names"]);
     }
@@ -252,5 +263,6 @@ mod tests {
     fn commands_are_completed_too() {
         assert_eq!(completed(":cl"), [":cluster"]);
         assert_eq!(completed(":format j"), [":format json"]);
+        assert_eq!(completed(":use m"), [":use my-db"]);
     }
 }
