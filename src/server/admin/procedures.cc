@@ -6,6 +6,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
 #include "server/admin/health_procedures.h"
+#include "server/admin/restore_procedures.h"
 #include "server/config/advertised.h"
 #include "server/session/backup_calls.h"
 #include "server/session/cluster_transactions.h"
@@ -266,6 +267,7 @@ void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Rep
   add_config_update_procedure(registry, config);
   add_backup_procedures(registry);
   add_index_wait_handlers(registry);
+  add_restore_procedures(registry);
   add_routing_procedure(registry, replica, config);
   add_health_procedures(registry, replica);
   add_transaction_procedures(registry);

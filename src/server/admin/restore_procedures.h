@@ -1,0 +1,17 @@
+#pragma once
+
+// The server's part of a restore (cypher/procedures/restore.h): it replays the change sets of a copy
+// (graph/write/graph_copy.h) that lgraph_backup has made.
+
+#include <string>
+
+#include "cypher/query.h"
+
+namespace graft::server {
+
+void add_restore_procedures(cypher::ProcedureRegistry& registry);
+
+// What dbms.graph.continueRestore compares after each change set: the state sums of the data and the schema.
+std::string restored_sums(const graph::GraphView& view);
+
+}  // namespace graft::server
