@@ -46,6 +46,7 @@ class BackupWriter {
     const auto own = std::find_if(backups.rbegin(), backups.rend(), [this](const Moment& backup) {
       return backup.position.cluster == manifest_.moment.position.cluster;
     });
+    if (own == backups.rend() && manifest_.one_database != 0) return {};  // others' packs hold other databases
     Result<Manifest> newest = repository_.manifest(own == backups.rend() ? backups.back() : *own);
     if (!newest.ok()) {  // a damaged backup must not prevent the next one
       present_.clear();

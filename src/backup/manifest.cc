@@ -3,11 +3,15 @@
 #include <array>
 #include <utility>
 
+#include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include "env/checked_text.h"
+#include "graph/access/database_records.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::backup {
 namespace {
@@ -29,7 +33,8 @@ auto numbers_of(auto& manifest) {
                     std::pair("added-bytes", &manifest.added_bytes),
                     std::pair("unconfirmed", &manifest.unconfirmed),
                     std::pair("last-entry", &manifest.last_entry),
-                    std::pair("last-entry-time", &manifest.last_entry_time_us)};
+                    std::pair("last-entry-time", &manifest.last_entry_time_us),
+                    std::pair("one-database", &manifest.one_database)};
 }
 
 bool parse_slice(const std::string& text, Slice* slice) {
@@ -43,8 +48,18 @@ bool parse_slice(const std::string& text, Slice* slice) {
          env::parse_text_number(words[3], &slice->packed_bytes);
 }
 
+bool parse_listed_database(const std::string& text, ListedDatabase* database) {
+  const std::vector<std::string> words = absl::StrSplit(text, ' ');
+  database->name = words.back();
+  return words.size() == 4 && env::parse_text_number(words[0], &database->number) &&
+         env::parse_text_number(words[1], &database->nodes) &&
+         env::parse_text_number(words[2], &database->relationships);
+}
+
 bool parse_manifest_line(const std::string& key, const std::string& value, Manifest* manifest) {
   if (key == "slice") return parse_slice(value, &manifest->slices.emplace_back());
+  if (key == "database") return parse_listed_database(value, &manifest->databases.emplace_back());
+  if (key == "database-record") return absl::Base64Unescape(value, &manifest->database_record);
   if (key == "sums") manifest->sums = value;
   if (key == "name") {
     const std::optional<Moment> moment = parse_backup_name(value);
@@ -85,9 +100,20 @@ std::optional<Moment> parse_backup_name(const std::string& name) {
   return moment;
 }
 
+const ListedDatabase* Manifest::find_database(std::string_view name) const {
+  for (const ListedDatabase& database : databases) {
+    if (absl::EqualsIgnoreCase(database.name, std::string(name))) return &database;
+  }
+  return nullptr;
+}
+
 std::string encode_manifest(const Manifest& manifest) {
   env::TextLines lines{{"name", backup_name(manifest.moment)}, {"sums", manifest.sums}};
   for (const auto& [name, number] : numbers_of(manifest)) lines.emplace_back(name, std::to_string(*number));
+  for (const auto& [name, number, nodes, relationships] : manifest.databases)
+    lines.emplace_back("database", fmt::format("{} {} {} {}", number, nodes, relationships, name));
+  if (!manifest.database_record.empty())
+    lines.emplace_back("database-record", absl::Base64Escape(manifest.database_record));
   for (const Slice& slice : manifest.slices) {
     lines.emplace_back("slice", fmt::format("{} {} {} {} {} {}", stored_table(slice.first), slice.first.number,
                                             slice.bytes, slice.packed_bytes, slice.list, fmt::join(slice.packs, " ")));
@@ -101,6 +127,10 @@ Result<Manifest> decode_manifest(std::string_view text) {
   for (const auto& [key, value] : lines) {
     if (!parse_manifest_line(key, value, &manifest)) return Error{ErrorCode::kCorruption, "malformed line " + key};
   }
+  if (manifest.databases.empty() && manifest.format < graph::kFormatWithDatabases)
+    manifest.databases.push_back({std::string(graph::kDefaultDatabase), 0, manifest.nodes, manifest.relationships});
+  if (manifest.one_database != 0 && manifest.databases.size() != 1)
+    return Error{ErrorCode::kCorruption, "it does not name its database"};
   return manifest;
 }
 

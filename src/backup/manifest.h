@@ -34,6 +34,11 @@ struct Slice {
   uint64_t packed_bytes = 0;       // of the pages in the packs
 };
 
+struct ListedDatabase {
+  std::string name;
+  uint64_t number = 0, nodes = 0, relationships = 0;
+};
+
 struct Manifest {
   Moment moment;
   replication::ChainMark mark;  // the log continues from it
@@ -46,7 +51,15 @@ struct Manifest {
   uint64_t unconfirmed = 0;         // 1: no leader confirmed that the member was up to date, so the state may be older
   uint64_t last_entry = 0;          // entry_checksum of the log entry at `moment`; 0: unknown
   uint64_t last_entry_time_us = 0;  // of that entry, by the leader's clock; 0: unknown
+  std::vector<ListedDatabase> databases;  // by name; empty: an older program took the backup, and left them out
+  // 1: the pages are those of a cluster with no users, whose `default` is the one listed database. `moment` then names
+  // a cluster that is derived from the real one and the database's name, so that the backups form a series of their
+  // own.
+  uint64_t one_database = 0;
+  std::string database_record;  // with one_database: the record of that `default`, if it has options
   std::vector<Slice> slices;
+
+  const ListedDatabase* find_database(std::string_view name) const;  // null: it is not listed
 };
 
 std::string encode_manifest(const Manifest& manifest);

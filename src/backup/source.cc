@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/strings/ascii.h>
+
 #include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "graph/access/database_records.h"
@@ -11,7 +13,7 @@ namespace graft::backup {
 namespace {
 
 constexpr uint8_t kProtocolVersion = 1;
-enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4 };
+enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4, kOneDatabase = 5 };
 
 constexpr uint64_t kSliceBytes = 4 << 20;
 constexpr uint64_t kSlicePages = 4096;
@@ -24,6 +26,59 @@ std::string begin_request(RequestKind kind) { return {static_cast<char>(kProtoco
 
 // ---- the member's end
 
+// The pages that a backup gets: all, or those of one database. That one appears as root 0, without system records,
+// history and unfinished commits.
+class PinnedVersion::Selection {
+ public:
+  explicit Selection(const storage::VersionRef& version) : version_(version) {}
+  Selection(const storage::VersionRef& version, const graph::DatabaseRecord& only)
+      : version_(version), only_(&only), meta_(graph::read_meta(version.reader_of(only.number))) {
+    meta_.next_system_page = 0;
+    meta_.sums.system = {};
+  }
+
+  const graph::DatabaseRecord* only() const { return only_; }  // null: all
+  storage::PageReader reader(storage::RootNo root) const {
+    return version_.reader_of(only_ != nullptr ? only_->number : root);
+  }
+  std::optional<storage::RootNo> root_after(storage::RootNo root) const {
+    return only_ != nullptr ? std::nullopt : version_.root_after(root);
+  }
+  // If it lacks a page, it lacks the later ones of that table too.
+  bool includes(const PageKey& key) const {
+    if (only_ == nullptr) return true;
+    const bool describes_graph = key.table == graph::kMetaTable && key.number <= graph::kLabelSetsPage;
+    return key.root == 0 && (describes_graph || key.table >> graph::kGenerationShift != 0);
+  }
+  storage::PageView content(const PageKey& key, storage::PageView stored) const {
+    if (only_ == nullptr || key != PageKey{graph::kMetaTable, graph::kMetaPage, 0}) return stored;
+    return {reinterpret_cast<const char*>(&meta_), sizeof(meta_)};
+  }
+
+  // Turns the header of the whole cluster into that of the one database.
+  void narrow(Manifest* header) const {
+    header->one_database = 1;
+    std::string& cluster = header->moment.position.cluster;
+    cluster = blob_name(cluster + "/" + absl::AsciiStrToLower(only_->name));
+    graph::StateSums sums = graph::state_sums(graph::GraphView(version_.in(only_->number)));
+    sums.system = sums.history = sums.databases = {};
+    header->sums = sums.to_string();
+    header->nodes = meta_.node_count;
+    header->relationships = meta_.relationship_count;
+    header->bytes = 0;
+    for (const storage::TableId table : reader(0).tables()) {
+      if (includes({table, 0, 0})) header->bytes += reader(0).table_bytes(table);
+    }
+    if (only_->options != graph::DatabaseOptions())
+      header->database_record = graph::encode_database({.options = only_->options});
+  }
+
+ private:
+  const storage::VersionRef& version_;
+  const graph::DatabaseRecord* const only_ = nullptr;
+  graph::Meta meta_;
+};
+
 Result<PinnedVersion> PinnedVersion::pin(const replication::Replica& replica, const env::Clock& clock) {
   GRAFT_TRY_ASSIGN(replication::AppliedState state, replica.applied_state());
   // Rounded up: no commit in a backup is later than the time in its name.
@@ -32,7 +87,7 @@ Result<PinnedVersion> PinnedVersion::pin(const replication::Replica& replica, co
 
 Result<std::string> PinnedVersion::answer(std::string_view request) const {
   ByteReader in(request);
-  Result<std::string> answer = dispatch(&in);
+  Result<std::string> answer = dispatch(&in, Selection(state_.version));
   if (!in.ok())
     return Error{ErrorCode::kArgument, "unknown backup request: use the lgraph_backup of this server's version"};
   if (answer.ok()) ByteWriter(&*answer).u64(checksum64(*answer));
@@ -42,32 +97,47 @@ Result<std::string> PinnedVersion::answer(std::string_view request) const {
                "damaged. Try again, or use another member"};
 }
 
-Result<std::string> PinnedVersion::dispatch(ByteReader* in) const {
+Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& selection) const {
   if (in->u8() == kProtocolVersion) {
     switch (static_cast<RequestKind>(in->u8())) {
-      case RequestKind::kHeader: return header();
-      case RequestKind::kList: return list(in);
-      case RequestKind::kPack: return pack(in);
-      case RequestKind::kLog: return log(in);
+      case RequestKind::kHeader: return header(selection);
+      case RequestKind::kList: return list(in, selection);
+      case RequestKind::kPack: return pack(in, selection);
+      case RequestKind::kLog: return selection.only() == nullptr ? log(in) : std::string();
+      case RequestKind::kOneDatabase: {
+        if (selection.only() != nullptr) break;
+        const std::string_view name = in->bytes();
+        const std::optional<graph::DatabaseRecord> only = graph::find_database(graph::GraphView(state_.version), name);
+        if (!only) return graph::no_such_database(name);
+        GRAFT_TRY(graph::check_complete(*only));
+        return dispatch(in, Selection(state_.version, *only));
+      }
     }
   }
   in->fail();
   return std::string();
 }
 
-std::string PinnedVersion::header() const {
+std::string PinnedVersion::header(const Selection& selection) const {
   const graph::GraphView view(state_.version);
   const graph::EntityCounts counts = graph::count_all_databases(state_.version);
-  return encode_manifest({.moment = {time_, state_.position},
-                          .mark = state_.mark,
-                          .format = replication::cluster_format(view),
-                          .sums = graph::state_sums(view).to_string(),
-                          .nodes = counts.nodes,
-                          .relationships = counts.relationships,
-                          .bytes = state_.estimated_bytes});
+  Manifest header{.moment = {time_, state_.position},
+                  .mark = state_.mark,
+                  .format = replication::cluster_format(view),
+                  .sums = graph::state_sums(view).to_string(),
+                  .nodes = counts.nodes,
+                  .relationships = counts.relationships,
+                  .bytes = state_.estimated_bytes};
+  for (const graph::DatabaseRecord& database :
+       selection.only() == nullptr ? graph::all_databases(view) : std::vector{*selection.only()}) {
+    const graph::Meta meta = graph::read_meta(state_.version.reader_of(database.number));
+    header.databases.push_back({database.name, database.number, meta.node_count, meta.relationship_count});
+  }
+  if (selection.only() != nullptr) selection.narrow(&header);
+  return encode_manifest(header);
 }
 
-std::string PinnedVersion::list(ByteReader* in) const {
+std::string PinnedVersion::list(ByteReader* in, const Selection& selection) {
   const PageKey from = read_key(in);
   PageKey end = read_key(in);
   const std::string_view known = in->bytes();
@@ -75,12 +145,14 @@ std::string PinnedVersion::list(ByteReader* in) const {
   std::string list;
   uint64_t pages = 0, bytes = 0;
   const auto list_root = [&](storage::RootNo root) {
-    const storage::PageReader reader = state_.version.reader_of(root);
+    const storage::PageReader reader = selection.reader(root);
     for (const storage::TableId table : reader.tables()) {
       const bool first = root == from.root && table == from.table;
       if (!first && PageKey{table, 0, root} < from) continue;
-      reader.for_each_page(table, first ? from.number : 0, [&](storage::PageNo no, storage::PageView page) {
+      reader.for_each_page(table, first ? from.number : 0, [&](storage::PageNo no, storage::PageView stored) {
         const PageKey key{table, no, root};
+        if (!selection.includes(key)) return false;
+        const storage::PageView page = selection.content(key, stored);
         if (pages >= scale * kSlicePages || bytes >= scale * kSliceBytes) end = std::min(end, key);
         if (key >= end) return false;
         append_to_list(key, page, &list);
@@ -90,8 +162,7 @@ std::string PinnedVersion::list(ByteReader* in) const {
       });
     }
   };
-  for (std::optional root = from.root; root && *root <= end.root; root = state_.version.root_after(*root))
-    list_root(*root);
+  for (std::optional root = from.root; root && *root <= end.root; root = selection.root_after(*root)) list_root(*root);
   const bool unchanged = blob_name(list) == known;
   std::string answer;
   ByteWriter out(&answer);
@@ -101,12 +172,13 @@ std::string PinnedVersion::list(ByteReader* in) const {
   return answer;
 }
 
-std::string PinnedVersion::pack(ByteReader* in) const {
+std::string PinnedVersion::pack(ByteReader* in, const Selection& selection) {
   std::string pack;
   for (uint64_t pages = 0, bytes = 0; in->ok() && !in->done(); ++pages) {
     if (pages >= kSliceGrowth * kSlicePages || bytes >= kSliceGrowth * kSliceBytes) in->fail();
     const PageKey key = read_key(in);
-    const storage::PageView page = state_.version.reader_of(key.root).page(key.table, key.number);
+    if (!selection.includes(key)) in->fail();
+    const storage::PageView page = selection.content(key, selection.reader(key.root).page(key.table, key.number));
     ByteWriter(&pack).bytes(page);
     bytes += page.size();
   }
@@ -122,10 +194,15 @@ Result<std::string> PinnedVersion::log(ByteReader* in) const {
 
 // ---- the backup's end
 
-Result<Source> Source::open(Ask carry, bool confirmed) {
+Result<Source> Source::open(Ask carry, bool confirmed, std::string_view database) {
+  std::string prefix;
+  if (!database.empty()) {
+    prefix = begin_request(RequestKind::kOneDatabase);
+    ByteWriter(&prefix).bytes(database);
+  }
   // TCP's checksum is too weak for this much data.
-  Ask ask = [carry = std::move(carry)](std::string_view request) -> Result<std::string> {
-    GRAFT_TRY_ASSIGN(std::string answer, carry(request));
+  Ask ask = [carry = std::move(carry), prefix](std::string_view request) -> Result<std::string> {
+    GRAFT_TRY_ASSIGN(std::string answer, carry(prefix + std::string(request)));
     ByteReader in(answer);
     const std::string_view body = in.raw(answer.size() - sizeof(uint64_t));
     if (in.u64() != checksum64(body))

@@ -26,10 +26,11 @@ class PinnedVersion {
  private:
   PinnedVersion(const replication::Replica& replica, replication::AppliedState state, env::Duration time)
       : replica_(replica), state_(std::move(state)), time_(time) {}
-  Result<std::string> dispatch(ByteReader* in) const;
-  std::string header() const;
-  std::string list(ByteReader* in) const;
-  std::string pack(ByteReader* in) const;
+  class Selection;
+  Result<std::string> dispatch(ByteReader* in, const Selection& selection) const;
+  std::string header(const Selection& selection) const;
+  static std::string list(ByteReader* in, const Selection& selection);
+  static std::string pack(ByteReader* in, const Selection& selection);
   Result<std::string> log(ByteReader* in) const;
 
   const replication::Replica& replica_;
@@ -42,7 +43,8 @@ class Source {
  public:
   using Ask = std::function<Result<std::string>(std::string_view request)>;  // carries it to PinnedVersion::answer
   // confirmed: just before the version was pinned, a leader confirmed that the member was up to date.
-  static Result<Source> open(Ask carry, bool confirmed);
+  // database: the only one to read, without the log (Manifest::one_database); empty: all.
+  static Result<Source> open(Ask carry, bool confirmed, std::string_view database = {});
 
   const Manifest& header() const { return header_; }  // has no slices
 

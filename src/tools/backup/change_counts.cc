@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "graph/access/database_records.h"
 #include "graph/write/change_reader.h"
 #include "tools/client/progress.h"
 
@@ -17,6 +18,8 @@ struct CountField {
   const char *json_name, *singular, *plural;
 };
 constexpr CountField kCountFields[] = {
+    {&ChangeCounts::databases_dropped, "databasesDropped", "database dropped", "databases dropped"},
+    {&ChangeCounts::databases_created, "databasesCreated", "database created", "databases created"},
     {&ChangeCounts::graph_drops, "graphDrops", "drop of the whole graph", "drops of the whole graph"},
     {&ChangeCounts::nodes_deleted, "nodesDeleted", "node deleted", "nodes deleted"},
     {&ChangeCounts::relationships_deleted, "relationshipsDeleted", "relationship deleted", "relationships deleted"},
@@ -27,10 +30,11 @@ constexpr CountField kCountFields[] = {
     {&ChangeCounts::labels_removed, "labelsRemoved", "label removed", "labels removed"},
     {&ChangeCounts::schema_changes, "schemaChanges", "schema change", "schema changes"},
     {&ChangeCounts::access_changes, "accessChanges", "user or role changed", "users or roles changed"},
+    {&ChangeCounts::database_changes, "databaseChanges", "database or alias changed", "databases or aliases changed"},
     {&ChangeCounts::cluster_changes, "clusterChanges", "cluster record changed", "cluster records changed"},
     {&ChangeCounts::unread_bytes, "unreadBytes", "byte of changes not counted", "bytes of changes not counted"}};
 
-// Null: the change only prepares or completes others.
+// Null: the change is a system record, or only prepares or completes others.
 uint64_t ChangeCounts::* count_for(const graph::Change& c) {
   namespace change = graph::change;
   using graph::is_one_of;
@@ -42,10 +46,6 @@ uint64_t ChangeCounts::* count_for(const graph::Change& c) {
     return deletion->entity.is_node() ? &ChangeCounts::nodes_deleted : &ChangeCounts::relationships_deleted;
   if (const auto* label = std::get_if<change::SetLabel>(&c))
     return label->add ? &ChangeCounts::labels_added : &ChangeCounts::labels_removed;
-  if (const auto* record = std::get_if<change::SystemRecord>(&c)) {
-    const bool is_access = record->key.starts_with("user/") || record->key.starts_with("role/");
-    return is_access ? &ChangeCounts::access_changes : &ChangeCounts::cluster_changes;
-  }
   const bool is_schema = is_one_of<change::CreateIndex, change::DropIndex, change::CreateConstraint,
                                    change::DropConstraint, change::PutSchema, change::DropSchema>(c);
   return is_schema ? &ChangeCounts::schema_changes : nullptr;
@@ -54,7 +54,7 @@ uint64_t ChangeCounts::* count_for(const graph::Change& c) {
 }  // namespace
 
 uint64_t ChangeCounts::size() const {
-  if (graph_drops != 0) return UINT64_MAX;
+  if (graph_drops != 0 || databases_dropped != 0) return UINT64_MAX;
   uint64_t sum = 0;
   for (const CountField& field : kCountFields) sum += this->*field.count;
   return sum;
@@ -82,6 +82,8 @@ void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts
   for (graph::Change c; reader.next(&c);) {
     if (uint64_t ChangeCounts::* count = count_for(c)) {
       ++(counts->*count);
+    } else if (const auto* record = std::get_if<change::SystemRecord>(&c)) {
+      add_record(record->key, record->value, counts);
     } else if (in_parts) {
       continue;  // parts have no parts of their own
     } else if (const auto* part = std::get_if<change::StagePart>(&c)) {
@@ -98,9 +100,28 @@ void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts
   if (!reader.status().ok()) counts->unread_bytes += reader.encoded().size();
 }
 
-ChangeCounts ChangeCounter::count(std::string_view change_set) {
+void ChangeCounter::add_record(std::string_view key, std::string_view value, ChangeCounts* counts) {
+  if (const std::optional<graph::DatabaseNo> number = graph::number_in_database_key(key)) {
+    const bool dropped = value.empty() || value == graph::kDroppedRecord;
+    if (!dropped) databases_[*number] = value;
+    ++(dropped ? counts->databases_dropped : counts->databases_created);
+    counts->database = databases_[*number];
+  } else if (key.starts_with(graph::kDatabaseRecordPrefix)) {
+    ++counts->database_changes;
+    if (const std::string prefix = graph::database_key(""); key.starts_with(prefix))
+      counts->database = key.substr(prefix.size());
+  } else {
+    ++(key.starts_with("user/") || key.starts_with("role/") ? counts->access_changes : counts->cluster_changes);
+  }
+}
+
+ChangeCounts ChangeCounter::count(std::string_view change_set, graph::DatabaseNo database) {
   ChangeCounts counts;
   add(change_set, false, &counts);
+  if (counts.databases_created + counts.databases_dropped != 0) counts.database_changes = 0;  // their own records
+  if (counts.database.empty() &&
+      counts.size() > counts.access_changes + counts.database_changes + counts.cluster_changes)
+    counts.database = databases_[database];
   return counts;
 }
 

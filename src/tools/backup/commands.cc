@@ -3,6 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,6 +15,8 @@
 #include "backup/lease.h"
 #include "backup/maintenance.h"
 #include "env/duration_text.h"
+#include "replication/disk/disk_room.h"
+#include "tools/backup/database_restore.h"
 #include "tools/backup/listing.h"
 #include "tools/backup/pipe_store.h"
 #include "tools/client/client.h"
@@ -48,6 +53,62 @@ Result<BackupSession> begin_backup_session(Client& client) {
 
 bool has_no_backup(const backup::ClusterFiles& files) { return files.backups.empty(); }
 
+// The name of the database, if these are backups of only one; otherwise empty.
+std::string only_database(backup::Repository& repository, const backup::ClusterFiles& files) {
+  for (const backup::Moment& moment : files.backups) {
+    if (const Result<backup::Manifest> manifest = repository.manifest(moment); manifest.ok())
+      return manifest->one_database != 0 ? manifest->databases.front().name : "";
+  }
+  return "";
+}
+
+// Leaves out the backups of single databases other than `database`, unless there is nothing else.
+void drop_other_databases(backup::Repository& repository, const std::string& database,
+                          std::vector<backup::ClusterFiles>* clusters) {
+  std::vector<backup::ClusterFiles> kept;
+  for (const backup::ClusterFiles& files : *clusters) {
+    const std::string only = only_database(repository, files);
+    if (only.empty() || graph::database_key(only) == graph::database_key(database)) kept.push_back(files);
+  }
+  if (!kept.empty()) *clusters = std::move(kept);
+}
+
+Error not_in_backup(const std::string& database, const std::vector<std::string>& names) {
+  constexpr size_t kShown = 20;
+  return {ErrorCode::kDatabaseNotFound,
+          fmt::format("at that moment the backup has no database '{}', but: {}{}. `list --database` and `commits "
+                      "--database` show when it existed: give such a moment as --at",
+                      database, fmt::join(std::span(names).first(std::min(names.size(), kShown)), ", "),
+                      names.size() > kShown ? " ..." : "")};
+}
+
+// version: what was restored from `base`.
+Result<graph::DatabaseRecord> database_in_backup(const backup::Manifest& base, const storage::VersionRef& version,
+                                                 const std::string& name) {
+  const graph::GraphView view(version);
+  std::optional<graph::DatabaseRecord> database;
+  if (base.one_database == 0) database = graph::find_database(view, name);
+  else if (base.find_database(name) != nullptr) database = graph::database_by_number(view, 0);
+  if (database && database->copying)
+    return Error{ErrorCode::kNotFound, "at that moment '" + name + "' was an unfinished copy: give another as --at"};
+  if (database) return *database;
+  if (base.one_database != 0) return not_in_backup(name, {base.databases.front().name});
+  std::vector<std::string> names;
+  for (const graph::DatabaseRecord& other : graph::all_databases(view)) names.push_back(other.name);
+  return not_in_backup(name, names);
+}
+
+Error needs_running_cluster() {
+  return {
+      ErrorCode::kInvalidArgument,
+      "a data directory gets all databases of this backup: leave out --database; or leave out --to, to restore that "
+      "database into a running cluster"};
+}
+
+std::string restored_moment(const SeedContent& content) {
+  return (content.has_time ? "" : "an unknown time after ") + describe(content.moment);
+}
+
 // A line for each, with what tells production from a drill.
 std::string cluster_choices(backup::Repository& repository, const std::vector<backup::ClusterFiles>& clusters) {
   std::string lines;
@@ -57,6 +118,8 @@ std::string cluster_choices(backup::Repository& repository, const std::vector<ba
                          backup::time_text(files.backups.front().time), backup::time_text(files.backups.back().time));
     if (const Result<backup::Manifest> newest = repository.manifest(files.backups.back()); newest.ok())
       lines += ", the last with " + counted(newest->nodes, "node");
+    if (const std::string only = only_database(repository, files); !only.empty())
+      lines += "; only the database " + only;
   }
   return lines;
 }
@@ -89,7 +152,8 @@ Result<std::vector<backup::ClusterFiles>> BackupCommands::open_clusters() {
                            named.empty() ? "none" : "several", location_, cluster_choices(*repository_, clusters))};
 }
 
-Result<backup::ClusterFiles> BackupCommands::open_cluster(const std::optional<replication::Position>& bookmark) {
+Result<backup::ClusterFiles> BackupCommands::open_cluster(const std::optional<replication::Position>& bookmark,
+                                                          const std::string& database) {
   GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, open_clusters());
   std::erase_if(clusters, has_no_backup);
   if (bookmark) {
@@ -101,6 +165,7 @@ Result<backup::ClusterFiles> BackupCommands::open_cluster(const std::optional<re
                              "cluster. It has these:{}",
                              bookmark->cluster, location_, cluster_choices(*repository_, clusters))};
   }
+  drop_other_databases(*repository_, database, &clusters);
   if (clusters.size() == 1) return std::move(clusters.front());
   return Error{ErrorCode::kInvalidArgument,
                fmt::format("{} has backups of several clusters (each restore founds a new one). Name one:{}", location_,
@@ -117,6 +182,10 @@ Result<backup::Manifest> BackupCommands::read_pipe(const backup::PageVisitor& vi
 // ---- create
 
 Status BackupCommands::create(const CreateOptions& options) {
+  if (options.archive && !options.only.empty()) {
+    return Error{ErrorCode::kInvalidArgument,
+                 "the log has the commits of all databases, so a backup of one cannot archive it: leave out --archive"};
+  }
   if (is_pipe()) {
     if (options.archive || options.keep != 0)
       return Error{ErrorCode::kInvalidArgument,
@@ -140,13 +209,16 @@ Status BackupCommands::create(const CreateOptions& options) {
     if (!answer.ok()) return answer.error();
     return std::string(answer->as_bytes());
   };
-  const Result<backup::Source> source = backup::Source::open(ask, session.confirmed);
+  const Result<backup::Source> source = backup::Source::open(ask, session.confirmed, options.only);
   const Result<backup::Manifest> made = source.ok() ? copy_from(*source, clusters, options) : source.error();
   static_cast<void>(client.run("CALL dbms.backup.end($session)", {{"session", session.id}}));  // otherwise it expires
   if (!made.ok()) return made.error();
-  fmt::print(is_pipe() ? stderr : stdout, "Backed up {}\n{}, {}, {}; wrote {} in {}\n", describe(made->moment),
-             counted(made->nodes, "node"), counted(made->relationships, "relationship"), bytes_text(made->bytes),
-             bytes_text(made->added_bytes), env::duration_text(clock_.monotonic() - begun));
+  fmt::print(is_pipe() ? stderr : stdout, "Backed up {}{}\n{}, {}{}, {}; wrote {} in {}\n",
+             made->one_database != 0 ? "the database " + made->databases.front().name + " at " : "",
+             describe(made->moment), counted(made->nodes, "node"), counted(made->relationships, "relationship"),
+             made->databases.size() > 1 ? " in " + counted(made->databases.size(), "database") : "",
+             replication::readable_bytes(made->bytes), replication::readable_bytes(made->added_bytes),
+             env::duration_text(clock_.monotonic() - begun));
   return options.keep == 0 ? Status() : prune(made->moment.position.cluster, options.keep);
 }
 
@@ -191,20 +263,23 @@ Status BackupCommands::prune(const std::string& cluster, size_t keep) {
 
 // ---- list, commits, verify, restore
 
-Status BackupCommands::list(bool as_json) {
+Status BackupCommands::list(const std::string& database, bool as_json) {
   GRAFT_TRY_ASSIGN(std::vector<backup::ClusterFiles> clusters, open_clusters());
   std::erase_if(clusters, has_no_backup);
-  const bool several = clusters.size() > 1;
+  if (!database.empty()) drop_other_databases(*repository_, database, &clusters);
   for (const backup::ClusterFiles& files : clusters) {
-    if (several && !as_json) fmt::print("{}Cluster {}\n", &files == &clusters.front() ? "" : "\n", files.cluster);
-    for (const std::string& warning : print_backups(*repository_, files, as_json)) backup_warning(warning);
+    if (clusters.size() > 1 && !as_json)
+      fmt::print("{}Cluster {}\n", &files == &clusters.front() ? "" : "\n", files.cluster);
+    for (const std::string& warning : print_backups(*repository_, files, database, as_json)) backup_warning(warning);
   }
-  if (several) backup_warning("the repository has backups of several clusters: name one with --cluster to restore it");
+  if (std::ranges::count_if(clusters, [&](const auto& files) { return only_database(*repository_, files).empty(); }) >
+      1)
+    backup_warning("the repository has backups of several clusters: name one with --cluster to restore it");
   return {};
 }
 
 Status BackupCommands::commits(const CommitQuery& query) {
-  GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(std::nullopt));
+  GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(std::nullopt, ""));
   for (const backup::LogRange& gap : files.gaps()) backup_warning(describe_gap(gap));
   if (const raft::LogIndex furthest = files.furthest_backup()->position.index; std::ranges::any_of(
           files.backups, [&](const auto& backup) { return files.reach(backup.position.index) < furthest; }))
@@ -243,31 +318,78 @@ Status BackupCommands::verify() {
   return {};
 }
 
-// Returns the backup that it began with.
-Result<backup::Manifest> BackupCommands::restore_into(SeedBuilder& builder, const RestoreTarget& target) {
-  if (!is_pipe()) {
-    GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(target.position));
-    return restore_moment(*repository_, files, target, builder);
+Result<BackupCommands::Restored> BackupCommands::restore_into(SeedBuilder& builder, const RestoreOptions& options) {
+  GRAFT_TRY_ASSIGN(const RestoreTarget target, parse_restore_target(options.at));
+  const std::string& database = options.target.database;
+  const bool wants_it_alone = !options.directory.empty() && !database.empty();
+  Restored restored;
+  if (is_pipe()) {
+    if (!options.at.empty()) return Error{ErrorCode::kInvalidArgument, "a pipe holds one moment: leave out --at"};
+    GRAFT_TRY_ASSIGN(restored.base, read_pipe(std::bind_front(&SeedBuilder::add_page, &builder)));
+    if (wants_it_alone && restored.base.one_database == 0) return needs_running_cluster();
+    GRAFT_TRY(builder.end_pages(restored.base));
+  } else {
+    GRAFT_TRY_ASSIGN(const backup::ClusterFiles files, open_cluster(target.position, database));
+    if (wants_it_alone && only_database(*repository_, files).empty()) return needs_running_cluster();
+    GRAFT_TRY_ASSIGN(restored.base, restore_moment(*repository_, files, target, builder));
   }
-  GRAFT_TRY_ASSIGN(backup::Manifest manifest, read_pipe(std::bind_front(&SeedBuilder::add_page, &builder)));
-  GRAFT_TRY(builder.end_pages(manifest));
-  return manifest;
+  GRAFT_TRY_ASSIGN(restored.content, builder.settle());
+  if (restored.base.unconfirmed != 0 && restored.base.moment.position.index == restored.content.moment.position.index)
+    backup_warning("this backup is of a member that had no leader: its state may be older than its time");
+  return restored;
 }
 
-Status BackupCommands::restore(const std::string& directory, const std::string& at) {
-  GRAFT_TRY_ASSIGN(const RestoreTarget target, parse_restore_target(at));
-  if (is_pipe() && !at.empty()) return Error{ErrorCode::kInvalidArgument, "a pipe holds one moment: leave out --at"};
-  GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(fs_, directory));
+Status BackupCommands::restore(const RestoreOptions& options) {
+  if (!options.directory.empty()) return restore_directory(options);
+  if (options.target.database.empty()) {
+    return Error{ErrorCode::kInvalidArgument,
+                 "give --to DIRECTORY to restore everything for a new cluster, or --database NAME to restore one "
+                 "database into a running cluster"};
+  }
+  std::string scratch = options.scratch + "/lgraph_backup-XXXXXX";  // only its owner can read it
+  if (mkdtemp(scratch.data()) == nullptr) {
+    return Error{ErrorCode::kIo, fmt::format("cannot create a directory in {}: {}. Give another as --scratch",
+                                             options.scratch, std::strerror(errno))};
+  }
+  Status done = restore_database(options, scratch);
+  if (const Status removed = fs_.remove_tree(scratch); !removed.ok()) backup_warning(removed.error().message);
+  return done;
+}
+
+Status BackupCommands::restore_directory(const RestoreOptions& options) {
+  GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(fs_, options.directory));
   SeedBuilder builder(std::move(seed));
-  GRAFT_TRY_ASSIGN(const backup::Manifest base, restore_into(builder, target));
-  GRAFT_TRY_ASSIGN(const SeedContent content, builder.finish(false));
-  if (base.unconfirmed != 0 && base.moment.position.index == content.moment.position.index)
-    backup_warning("this backup is of a member that had no leader: its state may be older than its time");
-  fmt::print(
-      "Restored {}{}\n{}, {} in {}\n"
-      "Start a server on this directory. For a cluster, first give each founder a copy of it.\n",
-      content.has_time ? "" : "an unknown time after ", describe(content.moment), counted(content.nodes, "node"),
-      counted(content.relationships, "relationship"), directory);
+  GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
+  if (!options.target.database.empty())
+    GRAFT_TRY(database_in_backup(restored.base, builder.seed().store().applied(), options.target.database));
+  GRAFT_TRY(builder.finish(false));
+  fmt::print("Restored {}\n{}, {} in {}\n", restored_moment(restored.content), counted(restored.content.nodes, "node"),
+             counted(restored.content.relationships, "relationship"), options.directory);
+  if (restored.base.one_database != 0) {
+    fmt::print("The database {} is its \"default\". The first start creates the user admin.\n",
+               restored.base.databases.front().name);
+  }
+  fmt::print("Start a server on this directory. For a cluster, first give each founder a copy of it.\n");
+  return {};
+}
+
+Status BackupCommands::restore_database(const RestoreOptions& options, const std::string& scratch) {
+  const std::string& database = options.target.database;
+  Target cluster = options.target;
+  cluster.database = graph::kSystemDatabase;
+  GRAFT_TRY_ASSIGN(Client client, Client::connect(cluster, Client::Mode::kWrite));
+  DatabaseRestore restore(std::move(client), options.replace);
+  GRAFT_TRY(restore.begin(options.name.empty() ? database : options.name));  // before the pages, which may take hours
+  GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(fs_, scratch));
+  SeedBuilder builder(std::move(seed));
+  GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
+  storage::Store& store = builder.seed().store();
+  GRAFT_TRY_ASSIGN(const graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
+  const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
+  GRAFT_TRY(restore.send(builder.seed(), source.number));
+  GRAFT_TRY_ASSIGN(const std::string name, restore.finish(source.options));
+  fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
+             counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   return {};
 }
 

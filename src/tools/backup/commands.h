@@ -22,7 +22,16 @@ class BackupCommands {
   struct CreateOptions {
     Target target;
     bool archive = false, full = false;
-    size_t keep = 0;  // 0: all
+    size_t keep = 0;   // 0: all
+    std::string only;  // the one database to back up; empty: all
+  };
+  struct RestoreOptions {
+    std::string at;         // empty: the latest moment
+    std::string directory;  // empty: into the running cluster
+    Target target;          // its database is the one in the backup
+    std::string name;       // in the running cluster; empty: the same
+    bool replace = false;
+    std::string scratch = "/var/tmp";
   };
 
   // cluster: the id of the only cluster to read, or its beginning; empty: none is named.
@@ -30,20 +39,27 @@ class BackupCommands {
       : location_(std::move(location)), cluster_(std::move(cluster)) {}
 
   Status create(const CreateOptions& options);
-  Status list(bool as_json);
+  Status list(const std::string& database, bool as_json);
   Status commits(const CommitQuery& query);
   Status verify();
-  Status restore(const std::string& directory, const std::string& at);
+  Status restore(const RestoreOptions& options);
 
  private:
   bool is_pipe() const { return location_ == "-"; }
   Status open();
   // The named cluster, or all. The last one has a backup.
   Result<std::vector<backup::ClusterFiles>> open_clusters();
-  // Refuses to choose among several. bookmark: names the cluster too.
-  Result<backup::ClusterFiles> open_cluster(const std::optional<replication::Position>& bookmark);
+  // Refuses to choose among several. bookmark: names the cluster too. database: the one that is wanted, or empty.
+  Result<backup::ClusterFiles> open_cluster(const std::optional<replication::Position>& bookmark,
+                                            const std::string& database);
   Result<backup::Manifest> read_pipe(const backup::PageVisitor& visit) const;
-  Result<backup::Manifest> restore_into(SeedBuilder& builder, const RestoreTarget& target);
+  struct Restored {
+    backup::Manifest base;  // the backup that it began with
+    SeedContent content;
+  };
+  Result<Restored> restore_into(SeedBuilder& builder, const RestoreOptions& options);
+  Status restore_directory(const RestoreOptions& options);
+  Status restore_database(const RestoreOptions& options, const std::string& scratch);
   Result<backup::Manifest> copy_from(const backup::Source& source, const std::vector<backup::ClusterFiles>& clusters,
                                      const CreateOptions& options);
   Status archive(const backup::Source& source, raft::LogIndex end);

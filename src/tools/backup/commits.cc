@@ -5,10 +5,12 @@
 #include <map>
 #include <optional>
 
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "backup/log_entry.h"
+#include "base/user_text.h"
 #include "tools/backup/change_counts.h"
 #include "tools/backup/restore.h"
 
@@ -72,7 +74,9 @@ class CommitPrinter {
       if (reach <= std::max(read, start.position.index) || is_past_until_) continue;
       GRAFT_TRY_ASSIGN(const backup::Manifest manifest, repository_.manifest(start));
       mark_ = manifest.mark;
-      counter_ = {};
+      std::map<uint64_t, std::string> names;
+      for (const backup::ListedDatabase& database : manifest.databases) names[database.number] = database.name;
+      counter_ = ChangeCounter(std::move(names));
       GRAFT_TRY(read_archive(repository_, files_, manifest, reach, [&](const raft::LogEntry& entry) {
         return read_entry(entry, {files_.cluster, start.position.epoch, entry.index});
       }));
@@ -94,7 +98,7 @@ class CommitPrinter {
     is_past_until_ = commit.time && std::chrono::floor<std::chrono::milliseconds>(*commit.time) > until_;
     for (size_t i = 0; i < envelope->change_sets.size() && !is_past_until_; ++i) {
       if (commit.time) commit.user = envelope->origins[i].user;
-      commit.counts = counter_.count(envelope->change_sets[i]);
+      commit.counts = counter_.count(envelope->change_sets[i], envelope->database_of(i));
       add(commit);
     }
     return !is_past_until_;
@@ -103,6 +107,7 @@ class CommitPrinter {
   void add(const ArchivedCommit& commit) {
     if (commit.counts.size() == 0) return;
     if (commit.time && (*commit.time < since_ || (!query_.user.empty() && query_.user != commit.user))) return;
+    if (!query_.database.empty() && !absl::EqualsIgnoreCase(query_.database, commit.counts.database)) return;
     if (query_.largest == 0) return print(commit);
     largest_.emplace(commit.counts.size(), commit);
     if (largest_.size() > query_.largest) largest_.erase(std::prev(largest_.end()));
@@ -111,17 +116,20 @@ class CommitPrinter {
   void print(const ArchivedCommit& commit) {
     const std::string time = commit.time ? backup::time_text(*commit.time) : "unknown";
     const std::string user = json_string(commit.user), before = commit.bookmark_before();
+    const std::string& database = commit.counts.database;
     if (query_.json) {
-      fmt::print(R"({{"time":{},"user":{},"bookmark":"{}","before":"{}",{}}})",
-                 commit.time ? json_string(time) : "null", commit.time ? user : "null", commit.position.bookmark(),
-                 before, commit.counts.json());
+      fmt::print(R"({{"time":{},"user":{},"database":{},"bookmark":"{}","before":"{}",{}}})",
+                 commit.time ? json_string(time) : "null", commit.time ? user : "null",
+                 database.empty() ? "null" : json_string(database), commit.position.bookmark(), before,
+                 commit.counts.json());
       fmt::print("\n");
       return;
     }
-    constexpr std::string_view kRow = "{:<24}  {:<12}  {:<50}  {}\n";
-    if (!example_) fmt::print(kRow, "TIME", "USER", "BOOKMARK BEFORE", "CHANGES");
+    constexpr std::string_view kRow = "{:<24}  {:<12}  {:<12}  {:<50}  {}\n";
+    if (!example_) fmt::print(kRow, "TIME", "USER", "DATABASE", "BOOKMARK BEFORE", "CHANGES");
     const std::string name = commit.user.empty() ? "-" : user.substr(1, user.size() - 2);  // without control characters
-    fmt::print(kRow, time, commit.time ? name : "unknown", before, commit.counts.text());
+    fmt::print(kRow, time, commit.time ? name : "unknown", database.empty() ? "-" : escape_controls(database), before,
+               commit.counts.text());
     has_untimed_ = has_untimed_ || !commit.time;
     if (!example_ || commit.counts.size() > example_->counts.size()) example_ = commit;
   }
@@ -138,6 +146,11 @@ class CommitPrinter {
     fmt::print(
         "To restore the state before the largest of these ({}):\n  lgraph_backup restore {} --to restored --at {}\n",
         example_->counts.text(), location, example_->bookmark_before());
+    if (counter_.databases() < 2 || example_->counts.database.empty()) return;
+    fmt::print(
+        "Or only that database, into the running cluster:\n  lgraph_backup restore {} --database {} --as restored --at "
+        "{}\n",
+        location, shell_word(escape_controls(example_->counts.database)), example_->bookmark_before());
   }
 
   backup::Repository& repository_;

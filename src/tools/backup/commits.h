@@ -11,6 +11,7 @@ namespace graft::tools {
 struct CommitQuery {
   std::string since, until;  // times; empty: no limit
   std::string user;          // empty: any
+  std::string database;      // empty: any
   size_t largest = 0;        // only this many, the largest first; 0: all, in the order of the log
   bool json = false;
 };

@@ -17,11 +17,13 @@ constexpr const char* kExamples = R"(Examples:
   lgraph_backup create --uri bolt://192.0.2.2:7687 --to /backups/graft --archive --keep 24
   lgraph_backup create --to s3://bucket/graft
   lgraph_backup create --to - | ssh vault 'cat > graft.backup'
+  lgraph_backup create --to /backups/sales --only sales
   lgraph_backup list /backups/graft
   lgraph_backup commits /backups/graft --largest 10
   lgraph_backup verify /backups/graft
   lgraph_backup restore /backups/graft --to /var/lib/lgraph/data --at 2026-01-31T12:00:00Z
   lgraph_backup restore - --to /var/lib/lgraph/data < graft.backup
+  lgraph_backup restore /backups/graft --database sales --as sales_old --uri neo4j://192.0.2.1
   lgraph_backup recover /var/lib/lgraph/data
 
 S3 takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL from the environment,
@@ -29,14 +31,12 @@ or a profile (AWS_PROFILE) from ~/.aws/credentials and ~/.aws/config.
 Servers take backups on a schedule if lgraph.json has backup_to.)";
 
 struct Arguments {
-  std::string location, directory, at, cluster;
+  std::string location, directory, database, cluster;
   BackupCommands::CreateOptions create;
+  BackupCommands::RestoreOptions restore;
   CommitQuery commits;
   bool json = false;
 };
-
-// An unset shell variable must not turn into "any".
-std::string refuse_empty(const std::string& value) { return value.empty() ? "it is empty" : ""; }
 
 CLI::App* add_commits(CLI::App& app, Arguments& given) {
   CLI::App* commits = app.add_subcommand("commits", "Show the archived commits, to find the moment before an accident");
@@ -46,14 +46,51 @@ CLI::App* add_commits(CLI::App& app, Arguments& given) {
   commits->add_option("--since", given.commits.since, "Only from this time on")->type_name("TIME");
   commits->add_option("--until", given.commits.until, "Only up to this time")->type_name("TIME");
   commits->add_option("--user", given.commits.user, "Only those of this user")->check(refuse_empty);
+  commits->add_option("--database", given.commits.database, "Only those in this database")->check(refuse_empty);
   commits->add_flag("--json", given.commits.json, "One JSON object per commit and line");
   return commits;
 }
 
 std::string refuse_unexpanded(const std::string& path) { return unexpanded_path_problem(path); }
 
+constexpr const char* kSource = "A directory, s3://BUCKET/PREFIX, or - for standard input";
+
+CLI::App* add_restore(CLI::App& app, Arguments& given) {
+  BackupCommands::RestoreOptions& options = given.restore;
+  CLI::App* restore = app.add_subcommand(
+      "restore", "Make a data directory for a new server or cluster, or bring one database back into a running one");
+  restore->add_option("repository", given.location, kSource)->required();
+  CLI::Option* to = restore->add_option("--to", options.directory, "A new or empty data directory")
+                        ->check(refuse_empty)
+                        ->check(refuse_unexpanded);
+  restore->add_option("--at", options.at, "The moment to restore; by default the latest")
+      ->type_name("TIME|BOOKMARK")
+      ->check(refuse_empty);
+  options.target.add_options(*restore, "Without --to: restore this database into the cluster at --uri");
+  restore->add_option("--as", options.name, "Its name there; by default the same")
+      ->type_name("NAME")
+      ->check(refuse_empty)
+      ->excludes(to);
+  restore->add_flag("--replace", options.replace, "Replace the database of that name, at the very end")->excludes(to);
+  restore->add_option("--scratch", options.scratch, "Where the backup is unpacked meanwhile")
+      ->type_name("DIR")
+      ->envname("TMPDIR")
+      ->capture_default_str();
+  return restore;
+}
+
+// Scripts that were written for a cluster of one database say --database default, and need the users too.
+BackupCommands::CreateOptions with_database_option(BackupCommands::CreateOptions options) {
+  const std::string named = std::exchange(options.target.database, "");
+  if (named != "default" && named != "neo4j" && named != "system") {
+    if (options.only.empty()) options.only = named;
+  } else if (options.only.empty()) {
+    std::fputs("lgraph_backup: warning: this backs up all databases and the users; --only takes one alone\n", stderr);
+  }
+  return options;
+}
+
 void add_subcommands(CLI::App& app, Arguments& given) {
-  constexpr const char* kSource = "A directory, s3://BUCKET/PREFIX, or - for standard input";
   CLI::App* create = app.add_subcommand("create", "Back up a running member; after the first time, only what changed");
   create->add_option("--to", given.location, "A directory, s3://BUCKET/PREFIX, or - for standard output")
       ->required()
@@ -62,10 +99,14 @@ void add_subcommands(CLI::App& app, Arguments& given) {
   create->add_flag("--full", given.create.full, "Copy all pages, also those that the repository has");
   create->add_option("--keep", given.create.keep, "Then remove all but this many backups of the cluster")
       ->check(CLI::Range(1, 1'000'000));
-  given.create.target.add_options(*create);
+  create->add_option("--only", given.create.only, "Only this database, without users and log")
+      ->type_name("NAME")
+      ->check(refuse_empty);
+  given.create.target.add_options(*create, "The same as --only; but default and neo4j stand for the whole cluster");
 
   CLI::App* list = app.add_subcommand("list", "Show the backups and the moments that can be restored");
   list->add_option("repository", given.location, "A directory or s3://BUCKET/PREFIX")->required();
+  list->add_option("--database", given.database, "Only those with this database, and its counts")->check(refuse_empty);
   list->add_flag("--json", given.json, "One JSON object per backup and line");
 
   CLI::App* commits = add_commits(app, given);
@@ -73,12 +114,7 @@ void add_subcommands(CLI::App& app, Arguments& given) {
   CLI::App* verify = app.add_subcommand("verify", "Read and check all backups and the archived log");
   verify->add_option("repository", given.location, kSource)->required();
 
-  CLI::App* restore = app.add_subcommand("restore", "Make a data directory for a new server or cluster");
-  restore->add_option("repository", given.location, kSource)->required();
-  restore->add_option("--to", given.directory, "A new or empty data directory")->required()->check(refuse_unexpanded);
-  restore->add_option("--at", given.at, "The moment to restore; by default the latest")
-      ->type_name("TIME|BOOKMARK")
-      ->check(refuse_empty);
+  CLI::App* restore = add_restore(app, given);
 
   for (CLI::App* reader : {list, commits, verify, restore}) {
     reader->add_option("--cluster", given.cluster, "Which of the repository's clusters: its id, or the first digits")
@@ -92,11 +128,11 @@ void add_subcommands(CLI::App& app, Arguments& given) {
 
 Status run(const CLI::App& app, const Arguments& given) {
   BackupCommands commands(given.location, given.cluster);
-  if (app.got_subcommand("create")) return commands.create(given.create);
-  if (app.got_subcommand("list")) return commands.list(given.json);
+  if (app.got_subcommand("create")) return commands.create(with_database_option(given.create));
+  if (app.got_subcommand("list")) return commands.list(given.database, given.json);
   if (app.got_subcommand("commits")) return commands.commits(given.commits);
   if (app.got_subcommand("verify")) return commands.verify();
-  if (app.got_subcommand("restore")) return commands.restore(given.directory, given.at);
+  if (app.got_subcommand("restore")) return commands.restore(given.restore);
   env::PosixFileSystem fs;
   GRAFT_TRY_ASSIGN(const std::string report, recover_member(fs, given.directory));
   std::fputs(report.c_str(), stdout);

@@ -5,26 +5,63 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/user_text.h"
+#include "replication/disk/disk_room.h"
 #include "tools/client/progress.h"
 
 namespace graft::tools {
 namespace {
 
-constexpr std::string_view kBackupRow = "{:<24} {:>11} {:>14} {:>9} {:>9}  {}{}\n";
+constexpr std::string_view kBackupRow = "{:<24} {:>11} {:>14} {:>10} {:>10}  {:<50}  {}{}\n";
+
+std::string databases_text(const backup::Manifest& manifest) {
+  constexpr size_t kShown = 3;
+  std::vector<std::string> names;
+  for (const backup::ListedDatabase& database : manifest.databases) {
+    if (names.size() < kShown) names.push_back(escape_controls(database.name));
+  }
+  const size_t more = manifest.databases.size() - names.size();
+  return fmt::format("{}{}{}", manifest.one_database != 0 ? "only " : "", fmt::join(names, ", "),
+                     more == 0 ? "" : " and " + count_text(more) + " more");
+}
+
+// Names need no escapes.
+std::string databases_json(const backup::Manifest& manifest) {
+  std::vector<std::string> objects;
+  objects.reserve(manifest.databases.size());
+  for (const backup::ListedDatabase& database : manifest.databases) {
+    objects.push_back(fmt::format(R"({{"name":"{}","nodes":{},"relationships":{}}})", database.name, database.nodes,
+                                  database.relationships));
+  }
+  return fmt::format("[{}]", fmt::join(objects, ","));
+}
+
+// False: the backup lacks that database.
+bool narrow_listing(const std::string& database, backup::Manifest* manifest) {
+  const backup::ListedDatabase* found = manifest->find_database(database);
+  if (found == nullptr) return false;
+  manifest->nodes = found->nodes;
+  manifest->relationships = found->relationships;
+  manifest->databases = {*found};
+  return true;
+}
 
 void print_backup(const backup::Manifest& manifest, const replication::Position& reach, bool as_json) {
   const std::string time = backup::time_text(manifest.moment.time), bookmark = manifest.moment.position.bookmark();
   if (as_json) {
     fmt::print(R"({{"time":"{}","bookmark":"{}","nodes":{},"relationships":{},"bytes":{},"addedBytes":{},)"
-               R"("logUntil":"{}","stateSums":{:?},"cluster":"{}","confirmed":{}}})"
+               R"("logUntil":"{}","stateSums":{:?},"cluster":"{}","confirmed":{},)"
+               R"("oneDatabase":{},"databases":{}}})"
                "\n",
                time, bookmark, manifest.nodes, manifest.relationships, manifest.bytes, manifest.added_bytes,
-               reach.bookmark(), manifest.sums, reach.cluster, manifest.unconfirmed == 0);
+               reach.bookmark(), manifest.sums, reach.cluster, manifest.unconfirmed == 0, manifest.one_database != 0,
+               databases_json(manifest));
   } else {
     fmt::print(kBackupRow, time, count_text(manifest.nodes), count_text(manifest.relationships),
-               bytes_text(manifest.bytes), bytes_text(manifest.added_bytes), bookmark,
-               manifest.unconfirmed == 0 ? "" : "  (its member may have been behind)");
+               replication::readable_bytes(manifest.bytes), replication::readable_bytes(manifest.added_bytes), bookmark,
+               databases_text(manifest), manifest.unconfirmed == 0 ? "" : "  (its member may have been behind)");
   }
 }
 
@@ -59,17 +96,19 @@ Status print_span(backup::Repository& repository, const backup::ClusterFiles& fi
 }  // namespace
 
 std::vector<std::string> print_backups(backup::Repository& repository, const backup::ClusterFiles& files,
-                                       bool as_json) {
+                                       const std::string& database, bool as_json) {
   std::vector<std::string> warnings;
   std::vector<LogSpan> spans;
   std::set<std::pair<raft::LogIndex, bool>> span_ends;
-  if (!as_json) fmt::print(kBackupRow, "TIME", "NODES", "RELATIONSHIPS", "SIZE", "WRITTEN", "BOOKMARK", "");
+  if (!as_json)
+    fmt::print(kBackupRow, "TIME", "NODES", "RELATIONSHIPS", "SIZE", "WRITTEN", "BOOKMARK", "DATABASES", "");
   for (const backup::Moment& moment : files.backups) {
-    const Result<backup::Manifest> manifest = repository.manifest(moment);
+    Result<backup::Manifest> manifest = repository.manifest(moment);
     if (!manifest.ok()) {
       warnings.push_back(manifest.error().message);
       continue;
     }
+    if (!database.empty() && !narrow_listing(database, &*manifest)) continue;
     const replication::Position& at = moment.position;
     const LogSpan span{
         moment, {at.cluster, at.epoch, files.reach(at.index)}, manifest->format > replication::kOldestFormat};

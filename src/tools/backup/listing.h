@@ -10,6 +10,8 @@
 namespace graft::tools {
 
 // Prints the cluster's backups and the moments that can be restored. Returns warnings: damaged files and gaps.
-std::vector<std::string> print_backups(backup::Repository& repository, const backup::ClusterFiles& files, bool as_json);
+// database: only the backups that have it, with its counts; empty: all.
+std::vector<std::string> print_backups(backup::Repository& repository, const backup::ClusterFiles& files,
+                                       const std::string& database, bool as_json);
 
 }  // namespace graft::tools

@@ -7,6 +7,7 @@
 #include "backup/log_entry.h"
 #include "base/newer_format.h"
 #include "graph/access/database_records.h"
+#include "replication/members/member_records.h"
 
 namespace graft::tools {
 namespace {
@@ -28,7 +29,12 @@ Status SeedBuilder::end_pages(const backup::Manifest& manifest) {
     return newer_format("the backup", manifest.format, replication::kNewestFormat);
   moment_ = manifest.moment;
   mark_ = manifest.mark;
-  return compare_sums(manifest.sums);
+  GRAFT_TRY(compare_sums(manifest.sums));
+  if (manifest.one_database == 0) return {};
+  changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+  replication::set_cluster_format(changes_->in(0), static_cast<replication::FormatVersion>(manifest.format));
+  changes_->in(0).set_system_record(graph::database_key(graph::kDefaultDatabase), manifest.database_record);
+  return commit();
 }
 
 Status SeedBuilder::apply(const raft::LogEntry& entry) {
@@ -68,10 +74,14 @@ Status SeedBuilder::compare_sums(const std::string& expected) {
   return Error{ErrorCode::kCorruption, fmt::format("the state sums are {}, but the cluster had {}", sums, expected)};
 }
 
-Result<SeedContent> SeedBuilder::finish(bool alone) {
+Result<SeedContent> SeedBuilder::settle() {
   GRAFT_TRY(commit());
   const graph::EntityCounts counts = graph::count_all_databases(seed_->store().applied());
-  SeedContent content{moment_, counts.nodes, counts.relationships, has_time_};
+  return SeedContent{moment_, counts.nodes, counts.relationships, has_time_};
+}
+
+Result<SeedContent> SeedBuilder::finish(bool alone) {
+  GRAFT_TRY_ASSIGN(const SeedContent content, settle());
   GRAFT_TRY(seed_->finish(alone));
   return content;
 }

@@ -27,6 +27,9 @@ class SeedBuilder {
   // Applies the next entry as a member would. Verifies the state sums that entries carry.
   Status apply(const raft::LogEntry& entry);
   const backup::Moment& moment() const { return moment_; }
+  // Makes all that was added the seed's applied version.
+  Result<SeedContent> settle();
+  replication::SeedWriter& seed() { return *seed_; }
   Result<SeedContent> finish(bool alone);
 
  private:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "base/version.h"
 #include "env/posix/terminal.h"
@@ -9,6 +10,21 @@
 namespace graft::tools {
 
 namespace bolt_request = server::bolt_request;
+
+namespace {
+
+// may_run_twice: also after an unknown outcome.
+Status retry_for_a_while(bool may_run_twice, const std::function<Status()>& attempt) {
+  for (env::Duration delay = std::chrono::milliseconds(50);; delay *= 2) {
+    Status done = attempt();
+    if (done.ok() || delay > std::chrono::seconds(15)) return done;
+    if (!is_retryable(done.error().code) && !(may_run_twice && done.error().code == ErrorCode::kUnknownOutcome))
+      return done;
+    env::pause_for(delay);
+  }
+}
+
+}  // namespace
 
 Result<Client> Client::connect(const Target& target, Mode mode) {
   GRAFT_TRY_ASSIGN(Uri uri, parse_uri(target.uri));
@@ -50,8 +66,13 @@ Status Client::log_in(const env::Address& address) {
 // From the routing table, which has the addresses that are meant for clients. Unlike ROUTE, the procedure does not wait
 // for a leader.
 Status Client::learn_members(env::Address current) {
-  GRAFT_TRY_ASSIGN(const auto table, rows("CALL dbms.routing.getRoutingTable({}) YIELD servers UNWIND servers AS s "
-                                          "UNWIND s.addresses AS address RETURN address, s.role = 'WRITE'"));
+  GRAFT_TRY_ASSIGN(const auto answer, system_rows("CALL dbms.routing.getRoutingTable({}) YIELD servers"));
+  std::vector<graph::List> table;  // an address, and whether it takes writes
+  for (const graph::Value& servers : answer.at(0)[0].as_list()) {
+    const bool writes = servers.find("role")->as_string() == "WRITE";
+    for (const graph::Value& address : servers.find("addresses")->as_list())
+      table.push_back({address, graph::Value::boolean(writes)});
+  }
   const auto is_first = [&table](const graph::List& row) { return row[0].as_string() == table[0][0].as_string(); };
   if (std::ranges::all_of(table, is_first)) return {};  // a sole member's address may mean another server here
   bool searching = mode_ == Mode::kWrite;
@@ -63,12 +84,19 @@ Status Client::learn_members(env::Address current) {
     // If the leader cannot be reached, the current member forwards writes to it. A member that is cut off names all
     // others as writers: any that knows a leader will do.
     if (searching && row[1].as_boolean() && address != current && log_in(address).ok()) {
-      GRAFT_TRY_ASSIGN(const auto leaders,
-                       rows("CALL db.bolt.listRaftNodes() YIELD is_leader WHERE is_leader RETURN 1"));
-      searching = leaders.empty();
+      GRAFT_TRY_ASSIGN(const auto members, system_rows("CALL db.bolt.listRaftNodes() YIELD is_leader"));
+      searching = std::ranges::none_of(members, [](const graph::List& other) { return other[0].as_boolean(); });
     }
   }
   return {};
+}
+
+// For questions about the cluster, which must not depend on the state of the target's database.
+Result<std::vector<graph::List>> Client::system_rows(std::string_view statement) {
+  std::string database = std::exchange(target_.database, "system");
+  Result<std::vector<graph::List>> answer = rows(statement);
+  target_.database = std::move(database);
+  return answer;
 }
 
 Status Client::ask(std::string_view request, const RowHandler& on_row) {
@@ -106,6 +134,15 @@ Result<std::vector<graph::List>> Client::rows(std::string_view statement, graph:
   return all;
 }
 
+Result<std::vector<graph::List>> Client::rows_with_retries(std::string_view statement, const graph::Map& parameters) {
+  std::vector<graph::List> all;
+  GRAFT_TRY(retry_for_a_while(true, [&]() -> Status {
+    GRAFT_TRY_ASSIGN(all, rows(statement, parameters));
+    return {};
+  }));
+  return all;
+}
+
 Status Client::transaction(const std::function<Status()>& work) {
   GRAFT_CHECK(!in_transaction_);
   GRAFT_TRY(ask(bolt_request::begin(transaction_options())));
@@ -118,11 +155,7 @@ Status Client::transaction(const std::function<Status()>& work) {
 }
 
 Status Client::transaction_with_retries(const std::function<Status()>& work) {
-  for (env::Duration delay = std::chrono::milliseconds(50);; delay *= 2) {
-    Status done = transaction(work);
-    if (done.ok() || !is_retryable(done.error().code) || delay > std::chrono::seconds(15)) return done;
-    env::pause_for(delay);
-  }
+  return retry_for_a_while(false, [&] { return transaction(work); });
 }
 
 }  // namespace graft::tools

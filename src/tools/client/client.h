@@ -26,6 +26,8 @@ class Client {
   Status run(std::string_view statement, graph::Map parameters = {}, const RowHandler& on_row = {});
   // The same, for few rows.
   Result<std::vector<graph::List>> rows(std::string_view statement, graph::Map parameters = {});
+  // The same, for a statement that may run twice: retried like a transaction, and also if its outcome is unknown.
+  Result<std::vector<graph::List>> rows_with_retries(std::string_view statement, const graph::Map& parameters);
 
   // Calls `work` in one transaction and commits it. kUnknownOutcome: the connection was lost during the commit.
   Status transaction(const std::function<Status()>& work);
@@ -40,6 +42,7 @@ class Client {
   Status reconnect();
   Status log_in(const env::Address& address);
   Status learn_members(env::Address current);  // by value: uri_.addresses grows
+  Result<std::vector<graph::List>> system_rows(std::string_view statement);
   Status ask(std::string_view request, const RowHandler& on_row = {});
   server::bolt_request::Options transaction_options() const;
 

@@ -23,10 +23,10 @@ TEST(Uri, WrongOnesAreRefusedWithoutTheirPassword) {
 }
 
 TEST(Progress, TellsRateAndRemainingTime) {
-  Progress progress("nodes", Progress::Unit::kBytes, 4'000'000'000);
-  progress.advance(1'000'000'000);
+  Progress progress("nodes", Progress::Unit::kBytes, uint64_t{4} << 30);
+  progress.advance(uint64_t{1} << 30);
   EXPECT_EQ(progress.line(std::chrono::seconds(25)),
-            "nodes [#####---------------] 25%  1.0 GB, 40.0 MB/s, 1 min 15 s left");
+            "nodes [#####---------------] 25%  1.0 GB, 41 MB/s, 1 min 15 s left");
 }
 
 }  // namespace

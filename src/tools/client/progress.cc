@@ -8,16 +8,9 @@
 #include "base/user_text.h"
 #include "env/duration_text.h"
 #include "env/posix/terminal.h"
+#include "replication/disk/disk_room.h"
 
 namespace graft::tools {
-
-std::string bytes_text(uint64_t bytes) {
-  if (bytes < 1000) return fmt::format("{} B", bytes);
-  double amount = static_cast<double>(bytes) / 1000;
-  size_t prefix = 0;
-  for (; amount >= 1000; amount /= 1000) ++prefix;
-  return fmt::format("{:.1f} {}B", amount, "kMGTPE"[prefix]);
-}
 
 std::string count_text(uint64_t count) { return fmt::format("{}", fmt::group_digits(count)); }
 
@@ -41,7 +34,9 @@ void Progress::advance(uint64_t amount) {
 
 std::string Progress::line(env::Duration elapsed) const {
   constexpr size_t kBarWidth = 20;
-  const auto amount = [this](uint64_t n) { return unit_ == Unit::kBytes ? bytes_text(n) : count_text(n) + " rows"; };
+  const auto amount = [this](uint64_t n) {
+    return unit_ == Unit::kBytes ? replication::readable_bytes(n) : count_text(n) + " rows";
+  };
   const double rate = static_cast<double>(done_) / std::chrono::duration<double>(elapsed).count();
   const std::string so_far = fmt::format("{}, {}/s", amount(done_), amount(static_cast<uint64_t>(rate)));
   if (total_ == 0 || done_ == 0) return title_ + "  " + so_far;

@@ -9,7 +9,6 @@
 
 namespace graft::tools {
 
-std::string bytes_text(uint64_t bytes);  // "1.5 GB"
 std::string count_text(uint64_t count);  // "1,234,567"
 
 // "1 node", "1,000 nodes"
@@ -29,7 +28,7 @@ class Progress {
   void advance(uint64_t amount);  // reads the clock: call it for batches
   env::Duration elapsed() const { return clock_.monotonic() - begun_; }
 
-  // "nodes [#####---------------] 25%  1.0 GB, 100.0 MB/s, 30.0 s left"
+  // "nodes [#####---------------] 25%  1.0 GB, 100 MB/s, 30.0 s left"
   std::string line(env::Duration elapsed) const;
 
  private:

@@ -21,22 +21,25 @@ struct Uri {
 // kInvalidArgument. The message does not repeat the text, which may contain a password.
 Result<Uri> parse_uri(std::string_view text);
 
+// A check of an option's value: an unset shell variable must not turn into the default.
+inline std::string refuse_empty(const std::string& value) { return value.empty() ? "it is empty" : ""; }
+
 struct Target {
   std::string uri = "neo4j://127.0.0.1:7687";
   std::string user = "admin";
-  std::string database = "default";
+  std::string database;  // empty: the user's home database
   env::ClientCertificate certificate;
 
   // app: a CLI::App. A template, so that only programs compile CLI11.
   template <class App>
-  void add_options(App& app) {
+  void add_options(App& app, const std::string& database_help) {
     app.add_option("--uri", uri, "The cluster (neo4j://) or one member (bolt://); +s or +ssc for TLS")
         ->envname("GRAFT_URI")
         ->capture_default_str();
     app.add_option("--user", user, "The password is read from GRAFT_PASSWORD or asked for")
         ->envname("GRAFT_USER")
         ->capture_default_str();
-    app.add_option("--database", database)->capture_default_str();
+    app.add_option("--database", database, database_help)->type_name("NAME")->check(refuse_empty);
     app.add_option("--client-cert", certificate.chain, "A PEM certificate, for a server with client_ca")
         ->type_name("FILE")
         ->envname("GRAFT_CLIENT_CERT");

@@ -29,10 +29,11 @@ std::string tugraph_export_advice(std::span<char* const> arguments) {
   if (!data && !out) return "";
   return fmt::format(
       "lgraph_export: these are TuGraph's options. Graft exports from a running server: start one on {}, and type\n"
-      "  lgraph_export --uri bolt://HOST:7687 --user {} --to {} --format {}\n"
+      "  lgraph_export --uri bolt://HOST:7687 --user {} --to {} --format {} --database {}\n"
       "It reads the password from GRAFT_PASSWORD, or asks for it. `lgraph_import --from` loads the result.\n",
       data.value_or("the directory"), tugraph_option(arguments, "-u", "--user").value_or("admin"), out.value_or("DIR"),
-      tugraph_option(arguments, "-f", "--format") == "json" ? "jsonl" : "csv");
+      tugraph_option(arguments, "-f", "--format") == "json" ? "jsonl" : "csv",
+      tugraph_option(arguments, "-g", "--graph").value_or("default"));
 }
 
 std::string tugraph_backup_advice(std::span<char* const> arguments) {

@@ -29,6 +29,9 @@ inline constexpr const char* kOverwriteAdvice =
     "--overwrite does not delete a data directory, which also holds the users and the server's identity. Remove it\n"
     "yourself; or run CALL db.dropDB() on its server, and import with --online true in place of --dir.\n";
 
+inline constexpr const char* kSecondGraphAdvice =
+    "To add a database to a data directory, start its server, run CREATE DATABASE, and import with --online.\n";
+
 // TuGraph's lgraph_export and lgraph_backup read a data directory; ours ask a running server. For a command line of
 // TuGraph's, these say what to type instead. Empty: it is not one. arguments: as main gets them.
 std::string tugraph_export_advice(std::span<char* const> arguments);

@@ -23,6 +23,7 @@ int main(int argc, char** argv) {
   app.footer(R"(Examples:
   lgraph_export --to export
   lgraph_export --to export --format jsonl --compress zst --uri bolt://192.0.2.3
+  lgraph_export --to export --database sales@-PT10M
   lgraph_import --from export --to data      # makes an exact copy)");
   app.set_version_flag("--version", std::string(kVersion));
   tools::ExportOptions options;
@@ -33,7 +34,8 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--compress", options.compression)->check(CLI::IsMember({"gz", "zst"}));
   app.add_flag("--spreadsheet", options.spreadsheet, "CSV for spreadsheets, not for lgraph_import: =1+1 stays text");
-  target.add_options(app);
+  target.add_options(app, "By default the user's home database; NAME@MOMENT is its past");
+  app.add_option("-g,--graph", target.database)->check(tools::refuse_empty)->group("");  // TuGraph's
   CLI11_PARSE(app, argc, argv);
 
   env::raise_descriptor_limit();  // each combination of labels has an open file

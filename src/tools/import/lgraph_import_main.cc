@@ -26,7 +26,7 @@ Examples:
                 --relationships LIVES_IN:person:city=lives_in.parquet
   lgraph_import --to data -c import.json
   lgraph_import --to data --from export
-  lgraph_import --online --uri neo4j://192.0.2.1 --relationships KNOWS:person:person=new.csv)";
+  lgraph_import --online --uri neo4j://192.0.2.1 --database sales --relationships KNOWS:person:person=new.csv)";
 
 struct Arguments {
   std::string to, from, configuration, delimiter, id_type, password, url;
@@ -71,7 +71,7 @@ void add_options(CLI::App& app, Arguments& a) {
       ->option_text("string|integer");
   add_switch(app, "-i,--continue-on-error", a.importer.continue_on_error, "Skip bad rows");
   app.add_option("--bad-rows", a.importer.bad_rows, "Lists the skipped rows")->option_text("FILE [bad-rows.csv]");
-  a.target.add_options(app);
+  a.target.add_options(app, "With --online: which one; by default the user's home database");
 }
 
 // Left out of --help.
@@ -81,7 +81,7 @@ void add_tugraph_options(CLI::App& app, Arguments& a) {
   add_switch(app, "--continue_on_error", a.importer.continue_on_error, "");
   app.add_option("-u,--username", a.target.user);
   app.add_option("-p,--password", a.password);
-  app.add_option("-g,--graph", a.target.database);
+  app.add_option("-g,--graph", a.target.database)->check(refuse_empty);
   app.add_option("-r,--url", a.url);
   add_switch(app, "--overwrite", a.overwrite, "");
   add_switch(app, "--dry_run", a.dry_run, "");
@@ -111,14 +111,16 @@ Status run(Arguments& a) {
   const env::Duration begun = clock.monotonic();
   env::PosixFileSystem files;
   GRAFT_TRY_ASSIGN(const ImportPlan plan, make_plan(files, a));
+  GRAFT_TRY_ASSIGN(const std::string alias, a.online ? std::string() : offline_alias(a.target.database));
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
-  GRAFT_TRY_ASSIGN(const auto sink, a.online ? make_online_sink(a.target) : make_offline_sink(files, a.to, plan, pool));
+  GRAFT_TRY_ASSIGN(const auto sink,
+                   a.online ? make_online_sink(a.target) : make_offline_sink(files, a.to, plan, pool, alias));
   GRAFT_TRY_ASSIGN(const Importer::Counts counts, Importer(files, pool, *sink, a.importer).run(plan));
   fmt::print("Imported {} and {} in {}.\n", counted(counts.nodes, "node"),
              counted(counts.relationships, "relationship"), env::duration_text(clock.monotonic() - begun));
   if (counts.skipped != 0) fmt::print("Skipped {}: see {}.\n", counted(counts.skipped, "bad row"), a.importer.bad_rows);
   if (a.online) return {};
-  if (a.target.database != Target().database) fmt::print("Graft has one database: its name is \"default\".\n");
+  if (!alias.empty()) fmt::print("A new directory has one database, \"default\". \"{}\" is an alias of it.\n", alias);
   fmt::print("Start a server with \"directory\": \"{}\". For a cluster, first copy it to each founder.\n", a.to);
   return {};
 }
@@ -138,7 +140,9 @@ int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   const graft::Status done = run(arguments);
   if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(done.error().message));
-  if (!done.ok() && arguments.overwrite && done.error().message.find("is not empty") != std::string::npos)
-    std::fputs(kOverwriteAdvice, stderr);
+  if (!done.ok() && done.error().message.find("is not empty") != std::string::npos) {
+    if (arguments.overwrite) std::fputs(kOverwriteAdvice, stderr);
+    if (!arguments.target.database.empty()) std::fputs(kSecondGraphAdvice, stderr);
+  }
   return done.ok() ? 0 : 1;
 }

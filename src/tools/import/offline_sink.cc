@@ -1,8 +1,10 @@
 #include <algorithm>
 
+#include "cypher/procedures/restore.h"
 #include "cypher/query.h"
 #include "env/posix/machine.h"
 #include "env/posix/random.h"
+#include "graph/access/database_records.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/bulk_loader.h"
 #include "replication/members/member_records.h"
@@ -18,8 +20,13 @@ using graph::BulkLoader;
 
 class OfflineSink final : public ImportSink {
  public:
-  OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool)
-      : seed_(std::move(seed)), exported_catalog_(plan.catalog), exported_sums_(plan.state_sums), pool_(pool) {}
+  OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool,
+              std::string alias)
+      : seed_(std::move(seed)),
+        exported_catalog_(plan.catalog),
+        exported_sums_(plan.state_sums),
+        alias_(std::move(alias)),
+        pool_(pool) {}
 
   Status change_schema(const std::string& statement) override {
     GRAFT_CHECK(!loader_);
@@ -73,18 +80,19 @@ class OfflineSink final : public ImportSink {
     GRAFT_TRY(with_progress("linking", &BulkLoader::link));
     GRAFT_TRY(with_progress("indexing", &BulkLoader::build_indexes));
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
-    GRAFT_TRY(record_format());
+    GRAFT_TRY(write_system_records());
     return seed_->finish();
   }
 
  private:
   graph::GraphView view() const { return graph::GraphView(seed_->store().applied()); }
 
-  // The indexes were built in this program's format, which an older program must not take for its own.
-  Status record_format() {
+  Status write_system_records() {
     graph::IdAllocator ids(view());
     graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    // The indexes were built in this program's format, which an older program must not take for its own.
     replication::set_cluster_format(transaction, replication::kNewestFormat);
+    if (!alias_.empty()) transaction.set_system_record(graph::alias_key(alias_), graph::kDefaultDatabase);
     return seed_->commit(transaction.release_fork());
   }
 
@@ -131,7 +139,7 @@ class OfflineSink final : public ImportSink {
 
   const std::unique_ptr<replication::SeedWriter> seed_;
   const std::shared_ptr<const graph::CatalogData> exported_catalog_;
-  const std::string exported_sums_;
+  const std::string exported_sums_, alias_;
   env::TaskRunner& pool_;
   const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
   std::optional<BulkLoader> loader_;                           // once the schema is complete
@@ -142,9 +150,18 @@ class OfflineSink final : public ImportSink {
 }  // namespace
 
 Result<std::unique_ptr<ImportSink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
-                                                      const ImportPlan& plan, env::TaskRunner& pool) {
+                                                      const ImportPlan& plan, env::TaskRunner& pool,
+                                                      std::string alias) {
   GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(files, directory));
-  return {std::make_unique<OfflineSink>(std::move(seed), plan, pool)};
+  return {std::make_unique<OfflineSink>(std::move(seed), plan, pool, std::move(alias))};
+}
+
+Result<std::string> offline_alias(const std::string& database) {
+  if (database.empty()) return database;
+  GRAFT_TRY_ASSIGN(const std::string name, cypher::stored_database_name(database));
+  const bool built_in =
+      name == graph::kDefaultDatabase || graph::alias_key(name) == graph::alias_key(graph::kDefaultAlias);
+  return built_in ? std::string() : name;
 }
 
 }  // namespace graft::tools

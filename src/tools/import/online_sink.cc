@@ -149,6 +149,14 @@ class OnlineSink final : public ImportSink {
 
 Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target) {
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kWrite));
+  if (target.database.find('@') != std::string::npos)
+    return bad_input("{} is the past, which is read-only: leave out @ and the moment", target.database);
+  // Before the files are read.
+  if (const Status found = client.run("CALL db.labels()");
+      !found.ok() && found.error().code == ErrorCode::kDatabaseNotFound) {
+    return bad_input("{} To create it, run CREATE DATABASE {} in lgraph_cli.", found.error().message,
+                     target.database.empty() ? "NAME" : cypher_name(target.database));
+  }
   return {std::make_unique<OnlineSink>(std::move(client))};
 }
 

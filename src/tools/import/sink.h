@@ -25,9 +25,12 @@ class ImportSink {
 };
 
 // A new data directory, which is removed again unless finish() succeeds. With the plan's catalog the entities keep
-// their ids, and finish() compares the state sums.
+// their ids, and finish() compares the state sums. alias: a further name of its database, or empty.
 Result<std::unique_ptr<ImportSink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
-                                                      const ImportPlan& plan, env::TaskRunner& pool);
+                                                      const ImportPlan& plan, env::TaskRunner& pool,
+                                                      std::string alias = {});
+// The alias under which a new directory's database answers to that name; empty if it needs none.
+Result<std::string> offline_alias(const std::string& database);
 // A transaction for each batch.
 Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target);
 

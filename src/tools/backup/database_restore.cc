@@ -1,0 +1,84 @@
+#include "tools/backup/database_restore.h"
+
+#include <fmt/format.h>
+
+#include "cypher/procedures/restore.h"
+#include "graph/write/graph_copy.h"
+#include "replication/commit/fork_writer.h"
+#include "replication/members/member_records.h"
+#include "server/admin/restore_procedures.h"
+#include "tools/client/progress.h"
+
+namespace graft::tools {
+namespace {
+
+Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, graph::ValueType type) {
+  if (!rows.ok()) return rows.error();
+  if (rows->size() == 1 && rows->front().size() == 1 && rows->front()[0].type() == type) return rows->front()[0];
+  return Error{ErrorCode::kUnsupported, "unexpected answer: use the lgraph_backup of the server's version"};
+}
+
+uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_count + view.meta().relationship_count; }
+
+// The copy's indexes must be those that the cluster would make, however old the backup is.
+Status raise_scratch_format(replication::SeedWriter& scratch) {
+  replication::ForkWriter writer(scratch.fork());
+  replication::set_cluster_format(writer.in(0), replication::kNewestFormat);
+  return scratch.commit(writer.release_fork());
+}
+
+}  // namespace
+
+DatabaseRestore::~DatabaseRestore() {
+  if (id_.is_null() || client_.run("CALL dbms.graph.cancelRestore($id)", {{"id", id_}}).ok()) return;
+  const std::string warning = "lgraph_backup: warning: the unfinished database " + name_ +
+                              ".restoring may be left: restore again, or drop it\n";
+  std::fputs(warning.c_str(), stderr);
+}
+
+Status DatabaseRestore::begin(const std::string& name) {
+  const Result<graph::Value> id = only_value(
+      client_.rows_with_retries("CALL dbms.graph.beginRestore($name, $replace)",
+                                {{"name", graph::Value::string(name)}, {"replace", graph::Value::boolean(replace_)}}),
+      graph::ValueType::kInteger);
+  if (id.ok()) {
+    name_ = name;
+    id_ = *id;
+    return {};
+  }
+  if (id.error().code != ErrorCode::kDatabaseExists || replace_) return id.error();
+  return Error{id.error().code,
+               id.error().message + " Restore beside it with --as NAME, or in its place with --replace."};
+}
+
+Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo source) {
+  GRAFT_TRY(raise_scratch_format(scratch));
+  const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
+  const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
+  graph::IdAllocator ids(view_of(copy));
+  Progress progress("sending", Progress::Unit::kRows, entities_in(view_of(source)));
+  for (graph::CopyPosition at; at.phase != graph::CopyPosition::Phase::kDone;) {
+    graph::GraphTransaction transaction(scratch.store().fork(scratch.store().applied().in(copy)), ids, nullptr);
+    const uint64_t before = entities_in(transaction.view());
+    GRAFT_TRY_ASSIGN(at, graph::copy_step(view_of(source), at, transaction));
+    if (!transaction.has_changes()) continue;
+    progress.advance(entities_in(transaction.view()) - before);
+    GRAFT_TRY(client_.rows_with_retries("CALL dbms.graph.continueRestore($id, $changes, $sums)",
+                                        {{"changes", graph::Value::bytes(transaction.take_change_set())},
+                                         {"id", id_},
+                                         {"sums", graph::Value::string(server::restored_sums(transaction.view()))}}));
+    GRAFT_TRY(scratch.commit(transaction.release_fork()));
+  }
+  return scratch.store().health();  // damaged pages read as absent
+}
+
+Result<std::string> DatabaseRestore::finish(const graph::DatabaseOptions& options) {
+  const graph::Map parameters{
+      {"id", id_}, {"options", cypher::shown_database_options(options)}, {"replace", graph::Value::boolean(replace_)}};
+  const auto rows = client_.rows_with_retries("CALL dbms.graph.finishRestore($id, $replace, $options)", parameters);
+  GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
+  id_ = {};
+  return std::string(name.as_string());
+}
+
+}  // namespace graft::tools
