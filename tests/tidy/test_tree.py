@@ -54,7 +54,7 @@ ROOMS = {
 }
 
 # What other layers may include of a layer, where that is not all of it.
-FRONT_DOORS = {"cypher": {"cypher/query.h"}}
+FRONT_DOORS = {"cypher": {"cypher/query.h", "cypher/procedures/restore.h"}}
 
 # Only src/env/ may use these: everything else goes through the five doors.
 DOOR_ONLY = re.compile(
