@@ -68,9 +68,7 @@ void Session::run_autocommit(RunRequest& request) {
   statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
     setting_.rights = statement_->rights();
-    if (!status.ok() && status.error().code == ErrorCode::kNotLeader && !statement_->has_committed() &&
-        !for_leader_.empty())
-      return begin_on_leader();
+    if (!status.ok() && status.error().code == ErrorCode::kNotLeader && !for_leader_.empty()) return begin_on_leader();
     wipe(&for_leader_);
     if (!status.ok()) return refuse(status.error());
     if (gives_password_) gave_password();
