@@ -116,7 +116,8 @@ def ends(bolt, statement):
         for failure in [reply.fields[0] for reply in (bolt.receive(), bolt.receive()) if reply.tag == FAILURE]:
             bolt.ask(RESET)
             code, message = failure["neo4j_code"], failure["message"]
-            assert code.startswith("Neo.ClientError."), (statement, code, message)
+            disabled = code.endswith("ChangeDataCapture.Disabled")  # a DatabaseError in Neo4j too
+            assert code.startswith("Neo.ClientError.") or disabled, (statement, code, message)
             if code.endswith(("SyntaxError", "ProcedureNotFound")):
                 assert not NOT_UNDERSTOOD.search(message), (statement, message)
                 if message.startswith("Type mismatch"):
