@@ -107,7 +107,7 @@ void StreamConnection::send(std::string bytes) {
     if (flush_posted_) return;
     flush_posted_ = true;
   }
-  asio::post(thread_.context(), [self = shared_from_this()] { self->flush(); });
+  thread_.post([self = shared_from_this()] { self->flush(); });
 }
 
 // Directly, not by a posted task: tasks posted from the io thread and from others have no common order, so a resume
@@ -244,10 +244,11 @@ void StreamConnection::read_some() {
     const IoResult result = read(buffer.data(), buffer.size());
     switch (result.outcome) {
       case IoOutcome::kDone: {
-        const std::shared_ptr<ConnectionHandler> handler = handler_;
-        if (state_ == State::kOpen && handler) handler->on_data(std::string_view(buffer.data(), result.bytes));
+        if (state_ == State::kOpen && handler_) deliver(std::string_view(buffer.data(), result.bytes));
         if (result.bytes <= kMayBeSecretBytes) wipe(buffer.data(), result.bytes);
-        if (!tls_ && result.bytes < buffer.size()) return wait_readable();
+        if (state_ == State::kClosed) return;
+        // The wait reports what is left in the socket, which spares a read that finds nothing.
+        if (tls_ ? !tls_->has_pending() : result.bytes < buffer.size()) return wait_readable();
         continue;
       }
       case IoOutcome::kWantRead: return wait_readable();
@@ -261,6 +262,17 @@ void StreamConnection::read_some() {
   asio::post(thread_.context(), [self = shared_from_this()] {
     if (self->state_ == State::kOpen || self->state_ == State::kClosing) self->read_some();
   });
+}
+
+// What the handler answers goes out at once: a posted flush would cost another turn of the event loop.
+void StreamConnection::deliver(std::string_view bytes) {
+  {
+    std::lock_guard lock(mutex_);
+    flush_posted_ = true;
+  }
+  const std::shared_ptr<ConnectionHandler> handler = handler_;
+  handler->on_data(bytes);
+  flush();
 }
 
 void StreamConnection::take_queue() {

@@ -61,6 +61,7 @@ class StreamConnection final : public MemberConnection, public std::enable_share
   void handshake();
   void handshake_done();
   void read_some();
+  void deliver(std::string_view bytes);
   void drain();
   void flush();       // sends queued bytes, as far as the socket takes them
   void take_queue();  // outbox_ -> sending_

@@ -118,10 +118,13 @@ TlsContext::~TlsContext() { SSL_CTX_free(context_); }
 TlsSession::TlsSession(const TlsContext& context, int socket, TlsSide side) : ssl_(SSL_new(context.get())) {
   GRAFT_CHECK(ssl_ != nullptr);
   SSL_set_fd(ssl_, socket);
+  SSL_set_read_ahead(ssl_, 1);  // otherwise a record's header takes a system call of its own
   side == TlsSide::kServer ? SSL_set_accept_state(ssl_) : SSL_set_connect_state(ssl_);
 }
 
 TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+bool TlsSession::has_pending() const { return SSL_has_pending(ssl_) == 1; }
 
 IoResult TlsSession::outcome_of(int r, size_t bytes) {
   if (r > 0) return {IoOutcome::kDone, bytes, {}};

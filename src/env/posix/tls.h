@@ -61,6 +61,7 @@ class TlsSession {
 
   IoResult handshake();
   IoResult read(char* out, size_t n);
+  bool has_pending() const;  // bytes that have left the socket, but have not been read
   IoResult write(const char* bytes, size_t n);
   void shutdown();
   std::string peer_key() const;  // after the handshake: see MemberConnection::peer_key
