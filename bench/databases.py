@@ -72,6 +72,7 @@ def cost(driver: neo4j.Driver, pid: int, names: list[str], text: str, statements
 
 
 def keep_writing(uri: str, seconds: float) -> None:
+    os.nice(19)  # clients that share the server's processors must not starve the one that measures
     end = time.monotonic() + seconds
     with neo4j.GraphDatabase.driver(uri) as driver:
         while time.monotonic() < end:
@@ -86,7 +87,14 @@ def p99(driver: neo4j.Driver, seconds: float) -> float:
     return sorted(times)[len(times) * 99 // 100]
 
 
+def idle_load(pid: int, seconds: float) -> float:
+    before = processor_seconds(pid)
+    time.sleep(seconds)
+    return (processor_seconds(pid) - before) / seconds
+
+
 def measure(uri: str, pid: int, names: list[str], arguments: argparse.Namespace) -> None:
+    idle_with_one = idle_load(pid, arguments.seconds)
     with neo4j.GraphDatabase.driver(uri) as driver:
 
         def fill(name: str) -> None:
@@ -110,9 +118,9 @@ def measure(uri: str, pid: int, names: list[str], arguments: argparse.Namespace)
         )
         for process in busy:
             process.join()
-    before = processor_seconds(pid)
-    time.sleep(arguments.seconds)
-    print(f"idle: {(processor_seconds(pid) - before) / arguments.seconds:.1%} of a processor")
+    print(
+        f"idle: {idle_with_one:.1%} of a processor with one database, {idle_load(pid, arguments.seconds):.1%} with all"
+    )
 
 
 def main() -> None:
