@@ -79,7 +79,7 @@ class RunJob final : public LaneJob {
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
-  bool is_short() const override { return budget_ == ClientWrite::Budget::kLane; }
+  bool is_short() const override { return budget_ == ClientWrite::Budget::kLane && write_->is_short(); }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
  private:

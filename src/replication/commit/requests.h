@@ -49,6 +49,8 @@ class ClientWrite {
   // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
   // and the constraint is dropped. Any thread.
   virtual bool cancelled() const { return false; }
+  // Whether the thread that submits it may run it.
+  virtual bool is_short() const { return true; }
   // Asked after each run, which may have set the metadata.
   virtual Author author() const { return nullptr; }
   virtual graph::DatabaseNo database() const { return 0; }

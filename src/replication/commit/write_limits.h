@@ -18,6 +18,9 @@ namespace graft::replication {
 inline constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
 // The clock cannot interrupt a single change, such as indexing a long text. This refuses it beforehand.
 inline constexpr graph::ReplayCost kLaneCost = std::chrono::milliseconds(100);
+// A statement that brings its data along gets more time for what it writes, one unit for so much cost: moving it to a
+// worker would spare the lane nothing, as it would have to replay the changes. It never runs on its client's thread.
+inline constexpr int kCostPerLaneTime = 5;
 // A transaction whose first run took longer is not even tried there. First runs also wait for processors.
 inline constexpr env::Duration kFirstRunForLane = 10 * kLaneTime;
 // Rows that a write returns are kept until its commit.

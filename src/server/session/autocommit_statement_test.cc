@@ -43,7 +43,7 @@ TEST_F(StatementTest, ReadsWithoutABoltSession) {
 TEST_F(StatementTest, WritesWithoutABoltSession) {
   const auto statement = run("WRITE", AccessMode::kWrite);
   ASSERT_EQ(replica_->commits.size(), 1u);
-  EXPECT_EQ(replica_->commits[0].first->user(), "ada");
+  EXPECT_EQ(replica_->commits[0].first->author()->user, "ada");
   EXPECT_EQ(done_, std::vector<std::string>());
   replica_->commits[0].second(replication::CommitOutcome{{"c", 1, 9}, {}});
   settle();

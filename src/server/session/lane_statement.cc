@@ -1,5 +1,7 @@
 #include "server/session/lane_statement.h"
 
+#include <algorithm>
+
 #include <absl/cleanup/cleanup.h>
 
 #include "replication/commit/write_limits.h"
@@ -8,6 +10,25 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kRowsPerStep = 1024;
+
+// Leaves out the time that a replay of the transaction's new changes would take too.
+class ClockWithoutWrites final : public env::Clock {
+ public:
+  ClockWithoutWrites(const env::Clock& clock, const graph::GraphTransaction& transaction)
+      : clock_(clock), transaction_(transaction), before_(transaction.replay_cost()) {}
+  env::Duration monotonic() const override {
+    const graph::ReplayCost added = std::max(transaction_.replay_cost(), before_) - before_;
+    const env::Duration credit = std::min(added, replication::kLaneCost) / replication::kCostPerLaneTime;
+    return last_ = std::max(last_, clock_.monotonic() - credit);
+  }
+  env::Duration wall() const override { return clock_.wall(); }
+
+ private:
+  const env::Clock& clock_;
+  const graph::GraphTransaction& transaction_;
+  const graph::ReplayCost before_;
+  mutable env::Duration last_{0};
+};
 
 }  // namespace
 
@@ -50,10 +71,16 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   }
   if (on_lane && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
     return Outcome::kOverBudget;
-  const env::Duration begun = setting_->services->clock.monotonic();
+  const graph::ReplayCost cost_before = transaction.replay_cost();
+  const ClockWithoutWrites credited(setting_->services->clock, transaction);
+  const bool gets_credit = !is_short() && prepared_->mode() != cypher::QueryMode::kProfile;
+  const env::Clock& clock = gets_credit ? static_cast<const env::Clock&>(credited) : setting_->services->clock;
+  if (on_lane && gets_credit) limits.clock = &clock;
+  const env::Duration begun = clock.monotonic();
   GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kWorker ? &repair_ : nullptr));
   prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
-                                       setting_->services->clock.monotonic() - begun > replication::kLaneTime);
+                                       clock.monotonic() - begun > replication::kLaneTime ||
+                                       transaction.replay_cost() > cost_before + replication::kLaneCost);
   return outcome;
 }
 
@@ -79,6 +106,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTra
   cypher::ExecutionOptions options =
       execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
   if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
+  if (limits.clock != nullptr) options.clock = limits.clock;
   options.brief = limits.cost.has_value();
   options.repair = repair;
   const std::shared_ptr<cypher::Execution> execution =

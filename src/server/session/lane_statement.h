@@ -22,6 +22,7 @@ class LaneStatement final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
+  bool is_short() const override { return statement_->memory == nullptr; }
   replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
 
@@ -33,6 +34,7 @@ class LaneStatement final : public replication::ClientWrite {
   struct Limits {
     env::Duration time{0};                  // 0: only the statement's own
     std::optional<graph::ReplayCost> cost;  // set: no long library calls either
+    const env::Clock* clock = nullptr;      // that measures `time`; null: the statement's
     size_t rows = SIZE_MAX;                 // returned
     size_t change_bytes = 0;                // added to the transaction; 0: only the server's limit
   };

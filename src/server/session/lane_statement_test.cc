@@ -14,12 +14,13 @@ using Outcome = LaneStatement::Outcome;
 // With the real engine.
 class LaneStatementTest : public SessionTest {
  protected:
-  LaneStatement statement(const char* text, env::Clock& clock) {
+  LaneStatement statement(const char* text, env::Clock& clock, bool large = false) {
     const auto setting = std::make_shared<StatementSetting>();
     setting->services =
         std::make_shared<StatementServices>(StatementServices{{clock, random_, worker_, *replica_, *cypher_}, io_});
     auto given = std::make_shared<Statement>();
     given->text = text;
+    if (large) given->memory = std::make_shared<cypher::MemoryShare>(nullptr);
     const graph::GraphView view = graph_.view();
     return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version());
   }
@@ -47,6 +48,30 @@ TEST_F(LaneStatementTest, IsRepairedOnceOnly) {
     EXPECT_EQ(update.repair(*on_head, before).ok(), first);
   }
   EXPECT_EQ(update.take_rows().rows(), 2u);
+}
+
+// Its time is a share of what the transaction has written.
+struct WritingClock final : env::Clock {
+  env::Duration monotonic() const override {
+    return std::chrono::seconds(1) +
+           (transaction == nullptr ? env::Duration(0) : env::Duration(transaction->replay_cost() / 8));
+  }
+  env::Duration wall() const override { return monotonic(); }
+  const graph::GraphTransaction* transaction = nullptr;
+};
+
+TEST_F(LaneStatementTest, ABatchStaysOnTheLaneUnlessItCostsTooMuch) {
+  const auto outcome = [&](const char* text, bool large) {
+    WritingClock clock;
+    LaneStatement batch = statement(text, clock, large);
+    EXPECT_EQ(batch.is_short(), !large);
+    const auto transaction = graph_.begin();
+    clock.transaction = transaction.get();
+    return batch.run(*transaction, Budget::kLane).value();
+  };
+  EXPECT_EQ(outcome("UNWIND range(1, 3000) AS i CREATE ({p: i})", true), Outcome::kDone);
+  EXPECT_EQ(outcome("UNWIND range(1, 3000) AS j CREATE ({p: j})", false), Outcome::kOverBudget);
+  EXPECT_EQ(outcome("UNWIND range(1, 9000) AS i CREATE ({p: i})", true), Outcome::kOverBudget);
 }
 
 TEST_F(LaneStatementTest, CannotKeepTheLane) {
