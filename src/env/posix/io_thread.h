@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "env/posix/asio.h"
@@ -34,6 +35,8 @@ class IoThread final : public TaskRunner {
   asio::io_context& context() { return context_; }
   // The buffer that sockets read into. This thread only.
   std::vector<char>& read_buffer() { return read_buffer_; }
+  // Notes that a connection has input. True: the last one was of the same connection. This thread only.
+  bool served_last(const StreamConnection* connection) { return std::exchange(served_, connection) == connection; }
   void add(const std::shared_ptr<StreamConnection>& connection) { load_ += connections_.insert(connection).second; }
   void remove(const std::shared_ptr<StreamConnection>& connection) { load_ -= connections_.erase(connection); }
 
@@ -49,6 +52,7 @@ class IoThread final : public TaskRunner {
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   std::vector<char> read_buffer_;
   std::set<std::shared_ptr<StreamConnection>> connections_;  // open ones
+  const StreamConnection* served_ = nullptr;                 // only compared
   std::atomic<size_t> load_{0};
   std::atomic<bool> stopped_{false};
 

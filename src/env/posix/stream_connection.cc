@@ -264,15 +264,17 @@ void StreamConnection::read_some() {
   });
 }
 
-// What the handler answers goes out at once: a posted flush would cost another turn of the event loop.
+// A lone peer gets its answer at once: a posted flush would cost another turn of the event loop. The answers to many
+// are better sent in a row after that turn, which wakes their processes less often.
 void StreamConnection::deliver(std::string_view bytes) {
-  {
+  const bool alone = thread_.served_last(this);
+  if (alone) {
     std::lock_guard lock(mutex_);
     flush_posted_ = true;
   }
   const std::shared_ptr<ConnectionHandler> handler = handler_;
   handler->on_data(bytes);
-  flush();
+  if (alone) flush();
 }
 
 void StreamConnection::take_queue() {
