@@ -80,6 +80,11 @@ class QueryOutline {
       for (const PathPattern* path : c->patterns) add(path);
       for (const Hint& hint : c->hints)
         for (const Expr* variable : hint.variables) add_name(variable);
+      if (const SearchSubclause* search = c->search) {
+        variables.insert(at(search->position));
+        if (!search->score.empty()) variables.insert(at(search->score_position));
+        for (const Expr* e : {search->query, search->where, search->analyzer, search->skip, search->limit}) add(e);
+      }
       add(c->where);
     } else if (const auto* unwind = dynamic_cast<const UnwindClause*>(&clause)) {
       add(unwind->list);

@@ -299,6 +299,7 @@ AccessCommand* Parser::privilege_command(bool deny, bool revoke) {
   std::vector<Expr*> databases = {nullptr};
   std::vector<std::string> elements = {""};
   Privilege privilege{.deny = deny, .immutable = immutable};
+  privilege.database.clear();  // `databases` names it, if there is one
   privilege.action = privilege_scope(info, &databases);
   std::vector<EntityKind> kinds = {EntityKind::kNode};
   if (info.detail == PrivilegeDetail::kElements || info.detail == PrivilegeDetail::kProperties) {
