@@ -1,4 +1,4 @@
-"""Graph algorithms on Graft, beside plain loops and NetworKit. See docs/algorithms.md."""
+"""Graph algorithms on Graft, beside plain loops and NetworKit. See bench/README.md."""
 
 import argparse
 import importlib
