@@ -463,7 +463,9 @@ NESTED = {
     "named pattern": lambda: "MATCH p = (a)" + "".join(f"-[r{i}]->(n{i})" for i in range(10_000)) + " RETURN p",
     "patterns apart": lambda: "MATCH " + ",".join(f"(a{i}:Nope)" for i in range(5_000)) + " RETURN count(*)",
     "patterns in a row": lambda: "MATCH " + ",".join(f"(a{i})-->(a{i + 1})" for i in range(5_000)) + " RETURN count(*)",
-    "patterns from one node": lambda: "MATCH " + ",".join(f"(a)-->(b{i})" for i in range(1_000)) + " RETURN count(*)",
+    "patterns from one node": lambda: (
+        "MATCH " + ",".join(f"(a:Nope)-->(b{i})" for i in range(1_000)) + " RETURN count(*)"
+    ),
     "matches": lambda: " ".join(f"MATCH (a{i}:Nope)" for i in range(5_000)) + " RETURN count(*)",
     "create": lambda: "EXPLAIN CREATE (a)" + "-[:T]->()" * 10_000,
     "creates": lambda: "EXPLAIN " + " ".join(f"CREATE (a{i}:Nope)" for i in range(10_000)),
