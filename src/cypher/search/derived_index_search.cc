@@ -52,6 +52,7 @@ class DerivedIndex::Search {
     WorkMeter::steps(block.entries.size() * kCodesPerCandidate);
     for (const Entry& entry : block.entries) {
       if (entry.point == kNoPoint || !probe_.accepts(entry.id)) continue;
+      // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): codes have one size
       const double distance = index_.quantizer_.distance(query_.data(), index_.graph_.code(entry.point).data());
       if (best_score(entry.point, distance) >= nearest_.threshold()) add(entry);
     }
@@ -59,6 +60,7 @@ class DerivedIndex::Search {
 
  private:
   float best_score(Point point, double distance) const {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): codes have one size
     return index_.quantizer_.best_score(query_.data(), index_.graph_.code(point).data(), distance);
   }
 

@@ -85,6 +85,7 @@ std::string VectorQuantizer::encode_as(std::span<const double> coordinates) cons
 }
 
 bool VectorQuantizer::is_valid(std::string_view code) {
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): codes have one size
   const Header header = header_of(code.data());
   return header.scale >= 0 && header.scale <= FLT_MAX && header.square >= 0 && header.square <= 1e100;
 }

@@ -111,7 +111,7 @@ class RandomWriter {
  private:
   Value value() {
     const unsigned kind = below(20);
-    if (kind == 0) return Value::string(std::string(below(3) * 3000, 'x'));
+    if (kind == 0) return Value::string(std::string(below(3) * size_t{3000}, 'x'));
     return kind < 4 ? Value() : Value::integer(below(6));
   }
   uint64_t any(const std::vector<uint64_t>& ids) {
