@@ -8,7 +8,7 @@ import socket
 
 import pytest
 from bolt import BEGIN, COMMIT, Bolt, Failure
-from harness import AUTH, PROGRAM, Server, wait_for
+from harness import AUTH, CLEAN_EXIT, PROGRAM, Server, wait_for
 
 CLIENTS = 6
 
@@ -100,6 +100,7 @@ def test_the_oldest_connections_without_a_login_make_room(tmp_path):
         assert all(client.run("RETURN 1")[0] == [[1]] for client in clients)
 
 
+@pytest.mark.skipif(CLEAN_EXIT, reason="the sanitizers' allocators do not count the heap")
 def test_only_the_largest_idle_transaction_gives_back_its_memory(tmp_path):
     with (
         Server.standalone(tmp_path, query_memory_mb=1000, total_query_memory_mb=64) as server,
