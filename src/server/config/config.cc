@@ -468,7 +468,7 @@ void fill_memory_limits(uint64_t memory_bytes, Config* config) {
   if (config->query_memory_mb == 0) config->query_memory_mb = std::max(config->total_query_memory_mb / 4, 1u);
   const bool given =
       std::find(config->given.begin(), config->given.end(), "vector_index_memory_mb") != config->given.end();
-  if (!given) config->vector_index_memory_mb = std::min(share(4), uint32_t{1} << 20);
+  if (!given) config->vector_index_memory_mb = std::clamp(share(4), 1024u, 1u << 20);
 }
 
 std::string ignored_keys_warning(const std::vector<std::string>& ignored) {

@@ -212,7 +212,7 @@ const std::vector<ConfigKey>& config_keys() {
        .high = 1 << 20,
        .fallback = "",
        .help = "MiB that vector search may use for its indexes in memory; vectors beyond are compared one by one. "
-               "Unless given, a quarter of the memory of the machine, or of its control group.",
+               "Unless given, a quarter of the memory of the machine, or of its control group, but at least 1024.",
        .medium = &Config::vector_index_memory_mb},
       {.name = "test_procedures",
        .type = KeyType::kBoolean,
