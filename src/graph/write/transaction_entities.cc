@@ -243,9 +243,10 @@ Status GraphTransaction::State::delete_node(NodeId id) {
 Status GraphTransaction::State::delete_relationship(RelationshipId id) {
   if (reads() != nullptr) reads()->read_entity(id, true);
   if (id > kMaxEntityId || !writer.relationship_exists(id)) return missing(EntityKind::kRelationship, id);
+  const RelationshipRecord r = writer.relationship(id);
+  if (r.start == kNoId) return Error{ErrorCode::kCorruption, "the page with a relationship's nodes is damaged"};
   GRAFT_TRY(charge_indexed_text(EntityKind::kRelationship, id));
   GRAFT_TRY(remove_properties(EntityKind::kRelationship, id));
-  RelationshipRecord r = writer.relationship(id);
   writer.erase_relationship(id, r.type, r.start, r.end);
   remember({.kind = UndoRecord::Kind::kDeletedRelationship, .token = r.type, .id = id, .start = r.start, .end = r.end});
   if (recording) {

@@ -67,6 +67,7 @@ bool GraphWriter::relationship_exists(RelationshipId id) const {
 RelationshipRecord GraphWriter::relationship(RelationshipId id) const {
   const auto* block = reinterpret_cast<const RelationshipBlock*>(page(LocalTable::kRelationships, block_of(id)).data());
   const char* ends = page(LocalTable::kRelationshipEnds, block_of(id)).data();
+  if (block == nullptr || ends == nullptr) return {};  // damaged, and reported by the store
   uint32_t at = slot_of(id) * 2;
   return {block->type, load_id(ends, block->wide != 0, at), load_id(ends, block->wide != 0, at + 1)};
 }
