@@ -176,6 +176,8 @@ def main():
     except KeyboardInterrupt:
         pass
     finally:
+        for number in (signal.SIGINT, signal.SIGTERM):  # a second Ctrl-C must not leave the nodes running
+            signal.signal(number, signal.SIG_IGN)
         with contextlib.suppress(BrokenPipeError):  # Ctrl-C also ends the `tee` behind it
             say("Stopping the nodes.")
         for server in cluster.servers.values():
