@@ -107,7 +107,10 @@ class Run {
 
   bool start_founders(const std::vector<std::string>& first_statements) {
     for (int i = 0; i < options_.servers; i++) {
-      cluster_.scheduler().after(milliseconds(1 + random_.below(500)), [this, i] { cluster_.start(i); });
+      cluster_.scheduler().after(milliseconds(1 + random_.below(500)), [this, i] {
+        // A majority may commit before the last one is up, and then the faults may have started it.
+        if (cluster_.machine(i).member && cluster_.machine(i).process == nullptr) cluster_.start(i);
+      });
     }
     for (const std::string& statement : first_statements) {
       if (commit(statement, kElectTime)) continue;
