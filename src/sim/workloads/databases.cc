@@ -133,6 +133,13 @@ void DatabasesWorkload::write_items(int client, size_t tenant, size_t name) {
   const auto answered = [this, &model, client, access, item, in_batches = transaction.in_batches,
                          is_explicit = transaction.is_explicit](const Completion& completion) {
     using enum TenantModel::Batch;
+    env::trace(env::TraceLevel::kDebug, "workload",
+               "item {} under name {} after log index {}, {}: outcome {} at log index {}", item, access->name,
+               access->sees,
+               in_batches    ? "in batches"
+               : is_explicit ? "explicit"
+                             : "autocommit",
+               static_cast<int>(completion.outcome), completion.index);
     note_answer(client, completion, access.get());
     acknowledged_ = std::max(acknowledged_, completion.index);
     // An unanswered statement may yet arrive, and choose a later database.
@@ -185,6 +192,8 @@ void DatabasesWorkload::check_end(const graph::GraphView& view) {
       for (const graph::NodeId node : nodes_of(own, "Item"))
         items[name].push_back(integer_property(own, node, "number"));
     }
+    // Bit rot in a page that the sums do not cover shows only now. A client would get an error, and the member heals.
+    if (view.version().cancelled()) return report().count("damage found at the end");
     for (const std::string& text : tenants_[tenant].check(state, items))
       report().violation(fmt::format("tenant {}: {}", tenant, text));
   }
