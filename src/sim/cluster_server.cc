@@ -55,9 +55,12 @@ server::Config SimCluster::config(const Machine& own) const {
   config.bolt_raft_port = kRaftPort;
   config.bolt_raft_node_id = own.id;
   std::vector<replication::Member>& peers = config.bolt_raft_init_peers;
+  // A newcomer that lists only itself would found a cluster, so it lists the members when all founders are gone.
+  const bool has_founders = std::ranges::any_of(machines_, [](const auto& m) { return m->founder; });
   for (const auto& m : machines_) {
     const bool listed = std::ranges::find(peers, m->id, &replication::Member::id) != peers.end();
-    if ((m->founder || m.get() == &own) && !listed) peers.push_back(member(m->number, false));
+    if (((has_founders ? m->founder : m->member) || m.get() == &own) && !listed)
+      peers.push_back(member(m->number, false));
   }
   // Far above what any workload needs: statements measure the real heap, which must not decide anything.
   server::fill_memory_limits(uint64_t{16} << 30, &config);
