@@ -129,7 +129,6 @@ struct ServerCall {
   std::vector<graph::Value> arguments;            // checked, defaults filled in
   std::shared_ptr<const BulkChange> bulk_change;  // null: not a bulk change
   std::any handler;                               // ProcedureInfo::server_handler
-  bool waits_for_indexes() const { return procedure.starts_with("db.awaitIndex"); }
 };
 
 // Adds graft.test.registerProcedure(signature, columns, rows), with which the openCypher TCK defines its own
