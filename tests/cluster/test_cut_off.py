@@ -188,6 +188,20 @@ def test_a_member_that_hears_nobody_leads_writers_to_the_others(cluster):
             session.run("CREATE ()").consume()
 
 
+def test_a_member_that_hears_nobody_does_not_deny_a_new_database(cluster):
+    cut, *others = [*cluster.followers(), cluster.leader()]
+    for other in others:
+        close(other, cut)
+        close(cut, other)
+    wait_for(lambda: health(cut, "current")[0] == 503, "it has no leader")
+    cluster.leader().write("CREATE DATABASE late")
+    with cut.driver() as driver:
+        for database, text in ("late", "MATCH (n) RETURN n"), (None, "USE late MATCH (n) RETURN n"):
+            with pytest.raises(neo4j.exceptions.Neo4jError) as error, driver.session(database=database) as session:
+                session.begin_transaction().run(text).consume()
+            assert error.value.is_retryable(), error.value
+
+
 def test_a_follower_that_is_cut_off_from_the_leader_alone_gets_no_clients(cluster):
     cut, between, leader = *cluster.followers(), cluster.leader()
     close(cut, leader)

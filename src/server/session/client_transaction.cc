@@ -53,6 +53,13 @@ Status check_in_own_version(const graph::GraphView& own, const DatabaseChoice& c
   return record && !chosen.record.copying ? graph::check_complete(*record) : Status();
 }
 
+// A member without a leader cannot know that a database does not exist: it may have missed its creation.
+Status choose_known_database(const graph::GraphView& newest, std::string_view name,
+                             const std::optional<Error>& leaderless, StatementSetting* setting) {
+  const Status chosen = choose_database(newest, name, setting);
+  return !chosen.ok() && leaderless && may_be_new(name) ? Status(*leaderless) : chosen;
+}
+
 }  // namespace
 
 ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting, TransactionExtra extra)
@@ -118,7 +125,7 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
   position_ = std::move(position);
   deadline_ = services_.clock.monotonic() + limit_.time;
   StatementSetting setting = setting_;
-  const Status chosen = choose_database(graph_->present().unrecorded(), extra_.database, &setting);
+  const Status chosen = choose_known_database(graph_->present().unrecorded(), extra_.database, leaderless_, &setting);
   // A user without access to the home or default database is refused at the first statement.
   const bool later = !chosen.ok() && setting.database != setting_.database && !may_be_new(extra_.database);
   if (!chosen.ok() && !later) return begun_(chosen.error());
@@ -145,7 +152,8 @@ Result<bool> ClientTransaction::follow_use(const Statement& statement, const cyp
   StatementSetting wanted = setting_;
   const replication::ReadVersion newest = services_.replica.applied();
   if (!newest.version) return unavailable_error(services_.replica);
-  GRAFT_TRY(choose_database(graph::GraphView(newest.version), used.empty() ? extra_.database : used, &wanted));
+  GRAFT_TRY(choose_known_database(graph::GraphView(newest.version), used.empty() ? extra_.database : used, leaderless_,
+                                  &wanted));
   if (wanted.database->same_as(database()) || !query.needs_graph()) return false;
   if (next_result_ != 0) {
     return Error{ErrorCode::kSemantic,
