@@ -161,6 +161,11 @@ int SimCluster::leader() {
   return best;
 }
 
+raft::Term SimCluster::leader_term() {
+  const int i = leader();
+  return i < 0 ? 0 : machine(i).replica->status().raft.term;
+}
+
 std::vector<int> SimCluster::up() {
   std::vector<int> numbers;
   for (int i = 0; i < size(); i++) {

@@ -100,6 +100,7 @@ class SimCluster {
 
   // The machine that considers itself leader, or -1. If several do, the one with the highest term.
   int leader();
+  raft::Term leader_term();  // 0 without a leader
   std::vector<int> up();
 
   // An operator's calls. `done` is called once, as an event of its own: with the answer, or with kUnknownOutcome if the

@@ -61,7 +61,7 @@ size_t TenantModel::send(const TenantCommand& command, raft::LogIndex acknowledg
   return ++commands_sent_;
 }
 
-void TenantModel::answer(Outcome outcome, raft::LogIndex index, bool refused) {
+void TenantModel::answer(Outcome outcome, raft::LogIndex index, bool refused, bool leader_changed) {
   const bool committed = outcome == Outcome::kCommitted;
   takes_commands_ = outcome != Outcome::kUnknown;
   if (open_state_ ? refused : committed)
@@ -72,7 +72,7 @@ void TenantModel::answer(Outcome outcome, raft::LogIndex index, bool refused) {
   const std::optional<TenantState::Database> other = open_state_->find(1 - open_command_.name);
   if (open_command_.kind == TenantCommand::Kind::kCopy && other)
     copies_[commands_sent_] = {other->incarnation, open_after_, latest};
-  steps_.push_back({*open_state_, commands_sent_, committed ? index : open_after_, latest});
+  steps_.push_back({*open_state_, commands_sent_, committed && !leader_changed ? index : open_after_, latest});
 }
 
 // ---- reads and writes
@@ -101,7 +101,7 @@ std::set<Incarnation> TenantModel::served_by(const TenantAccess& access, bool wr
     bool existed = false;
     for (size_t i = 0; i < steps_.size(); i++) {
       // A write may come before a command in the same log entry. A read sees the whole entry.
-      if (end_of(i) < access.index || (end_of(i) == access.index && !writes)) continue;
+      if (end_of(i) < access.earliest() || (end_of(i) == access.index && !writes)) continue;
       // A reader's transaction may begin before START DATABASE.
       const bool is_later = steps_[i].earliest > access.index;
       if (is_later && (writes || !existed || steps_[i].command > access.commands_sent)) break;
@@ -126,7 +126,7 @@ TenantModel::Presence TenantModel::presence(const Write& write, Incarnation data
   if (write.homes.contains(database)) {
     const bool committed = write.access.outcome == Outcome::kCommitted;
     if (committed && write.access.index <= index && write.homes.size() == 1) return Presence::kYes;
-    if (!committed || write.access.index <= index || write.batch == Batch::kFirst) own = Presence::kMaybe;
+    if (!committed || write.access.earliest() <= index || write.batch == Batch::kFirst) own = Presence::kMaybe;
   }
   const auto found = copies_.find(database);
   if (found == copies_.end()) return own;

@@ -49,8 +49,11 @@ struct TenantAccess {
   raft::LogIndex sees = 0;                                    // it has to see the commits up to here
   size_t commands_sent = std::numeric_limits<size_t>::max();  // by the time that it had chosen its database
   Outcome outcome = Outcome::kUnknown;
-  raft::LogIndex index = 0;  // of its bookmark
-  bool not_found = false;    // it was told that there is no such database
+  raft::LogIndex index = 0;     // of its bookmark
+  bool not_found = false;       // it was told that there is no such database
+  bool leader_changed = false;  // during a write: see Completion
+
+  raft::LogIndex earliest() const { return leader_changed ? sees : index; }
 };
 
 class TenantModel {
@@ -64,7 +67,7 @@ class TenantModel {
   // Returns the command's number. acknowledged: the newest commit that any client has been told of.
   size_t send(const TenantCommand& command, raft::LogIndex acknowledged);
   // refused: it failed because of the tenant's state, not because of a fault.
-  void answer(Outcome outcome, raft::LogIndex index, bool refused);
+  void answer(Outcome outcome, raft::LogIndex index, bool refused, bool leader_changed = false);
   size_t commands_sent() const { return commands_sent_; }
   bool takes_commands() const { return takes_commands_; }
   bool is_online(size_t name) const;  // after the commands that have been answered

@@ -46,6 +46,17 @@ TEST_F(Tenant, AnAcknowledgedItemIsThereOnceAndAFailedOneIsNot) {
   EXPECT_THAT(check({1, 2}), Contains(HasSubstr("has item 2")));
 }
 
+TEST_F(Tenant, OnlyAFormerLeadersBookmarkMayBeLaterThanItsCommit) {
+  TenantAccess write = access(0, 15);
+  write.sees = 11;
+  model_.add_write(2, write);
+  model_.add_read(access(0, 13), {1, 2});
+  EXPECT_THAT(check({1, 2}), Contains(HasSubstr("has item 2")));
+  write.leader_changed = true;
+  model_.add_write(2, write);
+  EXPECT_THAT(check({1, 2}), IsEmpty());
+}
+
 TEST_F(Tenant, AnItemStaysOutOfOtherAndLaterDatabases) {
   model_.add_write(2, access(0, 12, Outcome::kUnknown));
   command(Kind::kCreate, 1, 20);

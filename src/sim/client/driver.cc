@@ -41,6 +41,7 @@ void Driver::execute(Transaction transaction, std::function<void(const Completio
   GRAFT_CHECK(done_ == nullptr && (transaction.is_explicit || transaction.queries.size() == 1));
   transaction_ = std::move(transaction);
   done_ = std::move(done);
+  first_term_ = cluster_.leader_term();
   attempts_ = 0;
   attempt();
 }
@@ -249,6 +250,7 @@ void Driver::attempt_failed(bool retriable) {
 
 void Driver::finish(Outcome outcome) {
   completion_.outcome = outcome;
+  completion_.leader_changed = first_term_ == 0 || first_term_ != cluster_.leader_term();
   connection_ = nullptr;
   cluster_.scheduler().after(Duration::zero(), [this] {
     const Completion completion = std::exchange(completion_, {});

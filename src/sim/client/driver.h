@@ -40,8 +40,11 @@ struct Completion {
   Outcome outcome = Outcome::kFailed;
   std::vector<Rows> results;  // by query; complete only if it has committed
   raft::LogIndex index = 0;   // of its bookmark
-  std::string server;         // host of the last attempt
-  std::string status;         // of the last attempt's FAILURE, if it had one
+  // Then a write's bookmark may name a later entry than its commit: a former leader that learns the outcome from its
+  // successor, or from a snapshot, does not learn the index.
+  bool leader_changed = false;
+  std::string server;  // host of the last attempt
+  std::string status;  // of the last attempt's FAILURE, if it had one
 };
 
 class Driver {
@@ -97,6 +100,7 @@ class Driver {
   // The transaction under way, and its current attempt.
   Transaction transaction_;
   std::function<void(const Completion&)> done_;
+  raft::Term first_term_ = 0;  // of the leader when it was handed in
   int attempts_ = 0;
   Completion completion_;
   std::shared_ptr<ClientConnection> connection_;

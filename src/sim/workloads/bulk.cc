@@ -35,7 +35,9 @@ void BulkWorkload::create(int client) {
   write(client, "cells", std::move(transaction), [this, number](const Completion& completion) {
     Cell& cell = cells_[number];
     cell.outcome = completion.outcome;
-    if (cell.outcome == Outcome::kCommitted) cell.earliest = cell.latest = completion.index;
+    if (cell.outcome != Outcome::kCommitted) return;
+    cell.earliest = completion.leader_changed ? 0 : completion.index;
+    cell.latest = completion.index;
   });
 }
 
@@ -74,7 +76,8 @@ void BulkWorkload::sweep(int client) {
   write(client, "sweeps", std::move(transaction), [this, mark](const Completion& completion) {
     sweeps_[mark].outcome = completion.outcome;
     if (completion.outcome != Outcome::kCommitted) return;
-    sweeps_[mark].committed_at = completion.index;
+    sweeps_[mark].earliest = completion.leader_changed ? 0 : completion.index;
+    sweeps_[mark].latest = completion.index;
     sweeps_[mark].counted = integer_at(completion.results[0], 0, 0);
   });
 }
@@ -119,14 +122,14 @@ void BulkWorkload::check_sweep(size_t number) {
   const auto times_marked = [&](const Cell& cell) {
     return std::ranges::count(cell.marks, static_cast<int64_t>(number));
   };
-  // One that marked nothing has no commit. One without an answer came after each cell that it has marked.
+  // One that marked nothing has no commit. Each came after the cells that it has marked.
   const bool placed = sweep.outcome == Outcome::kCommitted && sweep.counted > 0;
-  raft::LogIndex earliest = placed ? sweep.committed_at : 0;
+  raft::LogIndex earliest = placed ? sweep.earliest : 0;
   int64_t marked = 0;
   for (const Cell& cell : cells_) {
     if (cell.group != sweep.group || times_marked(cell) == 0) continue;
     marked++;
-    if (!placed) earliest = std::max(earliest, cell.earliest);
+    earliest = std::max(earliest, cell.earliest);
   }
   if (sweep.outcome != Outcome::kUnknown && marked != sweep.counted)
     report().violation(
@@ -140,7 +143,7 @@ void BulkWorkload::check_sweep(size_t number) {
       report().violation(fmt::format("sweep {} at log index {} has missed cell {}, which was committed by {}", number,
                                      earliest, i, cell.latest));
     }
-    if (times > 0 && placed && cell.earliest > sweep.committed_at)
+    if (times > 0 && placed && cell.earliest > sweep.latest)
       report().violation(fmt::format("sweep {} has marked cell {}, which was committed after it", number, i));
   }
 }

@@ -83,7 +83,8 @@ void DatabasesWorkload::administer(int client) {
                static_cast<int>(completion.outcome), completion.server, completion.index, completion.status);
     acknowledged_ = std::max(acknowledged_, completion.index);
     model.answer(completion.outcome, completion.index,
-                 std::ranges::any_of(kRefusals, [&](ErrorCode c) { return completion.status == neo4j_status(c); }));
+                 std::ranges::any_of(kRefusals, [&](ErrorCode c) { return completion.status == neo4j_status(c); }),
+                 completion.leader_changed);
   };
   write(client, copies ? "copies" : "commands", std::move(transaction), answered);
 }
@@ -141,6 +142,7 @@ void DatabasesWorkload::write_items(int client, size_t tenant, size_t name) {
                              : "autocommit",
                static_cast<int>(completion.outcome), completion.index);
     note_answer(client, completion, access.get());
+    access->leader_changed = completion.leader_changed;
     acknowledged_ = std::max(acknowledged_, completion.index);
     // An unanswered statement may yet arrive, and choose a later database.
     if (access->not_found || (!is_explicit && completion.outcome != Outcome::kUnknown))
