@@ -119,8 +119,8 @@ DerivedIndex::Point DerivedIndex::point_of(std::span<const float> vector) {
 
 void DerivedIndex::link_placed(env::Processors* processors) {
   const size_t first = graph_.linked();
+  if (first == graph_.placed()) return;
   std::vector<HnswGraph::Links> chosen(graph_.placed() - first);
-  if (chosen.empty()) return;
   const auto choose = [&](size_t, size_t i) { chosen[i] = graph_.choose_links(static_cast<Point>(first + i)); };
   env::Processors::run(processors, {.items = chosen.size(), .produce = choose});
   const auto lock = lock_exclusive();
