@@ -4,6 +4,7 @@ import base64
 import concurrent.futures
 import itertools
 import json
+import time
 import urllib.request
 
 import neo4j
@@ -188,6 +189,26 @@ def test_stopped_read_only_and_dropped(shared, driver):
         run(driver, "system", f"DROP DATABASE {name}")
         assert running.result(30)[0] in ("Terminated", "DatabaseNotFound")
     assert refusal(driver, name, COUNT)[0] == "DatabaseNotFound"
+
+
+@pytest.mark.parametrize("cause", ["stop", "terminate"])
+def test_a_committed_statement_is_not_reported_as_rolled_back(shared, cause):
+    with shared.leader().driver() as driver:
+        name = create(driver)
+        with driver.session(database=name, fetch_size=1) as session:
+            result = session.run("UNWIND range(1, 100) AS i CREATE () RETURN i")
+            shown = "SHOW TRANSACTIONS YIELD database, transactionId, status WHERE database = $name"
+            [[_, transaction, _]] = run(driver, "system", shown, name=name)
+            if cause == "stop":
+                run(driver, "system", f"STOP DATABASE {name}")
+            else:
+                run(driver, "system", "TERMINATE TRANSACTION $id", id=transaction)
+            with pytest.raises(neo4j.exceptions.Neo4jError, match="has been committed") as error:
+                for _ in result:
+                    time.sleep(0.2)  # an unhurried reader: the server ends the statement between two rows
+        assert not error.value.is_retryable()
+        run(driver, "system", f"START DATABASE {name}")
+        assert run(driver, name, COUNT) == [[100]]
 
 
 def test_limits_of_size_and_memory(driver):

@@ -230,6 +230,7 @@ void AutocommitStatement::committed(const Result<replication::CommitOutcome>& ou
   result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
   result_->adopt(std::move(rows), std::move(profile), outcome->counters);
   position_ = outcome->position;
+  is_committed_ = prepared_->type() != cypher::QueryType::kRead;
   finish({});
 }
 
@@ -247,10 +248,18 @@ void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
       statement_.canceller, [result = result_, rows, bytes] { return result->produce(rows, bytes); }, std::move(then));
 }
 
+Error AutocommitStatement::abort_error(Error why) const {
+  if (!is_committed_) return why;
+  return {ErrorCode::kUnknownOutcome,
+          "The statement has been committed: do not run it again. The rest of its result was discarded before it was "
+          "read, because of " +
+              std::string(neo4j_status(why.code)) + "."};
+}
+
 void AutocommitStatement::end(Error why) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
-  over_ = std::move(why);
+  over_ = abort_error(std::move(why));
   // Freeing them may take long.
   services_.worker.post([result = std::exchange(result_, nullptr), parameters = std::move(statement_.parameters)] {});
 }

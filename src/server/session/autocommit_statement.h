@@ -50,6 +50,8 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   // Aborts the statement between fetches and frees its resources. over() then returns the reason.
   void end(Error why);
   const std::optional<Error>& over() const { return over_; }
+  // What to tell the client if the statement is aborted now. A write has been committed before its first row is read.
+  Error abort_error(Error why) const;
 
  private:
   void start(replication::ReadVersion version);
@@ -100,6 +102,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   PastVersions::View copied_;                // the source of a copy
   std::shared_ptr<StatementResult> result_;  // null: there is nothing to fetch yet
   replication::Position position_;           // of the version that was read, or of the commit
+  bool is_committed_ = false;
   std::optional<Error> over_;
 };
 

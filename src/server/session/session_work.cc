@@ -243,7 +243,7 @@ void Session::end_work(const Error& why) {
   if (statement_ == nullptr && transaction_ == nullptr) return;
   if (wait == Wait::kVersion || (wait == Wait::kClient && fetch_)) {
     give_up_wait();
-    return go_on([&] { fail(why); });
+    return go_on([&] { fail(statement_ != nullptr ? statement_->abort_error(why) : why); });
   }
   if (wait == Wait::kWorker) cancel_running(why.code);
   if (transaction_ != nullptr) {
