@@ -373,7 +373,9 @@ void ClientTransaction::renew(std::shared_ptr<Step> step) {
   ++step->renewals;
   auto renewed = [self = shared_from_this(), step](Result<Writer> fresh) {
     if (auto why = self->over()) return step->done(*why);
-    if (!fresh.ok()) return self->opened(*step);
+    // A dropped database would read as empty in the new version.
+    const bool online = self->renew_setting().ok() && graph::check_online(self->database().record).ok();
+    if (!fresh.ok() || !online) return self->opened(*step);
     self->flow_.on_worker(
         step->statement->canceller,
         [self, step, writer = std::move(fresh).value()]() mutable {

@@ -159,7 +159,12 @@ void DatabasesWorkload::read_items(int client, size_t tenant, size_t name) {
                           .read_only = random().chance(0.6)};
   choose_database(&transaction, tenant, name);
   const raft::LogIndex sees = transaction.read_only ? bookmarks_[static_cast<size_t>(client)] : acknowledged_;
-  read(client, "reads", std::move(transaction), [this, client, tenant, name, sees](const Completion& completion) {
+  const std::string what = fmt::format("{} {} of {}{}", transaction.is_explicit ? "explicit" : "autocommit",
+                                       transaction.read_only ? "read" : "linearizable read", tenant_name(tenant, name),
+                                       transaction.database.empty() ? " by USE" : "");
+  read(client, "reads", std::move(transaction), [this, client, tenant, name, sees, what](const Completion& completion) {
+    env::trace(env::TraceLevel::kDebug, "workload", "{} after log index {}: outcome {} on {} at log index {}", what,
+               sees, static_cast<int>(completion.outcome), completion.server, completion.index);
     TenantAccess access{.name = name, .sees = sees, .commands_sent = tenants_[tenant].commands_sent()};
     note_answer(client, completion, &access);
     const bool has_items = completion.outcome == Outcome::kCommitted;
