@@ -97,6 +97,16 @@ def health(server, path):
         return error.code, json.load(error)["reason"]
 
 
+def isolate_follower(cluster):
+    """Returns it and the other members, once it has noticed."""
+    cut, *others = [*cluster.followers(), cluster.leader()]
+    for other in others:
+        close(other, cut)
+        close(cut, other)
+    wait_for(lambda: health(cut, "current")[0] == 503, "balancers are told")
+    return cut, others
+
+
 def status(server):
     return server.command("-d", "status").stdout
 
@@ -176,11 +186,7 @@ def test_a_member_whose_raft_port_is_closed_says_so_and_sends_clients_on(cluster
 
 
 def test_a_member_that_hears_nobody_leads_writers_to_the_others(cluster):
-    cut, *others = [*cluster.followers(), cluster.leader()]
-    for other in others:
-        close(other, cut)
-        close(cut, other)
-    wait_for(lambda: health(cut, "current")[0] == 503, "balancers are told")
+    cut, others = isolate_follower(cluster)
     assert routes(cut) == {"WRITE": {other.host for other in others}, "READ": {cut.host}, "ROUTE": {cut.host}}
     check_clients_write_through(cut)
     for _ in range(8):  # without retries: a follower passes the write on
@@ -189,11 +195,7 @@ def test_a_member_that_hears_nobody_leads_writers_to_the_others(cluster):
 
 
 def test_a_member_that_hears_nobody_does_not_deny_a_new_database(cluster):
-    cut, *others = [*cluster.followers(), cluster.leader()]
-    for other in others:
-        close(other, cut)
-        close(cut, other)
-    wait_for(lambda: health(cut, "current")[0] == 503, "it has no leader")
+    cut, _ = isolate_follower(cluster)
     cluster.leader().write("CREATE DATABASE late")
     with cut.driver() as driver:
         for database, text in ("late", "MATCH (n) RETURN n"), (None, "USE late MATCH (n) RETURN n"):

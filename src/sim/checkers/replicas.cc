@@ -2,7 +2,21 @@
 
 #include <fmt/format.h>
 
+#include "graph/access/database_records.h"
+#include "sim/graph_helpers.h"
+
 namespace graft::sim {
+namespace {
+
+// The sums do not cover the labels' bitmaps. Unless their bit rot is found first, checkers take it for lost nodes.
+void read_label_bitmaps(const graph::GraphView& view) {
+  for (const graph::DatabaseRecord& database : graph::all_databases(view)) {
+    const graph::GraphView own(view.version().in(database.number));
+    for (const std::string& label : own.catalog().labels()) nodes_of(own, label);
+  }
+}
+
+}  // namespace
 
 void ReplicaChecker::compare(const std::string& host, const replication::Position& position,
                              const graph::StateSums& sums) {
@@ -41,6 +55,7 @@ graph::StateSums ReplicaChecker::check_pages(raft::LogIndex* index, bool* damage
     const graph::GraphView view(read.version);
     const graph::StateSums carried = graph::state_sums(view);
     const graph::StateSums found = graph::recompute_state_sums(view);
+    read_label_bitmaps(view);
     if (read.version.cancelled()) {
       *damaged = true;
       continue;

@@ -40,8 +40,8 @@ struct Completion {
   Outcome outcome = Outcome::kFailed;
   std::vector<Rows> results;  // by query; complete only if it has committed
   raft::LogIndex index = 0;   // of its bookmark
-  // Then a write's bookmark may name a later entry than its commit: a former leader that learns the outcome from its
-  // successor, or from a snapshot, does not learn the index.
+  // While it ran. A write's bookmark may then name a later entry than its commit: a former leader that learns the
+  // outcome from its successor, or from a snapshot, does not learn the index.
   bool leader_changed = false;
   std::string server;  // host of the last attempt
   std::string status;  // of the last attempt's FAILURE, if it had one

@@ -199,8 +199,6 @@ void DatabasesWorkload::check_end(const graph::GraphView& view) {
       for (const graph::NodeId node : nodes_of(own, "Item"))
         items[name].push_back(integer_property(own, node, "number"));
     }
-    // Bit rot in a page that the sums do not cover shows only now. A client would get an error, and the member heals.
-    if (view.version().cancelled()) return report().count("damage found at the end");
     for (const std::string& text : tenants_[tenant].check(state, items))
       report().violation(fmt::format("tenant {}: {}", tenant, text));
   }
