@@ -131,8 +131,8 @@ Status ReplicaCore::reinstate_if_needed() {
 void ReplicaCore::ask_promises(Reinstatement reinstatement) {
   board_.set_waiting(ReplicaState::kHealing, "this node asks the others what it has promised: " + files_->doubt());
   reinstater_ =
-      std::make_unique<Reinstater>(directory_->self(), files_->start_number(), files_->doubt(),
-                                   std::move(reinstatement), board_, *peers_, *this, clock_, role(roles_.raft));
+      std::make_unique<Reinstater>(*directory_, files_->start_number(), files_->doubt(), std::move(reinstatement),
+                                   board_, *peers_, *this, clock_, role(roles_.raft));
   role(roles_.raft).post([this] { reinstater_->run(); });
   expire_while_starting();
 }

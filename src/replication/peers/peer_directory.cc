@@ -134,6 +134,10 @@ bool PeerDirectory::ask_others(const Member& unknown) {
 }
 
 void PeerDirectory::learn(const std::vector<Member>& members) {
+  if (introduce(members)) update();
+}
+
+bool PeerDirectory::introduce(const std::vector<Member>& members) {
   const std::vector<Member> known = this->members();
   bool news = false;
   for (const Member& member : members) {
@@ -145,7 +149,7 @@ void PeerDirectory::learn(const std::vector<Member>& members) {
     env::trace(env::TraceLevel::kInfo, "peers", "{} has the key {}, which the state does not say yet", describe(member),
                member.incarnation);
   }
-  if (news) update();
+  return news;
 }
 
 // ---- clusters that predate member keys

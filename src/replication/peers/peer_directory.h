@@ -33,6 +33,8 @@ class PeerDirectory {
   std::optional<Member> find(raft::MemberId id) const;  // includes members known only to others
   // Sets the members, from the cluster that admitted this node or from its files before they are in use.
   void join(std::vector<Member> members) { joined_ = std::move(members); }
+  // Notes the keys of members that another member knows and the state here does not. True: one was new.
+  bool introduce(const std::vector<Member>& members);
   // Connects to the currently known members.
   void update();
 

@@ -6,10 +6,10 @@
 
 namespace graft::replication {
 
-Reinstater::Reinstater(Member self, uint64_t start, std::string doubt, Reinstatement reinstatement, StatusBoard& board,
-                       PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock,
+Reinstater::Reinstater(PeerDirectory& directory, uint64_t start, std::string doubt, Reinstatement reinstatement,
+                       StatusBoard& board, PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock,
                        env::RoleHandle raft_role)
-    : self_(std::move(self)),
+    : directory_(directory),
       start_(start),
       doubt_(std::move(doubt)),
       reinstatement_(std::move(reinstatement)),
@@ -24,7 +24,7 @@ void Reinstater::round() {
   if (finished_) return;
   reinstatement_.start_round();
   const uint64_t number = ++round_number_;
-  const std::string request = encode_reinstate_request({self_, start_, reinstatement_.binding()});
+  const std::string request = encode_reinstate_request({directory_.self(), start_, reinstatement_.binding()});
   const std::map<raft::MemberId, Member> asked = reinstatement_.whom_to_ask();  // an answer may add members
   for (const auto& [id, member] : asked) {
     transport_.call(member, CallKind::kReinstate, request, [this, number, id = id](const Result<std::string>& bytes) {
@@ -32,6 +32,8 @@ void Reinstater::round() {
       Result<ReinstateAnswer> answer =
           bytes.ok() ? decode_reinstate_answer(*bytes) : Result<ReinstateAnswer>(bytes.error());
       if (meets_second_process(id, answer)) return;
+      // Members that the old files here do not know may be waiting for this one's answer, as it waits for theirs.
+      if (answer.ok()) directory_.introduce(answer->members);
       reinstatement_.on_answer(id, std::move(answer));
       if (reinstatement_.round_complete()) take_step();
     });

@@ -5,6 +5,7 @@
 
 #include "env/role_handle.h"
 #include "replication/members/status_board.h"
+#include "replication/peers/peer_directory.h"
 #include "replication/peers/peer_transport.h"
 #include "replication/recovery/reinstatement.h"
 
@@ -24,9 +25,10 @@ class Reinstater {
   // Another process acting as this member may have just exited. If it is heard for longer than this, it is running.
   static constexpr env::Duration kSecondProcessTime = std::chrono::seconds(3);
 
-  // self: with its incarnation. start: of this process, as in its Hello. doubt: why it asks.
-  Reinstater(Member self, uint64_t start, std::string doubt, Reinstatement reinstatement, StatusBoard& board,
-             PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock, env::RoleHandle raft_role);
+  // start: of this process, as in its Hello. doubt: why it asks.
+  Reinstater(PeerDirectory& directory, uint64_t start, std::string doubt, Reinstatement reinstatement,
+             StatusBoard& board, PeerTransport& transport, ReinstaterHost& host, const env::Clock& clock,
+             env::RoleHandle raft_role);
 
   void run() { round(); }
 
@@ -35,7 +37,7 @@ class Reinstater {
   void take_step();
   bool meets_second_process(raft::MemberId from, const Result<ReinstateAnswer>& answer);
 
-  const Member self_;
+  PeerDirectory& directory_;
   const uint64_t start_;
   const std::string doubt_;
   Reinstatement reinstatement_;
