@@ -61,6 +61,11 @@ std::shared_ptr<Leadership> Chain::leadership() const {
   return leadership_;
 }
 
+bool Chain::leads_in(raft::Term term) const {
+  MutexLock lock(mutex_);
+  return term != 0 && term == leader_term_;
+}
+
 bool Chain::advances_quickly() const {
   MutexLock lock(mutex_);
   const auto is_small = [](const Item& item) { return item.versions == 1 && item.page_bytes <= kQuicklyFreedBytes; };

@@ -77,6 +77,7 @@ class Chain {
   };
   Standing standing() const;
   std::shared_ptr<Leadership> leadership() const;  // null while closed
+  bool leads_in(raft::Term term) const;
   // Committed entries need no replay, and free few pages.
   bool advances_quickly() const;
   // The applied point, and the envelopes of all in-flight entries after it, in order.

@@ -64,7 +64,7 @@ Position ClientWork::position_at(raft::LogIndex index) const {
 }
 
 ReadVersion ClientWork::version_of(const AppliedPoint& point) const {
-  return ReadVersion{point.version, position_at(point.index)};
+  return {.version = point.version, .position = position_at(point.index), .leading = chain_.leads_in(point.term)};
 }
 
 ReadVersion ClientWork::applied() const {

@@ -28,6 +28,7 @@ struct ReadVersion {
   storage::VersionRef version;
   Position position;
   bool doubtful = false;  // Replica::applied() only: the state differs from the leader's and is not for clients
+  bool leading = false;   // this member leads, and the version has the commits of all leaders before it
 };
 
 // A client's write: a statement, or a whole transaction that is repeated. It runs on the lane against `head`, or beside

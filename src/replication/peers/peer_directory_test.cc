@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/recovery/reinstater.h"
 #include "testing/manual_runner.h"
 
 namespace graft::replication {
@@ -35,6 +36,8 @@ class FakePeers final : public PeerTransport {
   void open_snapshot_channel(const Member&, std::function<void(Result<std::shared_ptr<FrameChannel>>)>) override {}
   void open_client_stream(const Member&, std::shared_ptr<ClientStream>, std::function<void(Status)>) override {}
   void call(const Member& to, CallKind kind, std::string, std::function<void(Result<std::string>)> done) override {
+    if (kind == CallKind::kReinstate)
+      return runner_.post([this, done = std::move(done)] { done(encode_reinstate_answer(promises)); });
     EXPECT_EQ(kind, CallKind::kProbe);
     EXPECT_FALSE(to.incarnation.empty());  // only those whose keys are known are believed
     ++calls;
@@ -52,6 +55,7 @@ class FakePeers final : public PeerTransport {
   }
 
   std::map<raft::MemberId, ProbeAnswer> answers;
+  ReinstateAnswer promises;
   std::map<std::string, std::string> keys;
   std::vector<Member> peers;
   std::vector<raft::MemberId> disconnected;
@@ -113,6 +117,20 @@ TEST_F(PeerDirectoryTest, AMemberIsWhoHasItsKey) {
   EXPECT_EQ(judge(with_key(3, "k2")), RefusalCode::kUnknownMember);
   EXPECT_EQ(judge(with_key(5, "k5")), RefusalCode::kRemoved);
   EXPECT_EQ(peers_.calls, 0);
+}
+
+TEST_F(PeerDirectoryTest, AMemberThatIsBeingReinstatedLearnsKeysAndConnectsToNobody) {
+  struct Host final : ReinstaterHost {
+    void on_reinstated(const Promises&) override { FAIL(); }
+    void on_not_reinstated(ReplicaState, const std::string&) override { FAIL(); }
+  } host;
+  peers_.promises.members = {with_key(1, "k1"), with_key(2, "k2"), with_key(7, "k7")};
+  Reinstater reinstater(directory_, 1, "copied", Reinstatement(1, {with_key(1, "k1"), with_key(2, "k2")}, 3, {}),
+                        board_, peers_, host, clock_, env::RoleHandle(runner_, life_));
+  on_role([&] { reinstater.run(); });
+  runner_.run();
+  on_role([&] { EXPECT_TRUE(directory_.is_member(with_key(7, "k7"))); });
+  EXPECT_EQ(peers_.peers.size(), 0u);
 }
 
 TEST_F(PeerDirectoryTest, OthersSayWhoAnUnknownNodeIs) {

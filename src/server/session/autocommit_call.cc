@@ -58,7 +58,7 @@ void AutocommitStatement::run_server_call() {
   if (const ServerCallHandler* handler = handler_of(*call_)) return run_handler(*handler);
   if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, call_->procedure + " has no handler."});
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
-  when_leader_known([self = shared_from_this()] { self->run_bulk_change({}); });
+  leading_ ? run_bulk_change({}) : start_as_leader();
 }
 
 void AutocommitStatement::run_handler(const ServerCallHandler& handler) {

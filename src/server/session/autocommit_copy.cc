@@ -83,8 +83,6 @@ Result<PastVersions::View> copy_source(StatementSetting setting, const Statement
 }  // namespace
 
 void AutocommitStatement::run_copy(std::string source) {
-  // Only the leader should spend the time to rebuild the past.
-  if (services_.replica.leader_hint() != services_.replica.self()) return finish(not_leader_error(services_.replica));
   auto found = [self = shared_from_this()](Result<PastVersions::View> view) {
     if (!view.ok()) return self->finish(view.error());
     self->copied_ = std::move(view).value();

@@ -112,6 +112,7 @@ Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersi
   GRAFT_TRY(admit(setting_, statement_, query, *view, &call_));
   may_be_behind_ = false;
   position_ = version.position;
+  leading_ = version.leading;
   if (query.mode() == cypher::QueryMode::kExplain) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
     result_->explain();
@@ -138,10 +139,9 @@ void AutocommitStatement::dispatch() {
   if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
   Result<std::string> source = prepared_->copied_database(statement_.parameters);
   if (!source.ok()) return finish(source.error());
-  when_leader_known([self = shared_from_this(), source = std::move(source).value()] {
-    if (!source.empty()) return self->run_copy(source);
-    self->prepared_->commits_in_batches() ? self->run_batches() : self->write();
-  });
+  if (!leading_) return start_as_leader();
+  if (!source->empty()) return run_copy(std::move(source).value());
+  prepared_->commits_in_batches() ? run_batches() : write();
 }
 
 // Replies to the client once any required audit entry is recorded.
@@ -184,13 +184,21 @@ void AutocommitStatement::await_version() {
 
 // ---- writing ----
 
-// Now, or as soon as a leader is known; fails after a second without one.
-void AutocommitStatement::when_leader_known(std::function<void()> then) {
-  if (services_.replica.leader_hint() != 0) return then();
-  auto known = [self = shared_from_this(), then = std::move(then)](const Status& status) {
-    status.ok() ? then() : self->finish(status);
+// A write keeps the database and the rights that it was planned with, and only a leader's version is sure to have the
+// current ones. So the statement starts again if this member is or becomes the leader, once that has caught up. It
+// fails if another member leads, or after a second without a leader.
+void AutocommitStatement::start_as_leader() {
+  const std::shared_ptr<AutocommitStatement> self = shared_from_this();
+  if (services_.replica.leader_hint() == 0) {
+    auto known = [self](const Status& status) { status.ok() ? self->start_as_leader() : self->finish(status); };
+    return services_.replica.wait_for_leader(kLeaderWait,
+                                             flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
+  }
+  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  auto caught_up = [self](const Result<Writer>& unused) {
+    unused.ok() ? self->start(self->services_.replica.applied()) : self->finish(unused.error());
   };
-  services_.replica.wait_for_leader(kLeaderWait, flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
+  services_.replica.begin({}, flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(caught_up)));
 }
 
 void AutocommitStatement::write() {

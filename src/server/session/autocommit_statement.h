@@ -62,7 +62,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void refuse(Error why);
   bool needs_linearizable() const;
   void await_version();
-  void when_leader_known(std::function<void()> then);
+  void start_as_leader();
   void write();
   void written(const replication::CommitOutcome& outcome);
   void await_members(const replication::CommitOutcome& outcome, env::Duration time);
@@ -93,6 +93,7 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Done done_;
 
   bool awaited_ = false;        // has already waited for its version
+  bool leading_ = false;        // was planned on a leader's version
   bool may_be_behind_ = false;  // what was found out about its database may be out of date
   std::string used_;            // the database that its USE names
   bool held_ = false;           // has already waited for indexes

@@ -51,5 +51,17 @@ TEST_F(StatementTest, WritesWithoutABoltSession) {
   EXPECT_EQ(statement->bookmark(), "graft:c:1:9");
 }
 
+TEST_F(StatementTest, ANewLeaderPlansAWriteAgainOnceItHasCaughtUp) {
+  replica_->behind = true;
+  const auto statement = run("WRITE", AccessMode::kWrite);
+  const DatabaseChoice* stale = &statement->database();
+  EXPECT_EQ(replica_->commits.size(), 0u);
+  replica_->behind = false;
+  replica_->catch_ups.at(0)();
+  settle();
+  EXPECT_NE(&statement->database(), stale);
+  EXPECT_EQ(replica_->commits.size(), 1u);
+}
+
 }  // namespace
 }  // namespace graft::server

@@ -117,7 +117,9 @@ class FakeReplica final : public replication::Replica {
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {
     leader_waiters.push_back(std::move(done));
   }
-  replication::ReadVersion applied() const override { return {store_.applied(), {"c", 1, 5}}; }
+  replication::ReadVersion applied() const override {
+    return {.version = store_.applied(), .position = {"c", 1, 5}, .leading = leader == self_id && !behind};
+  }
   Result<replication::AppliedState> applied_state() const override { return Error{}; }
   Result<std::vector<raft::LogEntry>> applied_entries(raft::LogIndex, raft::LogIndex, uint64_t) const override {
     return Error{};
@@ -130,6 +132,7 @@ class FakeReplica final : public replication::Replica {
   }
   void begin(std::vector<std::string>,
              std::function<void(Result<std::unique_ptr<replication::ExplicitTransaction>>)> done) override {
+    if (behind) return catch_ups.push_back([done] { done(std::unique_ptr<replication::ExplicitTransaction>()); });
     done(Error{ErrorCode::kNotLeader, "not the leader: 10.0.0.1:7687"});
   }
   Result<std::unique_ptr<replication::ExplicitTransaction>> begin_at_applied() override {
@@ -163,6 +166,8 @@ class FakeReplica final : public replication::Replica {
 
   raft::MemberId self_id = 1, leader = 1;
   bool starting = false;
+  bool behind = false;  // just elected: it has yet to apply what earlier leaders have committed
+  std::vector<std::function<void()>> catch_ups;
   std::vector<WayToLeader> ways_to_leader;
   std::vector<std::pair<std::vector<graph::SchemaTask>, std::function<void(Status)>>> schema_waits;
   std::vector<std::function<void(Status)>> leader_waiters;
