@@ -156,6 +156,7 @@ Result<bool> ClientTransaction::follow_use(const Statement& statement, const cyp
                                   &wanted));
   if (wanted.database->same_as(database()) || !query.needs_graph()) return false;
   if (next_result_ != 0) {
+    GRAFT_TRY(renew_setting());  // the name may have gone to a database that replaced this one
     return Error{ErrorCode::kSemantic,
                  fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
                              database().full_name(), wanted.database->full_name())};
