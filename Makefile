@@ -54,12 +54,14 @@ clean-cluster:
 	rm -rf cluster
 
 # All suites: tests/README.md lists them.
-test: build
+test: programs
 	@scripts/setup --tests
-	@scripts/run-tests
+	@JOBS=$(JOBS) scripts/run-tests
 
-# Adds the slower tests: more random statements, more simulator seeds.
+# Adds the slower tests: large graphs, more random statements, more simulator seeds.
 test-full: test
+	.venv/bin/python -m pytest -q -rfEs --timeout 600 -m slow tests/drivers
+	.venv/bin/python -m pytest -q -rfEs -s --timeout 600 -m slow tests/cluster
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
 	GRAFT_EXECUTION_QUERIES=30000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomExecution.*'

@@ -79,6 +79,7 @@ SHAPES = {
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 def test_large_transactions_of_other_shapes(steady_cluster):
     writers = start_writers(steady_cluster)
     leader = steady_cluster.leader()
@@ -175,6 +176,7 @@ def test_removing_a_long_value_is_a_large_transaction(tmp_path, explicit):
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 def test_removing_a_huge_value_beside_small_writes(steady_cluster):
     writers = start_writers(steady_cluster)
     leader = steady_cluster.leader()
@@ -202,6 +204,7 @@ def test_unique_values_beside_writers_of_other_values(cluster, writers):
     assert taken(leader, "parts_replayed_on_lane") == 0
 
 
+@pytest.mark.slow
 def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
     leader = cluster.leader()
     text = " ".join(f"w{i}" for i in range(200_000))

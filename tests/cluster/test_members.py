@@ -75,7 +75,8 @@ def test_leadership_does_not_go_to_a_member_that_sleeps(cluster, state):
     finally:
         ended.set()
         client.join()
-    assert cluster.leader() is leader
+    # Not cluster.leader(): it may ask the frozen member, for which the driver waits a minute.
+    assert leader.raft_status()["raftState"].lower().endswith("leader")
 
 
 def test_without_a_majority_members_still_say_what_they_know(cluster):

@@ -51,6 +51,7 @@ def rows(server, text):
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.slow
 def test_a_million_nodes_are_indexed_while_writes_go_on(cluster):
     fill(cluster)
     idle = new_people(cluster)

@@ -27,6 +27,7 @@ def fill(cluster):
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.slow
 def test_a_new_member_catches_up_by_snapshot_while_writes_go_on(cluster):
     started = time.monotonic()
     fill(cluster)

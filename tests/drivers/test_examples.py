@@ -37,6 +37,7 @@ def test_a_busy_event_loop_does_not_make_javascript_write_twice(standalone, tmp_
     assert lines == ["1 attempt, 1 order"]
 
 
+@pytest.mark.slow
 def test_all_of_javas_time_zones(tmp_path):
     commands = [["mvn", "-q", "compile", "exec:java", "-Dexec.mainClass=Zones"]]
     # The server reads six hundred files for this one request, which may take long on a busy machine.

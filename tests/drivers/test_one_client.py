@@ -166,6 +166,7 @@ def calls(server):
                 yield f"WITH {value} AS a, {value} AS b RETURN {name}({', '.join(['a', *rest])}) AS x"
 
 
+@pytest.mark.slow
 def test_functions_end(server):
     statements = list(calls(server))
     assert len(statements) > 60
@@ -209,6 +210,7 @@ def procedure_calls(server):
                 yield call
 
 
+@pytest.mark.slow
 def test_procedures_end(tmp_path):
     with (
         Server.standalone(tmp_path, query_memory_mb=64) as server,

@@ -376,6 +376,7 @@ def test_a_statement_that_changes_too_much_names_the_way_out(graph):
         assert "IN TRANSACTIONS" in failure.value.metadata["message"], failure.value.metadata
 
 
+@pytest.mark.slow
 def test_rows_stream_in_constant_memory(server):
     with Bolt(server.address, (5, 8), AUTH) as bolt:
         bolt.run("UNWIND range(1, 100000) AS x RETURN x, 'some text' AS t")
