@@ -28,7 +28,6 @@ function(graft_layer name)
   target_link_libraries(graft_${name} ${scope} ${A_DEPS} ${A_LIBS} Threads::Threads)
   if(tests)
     add_executable(${name}_test ${tests})
-    set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)  # tests may use the same helper names
     target_compile_definitions(${name}_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     target_link_libraries(${name}_test PRIVATE graft_${name} graft_testing gmock gtest gtest_main)
     if(NOT name MATCHES "^(storage|graph|algorithms|cypher|sim)$")  # only tests with models and generators repay the optimiser

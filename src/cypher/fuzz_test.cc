@@ -88,7 +88,7 @@ const QueryMutator& mutator() {
 }
 
 // Data of each kind, under the names that most texts use.
-const char* const kGraph[] = {
+const char* const kFuzzedGraph[] = {
     "CREATE CONSTRAINT u FOR (n:B) REQUIRE n.id IS UNIQUE",
     "CREATE CONSTRAINT k FOR (n:K) REQUIRE (n.x, n.y) IS NODE KEY",
     "CREATE INDEX i FOR (n:A) ON (n.x, n.y)",
@@ -147,7 +147,7 @@ class Follower {
   graph::IdAllocator ids_{graph::GraphView(store_->applied())};
 };
 
-// A database with kGraph, and its follower.
+// A database with kFuzzedGraph, and its follower.
 struct FuzzedDatabase {
   FuzzedDatabase() {
     database.set_follower([this](const graph::ChangeSetBytes& changes) {
@@ -158,7 +158,7 @@ struct FuzzedDatabase {
                                  ? follower.sums() + " instead of " + graph::state_sums(database.view()).to_string()
                                  : status.error().message);
     });
-    for (const char* text : kGraph) {
+    for (const char* text : kFuzzedGraph) {
       auto answer = database.run(text);
       EXPECT_TRUE(answer.ok()) << text << ": " << answer.error().message;
     }

@@ -9,6 +9,7 @@
 
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
@@ -191,11 +192,6 @@ std::string to_text(const AccessRules& rules) {
   return text;
 }
 
-int setting(const char* name, int otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::atoi(text);
-}
-
 // An index in which the user can see nothing does not exist for that user. On the copy it is empty.
 bool misses_empty_index(const Result<QueryAnswer>& given, const Result<QueryAnswer>& right) {
   return !given.ok() && given.error().message.starts_with("There is no such") && right.ok() && right->rows.empty();
@@ -225,9 +221,9 @@ struct Compared {
 };
 
 TEST(RandomAccess, AnswersAreThoseOfACopyWithoutWhatIsHidden) {
-  const int wanted = setting("GRAFT_ACCESS_QUERIES", 1500), per_graph = 50;
+  const int wanted = test_setting("GRAFT_ACCESS_QUERIES", 1500), per_graph = 50;
   int asked = 0, with_rows = 0, different = 0;
-  for (int seed = setting("GRAFT_ACCESS_SEED", 1); asked < wanted && different < 10; ++seed) {
+  for (int seed = test_setting("GRAFT_ACCESS_SEED", 1); asked < wanted && different < 10; ++seed) {
     Compared compared(static_cast<uint32_t>(seed));
     SCOPED_TRACE("GRAFT_ACCESS_SEED=" + std::to_string(seed) + "\n" + to_text(compared.rules));
     if (seed % 3 == 0) compared.whole.begin();  // reads of an open transaction, with a read set

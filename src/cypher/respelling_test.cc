@@ -14,14 +14,12 @@
 #include "cypher/test_random_statements.h"
 #include "cypher/test_respeller.h"
 #include "cypher/test_scripts.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
 
-uint32_t respelling_rounds() {
-  const char* text = std::getenv("GRAFT_RESPELLINGS");
-  return text == nullptr ? 1 : static_cast<uint32_t>(std::strtoul(text, nullptr, 10));
-}
+uint32_t respelling_rounds() { return test_setting("GRAFT_RESPELLINGS", 1U); }
 
 // Two databases that get the same statements, one of them in other spellings.
 class RespelledTwins {

@@ -18,7 +18,7 @@ namespace graft::env {
 namespace {
 
 using std::chrono::milliseconds;
-constexpr auto kPatience = std::chrono::seconds(20);
+constexpr auto kTaskPatience = std::chrono::seconds(20);
 
 void expect_order_timers_and_cancel(TaskRunner& runner) {
   std::vector<int> order;
@@ -33,7 +33,7 @@ void expect_order_timers_and_cancel(TaskRunner& runner) {
   runner.post_after(milliseconds(10), [&] { order.push_back(101); });
   EXPECT_TRUE(runner.cancel(cancelled));
   EXPECT_FALSE(runner.cancel(cancelled));
-  ASSERT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
+  ASSERT_EQ(done.get_future().wait_for(kTaskPatience), std::future_status::ready);
   ASSERT_EQ(order.size(), 103u);
   // Timers fire in order, wherever the queue's tasks fall between them.
   int last_timer = 99;
@@ -46,7 +46,7 @@ void expect_order_timers_and_cancel(TaskRunner& runner) {
 
 // Dispatches until the runner's thread has gone to sleep, so that the task runs here.
 void dispatch_here(ThreadRunner& runner, const std::function<void()>& task) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTaskPatience;
   for (bool here = false; !here; std::this_thread::yield()) {
     ASSERT_LT(std::chrono::steady_clock::now(), deadline);
     const auto ran_here = std::make_shared<std::promise<bool>>();
@@ -92,7 +92,7 @@ TEST(ThreadRunner, DispatchedTasksKeepTheirOrderAndNeverOverlap) {
       }
     });
   }
-  EXPECT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
+  EXPECT_EQ(done.get_future().wait_for(kTaskPatience), std::future_status::ready);
 }
 
 TEST(ThreadRunner, RunsInOrderWithTimersAndCancel) {
@@ -144,7 +144,7 @@ TEST(ThreadRunner, CountsTheBacklogAndTakesTasksThatOwn) {
   });
   EXPECT_EQ(runner.backlog(), 1u);
   release.set_value();
-  ASSERT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
+  ASSERT_EQ(done.get_future().wait_for(kTaskPatience), std::future_status::ready);
   EXPECT_EQ(seen, 7);
 }
 
@@ -179,7 +179,7 @@ TEST(ThreadRunner, LosesNoWakeup) {
     std::unique_lock lock(mutex);
     started++;
     changed.notify_all();
-    return changed.wait_for(lock, kPatience, [&] { return started >= count; });
+    return changed.wait_for(lock, kTaskPatience, [&] { return started >= count; });
   };
   ThreadRunner runner("test", kThreads);
   for (int round = 1; round <= 1000; round++) {
@@ -200,7 +200,7 @@ TEST(ThreadRunner, SeveralThreadsRunAtOnce) {
       while (inside < 3) std::this_thread::yield();  // each waits for all: a single thread would never finish
     });
   }
-  ASSERT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
+  ASSERT_EQ(done.get_future().wait_for(kTaskPatience), std::future_status::ready);
 }
 
 }  // namespace

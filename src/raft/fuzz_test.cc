@@ -14,7 +14,7 @@
 namespace graft::raft {
 namespace {
 
-constexpr const char* kDirectory = "log";
+constexpr const char* kFuzzedLog = "log";
 constexpr uint64_t kHeaderBytes = 72;  // of a segment
 
 using Files = std::map<std::string, std::string>;
@@ -22,7 +22,7 @@ using Files = std::map<std::string, std::string>;
 // Three segments with entries of several terms, an overwritten tail, hard states and a configuration change.
 Files some_log() {
   MemoryFileSystem files;
-  auto log = LogFile::open(files, kDirectory, 2000).value();
+  auto log = LogFile::open(files, kFuzzedLog, 2000).value();
   for (LogIndex i = 1; i <= 60; ++i) {
     const LogIndex index = i > 40 ? i - 5 : i;
     const Term term = 1 + i / 20;
@@ -40,8 +40,8 @@ Files some_log() {
   }
   EXPECT_TRUE(log->sync().ok());
   Files out;
-  const auto names = files.list(kDirectory).value();
-  for (const std::string& name : names) out[name] = files.read_file(std::string(kDirectory) + "/" + name).value();
+  const auto names = files.list(kFuzzedLog).value();
+  for (const std::string& name : names) out[name] = files.read_file(std::string(kFuzzedLog) + "/" + name).value();
   EXPECT_GE(out.size(), 3u);
   return out;
 }
@@ -69,7 +69,7 @@ void mutate_record(const std::string& name, std::string* file, Mutator& random, 
 }
 
 void use(MemoryFileSystem& files) {
-  auto opened = LogFile::open(files, kDirectory, 2000);
+  auto opened = LogFile::open(files, kFuzzedLog, 2000);
   if (!opened.ok()) {
     EXPECT_FALSE(opened.error().message.empty());
     return;
@@ -107,7 +107,7 @@ TEST(RaftFuzz, DamagedSegmentsAreReadOrNamed) {
       else random.mutate(&victim->second, corpus);
     }
     MemoryFileSystem files(512, 1 << 20);
-    for (const auto& [name, bytes] : bad) files.put(std::string(kDirectory) + "/" + name, bytes);
+    for (const auto& [name, bytes] : bad) files.put(std::string(kFuzzedLog) + "/" + name, bytes);
     use(files);
   }
 }

@@ -12,6 +12,8 @@
 #include <span>
 #include <string>
 
+#include "testing/setting.h"
+
 extern "C" __attribute__((weak)) void __sanitizer_set_death_callback(void (*callback)());
 
 namespace graft {
@@ -19,8 +21,8 @@ namespace graft {
 class FuzzRun {
  public:
   FuzzRun(const char* name, uint64_t inputs)
-      : name_(name), first_(number("GRAFT_FUZZ_SEED", 1)), last_(first_ + inputs - 1) {
-    const uint64_t seconds = number("GRAFT_FUZZ_SECONDS", 0);
+      : name_(name), first_(test_setting<uint64_t>("GRAFT_FUZZ_SEED", 1)), last_(first_ + inputs - 1) {
+    const uint64_t seconds = test_setting<uint64_t>("GRAFT_FUZZ_SECONDS", 0);
     if (seconds != 0) {
       last_ = ~uint64_t{0};
       end_ = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
@@ -49,10 +51,6 @@ class FuzzRun {
   }
 
  private:
-  static uint64_t number(const char* variable, uint64_t otherwise) {
-    const char* text = std::getenv(variable);
-    return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-  }
   static inline uint64_t current_seed = 0;
   static inline const char* current_name = "";
 

@@ -9,16 +9,12 @@
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
 #include "env/posix/thread_runner.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
 
 using graph::Value;
-
-uint32_t from_environment(const char* name, uint32_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : static_cast<uint32_t>(std::strtoul(text, nullptr, 10));
-}
 
 // i, f, s, b and d have one type and no gaps, those with an n have gaps, and the others are hard cases. `late` changes
 // its type halfway, and `mixed` from node to node.
@@ -214,8 +210,8 @@ TEST_F(RandomExecution, TypedAndParallelRunsGiveTheRowsOfThePlainOne) {
   reader.log_in("reader");
   const Parameters parameters = {
       {"n", Value::integer(2)}, {"s", Value::string("abc")}, {"list", database_.value("range(0, 40)")}};
-  const uint32_t first = from_environment("GRAFT_EXECUTION_SEED", 1);
-  const uint32_t count = from_environment("GRAFT_EXECUTION_QUERIES", 1500);
+  const uint32_t first = test_setting("GRAFT_EXECUTION_SEED", 1U);
+  const uint32_t count = test_setting("GRAFT_EXECUTION_QUERIES", 1500U);
   for (uint32_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     const std::string text = RandomAnalytics(seed, seed % 6 != 0).next();
     SCOPED_TRACE("GRAFT_EXECUTION_SEED=" + std::to_string(seed) + ": " + text);
@@ -235,7 +231,7 @@ TEST_F(RandomExecution, TypedAndParallelRunsGiveTheRowsOfThePlainOne) {
 }
 
 TEST_F(RandomExecution, PatternsGiveTheSameRowsInMorsels) {
-  const uint32_t graphs = from_environment("GRAFT_EXECUTION_QUERIES", 1500) / 50;
+  const uint32_t graphs = test_setting("GRAFT_EXECUTION_QUERIES", 1500U) / 50;
   for (uint32_t seed = 1; seed <= graphs && !HasFailure(); ++seed) {
     RandomQueries random(seed);
     InProcessDatabase database(PlannerOptions{.shake = seed % 2 * seed});

@@ -11,6 +11,7 @@
 
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
@@ -229,14 +230,9 @@ class RandomPathSearch : public testing::Test {
   uint32_t with_matches_ = 0;
 };
 
-uint32_t from_environment(const char* name, uint32_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : static_cast<uint32_t>(std::strtoul(text, nullptr, 10));
-}
-
 TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
   constexpr uint32_t kPatternsPerGraph = 10;
-  const uint32_t first = from_environment("GRAFT_PATH_SEED", 1), graphs = from_environment("GRAFT_PATH_GRAPHS", 60);
+  const uint32_t first = test_setting("GRAFT_PATH_SEED", 1U), graphs = test_setting("GRAFT_PATH_GRAPHS", 60U);
   for (uint32_t seed = first; seed < first + graphs && !HasFailure(); ++seed) {
     RandomPaths random(seed);
     InProcessDatabase plain(PlannerOptions{.optimise = false}),

@@ -12,6 +12,7 @@
 
 #include "cypher/test_database.h"
 #include "cypher/test_random_statements.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
@@ -58,11 +59,6 @@ std::string difference(const Outcome& a, const Outcome& b) {
   return out;
 }
 
-int setting(const char* name, int otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::atoi(text);
-}
-
 // Whether the two texts have the same outcome, each on its database. *ran: counts statements that do not fail.
 bool same_outcome(InProcessDatabase& a, const std::string& text, InProcessDatabase& b, const std::string& text_b,
                   int* ran) {
@@ -87,9 +83,9 @@ std::unique_ptr<InProcessDatabase> filled_database(int seed) {
 constexpr int kPerDatabase = 100;
 
 TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
-  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000);
+  const int wanted = test_setting("GRAFT_BARRIER_STATEMENTS", 3000);
   int ran = 0, different = 0;
-  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
+  for (int n = 0, seed = test_setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     const auto database = filled_database(seed);
     RandomStatements random(static_cast<uint32_t>(seed));
@@ -102,11 +98,11 @@ TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
 }
 
 TEST(RandomWrites, LookupsByKeyDoAsThePlainPlan) {
-  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000) / 6;
+  const int wanted = test_setting("GRAFT_BARRIER_STATEMENTS", 3000) / 6;
   InProcessDatabase plain(PlannerOptions{.optimise = false});
   for (const std::string& text : RandomStatements::graph()) ASSERT_TRUE(plain.run(text).ok()) << text;
   int ran = 0, different = 0;
-  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
+  for (int n = 0, seed = test_setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     const auto database = filled_database(seed);
     RandomStatements random(static_cast<uint32_t>(seed));
@@ -119,9 +115,9 @@ TEST(RandomWrites, LookupsByKeyDoAsThePlainPlan) {
 }
 
 TEST(RandomWrites, ARepairedStatementDoesAsOneThatRanAfterTheOthers) {
-  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000) / 2;
+  const int wanted = test_setting("GRAFT_BARRIER_STATEMENTS", 3000) / 2;
   int committed = 0;
-  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted; ++n, ++seed) {
+  for (int n = 0, seed = test_setting("GRAFT_BARRIER_SEED", 1); n < wanted; ++n, ++seed) {
     const auto database = filled_database(seed);
     RandomStatements random(static_cast<uint32_t>(seed));
     std::string text = random.next(true).plain, others, error;
@@ -150,9 +146,9 @@ void replace_all(std::string* text, std::string_view from, std::string_view to) 
 
 // One database has a label, a type and a key that no entity uses. On the other one, each statement creates them.
 TEST(RandomWrites, NamesThatAStatementBringsAreKnownToItsLaterClauses) {
-  const int wanted = setting("GRAFT_BARRIER_STATEMENTS", 3000) / 3;
+  const int wanted = test_setting("GRAFT_BARRIER_STATEMENTS", 3000) / 3;
   int ran = 0, different = 0;
-  for (int n = 0, seed = setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
+  for (int n = 0, seed = test_setting("GRAFT_BARRIER_SEED", 1); n < wanted && different < 5; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     const auto without = filled_database(seed), with = filled_database(seed);
     for (const char* text :

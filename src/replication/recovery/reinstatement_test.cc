@@ -5,8 +5,6 @@
 namespace graft::replication {
 namespace {
 
-using Kind = ReinstateAnswer::Kind;
-
 std::vector<Member> nodes(std::vector<raft::MemberId> ids) {
   std::vector<Member> members;
   for (const raft::MemberId id : ids) members.push_back({.id = id, .ip = "n" + std::to_string(id)});
@@ -15,12 +13,12 @@ std::vector<Member> nodes(std::vector<raft::MemberId> ids) {
 
 ReinstateAnswer promises(raft::Term term, raft::LogEnd log) {
   ReinstateAnswer answer;
-  answer.kind = Kind::kPromises;
+  answer.kind = ReinstateAnswer::Kind::kPromises;
   answer.promises = {term, log};
   return answer;
 }
 
-ReinstateAnswer no(Kind kind, std::string text) {
+ReinstateAnswer no(ReinstateAnswer::Kind kind, std::string text) {
   ReinstateAnswer answer;
   answer.kind = kind;
   answer.text = std::move(text);
@@ -68,7 +66,7 @@ TEST(Reinstatement, WaitsForEachVoterAndNamesIt) {
 TEST(Reinstatement, AnAnswerThatFailsInTheBindingRoundBeginsAnew) {
   Reinstatement r(1, nodes({1, 2}), 5, {});
   EXPECT_TRUE(is<Reinstatement::Bind>(round(r, {{2, promises(7, {4, 90})}})));
-  EXPECT_TRUE(is<Reinstatement::Wait>(round(r, {{2, no(Kind::kSecondProcess, "it runs")}})));
+  EXPECT_TRUE(is<Reinstatement::Wait>(round(r, {{2, no(ReinstateAnswer::Kind::kSecondProcess, "it runs")}})));
   EXPECT_FALSE(r.binding());
 }
 
@@ -93,7 +91,8 @@ TEST(Reinstatement, LearnersHavePromisedNothing) {
 
 TEST(Reinstatement, ARemovedMemberIsTold) {
   Reinstatement r(1, nodes({1, 2, 3}), 5, {});
-  const Reinstatement::Step step = round(r, {{2, no(Kind::kRemoved, "it was removed")}, {3, silent()}});
+  const Reinstatement::Step step =
+      round(r, {{2, no(ReinstateAnswer::Kind::kRemoved, "it was removed")}, {3, silent()}});
   ASSERT_TRUE(is<Reinstatement::Refuse>(step));
   EXPECT_TRUE(std::get<Reinstatement::Refuse>(step).removed);
 }
@@ -114,7 +113,7 @@ TEST(Reinstatement, MessagesKeepWhatTheySay) {
   sent.members = nodes({1, 3});
   const auto answer = decode_reinstate_answer(encode_reinstate_answer(sent));
   ASSERT_TRUE(answer.ok());
-  EXPECT_EQ(answer->kind, Kind::kPromises);
+  EXPECT_EQ(answer->kind, ReinstateAnswer::Kind::kPromises);
   EXPECT_EQ(answer->promises, sent.promises);
   EXPECT_EQ(answer->applied, 50u);
   EXPECT_EQ(answer->members, sent.members);
