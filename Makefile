@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb test-packaging test-upgrade bench-loops
+.PHONY: programs install uninstall deb test-packaging test-slow test-upgrade bench-loops
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -55,13 +55,19 @@ clean-cluster:
 
 # All suites: tests/README.md lists them.
 test: programs
+	cmake --build build -j $(JOBS) --target next_lgraph_server
 	@scripts/setup --tests
 	@JOBS=$(JOBS) scripts/run-tests
 
+# The tests that are marked as slow.
+test-slow: programs
+	@scripts/setup --tests
+	@for suite in tidy drivers cluster tools; do \
+	  .venv/bin/python -m pytest -q -rfEs -s --timeout 1800 -m slow tests/$$suite || exit 1; done
+
 # Adds the slower tests: large graphs, more random statements, more simulator seeds.
 test-full: test
-	.venv/bin/python -m pytest -q -rfEs --timeout 600 -m slow tests/drivers
-	.venv/bin/python -m pytest -q -rfEs -s --timeout 600 -m slow tests/cluster
+	$(MAKE) test-slow
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
 	GRAFT_EXECUTION_QUERIES=30000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomExecution.*'

@@ -61,6 +61,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: git clone --depth 1 https://github.com/opencypher/openCypher /tmp/openCypher
       - run: GRAFT_TCK=/tmp/openCypher/tck .ci/run
+      - run: make test-slow
 
   sanitizers:
     runs-on: ubuntu-latest

@@ -129,6 +129,7 @@ def test_an_update_of_all_nodes_beside_updates_of_another_property(cluster):
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster):
     writers = start_writers(steady_cluster)
     leader = steady_cluster.leader()
@@ -150,6 +151,7 @@ def test_an_update_of_all_nodes_beside_writers_that_create_nodes(steady_cluster)
 
 
 @pytest.mark.parametrize("kind", ["autocommit", "explicit", "batches"])
+@pytest.mark.slow
 def test_a_small_but_costly_transaction_is_not_replayed_on_the_lane(tmp_path, kind):
     create = "UNWIND range(1, 300) AS i CREATE (n)-[:R]->(n)"  # each is counted once for each label
     statement = "MATCH (n:L1) " + (f"CALL (n) {{ {create} }} IN TRANSACTIONS" if kind == "batches" else create)

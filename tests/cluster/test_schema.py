@@ -97,6 +97,7 @@ def test_a_duplicate_fails_the_constraint_on_all_and_removes_it(cluster):
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.slow
 def test_a_new_leader_goes_on_with_the_index(cluster):
     fill(cluster, FEWER)
     leader = cluster.leader()
@@ -131,6 +132,7 @@ def test_a_new_leader_goes_on_with_the_index(cluster):
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.slow
 def test_a_label_is_altered_while_others_write(cluster):
     with cluster.driver() as driver, driver.session() as session:
         session.run("CALL db.createVertexLabel('typed', 'id', 'id', 'INT64', false, 'name', 'STRING', true)").consume()

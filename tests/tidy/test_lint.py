@@ -11,6 +11,7 @@ FLAGS = [f"-I{SRC}"]  # the others are in .clang-tidy
 MOST_AT_ONCE = 40  # files, which share the time that the headers take
 
 
+@pytest.mark.slow
 def test_clang_tidy_finds_nothing(tmp_path):
     folders = {}
     for path in sources():

@@ -98,6 +98,7 @@ def test_a_missing_segment_is_named(source, repository, tmp_path):
 
 
 @pytest.mark.parametrize("kept_mb, has_gap", [(0, True), (256, False)])
+@pytest.mark.slow
 def test_the_server_keeps_log_for_the_archive(tmp_path, repository, kept_mb, has_gap):
     with Server.standalone(tmp_path, backup_log_keep_mb=kept_mb, verbose=2) as server:
         create(server.wait_serving(), repository, "--archive")
