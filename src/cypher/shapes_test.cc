@@ -19,6 +19,7 @@
 #include "cypher/test_database.h"
 #include "env/fiber.h"
 #include "env/posix/file_system.h"
+#include "testing/setting.h"
 
 namespace graft::cypher {
 namespace {
@@ -129,8 +130,7 @@ Value outcome_of(const Result<QueryAnswer>& answer) {
 class Shapes : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
-    const char* const size = std::getenv("GRAFT_SHAPE_SIZE");
-    const Shape shape = make_shape(GetParam(), size == nullptr ? 5000 : std::atoll(size));
+    const Shape shape = make_shape(GetParam(), test_setting<int64_t>("GRAFT_SHAPE_SIZE", 5000));
     facts_ = facts_of(shape);
     database_.options().imports = &imports_;
     database_.set_limits(std::chrono::minutes(10), uint64_t{4} << 30);  // they only end a test that has failed
