@@ -12,6 +12,8 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")   # CHECKs stay on: they do not depend on
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 set(CMAKE_C_FLAGS_DEBUG "-O0 -g")
+set(CMAKE_CXX_FLAGS_QUICK "-O0")
+set(CMAKE_C_FLAGS_QUICK "-O0")
 
 # Each new optimiser finds new things to warn of, often wrongly. That must not stop a user's build.
 set(tested_compiler OFF)
