@@ -1,6 +1,7 @@
-# graft_layer(<folder> DEPS <layers...> LIBS <libraries...>)
+# graft_layer(<folder> DEPS <layers...> LIBS <libraries...> [TESTS_WITH <layer>])
 # One static library per folder of src/, from every *.cc below it except *_test.cc and *_main.cc.
-# The *_test.cc files become one GoogleTest program, <folder>_test, in build/bin.
+# The *_test.cc files become one GoogleTest program, <folder>_test, in build/bin. With TESTS_WITH they join the program
+# of that layer, which then links this library too.
 function(graft_precompile target)
   if(GRAFT_PRECOMPILE)
     target_precompile_headers(${target} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
@@ -34,7 +35,7 @@ function(graft_batch_by_folder target)
 endfunction()
 
 function(graft_layer name)
-  cmake_parse_arguments(A "" "" "DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(A "" "TESTS_WITH" "DEPS;LIBS" ${ARGN})
   set(dir ${CMAKE_CURRENT_SOURCE_DIR}/${name})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${dir}/*.cc)
   set(tests ${sources})
@@ -52,7 +53,11 @@ function(graft_layer name)
   endif()
   target_include_directories(graft_${name} ${scope} ${CMAKE_SOURCE_DIR}/src)
   target_link_libraries(graft_${name} ${scope} ${A_DEPS} ${A_LIBS} Threads::Threads)
-  if(tests)
+  if(A_TESTS_WITH)
+    target_sources(${A_TESTS_WITH}_test PRIVATE ${tests})
+    target_link_libraries(${A_TESTS_WITH}_test PRIVATE graft_${name})
+    graft_batch_by_folder(${A_TESTS_WITH}_test ${tests})
+  elseif(tests)
     add_executable(${name}_test ${tests})
     target_compile_definitions(${name}_test PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     target_link_libraries(${name}_test PRIVATE graft_${name} graft_testing gmock gtest gtest_main)

@@ -28,6 +28,10 @@ graft_layer(algorithms DEPS env base)
 set_source_files_properties(algorithms/boost_graph.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 graft_layer(cypher DEPS algorithms graph storage env base
   LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time)
+graft_layer(apoc DEPS cypher TESTS_WITH cypher)
+graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher)
+graft_layer(tugraph DEPS gds cypher TESTS_WITH cypher)
+target_link_libraries(graft_cypher PUBLIC graft_apoc graft_gds graft_tugraph)
 # The loops of whole-graph queries. -O2 vectorises few of them, and in a unity batch it runs out of budget for inlining.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
   set_source_files_properties(

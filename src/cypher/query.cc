@@ -3,7 +3,6 @@
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/expression/constant.h"
-#include "cypher/functions/functions_tugraph.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
@@ -20,6 +19,7 @@
 #include "env/heap.h"
 #include "env/running_statement.h"
 #include "graph/read/read_access.h"
+#include "tugraph/functions.h"
 
 namespace graft::cypher {
 namespace {

@@ -18,13 +18,13 @@
 #include "cypher/moment_text.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
-#include "cypher/procedures/gds.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/other_members.h"
 #include "cypher/search/vector_index.h"
 #include "cypher/secret_text.h"
+#include "gds/gds.h"
 
 namespace graft::cypher {
 

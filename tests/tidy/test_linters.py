@@ -77,4 +77,10 @@ def test_the_list_of_exempt_files_only_shrinks():
     command = ["git", "ls-tree", "-r", "--name-only", "a8cc8bd"]
     history = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if history.returncode == 0:  # a shallow clone has only the count to go by
-        assert exempt <= set(history.stdout.splitlines())
+        command = ["git", "log", "--reverse", "--format=", "--name-status", "--diff-filter=R", "-M", "a8cc8bd.."]
+        old = set(history.stdout.splitlines())
+        for line in subprocess.check_output(command, cwd=ROOT, text=True).splitlines():
+            _, before, after = line.split("\t")
+            if before in old:  # a moved file keeps its exemption
+                old.add(after)
+        assert exempt <= old

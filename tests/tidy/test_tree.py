@@ -17,7 +17,10 @@ ALLOWED = {
     "replication": {"base", "env", "storage", "graph", "raft"},
     "backup": {"base", "env", "storage", "graph", "raft", "replication"},
     "algorithms": {"base", "env"},
-    "cypher": {"base", "env", "storage", "graph", "algorithms"},
+    "cypher": {"base", "env", "storage", "graph", "algorithms", "apoc", "gds", "tugraph"},
+    "apoc": {"base", "env", "storage", "graph", "cypher"},
+    "gds": {"base", "env", "storage", "graph", "algorithms", "cypher"},
+    "tugraph": {"base", "env", "storage", "graph", "cypher", "gds"},
     "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher"},
     "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "server"},
     "sim": {"base", "env", "storage", "graph", "raft", "replication", "cypher", "server"},
@@ -38,7 +41,6 @@ ROOMS = {
         "search",
         "paths",
         "procedures",
-        "procedures/gds",
         "plan",
         "semantic",
         "planner/join_order",
@@ -49,9 +51,13 @@ ROOMS = {
         "executor/commands",
         ".",
     ],
+    "apoc": ["functions", "procedures", "."],
     "server": ["config", "bolt", "audit", "auth", "session", "admin", "http", "."],
     "tools": ["client", "formats/parquet", "formats", "import", "export", "backup"],
 }
+
+# The libraries of procedures and functions. They use the engine's inner parts.
+LIBRARIES = {"apoc", "gds", "tugraph"}
 
 # What other layers may include of a layer, where that is not all of it.
 FRONT_DOORS = {"cypher": {"cypher/query.h", "cypher/procedures/restore.h"}}
@@ -134,7 +140,7 @@ def test_others_come_in_by_the_front_door():
         own = path.relative_to(SRC).parts[0]
         for included in re.findall(r'^#include "([^"]+)"', path.read_text(), re.M):
             layer = included.split("/")[0]
-            if layer != own and layer in FRONT_DOORS and included not in FRONT_DOORS[layer]:
+            if own not in {layer, *LIBRARIES} and layer in FRONT_DOORS and included not in FRONT_DOORS[layer]:
                 wrong.append(f"{path.relative_to(ROOT)} includes {included}")
     assert not wrong, "\n".join(wrong)
 

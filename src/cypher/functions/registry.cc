@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "cypher/functions/function_helpers.h"
-#include "cypher/functions/functions_tugraph.h"
 #include "cypher/functions/unicode.h"
+#include "tugraph/functions.h"
 
 namespace graft::cypher {
 

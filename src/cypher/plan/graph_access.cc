@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "cypher/functions/apoc_helpers.h"
+#include "apoc/functions/helpers.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"

@@ -3,9 +3,9 @@
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
-#include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
+#include "tugraph/label_description.h"
 
 namespace graft::cypher {
 namespace {

@@ -8,10 +8,10 @@
 #include "cypher/functions/value_string.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
-#include "cypher/procedures/label_description.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
 #include "graph/value/virtual_entity.h"
+#include "tugraph/label_description.h"
 
 namespace graft::cypher {
 namespace {

@@ -6,11 +6,11 @@
 #include "cypher/functions/registry.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
-#include "cypher/procedures/gds.h"
-#include "cypher/procedures/tugraph_procedures.h"
 #include "cypher/runtime/query_context.h"
+#include "gds/gds.h"
 #include "graph/access/access_rights.h"
 #include "graph/value/vector.h"
+#include "tugraph/tugraph_procedures.h"
 
 namespace graft::cypher {
 namespace {
@@ -189,6 +189,7 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<Vecto
   add_vertex_vector_procedures(*registry, vector_indexes);
   add_allowed_host_procedures(*registry);
   add_tugraph_procedures(*registry);
+  add_task_procedures(*registry);
   add_catalog_procedures(*registry);
   add_index_procedures(*registry);
   add_schema_procedures(*registry);

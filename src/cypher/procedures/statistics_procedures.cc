@@ -1,6 +1,6 @@
 // What the planner works with: db.stats.retrieve and db.clearQueryCaches.
+#include "apoc/procedures/support.h"
 #include "cypher/functions/unicode.h"
-#include "cypher/procedures/apoc_support.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/procedures/schema_text.h"
 #include "cypher/runtime/nested_statement.h"

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include "apoc/missing.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
-#include "cypher/semantic/missing_apoc.h"
 #include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {

@@ -5,11 +5,11 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 
+#include "apoc/missing.h"
 #include "base/work_meter.h"
-#include "cypher/functions/functions_tugraph.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
-#include "cypher/semantic/missing_apoc.h"
+#include "tugraph/functions.h"
 
 namespace graft::cypher {
 

@@ -1,0 +1,150 @@
+// apoc.coll: sorting, extremes and random order.
+#include <unicode/coll.h>
+
+#include <memory>
+
+#include "apoc/functions/helpers.h"
+
+namespace graft::cypher::apoc {
+namespace {
+
+List copy_of(QueryContext& context, Arguments items) {
+  List out;
+  append_items(context, &out, items.begin(), items.end());
+  return out;
+}
+
+Value coll_sort(QueryContext& context, Arguments args) {
+  List out = copy_of(context, items_of(args[0]));
+  sort_stably(context, &out, [](const Value& a, const Value& b) { return compare_order(a, b) < 0; });
+  return Value::list(std::move(out));
+}
+
+// Descending by each field, unless it begins with ^. Null is the least.
+Value sorted_by_fields(QueryContext& context, Arguments items, Arguments fields) {
+  struct Keyed {
+    Value item;
+    List keys;
+  };
+  std::vector<Keyed> rows;
+  for (const Value& item : items) {
+    const Value map = map_of(context, item);
+    List keys;
+    for (const Value& field : fields) {
+      const std::string_view name = string_argument(field);
+      push(context, option_of(map, name.substr(name.starts_with('^') ? 1 : 0)), &keys);
+    }
+    context.tick();
+    rows.push_back({item, std::move(keys)});
+  }
+  sort_stably(context, &rows, [&](const Keyed& a, const Keyed& b) {
+    for (size_t i = 0; i < fields.size(); ++i) {
+      context.tick();
+      const int order = compare_order(a.keys[i], b.keys[i]) * (a.keys[i].is_null() || b.keys[i].is_null() ? -1 : 1);
+      if (order != 0) return fields[i].as_string().starts_with('^') == (order < 0);
+    }
+    return false;
+  });
+  List out;
+  for (Keyed& row : rows) push(context, std::move(row.item), &out);
+  return Value::list(std::move(out));
+}
+
+Value coll_sort_maps(QueryContext& context, Arguments args) {
+  return sorted_by_fields(context, items_of(args[0]), args.subspan(1));
+}
+
+Value coll_sort_multi(QueryContext& context, Arguments args) {
+  if (args[0].is_null()) return {};
+  const Value sorted = sorted_by_fields(context, args[0].items(), items_at(args, 1));
+  const auto size = static_cast<int64_t>(sorted.list_size());
+  const int64_t limit = integer_at(args, 2, -1), skip = std::clamp<int64_t>(integer_at(args, 3, 0), 0, size);
+  const int64_t end = limit < 0 ? size : skip + std::min(limit, size - skip);
+  return sorted.slice(static_cast<size_t>(skip), static_cast<size_t>(end));
+}
+
+Value coll_sort_text(QueryContext& context, Arguments args) {
+  const Value language = option_of(value_at(args, 1), "locale");
+  const std::string name(language.is_null() ? "en" : string_argument(language).substr(0, ULOC_FULLNAME_CAPACITY));
+  UErrorCode status = U_ZERO_ERROR;
+  const std::unique_ptr<icu::Collator> collator(icu::Collator::createInstance(icu::Locale(name.c_str()), status));
+  if (U_FAILURE(status)) throw_error(ErrorCode::kArgument, "'" + name + "' is not a locale such as de or en_US");
+  // As in Java, spaces and hyphens count only where the letters are equal.
+  collator->setAttribute(UCOL_ALTERNATE_HANDLING, UCOL_SHIFTED, status);
+  collator->setAttribute(UCOL_STRENGTH, UCOL_QUATERNARY, status);
+  List out = copy_of(context, items_of(args[0]));
+  const auto piece = [&](const Value& text) {
+    constexpr size_t kComparedBytes = size_t{1} << 16;  // the comparison cannot be interrupted
+    const std::string_view begin = string_argument(text).substr(0, kComparedBytes);
+    context.reads(begin.size());
+    return icu::StringPiece(begin.data(), static_cast<int32_t>(begin.size()));
+  };
+  sort_stably(context, &out, [&](const Value& a, const Value& b) {
+    return collator->compareUTF8(piece(a), piece(b), status) == UCOL_LESS;
+  });
+  return Value::list(std::move(out));
+}
+
+// Elements that cannot be compared with the best so far are passed over.
+template <graph::Comparison better>
+Value coll_extreme(QueryContext& context, Arguments args) {
+  Value best;
+  for (const Value& item : args[0].items()) {
+    context.tick();
+    if (best.is_null() || graph::compare(item, best) == better) best = item;
+  }
+  return best;
+}
+
+Value drawn(QueryContext& context, Arguments items, uint64_t count, bool again) {
+  List out;
+  if (again && !items.empty()) {
+    room_for_many(context, count, sizeof(Value));
+    while (out.size() < count) push(context, items[context.random() % items.size()], &out);
+    return Value::list(std::move(out));
+  }
+  out = copy_of(context, items);
+  const size_t size = std::min<uint64_t>(count, out.size());
+  for (size_t i = 0; i < size; ++i) {
+    context.tick();
+    std::swap(out[i], out[i + context.random() % (out.size() - i)]);
+  }
+  out.resize(size);
+  return Value::list(std::move(out));
+}
+Value coll_shuffle(QueryContext& context, Arguments args) {
+  return drawn(context, items_of(args[0]), UINT64_MAX, false);
+}
+Value coll_random_items(QueryContext& context, Arguments args) {
+  const auto count = static_cast<uint64_t>(std::max<int64_t>(integer_argument(args[1]), 0));
+  return drawn(context, items_of(args[0]), count, boolean_at(args, 2, false));
+}
+Value coll_random_item(QueryContext& context, Arguments args) {
+  return args[0].list_size() == 0 ? Value() : args[0].list_item(context.random() % args[0].list_size());
+}
+
+}  // namespace
+
+void add_coll_order_functions(FunctionTable& table) {
+  add_functions(
+      table, "List",
+      {{"coll.sort(coll :: LIST<ANY>) :: LIST<ANY>", coll_sort, "A list in ascending order.", kSeesNull},
+       {"coll.sortMaps(list :: LIST<MAP>, prop :: STRING) :: LIST<ANY>", coll_sort_maps,
+        "Maps in descending order of a key; ascending with ^ before it.", kSeesNull | kReadsEntity},
+       {"coll.sortNodes(coll :: LIST<NODE>, prop :: STRING) :: LIST<ANY>", coll_sort_maps,
+        "Nodes in descending order of a property; ascending with ^ before it.", kSeesNull | kReadsEntity},
+       {"coll.sortMulti(coll :: LIST<MAP>, orderFields = [] :: LIST<STRING>, limit = -1 :: INTEGER, skip = 0 :: "
+        "INTEGER) :: LIST<ANY>",
+        coll_sort_multi, "Maps in descending order of several keys; ascending for those with ^ before them.",
+        kSeesNull | kReadsEntity},
+       {"coll.sortText(coll :: LIST<STRING>, conf = {} :: MAP) :: LIST<ANY>", coll_sort_text,
+        "Texts in the alphabetical order of a locale.", kSeesNull},
+       {"coll.max(values :: LIST<ANY>) :: ANY", coll_extreme<graph::Comparison::kGreater>, "The greatest element."},
+       {"coll.min(values :: LIST<ANY>) :: ANY", coll_extreme<graph::Comparison::kLess>, "The least element."},
+       {"coll.shuffle(coll :: LIST<ANY>) :: LIST<ANY>", coll_shuffle, "A list in random order.", kSeesNull | kChanges},
+       {"coll.randomItem(coll :: LIST<ANY>) :: ANY", coll_random_item, "A random element.", kChanges},
+       {"coll.randomItems(coll :: LIST<ANY>, itemCount :: INTEGER, allowRepick = false :: BOOLEAN) :: LIST<ANY>",
+        coll_random_items, "So many random elements.", kSeesNull | kChanges}});
+}
+
+}  // namespace graft::cypher::apoc

@@ -1,0 +1,123 @@
+#include "apoc/functions/helpers.h"
+
+#include "cypher/functions/entities.h"
+#include "cypher/functions/made_entities.h"
+#include "cypher/functions/unicode.h"
+#include "graph/read/virtual_counts.h"
+
+namespace graft::cypher::apoc {
+
+void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions) {
+  for (const Function& f : functions) {
+    const Stability stability = (f.traits & kChanges) != 0                       ? Stability::kNever
+                                : (f.traits & (kReadsEntity | kReadsClock)) != 0 ? Stability::kStatement
+                                                                                 : Stability::kForever;
+    table.scalar("apoc." + std::string(f.signature), category, f.call, f.description, stability,
+                 (f.traits & kSeesNull) != 0);
+  }
+}
+
+Value any_properties(QueryContext& context, const Value& thing) {
+  const bool node = thing.type() == ValueType::kNode;
+  if (!node && thing.type() != ValueType::kRelationship) return thing.type() == ValueType::kMap ? thing : Value();
+  const uint64_t id = node ? thing.as_node() : thing.as_relationship();
+  if (const graph::MadeEntity* made = find_made(context, id)) return made->properties;
+  if (!graph::is_virtual(id) || graph::virtual_kind(id) != graph::VirtualKind::kCounts)
+    return properties_of(context, thing);
+  return Value::map(node ? graph::virtual_node_counts(context.view(), id)
+                         : graph::virtual_relationship_counts(context.view(), id));
+}
+
+Value map_of(QueryContext& context, const Value& value) {
+  if (value.is_null()) return Value::map({});
+  Value map = any_properties(context, value);
+  if (map.is_null()) throw_type("Map, Node or Relationship", value);
+  return map;
+}
+
+Value option_of(const Value& options, std::string_view key) {
+  const Value* found = options.type() == ValueType::kMap ? options.find(key) : nullptr;
+  return found == nullptr ? Value() : *found;
+}
+
+void room_for_many(QueryContext& context, uint64_t count, size_t bytes_each) {
+  constexpr uint64_t kBeyondAnyBudget = uint64_t{1} << 56;
+  uint64_t bytes = 0;
+  if (__builtin_mul_overflow(count, bytes_each, &bytes)) bytes = kBeyondAnyBudget;
+  context.room_for(std::min(bytes, kBeyondAnyBudget));
+}
+
+void MapBuilder::set_all(const Value& map) {
+  const Value entries = map_of(context_, map);
+  for (const auto& [key, value] : entries.as_map()) set(key, value);
+}
+
+Value& MapBuilder::entry(std::string_view key) {
+  context_.tick();
+  context_.room_for(2 * key.size());
+  const auto [place, is_new] = places_.try_emplace(std::string(key), entries_.size());
+  if (is_new) entries_.emplace_back(key, Value());
+  return entries_[place->second].second;
+}
+
+const Value* MapBuilder::find(std::string_view key) const {
+  context_.tick();
+  context_.reads(key.size());
+  const auto place = places_.find(std::string(key));
+  return place == places_.end() ? nullptr : &entries_[place->second].second;
+}
+
+std::vector<uint32_t> characters_of(QueryContext& context, std::string_view text) {
+  room_for_many(context, text.size(), sizeof(uint32_t));
+  return decode_utf8(text);
+}
+
+std::string text_of(QueryContext& context, std::span<const uint32_t> characters) {
+  std::string out;
+  for (const uint32_t c : characters) {
+    context.tick();
+    append_utf8(c, &out);
+  }
+  return out;
+}
+
+std::string nested_text(QueryContext& context, const Value& value, const NestedStyle& style) {
+  std::string out;
+  std::vector<std::pair<Value, size_t>> open;  // with the place of the next item
+  const auto begin = [&](const Value& item) {
+    Value shown = style.item(item);
+    if (shown.type() == ValueType::kString) return append(context, shown.as_string(), &out);
+    append(context, shown.type() == ValueType::kMap ? "{" : "[", &out);
+    open.emplace_back(std::move(shown), 0);
+  };
+  begin(value);
+  while (!open.empty()) {
+    const Value container = open.back().first;
+    const size_t i = open.back().second++;
+    const bool is_map = container.type() == ValueType::kMap;
+    if (i == (is_map ? container.as_map().size() : container.list_size())) {
+      out += is_map ? '}' : ']';
+      open.pop_back();
+      continue;
+    }
+    if (i > 0) out += style.comma;
+    if (is_map) append(context, style.key(container.as_map()[i].first), &out);
+    begin(is_map ? container.as_map()[i].second : container.list_item(i));
+  }
+  return out;
+}
+
+std::string java_text(QueryContext& context, const Value& value) {
+  const auto item = [](const Value& v) {
+    switch (v.type()) {
+      case ValueType::kString:
+      case ValueType::kList:
+      case ValueType::kMap: return v;
+      case ValueType::kNode: return Value::string("Node[" + std::to_string(static_cast<int64_t>(v.as_node())) + "]");
+      default: return Value::string(graph::to_text(v));
+    }
+  };
+  return nested_text(context, value, {", ", [](const std::string& key) { return key + "="; }, item});
+}
+
+}  // namespace graft::cypher::apoc

@@ -1,0 +1,271 @@
+// apoc.meta.data, schema, graph, graphSample, subGraph and stats: graph metadata requested by frameworks.
+#include <algorithm>
+
+#include "apoc/functions/types.h"
+#include "cypher/procedures/builtin.h"
+#include "cypher/procedures/graph_summary.h"
+#include "cypher/runtime/query_context.h"
+#include "graph/value/virtual_entity.h"
+
+namespace graft::cypher {
+namespace {
+
+using graph::EntityKind;
+using graph::List;
+using graph::Map;
+using graph::Value;
+
+Value apoc_count(uint64_t n) { return Value::integer(static_cast<int64_t>(n)); }
+
+Value text_list(const std::set<std::string>& texts) {
+  List out;
+  WorkMeter::steps(texts.size());
+  for (const std::string& text : texts) out.push_back(Value::string(text));
+  return Value::list(std::move(out));
+}
+
+// The schema rules for one property of a label or relationship type.
+struct PropertyRules {
+  PropertyRules(const graph::Catalog& catalog, EntityKind entity, uint32_t token, const std::string& property) {
+    WorkMeter::steps(1 + catalog.indexes().size() + catalog.constraints().size());
+    const std::vector<graph::PropertyKeyId> keys{*catalog.property_key(property)};
+    for (const graph::IndexDefinition& i : catalog.indexes()) {
+      indexed |= i.entity == entity && i.keys == keys &&
+                 std::find(i.labels_or_types.begin(), i.labels_or_types.end(), token) != i.labels_or_types.end();
+    }
+    for (const graph::ConstraintDefinition& c : catalog.constraints()) {
+      if (c.entity != entity || c.label_or_type != token || c.keys != keys) continue;
+      unique |= c.kind == graph::ConstraintKind::kUnique || c.kind == graph::ConstraintKind::kKey;
+      exists |= c.kind == graph::ConstraintKind::kExists || c.kind == graph::ConstraintKind::kKey;
+    }
+  }
+  bool indexed = false, unique = false, exists = false;
+};
+
+// ---- apoc.meta.data -----------------------------------------------------------------------------------------------
+
+class MetaData {
+ public:
+  MetaData(const graph::GraphView& view, const GraphSummary& summary) : view_(view), summary_(summary) {}
+
+  std::vector<Row> rows() {
+    for (const auto& [name, type] : summary_.types) {
+      for (const auto& [start, ends] : type.ends) add_relationships(name, start, type, start, ends, "relationship");
+      add_properties(name, EntityKind::kRelationship, type.id, type.properties, "relationship", {});
+    }
+    for (const auto& [name, label] : summary_.labels) {
+      WorkMeter::steps(summary_.types.size());
+      for (const auto& [type_name, type] : summary_.types) {
+        const auto ends = type.ends.find(name);
+        if (ends != type.ends.end()) add_relationships(name, type_name, type, name, ends->second, "node");
+      }
+      add_properties(name, EntityKind::kNode, label.id, label.properties, "node", label.others);
+    }
+    return std::move(rows_);
+  }
+
+ private:
+  void add_properties(const std::string& name, EntityKind entity, uint32_t token,
+                      const GraphSummary::PropertyTypes& properties, const char* element,
+                      const std::set<std::string>& other_labels) {
+    for (const auto& [property, type] : properties) {
+      const PropertyRules rules(view_.catalog(), entity, token, property);
+      rows_.push_back({Value::string(name), Value::string(property), apoc_count(0), Value::boolean(rules.unique),
+                       Value::boolean(rules.indexed), Value::boolean(rules.exists), Value::string(apoc_type_name(type)),
+                       Value::boolean(type == graph::ValueType::kList), Value(), apoc_count(0), apoc_count(0),
+                       Value::list({}), text_list(other_labels), Value::string(element)});
+    }
+  }
+
+  // left: relationships per start node; right: per end node.
+  void add_relationships(const std::string& name, const std::string& property, const GraphSummary::Type& type,
+                         const std::string& start, const std::set<std::string>& ends, const char* element) {
+    const graph::Catalog& catalog = view_.catalog();
+    const graph::LabelId label = *catalog.label(start);
+    const uint64_t count = view_.relationship_count(label, type.id, graph::Direction::kOutgoing);
+    uint64_t arriving = 0, end_nodes = 0;
+    for (const std::string& end : ends) {
+      const graph::LabelId id = *catalog.label(end);
+      arriving += view_.relationship_count(id, type.id, graph::Direction::kIncoming);
+      end_nodes += view_.node_count(id);
+    }
+    const uint64_t left = count / std::max<uint64_t>(1, view_.node_count(label));
+    rows_.push_back({Value::string(name), Value::string(property), apoc_count(count), Value::boolean(false),
+                     Value::boolean(false), Value::boolean(false), Value::string("RELATIONSHIP"),
+                     Value::boolean(left > 1), Value(), apoc_count(left),
+                     apoc_count(arriving / std::max<uint64_t>(1, end_nodes)), text_list(ends), Value::list({}),
+                     Value::string(element)});
+  }
+
+  const graph::GraphView& view_;
+  const GraphSummary& summary_;
+  std::vector<Row> rows_;
+};
+
+std::unique_ptr<ProcedureRows> meta_data(const ProcedureCall& call) {
+  const GraphSummary summary = summarize_graph(call, SummaryConfig(call.arguments[0]));
+  return make_rows(MetaData(*call.caller.view, summary).rows());
+}
+
+// ---- apoc.meta.schema ---------------------------------------------------------------------------------------------
+
+Value described_properties(const graph::Catalog& catalog, EntityKind entity, uint32_t token,
+                           const GraphSummary::PropertyTypes& properties) {
+  Map out;
+  for (const auto& [property, type] : properties) {
+    const PropertyRules rules(catalog, entity, token, property);
+    Map described{{"existence", Value::boolean(rules.exists)}, {"type", Value::string(apoc_type_name(type))}};
+    if (entity == EntityKind::kNode) {
+      described.emplace_back("indexed", Value::boolean(rules.indexed));
+      described.emplace_back("unique", Value::boolean(rules.unique));
+    } else {
+      described.emplace_back("array", Value::boolean(type == graph::ValueType::kList));
+    }
+    out.emplace_back(property, Value::map(std::move(described)));
+  }
+  return Value::map(std::move(out));
+}
+
+// The relationships of one label by type. A type that both leaves and reaches it is described as leaving.
+Value described_relationships(const graph::GraphView& view, const GraphSummary& summary, const std::string& label) {
+  const graph::LabelId id = *view.catalog().label(label);
+  Map out;
+  for (const auto& [name, type] : summary.types) {
+    WorkMeter::steps(1 + type.ends.size());
+    std::set<std::string> others;
+    const auto leaving = type.ends.find(label);
+    const bool leaves = leaving != type.ends.end();
+    if (leaves) others = leaving->second;
+    else
+      for (const auto& [start, ends] : type.ends)
+        if (ends.contains(label)) others.insert(start);
+    if (others.empty()) continue;
+    const auto direction = leaves ? graph::Direction::kOutgoing : graph::Direction::kIncoming;
+    out.emplace_back(name, Value::map({{"count", apoc_count(view.relationship_count(id, type.id, direction))},
+                                       {"direction", Value::string(leaves ? "out" : "in")},
+                                       {"labels", text_list(others)},
+                                       {"properties", described_properties(view.catalog(), EntityKind::kRelationship,
+                                                                           type.id, type.properties)}}));
+  }
+  return Value::map(std::move(out));
+}
+
+std::unique_ptr<ProcedureRows> meta_schema(const ProcedureCall& call) {
+  const graph::GraphView& view = *call.caller.view;
+  const GraphSummary summary = summarize_graph(call, SummaryConfig(call.arguments[0]));
+  Map out;
+  for (const auto& [name, label] : summary.labels) {
+    out.emplace_back(
+        name,
+        Value::map({{"type", Value::string("node")},
+                    {"count", apoc_count(label.count)},
+                    {"labels", text_list(label.others)},
+                    {"properties", described_properties(view.catalog(), EntityKind::kNode, label.id, label.properties)},
+                    {"relationships", described_relationships(view, summary, name)}}));
+  }
+  for (const auto& [name, type] : summary.types) {
+    if (summary.labels.contains(name)) continue;  // the map has room for one
+    out.emplace_back(name, Value::map({{"type", Value::string("relationship")},
+                                       {"count", apoc_count(type.count)},
+                                       {"properties", described_properties(view.catalog(), EntityKind::kRelationship,
+                                                                           type.id, type.properties)}}));
+  }
+  return make_rows({{Value::map(std::move(out))}});
+}
+
+// ---- apoc.meta.graph ----------------------------------------------------------------------------------------------
+
+std::unique_ptr<ProcedureRows> meta_graph(const ProcedureCall& call) {
+  const GraphSummary summary = summarize_graph(call, SummaryConfig(call.arguments[0]));
+  const graph::Catalog& catalog = call.caller.view->catalog();
+  constexpr graph::VirtualKind kCounts = graph::VirtualKind::kCounts;
+  List nodes, relationships;
+  for (const auto& [name, label] : summary.labels) nodes.push_back(Value::node(graph::virtual_node(label.id, kCounts)));
+  for (const auto& [name, type] : summary.types)
+    for (const auto& [start, ends] : type.ends)
+      for (const std::string& end : ends) {
+        call.query.tick();
+        const graph::VirtualRelationship r{type.id, *catalog.label(start), *catalog.label(end)};
+        relationships.push_back(Value::relationship(graph::virtual_relationship(r, kCounts)));
+      }
+  return make_rows({{Value::list(std::move(nodes)), Value::list(std::move(relationships))}});
+}
+
+// ---- apoc.meta.stats ----------------------------------------------------------------------------------------------
+
+std::unique_ptr<ProcedureRows> meta_stats(const ProcedureCall& call) {
+  const graph::GraphView& view = *call.caller.view;
+  const graph::Catalog& catalog = view.catalog();
+  view.record_label_read(graph::kNoToken);
+  view.record_type_read(graph::kNoToken);
+  Map labels, patterns, types;
+  const std::vector<std::string> label_names = catalog.labels();
+  for (const std::string& name : label_names)
+    if (const uint64_t n = view.node_count(*catalog.label(name)); n > 0) labels.emplace_back(name, apoc_count(n));
+  for (const std::string& name : catalog.types()) {
+    const graph::TypeId type = *catalog.type(name);
+    const uint64_t all = view.relationship_count(type);
+    if (all == 0) continue;
+    types.emplace_back(name, apoc_count(all));
+    patterns.emplace_back("()-[:" + name + "]->()", apoc_count(all));
+    const EndCounts counts = count_ends(call, type, label_names);
+    for (const auto& [label, n] : counts.starts)
+      patterns.emplace_back("(:" + catalog.label_name(label) + ")-[:" + name + "]->()", apoc_count(n));
+    for (const auto& [label, n] : counts.ends)
+      patterns.emplace_back("()-[:" + name + "]->(:" + catalog.label_name(label) + ")", apoc_count(n));
+  }
+  Map stats{{"labelCount", apoc_count(labels.size())},
+            {"relTypeCount", apoc_count(types.size())},
+            {"propertyKeyCount", apoc_count(catalog.property_keys().size())},
+            {"nodeCount", apoc_count(view.node_count())},
+            {"relCount", apoc_count(view.relationship_count())},
+            {"labels", Value::map(std::move(labels))},
+            {"relTypes", Value::map(std::move(patterns))}};
+  Row row;
+  for (const auto& entry : stats) row.push_back(entry.second);
+  row.push_back(Value::map(std::move(types)));
+  row.push_back(Value::map(std::move(stats)));
+  return make_rows({std::move(row)});
+}
+
+}  // namespace
+
+void add_apoc_meta_procedures(ProcedureRegistry& r) {
+  const std::vector<ProcedureInput> config{{"config", "MAP", Value::map({})}};
+  r.add_reading("apoc.meta.data", config,
+                {{"label", "STRING"},
+                 {"property", "STRING"},
+                 {"count", "INTEGER"},
+                 {"unique", "BOOLEAN"},
+                 {"index", "BOOLEAN"},
+                 {"existence", "BOOLEAN"},
+                 {"type", "STRING"},
+                 {"array", "BOOLEAN"},
+                 {"sample", "LIST<ANY>"},
+                 {"left", "INTEGER"},
+                 {"right", "INTEGER"},
+                 {"other", "LIST<STRING>"},
+                 {"otherLabels", "LIST<STRING>"},
+                 {"elementType", "STRING"}},
+                "The properties and relationships of each label and relationship type, as a table.", meta_data);
+  r.add_reading("apoc.meta.schema", config, {{"value", "MAP"}},
+                "The properties and relationships of each label and relationship type, as a map.", meta_schema);
+  const std::vector<ProcedureOutput> graph{{"nodes", "LIST<NODE>"}, {"relationships", "LIST<RELATIONSHIP>"}};
+  for (const char* name : {"apoc.meta.graph", "apoc.meta.graphSample", "apoc.meta.subGraph"}) {
+    r.add_reading(name, config, graph, "A virtual node for each label, a virtual relationship for what connects them.",
+                  meta_graph);
+  }
+  r.add_reading("apoc.meta.stats", {},
+                {{"labelCount", "INTEGER"},
+                 {"relTypeCount", "INTEGER"},
+                 {"propertyKeyCount", "INTEGER"},
+                 {"nodeCount", "INTEGER"},
+                 {"relCount", "INTEGER"},
+                 {"labels", "MAP"},
+                 {"relTypes", "MAP"},
+                 {"relTypesCount", "MAP"},
+                 {"stats", "MAP"}},
+                "How many entities there are, in all and of each label and relationship type.", meta_stats);
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,308 @@
+#include "gds/catalog.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <tuple>
+
+#include "gds/gds.h"
+#include "graph/access/access_rights.h"
+
+namespace graft::cypher::gds {
+namespace {
+
+uint64_t access_id(const std::shared_ptr<const graph::ReadAccess>& access) {
+  return access == nullptr ? 0 : access->id();
+}
+
+// Projections stay until they are dropped, so they must leave room for statements.
+uint64_t projection_limit(const MemoryPool* pool) { return pool == nullptr ? UINT64_MAX : pool->limit() / 2; }
+
+Catalog& catalog_of(const QueryContext& query) {
+  if (query.options().projections == nullptr) throw_error(ErrorCode::kSemantic, "Projections are not available here");
+  return *query.options().projections;
+}
+
+}  // namespace
+
+class Catalog {
+ public:
+  struct Key {
+    graph::DatabaseNo database = 0;
+    std::string user, name;
+    bool operator<(const Key& o) const { return std::tie(database, user, name) < std::tie(o.database, o.user, o.name); }
+  };
+  struct Entry {
+    Entry(MemoryPool* of, uint64_t rules, bool logged_in) : pool(of), memory(of), access(rules), has_user(logged_in) {}
+    MemoryPool* const pool;
+    MemoryShare memory;
+    const uint64_t access;  // the read rules under which it was made
+    const bool has_user;    // false: there is no authentication
+    SharedProjection projection;
+    std::vector<std::pair<std::string, std::shared_ptr<const Adjacency>>> derived;  // the newest last
+  };
+  // What is to be freed once the lock is released.
+  using Garbage = std::vector<std::shared_ptr<const void>>;
+
+  // Charges an entry for this projection and its derived lists.
+  bool charge(Entry& entry, const Projection& projection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    uint64_t bytes = projection.bytes(), all = 0;
+    for (const auto& lists : entry.derived) bytes += lists.second->bytes();
+    for (const auto& other : entries) all += other.second.get() == &entry ? 0 : other.second->memory.bytes();
+    return (bytes <= entry.memory.bytes() || all + bytes <= projection_limit(entry.pool)) && entry.memory.resize(bytes);
+  }
+  void forget_derived(Entry& entry, Garbage* garbage) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    for (auto& lists : std::exchange(entry.derived, {})) garbage->push_back(std::move(lists.second));
+    charge(entry, *entry.projection);
+  }
+  void store(Entry& entry, Projection projection, Garbage* garbage) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    if (!charge(entry, projection)) {
+      for (const auto& other : entries) forget_derived(*other.second, garbage);
+      if (!charge(entry, projection)) refuse_size(projection.bytes(), entry.pool);
+    }
+    garbage->push_back(std::exchange(entry.projection, std::make_shared<const Projection>(std::move(projection))));
+  }
+  uint64_t projected_bytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    uint64_t all = 0;
+    for (const auto& entry : entries) all += entry.second->projection->bytes();
+    return all;
+  }
+  [[noreturn]] void refuse_size(uint64_t bytes, const MemoryPool* pool) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    throw_error(
+        ErrorCode::kQueryMemory,
+        fmt::format("The projection needs {}, which this member cannot keep: its projections take {}, and may "
+                    "take {} (half of total_query_memory_mb). Drop some with gds.graph.drop, or project less.",
+                    readable_size(bytes), readable_size(projected_bytes()), readable_size(projection_limit(pool))));
+  }
+
+  mutable Mutex mutex;
+  std::map<Key, std::shared_ptr<Entry>> entries ABSL_GUARDED_BY(mutex);
+  std::vector<std::shared_ptr<const Job::State>> jobs ABSL_GUARDED_BY(mutex);
+};
+
+namespace {
+
+Catalog::Key key_of(const QueryContext& query, const std::string& user, const std::string& name) {
+  return {query.view().database(), user, name};
+}
+
+// Null also if it was made under other rights.
+Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const std::string& user,
+                             const std::string& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(catalog.mutex) {
+  const auto found = catalog.entries.find(key_of(query, user, name));
+  if (found == catalog.entries.end()) return nullptr;
+  return user != user_of(query) || found->second->access == access_id(query.view().access()) ? found->second.get()
+                                                                                             : nullptr;
+}
+
+std::span<std::shared_ptr<const Effect>> effects_ahead(const QueryContext& query) {
+  const ExecutionOptions& options = query.options();
+  if (options.effects == nullptr) return {};
+  return std::span(*options.effects).subspan(options.effects_passed);
+}
+
+}  // namespace
+
+std::shared_ptr<Catalog> make_catalog() { return std::make_shared<Catalog>(); }
+
+bool has_projections(const Catalog& catalog) {
+  const MutexLock lock(catalog.mutex);
+  return !catalog.entries.empty();
+}
+
+void drop_orphans(Catalog& catalog, const std::function<std::optional<graph::GraphView>()>& newest) {
+  const auto entries = [&] {
+    const MutexLock lock(catalog.mutex);
+    return catalog.entries;
+  }();
+  const std::optional<graph::GraphView> view = newest();  // only now, so that it is no older than any of them
+  if (!view) return;
+  for (const auto& [key, entry] : entries) {
+    if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {
+      if (!entry->has_user) continue;
+      const graph::AccessRights rights(*view, key.user, database->name);
+      if (rights.is_active() && access_id(rights.read_access()) == entry->access) continue;
+    }
+    const MutexLock lock(catalog.mutex);
+    if (const auto found = catalog.entries.find(key); found != catalog.entries.end() && found->second == entry)
+      catalog.entries.erase(found);
+  }
+}
+
+const std::string& user_of(const QueryContext& query) { return query.options().procedure_context.user; }
+
+std::string readable_size(uint64_t bytes) {
+  for (const std::string_view unit : {"Bytes", "KiB", "MiB", "GiB"}) {
+    if (bytes < 8192) return fmt::format("{} {}", bytes, unit);
+    bytes >>= 10;
+  }
+  return fmt::format("{} TiB", bytes);
+}
+
+void refuse_existing(const std::string& name) { refuse(fmt::format("A graph with name '{}' already exists.", name)); }
+
+void refuse_unknown(const QueryContext& query, const std::string& name, const std::string& remark) {
+  refuse(
+      fmt::format("Graph with name `{}` does not exist on database `{}`.{} A projection is lost when its member "
+                  "restarts or its user's rights to read change: project it again.",
+                  name, query.options().database, remark));
+}
+
+Projections::Projections(QueryContext& query, std::string user)
+    : query_(query), catalog_(catalog_of(query)), user_(std::move(user)) {
+  const graph::AccessRights* rights = query.options().procedure_context.rights;
+  if (user_ != user_of(query) && rights != nullptr && !rights->unlimited())
+    throw_error(ErrorCode::kForbidden, "Only an administrator may drop the projections of other users.");
+}
+
+SharedProjection Projections::find(const std::string& name) const {
+  for (const std::shared_ptr<const Effect>& effect : effects_ahead(query_)) {
+    if (effect->graph_name == name) return effect->before;
+  }
+  const MutexLock lock(catalog_.mutex);
+  const Catalog::Entry* entry = usable_entry(catalog_, query_, user_, name);
+  return entry == nullptr ? nullptr : entry->projection;
+}
+
+SharedProjection Projections::get(const std::string& name, const std::string& remark) const {
+  SharedProjection projection = find(name);
+  if (projection == nullptr) refuse_unknown(query_, name, remark);
+  return projection;
+}
+
+Names Projections::names() const {
+  const Catalog::Key first = key_of(query_, user_, "");
+  Names names;
+  const MutexLock lock(catalog_.mutex);
+  for (auto at = catalog_.entries.lower_bound(first);
+       at != catalog_.entries.end() && at->first.database == first.database && at->first.user == user_; ++at)
+    names.push_back(at->first.name);
+  return names;
+}
+
+void Projections::require_room(uint64_t bytes, bool kept) const {
+  const ExecutionOptions& options = query_.options();
+  if (bytes > options.memory_budget_bytes) {
+    throw_error(ErrorCode::kQueryMemory,
+                fmt::format("The projection needs about {}, more than a query's limit of {} (query_memory_mb): project "
+                            "fewer labels, types or properties.",
+                            readable_size(bytes), readable_size(options.memory_budget_bytes)));
+  }
+  const MutexLock lock(catalog_.mutex);
+  if (kept && catalog_.projected_bytes() + bytes > projection_limit(options.memory_pool))
+    catalog_.refuse_size(bytes, options.memory_pool);
+}
+
+void Projections::add(const std::string& name, Projection projection) {
+  projection.created = projection.modified = query_.now();
+  const ExecutionOptions& options = query_.options();
+  const auto entry = std::make_shared<Catalog::Entry>(options.memory_pool, access_id(query_.view().access()),
+                                                      options.procedure_context.rights != nullptr);
+  Catalog::Garbage garbage;
+  const MutexLock lock(catalog_.mutex);
+  if (usable_entry(catalog_, query_, user_, name) != nullptr) refuse_existing(name);
+  catalog_.store(*entry, std::move(projection), &garbage);
+  garbage.push_back(std::exchange(catalog_.entries[key_of(query_, user_, name)], entry));
+}
+
+void Projections::update(const std::string& name, const Projection& base,
+                         const std::function<void(Projection*)>& change) {
+  const env::Duration now = query_.now();
+  Catalog::Garbage garbage;
+  const MutexLock lock(catalog_.mutex);
+  Catalog::Entry* entry = usable_entry(catalog_, query_, user_, name);
+  if (entry == nullptr || entry->projection->ids != base.ids)
+    refuse_unknown(query_, name, " It was dropped meanwhile.");
+  Projection changed = *entry->projection;
+  change(&changed);
+  changed.modified = now;
+  if (changed.types.size() != entry->projection->types.size()) catalog_.forget_derived(*entry, &garbage);
+  catalog_.store(*entry, std::move(changed), &garbage);
+}
+
+SharedProjection Projections::drop(const std::string& name) {
+  std::shared_ptr<Catalog::Entry> dropped;
+  const MutexLock lock(catalog_.mutex);
+  if (usable_entry(catalog_, query_, user_, name) == nullptr) return nullptr;
+  dropped = std::move(catalog_.entries.extract(key_of(query_, user_, name)).mapped());
+  return dropped->projection;
+}
+
+std::shared_ptr<const Adjacency> Projections::derived(const Projection& projection, const std::string& key,
+                                                      const std::function<Adjacency()>& make) {
+  constexpr size_t kKept = 3;
+  const auto holds = [&](const auto& entry) { return entry.second->projection.get() == &projection; };
+  {
+    const MutexLock lock(catalog_.mutex);
+    if (const auto at = std::ranges::find_if(catalog_.entries, holds); at != catalog_.entries.end()) {
+      for (const auto& [known, lists] : at->second->derived) {
+        if (known == key) return lists;
+      }
+    }
+  }
+  auto lists = std::make_shared<const Adjacency>(make());
+  std::shared_ptr<const Adjacency> oldest;
+  const MutexLock lock(catalog_.mutex);
+  const auto at = std::ranges::find_if(catalog_.entries, holds);
+  if (at == catalog_.entries.end()) return lists;
+  Catalog::Entry& entry = *at->second;
+  if (entry.derived.size() == kKept) {
+    oldest = entry.derived.front().second;
+    entry.derived.erase(entry.derived.begin());
+  }
+  entry.derived.emplace_back(key, lists);
+  if (!catalog_.charge(entry, projection)) {
+    entry.derived.pop_back();
+    catalog_.charge(entry, projection);
+  }
+  return lists;
+}
+
+std::shared_ptr<const Effect> repeated_effect(QueryContext& query, std::string_view procedure,
+                                              const std::string& name) {
+  const std::span<std::shared_ptr<const Effect>> ahead = effects_ahead(query);
+  const auto found = std::ranges::find_if(
+      ahead, [&](const auto& effect) { return effect->procedure == procedure && effect->graph_name == name; });
+  if (found == ahead.end()) return nullptr;
+  std::rotate(ahead.begin(), found, found + 1);
+  ++query.options().effects_passed;
+  return ahead.front();
+}
+
+void record_effect(QueryContext& query, Effect effect) {
+  const ExecutionOptions& options = query.options();
+  if (options.effects == nullptr) return;
+  options.effects->insert(options.effects->begin() + static_cast<ptrdiff_t>(options.effects_passed++),
+                          std::make_shared<const Effect>(std::move(effect)));
+}
+
+Job::Job(QueryContext& query, std::string task, std::string id)
+    : catalog_(catalog_of(query)), state_(std::make_shared<State>()) {
+  state_->database = query.view().database();
+  state_->user = user_of(query);
+  state_->id = id.empty() ? fmt::format("{:016x}", query.random()) : std::move(id);
+  state_->task = std::move(task);
+  state_->started = query.now();
+  const MutexLock lock(catalog_.mutex);
+  catalog_.jobs.push_back(state_);
+}
+
+Job::~Job() {
+  const MutexLock lock(catalog_.mutex);
+  std::erase(catalog_.jobs, state_);
+}
+
+std::vector<std::shared_ptr<const Job::State>> Job::running(QueryContext& query) {
+  const graph::AccessRights* rights = query.options().procedure_context.rights;
+  const Catalog& catalog = catalog_of(query);
+  std::vector<std::shared_ptr<const State>> jobs;
+  const MutexLock lock(catalog.mutex);
+  for (const std::shared_ptr<const State>& job : catalog.jobs) {
+    const bool allowed = rights == nullptr || job->user == user_of(query) ||
+                         rights->allows(graph::PrivilegeAction::kShowTransaction, job->user);
+    if (allowed && job->database == query.view().database()) jobs.push_back(job);
+  }
+  return jobs;
+}
+
+}  // namespace graft::cypher::gds

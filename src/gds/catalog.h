@@ -1,0 +1,87 @@
+#pragma once
+
+// A member's projections and running jobs, as one statement's user sees them in its database. Throws QueryError.
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cypher/procedures/builtin.h"
+#include "cypher/runtime/query_context.h"
+#include "gds/projection.h"
+
+namespace graft::cypher::gds {
+
+using SharedProjection = std::shared_ptr<const Projection>;
+
+const std::string& user_of(const QueryContext& query);
+std::string readable_size(uint64_t bytes);  // "12 MiB"
+
+class Projections {
+ public:
+  explicit Projections(QueryContext& query) : Projections(query, user_of(query)) {}
+  Projections(QueryContext& query, std::string user);  // an administrator may name another user
+
+  SharedProjection find(const std::string& name) const;  // null: there is none on this member
+  SharedProjection get(const std::string& name, const std::string& remark = {}) const;
+  Names names() const;
+
+  // Refuses a projection of this size that the statement could not build, or the member not keep.
+  void require_room(uint64_t bytes, bool kept) const;
+  void add(const std::string& name, Projection projection);
+  // Changes the newest state of the projection that `base` is a state of. `change` runs under a lock.
+  void update(const std::string& name, const Projection& base, const std::function<void(Projection*)>& change);
+  SharedProjection drop(const std::string& name);  // null: there was none
+
+  // Lists that follow from a projection's, such as the incoming ones. The last few are kept while there is room.
+  std::shared_ptr<const Adjacency> derived(const Projection& projection, const std::string& key,
+                                           const std::function<Adjacency()>& make);
+
+ private:
+  QueryContext& query_;
+  Catalog& catalog_;
+  const std::string user_;
+};
+
+[[noreturn]] void refuse_existing(const std::string& name);
+[[noreturn]] void refuse_unknown(const QueryContext& query, const std::string& name, const std::string& remark);
+
+// The server may run a statement again, for instance after a conflict. Its later runs get the rows of an earlier one's
+// changes to projections, and until then find the projection as it was.
+struct Effect {
+  std::string procedure, graph_name;
+  SharedProjection before;
+  std::vector<Row> rows;
+};
+std::shared_ptr<const Effect> repeated_effect(QueryContext& query, std::string_view procedure, const std::string& name);
+void record_effect(QueryContext& query, Effect effect);
+
+// Listed by gds.listProgress while it exists.
+class Job {
+ public:
+  struct State {
+    graph::DatabaseNo database = 0;
+    std::string user, id, task;
+    env::Duration started{0};  // wall clock
+    std::atomic<double> progress{0};
+  };
+  Job(QueryContext& query, std::string task, std::string id);  // id: empty for a new one
+  ~Job();
+  Job(const Job&) = delete;
+  Job& operator=(const Job&) = delete;
+
+  const std::string& id() const { return state_->id; }
+  void progress(double fraction) { state_->progress.store(fraction, std::memory_order_relaxed); }
+
+  // In the statement's database: its user's, and those of users whose transactions it may see.
+  static std::vector<std::shared_ptr<const State>> running(QueryContext& query);
+
+ private:
+  Catalog& catalog_;
+  const std::shared_ptr<State> state_;
+};
+
+}  // namespace graft::cypher::gds

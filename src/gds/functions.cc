@@ -1,0 +1,226 @@
+// The functions gds.*.
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "algorithms/similarity.h"
+#include "cypher/functions/function_helpers.h"
+#include "cypher/runtime/nested_statement.h"
+#include "gds/operation.h"
+#include "gds/row_projection.h"
+
+namespace graft::cypher::gds {
+namespace {
+
+using algorithms::Metric;
+
+auto as_function(std::string_view name, const auto& work) {
+  try {
+    return work();
+  } catch (QueryError& error) {
+    throw as_call_failure(std::move(error), "function", name);
+  }
+}
+
+class ProjectAggregator final : public Aggregator {
+ public:
+  void add(QueryContext& query, Arguments args) override {
+    as_function(kName, [&] {
+      if (!watch_) begin(query, args);
+      if (earlier_ == nullptr) add_row(args);
+    });
+  }
+
+  Value finish(QueryContext& query) override {
+    if (!watch_) return {};
+    if (earlier_ != nullptr) return earlier_->rows[0][0];
+    Projection projection = as_function(kName, [&] { return std::move(rows_).finish(undirected_); });
+    projection.configuration = configuration_;
+    Value result = Value::map({{"graphName", Value::string(name_)},
+                               {"nodeCount", count_value(projection.nodes())},
+                               {"relationshipCount", count_value(projection.relationships())},
+                               {"projectMillis", watch_->lap()},
+                               {"configuration", configuration_},
+                               {"query", Value::string("")}});
+    as_function(kName, [&] { Projections(query).add(name_, std::move(projection)); });
+    record_effect(query, {std::string(kName), name_, nullptr, {{result}}});
+    return result;
+  }
+
+ private:
+  static constexpr std::string_view kName = "gds.graph.project";
+
+  // The first row gives the name and the configuration. It takes the same right as the procedure.
+  void begin(QueryContext& query, Arguments args) {
+    query.refuse_briefly();
+    require_executable({.name = std::string(kName)}, query.options().procedure_context);
+    name_ = string_argument(args[0]);
+    watch_.emplace(query);
+    earlier_ = repeated_effect(query, kName, name_);
+    if (earlier_ != nullptr) return;
+    Config config(args.size() > 4 ? with_ids_for_nodes(args[4]) : Value());
+    job_.emplace(query, "graph.project", config.common("readConcurrency", user_of(query)));
+    undirected_ = config.names("undirectedRelationshipTypes", {});
+    config.names("inverseIndexedRelationshipTypes", {});
+    config.finish();
+    configuration_ = config.effective();
+    require_free_name(query, name_);
+  }
+
+  void add_row(Arguments args) {
+    constexpr std::string_view kKeys[] = {"sourceNodeLabels",     "targetNodeLabels", "sourceNodeProperties",
+                                          "targetNodeProperties", "relationshipType", "relationshipProperties"};
+    Value data[std::size(kKeys)];
+    if (args.size() > 3 && !args[3].is_null()) {
+      if (args[3].type() != ValueType::kMap) throw_type("Map", args[3]);
+      for (const auto& [key, value] : args[3].as_map()) {
+        const auto* const known = std::ranges::find(kKeys, key);
+        if (known == std::end(kKeys))
+          refuse(fmt::format("Unexpected configuration key: {}. The keys are {}.", key,
+                             quoted({std::begin(kKeys), std::end(kKeys)})));
+        data[known - kKeys] = value;
+      }
+    }
+    const Node source = rows_.add_node(args[1], data[0], data[2]);
+    if (args.size() > 2 && !args[2].is_null())
+      rows_.add_relationship(source, rows_.add_node(args[2], data[1], data[3]), data[4], data[5]);
+  }
+
+  std::optional<Stopwatch> watch_;  // since the first row
+  std::optional<Job> job_;
+  std::shared_ptr<const Effect> earlier_;
+  std::string name_;
+  Names undirected_;
+  Value configuration_;
+  RowProjection rows_;
+};
+
+Value node_with_id(QueryContext& query, const Value& id) {
+  if (id.is_null()) return {};
+  // Clients with data frames send ids as floats.
+  const bool whole = id.type() == ValueType::kFloat && std::abs(id.as_float()) < 0x1p53;
+  const auto node = static_cast<graph::NodeId>(whole ? static_cast<int64_t>(id.as_float()) : integer_argument(id));
+  return query.view().node_exists(node) ? Value::node(node) : Value();
+}
+
+Value nodes_with_id(QueryContext& query, Arguments args) {
+  graph::List nodes;
+  for (const Value& id : list_argument(args[0])) {
+    query.tick();
+    if (Value node = node_with_id(query, id); !node.is_null()) nodes.push_back(std::move(node));
+  }
+  return Value::list(std::move(nodes));
+}
+
+Value projected_property(QueryContext& query, Arguments args) {
+  constexpr std::string_view kName = "gds.util.nodeProperty";
+  const Value id = with_ids_for_nodes(args[1]);
+  const Row arguments{Value::string(string_argument(args[0])), Value::integer(integer_argument(id)),
+                      Value::string(string_argument(args[2])),
+                      Value::string(args.size() > 3 ? string_argument(args[3]) : kEverything)};
+  const std::vector<Row> rows = as_function(kName, [&] { return all_rows(perform(query, kName, arguments)); });
+  return rows.empty() || rows[0].empty() ? Value() : rows[0][0];
+}
+
+// Null counts as 0 in a vector, and is left out of a set.
+template <Metric kMetric>
+double similarity_of(Arguments args) {
+  constexpr bool kSets = kMetric == Metric::kJaccard || kMetric == Metric::kOverlap;
+  std::vector<double> lists[2];
+  for (size_t i = 0; i < 2; ++i) {
+    const Value list = graph::vector_as_list(args[i]);
+    for (const Value& item : list_argument(list)) {
+      WorkMeter::steps(1);
+      if (!item.is_null() || !kSets) lists[i].push_back(item.is_null() ? 0 : number_argument(item));
+    }
+  }
+  if (!kSets && (lists[0].size() != lists[1].size() || lists[0].empty()))
+    refuse("Vectors must be non-empty and of the same size");
+  return algorithms::similarity(kMetric, std::move(lists[0]), std::move(lists[1]));
+}
+
+template <Metric kMetric>
+void add_similarity(FunctionTable& t, std::string_view name, std::string_view description) {
+  t.scalar(
+      fmt::format("gds.similarity.{}(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
+                  name),
+      "Numeric", [](QueryContext&, Arguments args) { return Value::floating(similarity_of<kMetric>(args)); },
+      description);
+}
+
+Value euclidean_distance(QueryContext&, Arguments args) {
+  const Value a = graph::vector_as_list(args[0]), b = graph::vector_as_list(args[1]);
+  const graph::List &left = list_argument(a), &right = list_argument(b);
+  if (left.size() != right.size() || left.empty()) refuse("Vectors must be non-empty and of the same size");
+  const auto number = [](const Value& item) { return item.is_null() ? 0 : number_argument(item); };
+  double squares = 0;
+  WorkMeter::steps(left.size());
+  for (size_t i = 0; i < left.size(); ++i) squares += std::pow(number(left[i]) - number(right[i]), 2);
+  return Value::floating(std::sqrt(squares));
+}
+
+bool is_finite_number(const Value& value) { return !value.is_null() && std::isfinite(number_argument(value)); }
+
+void add_utility_functions(FunctionTable& t) {
+  t.scalar(
+      "gds.util.asNode(nodeId :: INTEGER | FLOAT) :: NODE", "Scalar",
+      [](QueryContext& query, Arguments args) { return node_with_id(query, args[0]); },
+      "The node with this id, or null.", Stability::kStatement);
+  t.scalar("gds.util.asNodes(nodeIds :: LIST<NUMBER>) :: LIST<NODE>", "List", nodes_with_id,
+           "The nodes with these ids, as far as they exist.", Stability::kStatement);
+  t.scalar(
+      "gds.util.nodeProperty(graphName :: STRING, nodeId :: NODE | INTEGER, propertyKey :: STRING, nodeLabel = * :: "
+      "STRING) :: ANY",
+      "Scalar", projected_property, "A node's property in a projection.", Stability::kNever);
+  t.scalar(
+      "gds.util.NaN() :: FLOAT", "Numeric",
+      [](QueryContext&, Arguments) { return Value::floating(std::numeric_limits<double>::quiet_NaN()); }, "NaN.");
+  t.scalar(
+      "gds.util.infinity() :: FLOAT", "Numeric",
+      [](QueryContext&, Arguments) { return Value::floating(std::numeric_limits<double>::infinity()); }, "Infinity.");
+  t.scalar(
+      "gds.util.isFinite(value :: INTEGER | FLOAT) :: BOOLEAN", "Numeric",
+      [](QueryContext&, Arguments args) { return Value::boolean(is_finite_number(args[0])); },
+      "Whether a number is neither infinite, NaN nor null.", Stability::kForever, true);
+  t.scalar(
+      "gds.util.isInfinite(value :: INTEGER | FLOAT) :: BOOLEAN", "Numeric",
+      [](QueryContext&, Arguments args) { return Value::boolean(!is_finite_number(args[0])); },
+      "Whether a number is infinite, NaN or null.", Stability::kForever, true);
+}
+
+}  // namespace
+}  // namespace graft::cypher::gds
+
+void graft::cypher::add_gds_functions(FunctionTable& t) {
+  using algorithms::Metric;
+  using graph::Value;
+  t.scalar(
+      "gds.version() :: STRING", "Scalar", [](QueryContext&, Arguments) { return Value::string(gds::kVersion); },
+      "The version of Graph Data Science whose interface the gds procedures have.");
+  t.scalar(
+      "gds.isLicensed() :: BOOLEAN", "Scalar", [](QueryContext&, Arguments) { return Value::boolean(false); },
+      "False, so that clients do not ask for the features of GDS's licensed edition.");
+  t.scalar(
+      "gds.graph.exists(graphName :: STRING) :: BOOLEAN", "Predicate",
+      [](QueryContext& query, Arguments args) {
+        return Value::boolean(gds::exists_anywhere(query, std::string(string_argument(args[0]))));
+      },
+      "Whether the user has this projection, on any member.", Stability::kNever);
+  t.aggregation(
+      "gds.graph.project(graphName :: STRING, sourceNode :: ANY, targetNode = null :: ANY, dataConfig = null :: ANY, "
+      "configuration = null :: ANY) :: MAP",
+      []() -> std::unique_ptr<Aggregator> { return std::make_unique<gds::ProjectAggregator>(); },
+      "Makes a projection with a relationship for each row. Nodes may be integers.");
+  gds::add_utility_functions(t);
+  gds::add_similarity<Metric::kJaccard>(t, "jaccard",
+                                        "The size of the intersection of two lists over that of their union.");
+  gds::add_similarity<Metric::kOverlap>(t, "overlap",
+                                        "The size of the intersection of two lists over that of the shorter.");
+  gds::add_similarity<Metric::kCosine>(t, "cosine", "The cosine of the angle between two vectors.");
+  gds::add_similarity<Metric::kPearson>(t, "pearson", "The correlation of two vectors.");
+  gds::add_similarity<Metric::kEuclidean>(t, "euclidean", "1 / (1 + the distance between two vectors).");
+  t.scalar(
+      "gds.similarity.euclideanDistance(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
+      "Numeric", gds::euclidean_distance, "The distance between two vectors.");
+}

@@ -1,0 +1,93 @@
+#pragma once
+
+// Every gds procedure is an operation in two steps. The first runs where the projection is, and its rows are plain
+// values. The second runs on the client's member: it writes them, or makes paths of them. Throws QueryError.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "gds/catalog.h"
+
+namespace graft::cypher::gds {
+
+inline constexpr std::string_view kVersion = "2.13.9";  // of the interface; clients choose their calls by it
+
+using RowSource = std::function<bool(Row*)>;  // false: there are no more
+RowSource rows_from(std::vector<Row> rows);
+std::vector<Row> all_rows(const RowSource& rows);
+Row row_by_name(const graph::Map& values, const std::vector<ProcedureOutput>& outputs);  // null for the missing ones
+
+struct Call {
+  QueryContext& query;
+  const ProcedureInfo& procedure;
+  std::vector<Value> arguments;                // with ids for nodes
+  const std::vector<bool>* yielded = nullptr;  // see ProcedureCall; outlives the rows
+
+  std::string graph_name() const;  // the first argument
+  RowSource row(const graph::Map& values) const { return rows_from({row_by_name(values, procedure.outputs)}); }
+};
+
+enum class Place : uint8_t {
+  kHere,
+  kAtGraph,     // on the member with the projection that the first argument names; here if that is no string
+  kEverywhere,  // on all members that answer, with the rows of one after the other
+};
+
+struct Operation {
+  ProcedureInfo info;  // without `call`
+  Place place = Place::kHere;
+  bool changes_projection = false;  // the one that the first argument names
+  bool listed = true;               // false: it is no procedure
+  std::function<RowSource(const Call&)> run;
+  // silent: names the members that did not answer, in whole sentences.
+  std::function<RowSource(const Call&, const std::vector<Row>& rows, const std::string& silent)> combine;
+  std::function<RowSource(const ProcedureCall&, const ProcedureInfo&, RowSource)> finish;
+};
+using Operations = std::map<std::string, Operation, std::less<>>;
+
+// "name :: TYPE, ...". The type INTEGER may be left out.
+std::vector<ProcedureOutput> columns(std::string_view signature);
+Operation& add_operation(Operations* all, std::string name, std::vector<ProcedureInput> inputs,
+                         std::vector<ProcedureOutput> outputs, std::string description, Place place,
+                         std::function<RowSource(const Call&)> run);
+inline ProcedureInput graph_input() { return {"graphName", "STRING", {}}; }
+inline ProcedureInput config_input() { return {"configuration", "MAP", Value::map({})}; }
+
+void add_catalog_operations(Operations* all);    // gds.graph.project, list, drop ...
+void add_content_operations(Operations* all);    // gds.graph.nodeProperties.*, relationships.* ...
+void add_algorithm_operations(Operations* all);  // gds.pageRank.* ...
+
+// Runs an operation's first step in its place.
+RowSource perform(QueryContext& query, std::string_view operation, std::vector<Value> arguments,
+                  const std::vector<bool>* yielded = nullptr);
+bool exists_anywhere(QueryContext& query, const std::string& name);
+void require_free_name(QueryContext& query, const std::string& name);
+Value with_ids_for_nodes(const Value& value);
+
+// The first step of an operation that writes. Each row of `changes` has a node's id, or with `type` the ids of a new
+// relationship's ends, and then a value for each key; null is left out.
+RowSource changes_to_write(graph::Map summary, const std::string& type, const Names& keys, RowSource changes);
+// Its second step commits them in batches, and adds writeMillis and the counts to the summary.
+void make_writing(Operation* operation);
+
+class Stopwatch {
+ public:
+  explicit Stopwatch(const QueryContext& query) : query_(query), last_(query.now()) {}
+  Value lap() {  // in milliseconds
+    const env::Duration now = std::max(last_, query_.now());
+    return Value::integer(
+        std::chrono::duration_cast<std::chrono::milliseconds>(now - std::exchange(last_, now)).count());
+  }
+
+ private:
+  const QueryContext& query_;
+  env::Duration last_;  // by the wall clock, which a repeated transaction reads as it did the first time
+};
+
+// The row of an estimate.
+std::vector<ProcedureOutput> estimate_columns();
+RowSource estimate_row(const Call& call, uint64_t nodes, uint64_t relationships, uint64_t bytes);
+
+}  // namespace graft::cypher::gds

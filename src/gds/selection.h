@@ -1,0 +1,65 @@
+#pragma once
+
+// The part of a projection that one call works on: some labels, some types, perhaps a weight. Its nodes are numbered
+// from 0. Throws QueryError.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gds/catalog.h"
+
+namespace graft::cypher::gds {
+
+class Selection {
+ public:
+  struct Choice {
+    Names labels{std::string(kEverything)}, types{std::string(kEverything)};
+    std::string weight;             // empty: none
+    bool negative_weights = false;  // are allowed
+  };
+  // source: for a projection that was made for this call, where its node properties are read.
+  Selection(QueryContext& query, SharedProjection projection, Choice choice,
+            std::optional<graph::GraphView> source = {});
+
+  const Projection& projection() const { return *projection_; }
+  Node nodes() const { return static_cast<Node>(ids().size()); }
+  uint64_t relationships() const;  // at most
+  std::span<const uint64_t> ids() const { return all_ ? *projection_->ids : ids_; }
+  Value id(Node node) const { return count_value(ids()[node]); }
+  Node node(uint64_t id, std::string_view key) const;  // key: of the configuration, for the error
+  Node in_projection(Node node) const { return all_ ? node : kept_[node]; }
+  Names labels() const;
+
+  bool weighted() const { return !choice_.weight.empty(); }
+  Names directed_types() const;
+  bool undirected() const { return directed_types().empty(); }
+  // They stay valid as long as the selection.
+  algorithms::Graph outgoing(algorithms::Workers& workers);
+  algorithms::Graph incoming(algorithms::Workers& workers);
+  algorithms::Graph both_ways(algorithms::Workers& workers);  // undirected
+
+  std::shared_ptr<const Column> property(const std::string& name) const;
+  // With a value for every node, and all of one length.
+  std::shared_ptr<const Column> complete_property(const std::string& name) const;
+  Column for_projection(Column values, const std::vector<bool>& omitted) const;  // omitted: by node, or empty
+
+ private:
+  algorithms::Graph derived(std::string_view kind, const std::function<Adjacency()>& make);
+  void check_weights(const algorithms::Graph& graph) const;
+
+  QueryContext& query_;
+  const SharedProjection projection_;
+  const Choice choice_;
+  const std::optional<graph::GraphView> source_;
+  const std::vector<const ProjectedLabel*> labels_;
+  const std::vector<const ProjectedType*> types_;
+  bool all_ = true;
+  std::vector<Node> kept_;
+  std::vector<uint64_t> ids_;
+  std::optional<algorithms::Graph> outgoing_;
+  std::vector<std::shared_ptr<const Adjacency>> held_;
+};
+
+}  // namespace graft::cypher::gds
