@@ -1,7 +1,7 @@
 #include "server/bolt_server.h"
 
 #include "env/trace.h"
-#include "server/session/projection_sweep.h"
+#include "server/statement/projection_sweep.h"
 
 namespace graft::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/session/io_statement.h"
+#include "server/statement/io_statement.h"
 #include "testing/manual_runner.h"
 
 namespace graft::server {

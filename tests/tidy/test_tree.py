@@ -52,7 +52,19 @@ ROOMS = {
         ".",
     ],
     "apoc": ["functions", "procedures", "."],
-    "server": ["config", "bolt", "audit", "auth", "session", "admin", "http", "."],
+    "server": [
+        "config",
+        "bolt",
+        "audit",
+        "auth",
+        "statement",
+        "cluster",
+        "transaction",
+        "session",
+        "admin",
+        "http",
+        ".",
+    ],
     "tools": ["client", "formats/parquet", "formats", "import", "export", "backup"],
 }
 

@@ -4,8 +4,8 @@
 
 #include "cypher/query.h"
 #include "server/config/config.h"
-#include "server/session/connection_registry.h"
-#include "server/session/transaction_registry.h"
+#include "server/statement/connection_registry.h"
+#include "server/statement/transaction_registry.h"
 
 namespace graft::server {
 

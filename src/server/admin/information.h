@@ -7,7 +7,7 @@
 #include "cypher/query.h"
 #include "env/clock.h"
 #include "server/config/config.h"
-#include "server/session/transaction_registry.h"
+#include "server/statement/transaction_registry.h"
 
 namespace graft::server {
 

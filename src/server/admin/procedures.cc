@@ -5,14 +5,14 @@
 #include "base/version.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/transaction.h"
+#include "server/admin/backup_calls.h"
 #include "server/admin/health_procedures.h"
 #include "server/admin/restore_procedures.h"
+#include "server/cluster/cluster_transactions.h"
+#include "server/cluster/member_calls.h"
+#include "server/cluster/routing_table.h"
 #include "server/config/advertised.h"
-#include "server/session/backup_calls.h"
-#include "server/session/cluster_transactions.h"
-#include "server/session/index_wait.h"
-#include "server/session/member_calls.h"
-#include "server/session/routing_table.h"
+#include "server/statement/index_wait.h"
 
 namespace graft::server {
 namespace {

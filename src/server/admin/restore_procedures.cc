@@ -3,7 +3,7 @@
 #include "cypher/procedures/restore.h"
 #include "graph/write/change_reader.h"
 #include "graph/write/transaction.h"
-#include "server/session/server_call.h"
+#include "server/statement/server_call.h"
 
 namespace graft::server {
 namespace {

@@ -13,7 +13,7 @@ struct DriverTraits {
   // Its receive timeout also runs while the application keeps the event loop busy, and it repeats a transaction whose
   // COMMIT has timed out. A short timeout would make it write twice.
   bool needs_long_timeout = false;
-  // The least lifetime of its routing tables (session/route_lifetime.h). The Go driver treats a table that lives 0 s as
+  // The least lifetime of its routing tables (cluster/route_lifetime.h). The Go driver treats a table that lives 0 s as
   // stale, and its VerifyConnectivity fails.
   int64_t routing_table_seconds = 0;
   bool follows_routing_table = true;  // if it sends `routing`: the JDBC driver does, but never asks for a table

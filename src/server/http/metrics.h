@@ -9,8 +9,8 @@
 #include "cypher/query.h"
 #include "replication/replica.h"
 #include "server/admin/certificate_watch.h"
-#include "server/session/client_metrics.h"
-#include "server/session/transaction_registry.h"
+#include "server/statement/client_metrics.h"
+#include "server/statement/transaction_registry.h"
 
 namespace graft::server {
 

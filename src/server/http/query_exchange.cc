@@ -7,7 +7,7 @@
 #include "base/secret.h"
 #include "server/audit/iso_time.h"
 #include "server/bolt/driver_traits.h"
-#include "server/session/statement.h"
+#include "server/statement/statement.h"
 
 namespace graft::server {
 namespace {

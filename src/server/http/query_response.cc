@@ -8,7 +8,7 @@
 #include "graph/value/json_text.h"
 #include "server/bolt/summary.h"
 #include "server/bolt/value_codec.h"
-#include "server/session/statement.h"
+#include "server/statement/statement.h"
 
 namespace graft::server {
 namespace {

@@ -24,12 +24,12 @@
 #include "server/bolt/channel.h"
 #include "server/bolt/driver_traits.h"
 #include "server/bolt/messages.h"
-#include "server/session/autocommit_statement.h"
-#include "server/session/client_transaction.h"
-#include "server/session/leader_client.h"
-#include "server/session/member_clients.h"
-#include "server/session/request_flow.h"
-#include "server/session/route_lifetime.h"
+#include "server/cluster/leader_client.h"
+#include "server/cluster/member_clients.h"
+#include "server/cluster/route_lifetime.h"
+#include "server/statement/request_flow.h"
+#include "server/transaction/autocommit_statement.h"
+#include "server/transaction/client_transaction.h"
 
 namespace graft::server {
 

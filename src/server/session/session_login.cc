@@ -11,9 +11,9 @@
 #include "replication/members/member_records.h"
 #include "server/audit/audit_log.h"
 #include "server/auth/users.h"
-#include "server/session/member_reads.h"
-#include "server/session/refusals.h"
+#include "server/cluster/member_reads.h"
 #include "server/session/session.h"
+#include "server/statement/refusals.h"
 
 namespace graft::server {
 namespace {

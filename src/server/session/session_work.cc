@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
-#include "server/session/refusals.h"
-#include "server/session/routing_table.h"
+#include "server/cluster/routing_table.h"
 #include "server/session/session.h"
+#include "server/statement/refusals.h"
 
 namespace graft::server {
 namespace {

@@ -1,0 +1,61 @@
+#include "server/admin/backup_calls.h"
+
+#include "backup/sessions.h"
+
+namespace graft::server {
+namespace {
+
+constexpr env::Duration kBackupConfirmTime = std::chrono::seconds(5);
+
+// Worker role. Returns the call's only value; null: it has no row.
+using BackupStep = Result<graph::Value> (*)(backup::Sessions&, const std::vector<graph::Value>& arguments);
+
+Result<graph::Value> begin_backup(backup::Sessions& sessions, const std::vector<graph::Value>&) {
+  GRAFT_TRY_ASSIGN(const std::string id, sessions.begin());
+  return graph::Value::string(id);
+}
+
+Result<graph::Value> read_backup(backup::Sessions& sessions, const std::vector<graph::Value>& arguments) {
+  if (arguments[1].type() != graph::ValueType::kBytes)
+    return Error{ErrorCode::kArgument, "request must be a byte array."};
+  GRAFT_TRY_ASSIGN(const std::string answer, sessions.answer(arguments[0].as_string(), arguments[1].as_bytes()));
+  return graph::Value::bytes(answer);
+}
+
+Result<graph::Value> end_backup(backup::Sessions& sessions, const std::vector<graph::Value>& arguments) {
+  sessions.end(arguments[0].as_string());
+  return graph::Value();
+}
+
+// may_confirm: the first argument says whether this member has to catch up with the leader before the step.
+ServerCallHandler backup_handler(BackupStep step, bool may_confirm) {
+  return {[step, may_confirm](const StatementSetting& setting, const cypher::ServerCall& call,
+                              const cypher::PreparedQuery& query, const ServerCallHandler::Done& done) {
+    // EXECUTE ADMIN PROCEDURES is not enough: pages show what privileges hide, and the hashes of passwords.
+    if (setting.limits() != nullptr)
+      return done(Error{ErrorCode::kForbidden, "A backup needs a user with the role admin who is denied nothing."});
+    const auto work = [step, sessions = setting.services->backups, arguments = call.arguments,
+                       columns = query.columns().size()]() -> Result<cypher::RowBatch> {
+      GRAFT_TRY_ASSIGN(const graph::Value answer, step(*sessions, arguments));
+      cypher::RowBatch rows;
+      rows.columns = columns;
+      if (!answer.is_null()) rows.values.assign(columns, answer);
+      return rows;
+    };
+    const auto start = [&worker = setting.services->worker, work, done] {
+      worker.post([work, done] { done(with_memory_errors(work)); });
+    };
+    if (!may_confirm || !call.arguments[0].as_boolean()) return start();
+    setting.services->replica.read(
+        {.linearizable = true, .timeout = kBackupConfirmTime},
+        [start, done](const Result<replication::ReadVersion>& read) { read.ok() ? start() : done(read.error()); });
+  }};
+}
+
+}  // namespace
+
+ServerCallHandler begin_backup_handler() { return backup_handler(begin_backup, true); }
+ServerCallHandler read_backup_handler() { return backup_handler(read_backup, false); }
+ServerCallHandler end_backup_handler() { return backup_handler(end_backup, false); }
+
+}  // namespace graft::server

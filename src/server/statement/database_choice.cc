@@ -1,0 +1,77 @@
+#include "server/statement/database_choice.h"
+
+#include "server/statement/statement.h"
+
+namespace graft::server {
+namespace {
+
+void take_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
+  if (!setting->rights->hold_in(newest) || setting->rights->database() != database)
+    setting->rights = setting->services->rights->of(setting->user, newest, database);
+}
+
+// The same answer as for a database that exists, unless the user may know the difference.
+Error refuse_unknown(const graph::GraphView& newest, std::string_view name, const StatementSetting& setting) {
+  if (setting.rights == nullptr || setting.rights->may_know_of(name)) return graph::no_such_database(name);
+  return graph::AccessRights(newest, setting.user, name).check_access().error();
+}
+
+}  // namespace
+
+const std::shared_ptr<const DatabaseChoice>& DatabaseChoice::first() {
+  static const auto choice = std::make_shared<const DatabaseChoice>();
+  return choice;
+}
+
+Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) {
+  if (setting->rights != nullptr) take_rights(newest, setting->rights->database(), setting);
+  const std::string_view moment = cypher::split_moment(name).moment;
+  name = cypher::split_moment(name).name;
+  const bool home = name.empty();
+  if (home) name = setting->rights == nullptr ? graph::kDefaultDatabase : setting->rights->home_database();
+  auto choice = std::make_shared<DatabaseChoice>();
+  if (graph::is_system_database(name)) {
+    choice->system = true;
+  } else if (std::optional<graph::DatabaseRecord> record = graph::find_database(newest, name)) {
+    choice->record = std::move(*record);
+  } else if (home) {
+    choice->system = true;
+    choice->homeless = graph::no_such_database(name);
+  } else {
+    return refuse_unknown(newest, name, *setting);
+  }
+  if (!moment.empty()) {
+    if (choice->system)
+      return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
+    GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
+    choice->moment_text = moment;
+  }
+  setting->database = std::move(choice);
+  return renew_rights(newest, setting);
+}
+
+bool may_be_new(std::string_view name) {
+  return !name.empty() && name != graph::kDefaultDatabase && name != graph::kDefaultAlias &&
+         !graph::is_system_database(name);
+}
+
+Status renew_rights(const graph::GraphView& newest, StatementSetting* setting) {
+  if (setting->rights == nullptr) return {};
+  take_rights(newest, setting->database->record.name, setting);
+  const graph::AccessRights& rights = *setting->rights;
+  if (rights.unlimited() || (rights.is_active() && setting->database->system)) return {};
+  return rights.check_access();
+}
+
+Status renew_database(const graph::GraphView& newest, StatementSetting* setting) {
+  if (setting->database->system) return {};
+  std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
+  if (!record) return graph::dropped_database();
+  if (*record == setting->database->record) return {};
+  auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
+  renewed->record = std::move(*record);
+  setting->database = std::move(renewed);
+  return {};
+}
+
+}  // namespace graft::server

@@ -1,0 +1,200 @@
+#include "server/statement/result.h"
+
+#include <algorithm>
+
+#include "env/heap.h"
+
+namespace graft::server {
+namespace {
+
+constexpr size_t kRowsPerBatch = 1024;
+constexpr size_t kFirstRows = 128;
+constexpr size_t kFirstBytes = 64 * 1024;
+constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
+constexpr env::Duration kTooLong = std::chrono::seconds(1);
+
+}  // namespace
+
+uint64_t StatementResult::memory_bytes() const {
+  return rows_.bytes() + prepared_->memory_bytes() + (execution_ == nullptr ? 0 : execution_->memory_bytes()) +
+         (statement_memory_ == nullptr ? 0 : statement_memory_->bytes());
+}
+
+void StatementResult::use_sources(const Statement& statement) {
+  sources_ = statement.sources;
+  if (sources_ != nullptr) sources_->rewind();
+}
+
+void StatementResult::execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
+                              cypher::ExecutionOptions options) {
+  view_ = std::move(view);
+  execution_ = setting_.services->engine.start(prepared_, *view_, transaction, std::move(options));
+  canceller_->attach(execution_);
+}
+
+Result<std::shared_ptr<StatementResult>> StatementResult::read(const StatementSetting& setting,
+                                                               const Statement& statement, Prepared prepared,
+                                                               std::shared_ptr<const graph::GraphView> view,
+                                                               RunOn role) {
+  auto result = std::make_shared<StatementResult>(setting, std::move(prepared), statement.canceller);
+  GRAFT_TRY_ASSIGN(const bool begun, result->read_first(statement, std::move(view), role));
+  return begun ? std::move(result) : nullptr;
+}
+
+// Returns false if the read needs a worker.
+Result<bool> StatementResult::read_first(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
+                                         RunOn role) {
+  const StatementServices& services = *setting_.services;
+  const bool on_io = role == RunOn::kIo;
+  const env::Duration begun = services.clock.monotonic();
+  if (on_io && (!prepared_->running_time().is_short() || !services.io_backoff->may_run(begun))) return false;
+  use_sources(statement);
+  cypher::ExecutionOptions options =
+      execution_options(setting_, statement, *view, nullptr, on_io ? kTimeOnIo : env::Duration(0));
+  options.brief = on_io;
+  const IoStatement::Running running(on_io ? services.io_statement : nullptr, canceller_);
+  execute(std::move(view), nullptr, std::move(options));
+  const Status status = produce(kFirstRows, kFirstBytes);
+  const bool whole = status.ok() && done();
+  const env::Duration ended = services.clock.monotonic();
+  prepared_->running_time().note(whole ? ended - begun : kTooLong);
+  if (on_io) {
+    services.io_backoff->ran(begun, ended);
+    if (!whole) abandon();
+    return whole;
+  }
+  GRAFT_TRY(status);
+  return true;
+}
+
+void StatementResult::start(const Statement& statement, std::shared_ptr<const graph::GraphView> view) {
+  use_sources(statement);
+  cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr);
+  execute(std::move(view), nullptr, std::move(options));
+}
+
+void StatementResult::start_batches(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
+                                    std::unique_ptr<cypher::BatchTransactions> batches) {
+  batches_ = std::move(batches);
+  cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr);
+  options.batches = batches_.get();
+  execute(std::move(view), nullptr, std::move(options));
+}
+
+std::shared_ptr<cypher::Execution> StatementResult::share_execution(
+    const std::shared_ptr<const StatementResult>& result) {
+  struct Owner {
+    std::shared_ptr<const StatementResult> result;
+    std::shared_ptr<const graph::GraphView> view;
+    std::shared_ptr<cypher::Execution> execution;  // last: it points into the others
+  };
+  const auto owner = std::make_shared<Owner>(Owner{result, result->view_, result->execution_});
+  return {owner, owner->execution.get()};
+}
+
+void StatementResult::batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
+                                      const replication::Position& position) {
+  if (outcome.ok()) {
+    counters_ += written;
+    committed_ = position;
+  }
+  if (execution_ != nullptr) execution_->batch_committed(std::move(outcome));
+}
+
+Status StatementResult::run_write(const Statement& statement, graph::GraphTransaction& transaction,
+                                  cypher::MemoryShare* held) {
+  use_sources(statement);
+  const int64_t heap_before = env::thread_heap_bytes();
+  transaction.act_for(setting_.limits());
+  view_ = std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view());
+  const graph::WriteCounters before = transaction.counters();
+  cypher::ExecutionOptions options = execution_options(setting_, statement, *view_, &transaction);
+  options.memory_budget_bytes -= std::min(options.memory_budget_bytes, held->bytes());
+  execute(view_, &transaction, std::move(options));
+  Status status = produce(SIZE_MAX, kMaxKeptBytes);
+  if (status.ok() && !done()) status = too_many_rows();
+  counters_ = transaction.counters() - before;
+  if (!status.ok()) {
+    abandon();
+    return status;
+  }
+  const int64_t grown = env::thread_heap_bytes() - heap_before;
+  return keep_account(held->bytes() + static_cast<uint64_t>(std::max<int64_t>(grown, 0)), held);
+}
+
+// In steps: most transactions are small.
+Status StatementResult::keep_account(uint64_t bytes, cypher::MemoryShare* held) const {
+  if (bytes > setting_.services->limits.memory_bytes) {
+    return Error{ErrorCode::kQueryMemory,
+                 "The transaction needs more memory than its limit of " +
+                     std::to_string(setting_.services->limits.memory_bytes >> 20) +
+                     " MiB (query_memory_mb); split it, for instance with CALL { ... } IN TRANSACTIONS"};
+  }
+  if (held->resize(bytes)) return {};
+  return held->refusal("this transaction");
+}
+
+void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile,
+                            graph::WriteCounters counters) {
+  rows_ = std::move(rows);
+  had_rows_ = rows_.rows() > 0;
+  plan_ = std::move(profile);
+  counters_ = counters;
+}
+
+namespace {
+
+Error pin_lost() {
+  return {ErrorCode::kTransactionTerminated,
+          "The read was ended: it held on to an old version for too long, or met damage on this member's disk. Run it "
+          "again."};
+}
+
+}  // namespace
+
+Status StatementResult::produce_batch(size_t max_rows) {
+  bool ended = false;
+  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution_->next(max_rows, &ended));
+  if (view_->pin_cancelled()) return pin_lost();
+  batch_ = execution_->batch_to_commit();
+  const graph::GraphView& view = execution_->view() != nullptr ? *execution_->view() : *view_;
+  GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
+  had_rows_ |= batch.rows() > 0;
+  if (ended) {
+    if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
+    abandon();
+    return {};
+  }
+  // The rows count as the statement's memory until they are freed within it.
+  return execution_->run_within([&] {
+    batch = {};
+    return Status();
+  });
+}
+
+Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
+  while (!done() && batch_ == nullptr && rows_.rows() < max_rows && rows_.bytes() < max_bytes) {
+    if (view_->pin_cancelled()) return pin_lost();
+    GRAFT_TRY(produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows())));
+  }
+  return {};
+}
+
+Status StatementResult::produce_all(Canceller* also) {
+  if (also != nullptr) also->attach(execution_);
+  Status status = produce(SIZE_MAX, kMaxKeptBytes);
+  if (also != nullptr) also->detach();
+  GRAFT_TRY(std::move(status));
+  if (done()) return {};
+  return Error{ErrorCode::kQueryMemory,
+               "A result that is still open has more than 256 MiB of rows, which have to be kept when something is "
+               "written: consume or close it first."};
+}
+
+void StatementResult::abandon() {
+  canceller_->detach();
+  execution_ = nullptr;
+  view_ = nullptr;
+}
+
+}  // namespace graft::server

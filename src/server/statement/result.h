@@ -1,0 +1,111 @@
+#pragma once
+
+// One statement's result: the remaining execution and the rows buffered for PULL.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cypher/query.h"
+#include "replication/replica.h"
+#include "server/statement/record_buffer.h"
+#include "server/statement/statement.h"
+
+namespace graft::server {
+
+// The part of a result already sent to the client of an explicit transaction.
+struct Told {
+  RowDigest rows;
+  bool ended = false;  // the end of the result was reported
+};
+
+// Used by one thread at a time: a worker while it runs, otherwise the io role.
+class StatementResult {
+ public:
+  StatementResult(StatementSetting setting, Prepared prepared, std::shared_ptr<Canceller> canceller)
+      : setting_(std::move(setting)),
+        prepared_(std::move(prepared)),
+        canceller_(std::move(canceller)),
+        rows_(setting_.services->limits.memory_pool) {}
+
+  // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
+  // io role runs only reads that have always been short, and runs them to completion. Returns null if a worker must run
+  // the read from the start.
+  static Result<std::shared_ptr<StatementResult>> read(const StatementSetting& setting, const Statement& statement,
+                                                       Prepared prepared, std::shared_ptr<const graph::GraphView> view,
+                                                       RunOn role);
+
+  // The whole result of EXPLAIN. Not on the io role.
+  void explain() { plan_ = prepared_->plan(); }
+  // A read that produce() runs; the result shares ownership of the view.
+  void start(const Statement& statement, std::shared_ptr<const graph::GraphView> view);
+  // CALL { } IN TRANSACTIONS: reads the version; `batches` begins the transactions that produce() returns with.
+  void start_batches(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
+                     std::unique_ptr<cypher::BatchTransactions> batches);
+  // Runs a write to its end inside a transaction; the rows are kept. What the transaction holds afterwards is added to
+  // *held, and counts against the memory of one statement. Error: the transaction has to be rolled back.
+  Status run_write(const Statement& statement, graph::GraphTransaction& transaction, cypher::MemoryShare* held);
+  // Takes ownership of rows produced on the lane.
+  void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
+  // Takes over Statement::memory: an open result keeps the parameters alive.
+  void keep_charge(std::shared_ptr<const cypher::MemoryShare> memory) { statement_memory_ = std::move(memory); }
+
+  // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends.
+  Status produce(size_t max_rows, size_t max_bytes);
+  // Runs to completion; fails if the rows exceed the buffer limit. also: an additional canceller.
+  Status produce_all(Canceller* also = nullptr);
+  // After produce(): null, or the batch whose commit it waits for. Then batch_committed(), then produce() again.
+  std::unique_ptr<cypher::BatchTransaction> take_batch() { return std::move(batch_); }
+  // Shares the suspended execution with whoever runs that batch again: it stays usable even if the result is abandoned.
+  static std::shared_ptr<cypher::Execution> share_execution(const std::shared_ptr<const StatementResult>& result);
+  void batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
+                       const replication::Position& position);
+  // The position of the last batch; nullopt if nothing was committed.
+  const std::optional<replication::Position>& committed() const { return committed_; }
+  // Discards the rest of a read.
+  void abandon();
+
+  // Takes buffered rows for the client; see RecordBuffer::take.
+  size_t tell_rows(size_t max_rows, size_t max_bytes, std::string* out) {
+    return rows_.take(max_rows, max_bytes, out, &told_->rows);
+  }
+  void tell_end() { told_->ended = true; }
+  std::shared_ptr<const Told> told() const { return told_; }
+
+  const Prepared& prepared() const { return prepared_; }
+  RecordBuffer& rows() { return rows_; }
+  bool runs_batches() const { return batches_ != nullptr; }
+  bool done() const { return execution_ == nullptr; }
+  bool exhausted() const { return done() && rows_.rows() == 0; }
+  bool had_rows() const { return had_rows_; }
+  uint64_t memory_bytes() const;
+  const graph::WriteCounters& counters() const { return counters_; }
+  const std::optional<cypher::PlanDescription>& plan() const { return plan_; }  // of EXPLAIN or PROFILE
+  const std::shared_ptr<Canceller>& canceller() const { return canceller_; }
+
+ private:
+  Result<bool> read_first(const Statement& statement, std::shared_ptr<const graph::GraphView> view, RunOn role);
+  void use_sources(const Statement& statement);
+  void execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
+               cypher::ExecutionOptions options);
+  Status produce_batch(size_t max_rows);
+  Status keep_account(uint64_t bytes, cypher::MemoryShare* held) const;
+
+  StatementSetting setting_;
+  Prepared prepared_;
+  std::shared_ptr<const graph::GraphView> view_;
+  std::unique_ptr<cypher::BatchTransactions> batches_;
+  std::unique_ptr<cypher::BatchTransaction> batch_;
+  std::optional<replication::Position> committed_;
+  std::shared_ptr<cypher::Execution> execution_;  // null: ended
+  std::shared_ptr<Canceller> canceller_;
+  std::shared_ptr<StatementSources> sources_;  // of the statement
+  std::shared_ptr<const cypher::MemoryShare> statement_memory_;
+  std::shared_ptr<Told> told_ = std::make_shared<Told>();
+  RecordBuffer rows_;
+  bool had_rows_ = false;
+  graph::WriteCounters counters_;
+  std::optional<cypher::PlanDescription> plan_;
+};
+
+}  // namespace graft::server

@@ -1,0 +1,104 @@
+#include "server/statement/statement.h"
+
+#include <algorithm>
+
+#include <absl/cleanup/cleanup.h>
+
+#include "graph/access/access_rights.h"
+
+namespace graft::server {
+namespace {
+
+constexpr uint64_t kUnchargedPlanBytes = 256 << 10;
+
+Result<Prepared> charged(Prepared plan, cypher::MemoryPool* pool) {
+  if (plan->memory_bytes() <= kUnchargedPlanBytes) return plan;
+  const auto held = std::make_shared<std::pair<Prepared, cypher::MemoryShare>>(std::move(plan), pool);
+  if (!held->second.resize(held->first->memory_bytes())) return held->second.refusal("the plan of this query");
+  return Prepared(held, held->first.get());
+}
+
+}  // namespace
+
+uint64_t StatementSetting::memory_budget_bytes() const {
+  return std::min(services->limits.memory_bytes, database->record.options.query_memory_bytes.value_or(UINT64_MAX));
+}
+
+replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
+  const std::shared_ptr<RunningTransaction> entry = statement.entry.lock();
+  return std::make_shared<const graph::CommitAuthor>(entry != nullptr ? entry->author()
+                                                                      : graph::CommitAuthor{.user = setting.user});
+}
+
+TimeLimit time_limit(env::Duration clients, env::Duration servers) {
+  const bool own = clients > env::Duration(0) && (servers == env::Duration(0) || clients <= servers);
+  return own ? TimeLimit{clients, ErrorCode::kClientTimeout} : TimeLimit{servers, ErrorCode::kTimeout};
+}
+
+replication::ReadRequest read_request(const TransactionExtra& extra, bool linearizable) {
+  replication::ReadRequest request;
+  request.bookmarks = extra.bookmarks;
+  request.linearizable = linearizable;
+  if (extra.timeout > env::Duration(0)) request.timeout = std::min(request.timeout, extra.timeout);
+  return request;
+}
+
+Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
+                         RunOn role, env::Duration time) {
+  cypher::QueryEngine& engine = setting.services->engine;
+  cypher::MemoryPool* const pool = setting.services->limits.memory_pool;
+  if (Prepared known = engine.find_prepared(statement.text, view)) {
+    const bool runs_alone =
+        known->mode() != cypher::QueryMode::kExplain && !known->is_server_call() && !known->asks_server();
+    if (role == RunOn::kWorker || runs_alone) return charged(std::move(known), pool);
+  }
+  if (role == RunOn::kIo) return Prepared();
+  const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
+  statement.canceller->attach(planning);
+  const absl::Cleanup detach = [&] { statement.canceller->detach(); };
+  auto prepared = engine.prepare(statement.text, view, planning.get());
+  if (auto* error = std::get_if<cypher::QueryError>(&prepared)) return to_error(*error);
+  return charged(std::get<Prepared>(std::move(prepared)), pool);
+}
+
+cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,
+                                           const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           env::Duration time) {
+  const StatementServices& services = *setting.services;
+  cypher::ExecutionOptions options;
+  options.parameters = statement.parameters;
+  const bool shortened =
+      time != env::Duration(0) && (statement.timeout == env::Duration(0) || statement.timeout > time);
+  options.timeout = shortened ? time : statement.timeout;
+  options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
+  options.timers = services.timers;
+  options.processors = services.processors;
+  options.memory_budget_bytes = setting.memory_budget_bytes();
+  options.memory_pool = services.limits.memory_pool;
+  options.change_bytes = services.limits.change_bytes;
+  options.server = services.information;
+  options.imports = services.imports;
+  options.import_hosts = services.import_hosts;
+  options.transaction_number = statement.transaction_number;
+  options.projections = services.projections.get();
+  options.other_members = setting.other_members.get();
+  if (!view.is_version() && statement.effects == nullptr)
+    statement.effects = std::make_shared<cypher::ProjectionEffects>();
+  options.effects = statement.effects;
+  options.clock = &services.clock;
+  options.random = &services.random;
+  if (statement.sources != nullptr) {
+    options.clock = statement.sources.get();
+    options.random = statement.sources.get();
+  }
+  options.database = setting.database->record.name;
+  options.moment = setting.database->moment_text;
+  options.change_wait = statement.change_wait;
+  options.copy = statement.copy;
+  options.procedure_context = {&view, transaction, setting.user, setting.rights.get()};
+  return options;
+}
+
+Error to_error(const cypher::QueryError& error) { return {error.code, error.message}; }
+
+}  // namespace graft::server

@@ -1,0 +1,166 @@
+#pragma once
+
+// The inputs of a statement: the client's request, the user it runs as, and the server's services.
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cypher/query.h"
+#include "env/clock.h"
+#include "env/memory_shortage.h"
+#include "env/random.h"
+#include "env/task_runner.h"
+#include "replication/replica.h"
+#include "server/auth/user_rights.h"
+#include "server/bolt/messages.h"
+#include "server/bolt/value_codec.h"
+#include "server/statement/canceller.h"
+#include "server/statement/client_metrics.h"
+#include "server/statement/connection_registry.h"
+#include "server/statement/database_choice.h"
+#include "server/statement/disk_wait_backoff.h"
+#include "server/statement/io_statement.h"
+#include "server/statement/past_versions.h"
+#include "server/statement/statement_sources.h"
+#include "server/statement/transaction_registry.h"
+
+namespace graft::backup {
+class Sessions;
+}
+
+namespace graft::server {
+
+class AuditLog;
+class MemberClients;
+
+using Parameters = std::vector<std::pair<std::string, graph::Value>>;
+using Prepared = std::shared_ptr<const cypher::PreparedQuery>;
+
+// Resource limits for a statement.
+struct StatementLimits {
+  uint64_t memory_bytes = uint64_t{1} << 30;
+  cypher::MemoryPool* memory_pool = nullptr;   // all statements together; null: no limit
+  uint64_t change_bytes = uint64_t{64} << 20;  // maximum size of a transaction's changes: the replica's limit
+  env::Duration transaction_timeout{0};        // 0: none
+  env::Duration idle_timeout = std::chrono::minutes(10);  // without a request in between; 0: none
+};
+
+// Services shared by all statements of a server, and so by all io roles: each has to be thread-safe. The referenced
+// objects outlive the statements.
+struct SharedServices {
+  env::Clock& clock;
+  env::Random& random;
+  env::TaskRunner& worker;
+  replication::Replica& replica;
+  cypher::QueryEngine& engine;
+  StatementLimits limits;
+  cypher::ServerInformation* information = nullptr;
+  const cypher::ImportDirectory* imports = nullptr;
+  const cypher::ImportHosts* import_hosts = nullptr;
+  backup::Sessions* backups = nullptr;
+  // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
+  env::TaskRunner* control = nullptr;
+  env::TaskRunner* timers = nullptr;  // see ExecutionOptions
+  env::Processors* processors = nullptr;
+  std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
+  std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
+  std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
+  std::shared_ptr<PastVersions> past = std::make_shared<PastVersions>();
+  AuditLog* audit = nullptr;  // null: nothing is recorded
+  std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
+  std::shared_ptr<cypher::gds::Catalog> projections = cypher::gds::make_catalog();
+};
+
+// What the statements of one io role use.
+struct StatementServices : SharedServices {
+  env::TaskRunner& io;                  // their clients are served there
+  IoStatement* io_statement = nullptr;  // null: no watchdog for the role
+  std::shared_ptr<DiskWaitBackoff> io_backoff = std::make_shared<DiskWaitBackoff>();
+};
+
+// Context shared by all statements of one client.
+struct StatementSetting {
+  std::shared_ptr<const StatementServices> services;
+  ValueFormat format;
+  std::string user;
+  std::string client;                                 // address and port
+  bool password_expired = false;                      // the configuration forbids the default password
+  std::shared_ptr<const graph::AccessRights> rights;  // null: there is no authentication
+  std::weak_ptr<MemberClients> members;               // io role; valid while the client is logged in
+  std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
+  storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->number()); }
+  std::shared_ptr<cypher::OtherMembers> other_members;
+  uint64_t memory_budget_bytes() const;  // of one statement
+  bool must_change_password() const {
+    return password_expired || (rights != nullptr && rights->password_change_required());
+  }
+  // Restrictions on graph writes; null: none.
+  std::shared_ptr<const graph::AccessRights> limits() const {
+    return rights == nullptr || rights->unlimited() ? nullptr : rights;
+  }
+  // The part of the graph visible to the user; null: all of it.
+  std::shared_ptr<const graph::ReadAccess> read_access() const {
+    return rights == nullptr ? nullptr : rights->read_access();
+  }
+};
+
+struct Statement {
+  std::string text;
+  Parameters parameters;
+  std::shared_ptr<const SecretParameters> secrets = nullptr;  // of parameters that are passwords
+  env::Duration timeout{0};
+  std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
+  ErrorCode timeout_code = ErrorCode::kTimeout;
+  std::shared_ptr<StatementSources> sources;                   // null: the server's clock and random numbers
+  std::shared_ptr<const cypher::MemoryShare> memory;           // of text and parameters; null: they are small
+  uint64_t transaction_number = 0;                             // in the TransactionRegistry
+  std::weak_ptr<RunningTransaction> entry;                     // there
+  mutable std::shared_ptr<cypher::ProjectionEffects> effects;  // made by the first run in a transaction
+  std::shared_ptr<cypher::ChangeWait> change_wait;             // see ExecutionOptions for these two
+  std::shared_ptr<cypher::DatabaseCopy> copy;
+};
+
+replication::Author author_of(const StatementSetting& setting, const Statement& statement);
+
+// A client's time limit or the server's, whichever is shorter, and the error that tells them apart.
+struct TimeLimit {
+  env::Duration time{0};  // 0: none
+  ErrorCode code = ErrorCode::kTimeout;
+};
+TimeLimit time_limit(env::Duration clients, env::Duration servers);
+
+// How long ROUTE, BEGIN and writes are held while no leader is known.
+inline constexpr env::Duration kLeaderWait = std::chrono::seconds(1);
+
+// Requests a version that includes everything the client must see.
+replication::ReadRequest read_request(const TransactionExtra& extra, bool linearizable);
+
+// An io role serves many clients, so it runs only what is known to be short. The lane counts as a worker.
+enum class RunOn : uint8_t { kIo, kWorker };
+
+// Plans the statement against `view`. On the io role, returns only a cached plan that needs nothing from the server, or
+// null if there is none. A large plan counts as query memory while it is held. time: a limit below the statement's own,
+// beyond which it fails with kTimeout; 0: none.
+Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
+                         RunOn role = RunOn::kWorker, env::Duration time = env::Duration(0));
+
+// time: as above.
+cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,
+                                           const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           env::Duration time = env::Duration(0));
+
+// The message is complete already.
+Error to_error(const cypher::QueryError& error);
+
+// The result of work(), or an error if memory runs out. That ends a statement, never the server.
+template <class Work>
+auto with_memory_errors(Work&& work) -> decltype(work()) {
+  using Result = decltype(work());
+  return env::expendable(work, []() -> Result {
+    return Error{ErrorCode::kOutOfMemory, "The server does not have enough memory for this request."};
+  });
+}
+
+}  // namespace graft::server

@@ -1,0 +1,120 @@
+#pragma once
+
+// The running transactions, for SHOW and TERMINATE TRANSACTIONS. Thread-safe: sessions add and remove entries on their
+// io roles; commands read them from any role.
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/mutex.h"
+#include "env/clock.h"
+#include "graph/access/database_records.h"
+#include "graph/history/commit_header.h"
+#include "graph/value/value.h"
+#include "server/statement/canceller.h"
+
+namespace graft::server {
+
+class TransactionRegistry;
+
+// What is known of a transaction when it begins.
+struct TransactionOrigin {
+  std::string user, client_address, connection, request_address;
+  graph::Map metadata;                  // tx_metadata
+  env::Duration wall{0}, monotonic{0};  // start time
+};
+
+// One transaction; in the registry for as long as it lives.
+class RunningTransaction {
+ public:
+  RunningTransaction(std::shared_ptr<TransactionRegistry> registry, uint64_t number, TransactionOrigin origin,
+                     std::function<void()> on_terminate);
+  ~RunningTransaction();
+
+  const TransactionOrigin& origin() const { return origin_; }
+  uint64_t number() const { return number_; }
+  std::string name() const;
+
+  // Each statement tells its database. uses_graph: the transaction has to end if that is stopped or dropped.
+  void note_database(const graph::DatabaseRecord& database, bool uses_graph);
+  std::string database() const;
+  std::optional<graph::DatabaseNo> used_graph() const;
+
+  // That of its origin, unless tx.setMetaData has replaced it.
+  graph::Map metadata() const;
+  void set_metadata(graph::Map metadata);
+  graph::CommitAuthor author() const;
+
+  // Sets the current statement; query_ended() clears it.
+  void query_begins(std::string text, env::Duration wall, env::Duration monotonic,
+                    std::shared_ptr<Canceller> canceller);
+  void query_ended();
+
+  // Records the memory held between statements: the transaction's changes.
+  void note_memory(uint64_t bytes) { held_bytes_.store(bytes, std::memory_order_relaxed); }
+
+  // Cancels running work and notifies the session. Returns false if already terminated.
+  bool terminate();
+  bool terminated() const;
+
+  struct Query {
+    uint64_t number = 0;
+    std::string text;
+    env::Duration wall{0}, monotonic{0};
+    bool running = false;
+    uint64_t bytes = 0;  // memory that it holds
+  };
+  Query query() const;
+  uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }  // excludes the query's
+
+ private:
+  const std::shared_ptr<TransactionRegistry> registry_;
+  const uint64_t number_;
+  const TransactionOrigin origin_;
+  const std::function<void()> on_terminate_;
+  mutable Mutex mutex_;
+  std::optional<graph::Map> metadata_ ABSL_GUARDED_BY(mutex_);
+  std::string database_ ABSL_GUARDED_BY(mutex_) = std::string(graph::kDefaultDatabase);
+  std::optional<graph::DatabaseNo> used_graph_ ABSL_GUARDED_BY(mutex_);
+  Query query_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
+  bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
+  std::atomic<uint64_t> held_bytes_{0};
+};
+
+class TransactionRegistry : public std::enable_shared_from_this<TransactionRegistry> {
+ public:
+  // on_terminate: on any thread.
+  std::shared_ptr<RunningTransaction> enter(TransactionOrigin origin, std::function<void()> on_terminate);
+  std::vector<std::shared_ptr<RunningTransaction>> all() const;  // oldest first
+  std::shared_ptr<RunningTransaction> find(uint64_t number) const;
+
+  std::string next_name(std::string_view database);  // for a transaction that is not listed: a batch of IN TRANSACTIONS
+  uint64_t next_query();
+  static std::string name(std::string_view database, uint64_t number);
+  // The number in "default-transaction-12"; 0: it is not such a name.
+  static uint64_t number(std::string_view name);
+
+ private:
+  friend class RunningTransaction;
+  void leave(uint64_t number);
+
+  // Every statement enters and leaves, so the io roles would queue for a single lock.
+  struct alignas(64) Stripe {
+    mutable Mutex mutex;
+    std::map<uint64_t, std::weak_ptr<RunningTransaction>> running ABSL_GUARDED_BY(mutex);
+  };
+  static constexpr size_t kStripes = 32;
+
+  std::atomic<uint64_t> transactions_{0}, queries_{0};
+  std::array<Stripe, kStripes> stripes_;  // by the transaction's number
+};
+
+}  // namespace graft::server

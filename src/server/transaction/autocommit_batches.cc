@@ -1,0 +1,119 @@
+// CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica commits the batch, and
+// then the statement resumes.
+
+#include "replication/commit/write_limits.h"
+#include "server/transaction/autocommit_statement.h"
+#include "server/transaction/lane_statement.h"
+
+namespace graft::server {
+namespace {
+
+constexpr size_t kFirstBatchRows = 128;
+constexpr size_t kFirstBatchBytes = 64 * 1024;
+
+class ReplicaBatch final : public cypher::BatchTransaction {
+ public:
+  ReplicaBatch(std::unique_ptr<replication::ExplicitTransaction> transaction, std::string name)
+      : transaction_(std::move(transaction)), name_(std::move(name)) {}
+  graph::GraphTransaction& graph() override { return transaction_->graph(); }
+  std::string name() const override { return name_; }
+  std::unique_ptr<replication::ExplicitTransaction> take() { return std::move(transaction_); }
+
+ private:
+  std::unique_ptr<replication::ExplicitTransaction> transaction_;
+  std::string name_;
+};
+
+class ReplicaBatches final : public cypher::BatchTransactions {
+ public:
+  explicit ReplicaBatches(StatementSetting setting) : setting_(std::move(setting)) {}
+  Result<std::unique_ptr<cypher::BatchTransaction>> begin() override {
+    const StatementServices& services = *setting_.services;
+    GRAFT_TRY_ASSIGN(auto transaction, services.replica.begin_at_applied());
+    transaction->use(setting_.database->number());
+    transaction->graph().act_for(setting_.limits());
+    return std::unique_ptr<cypher::BatchTransaction>(std::make_unique<ReplicaBatch>(
+        std::move(transaction), services.transactions->next_name(setting_.database->record.name)));
+  }
+
+ private:
+  const StatementSetting setting_;
+};
+
+// A batch whose commit has conflicted. The replica runs it again like a long write of one statement: beside the lane,
+// and in the end on it, where it cannot conflict.
+class RepeatedBatch final : public replication::ClientWrite {
+ public:
+  RepeatedBatch(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<cypher::Execution> execution)
+      : setting_(std::move(setting)), execution_(std::move(execution)) {}
+
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
+    if (budget == Budget::kLane) return Outcome::kOverBudget;
+    const graph::ActingFor acting(transaction, setting_->limits());
+    const env::Duration limit = budget == Budget::kLastResort ? replication::kLastResortTime : env::Duration(0);
+    Status status = execution_->repeat_batch(transaction, limit);
+    if (status.ok()) return Outcome::kDone;
+    return over_budget_or(std::move(status).error(), limit);
+  }
+  graph::DatabaseNo database() const override { return setting_->database->number(); }
+
+ private:
+  const std::shared_ptr<const StatementSetting> setting_;
+  const std::shared_ptr<cypher::Execution> execution_;
+};
+
+}  // namespace
+
+void AutocommitStatement::run_batches() {
+  auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
+    version.ok() ? self->start_batches(std::move(version).value()) : self->finish(version.error());
+  };
+  services_.replica.read(read_request(extra_, true),
+                         flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
+}
+
+void AutocommitStatement::start_batches(replication::ReadVersion version) {
+  position_ = version.position;
+  auto work = [self = shared_from_this(), version = std::move(version)]() -> Status {
+    auto batches = std::make_unique<ReplicaBatches>(self->setting_);
+    if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: fail before running
+    auto view = std::make_shared<graph::GraphView>(
+        graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
+    if (view->catalog().version() != self->catalog_version_) {
+      GRAFT_TRY_ASSIGN(self->prepared_, prepare(self->setting_, self->statement_, *view));
+    }
+    self->result_ = std::make_shared<StatementResult>(self->setting_, self->prepared_, self->statement_.canceller);
+    self->result_->start_batches(self->statement_, std::move(view), std::move(batches));
+    return {};
+  };
+  flow_.on_worker(nullptr, std::move(work), [self = shared_from_this()](const Status& status) {
+    if (!status.ok()) return self->finish(status);
+    self->produce(kFirstBatchRows, kFirstBatchBytes, [self](Status made) { self->finish(std::move(made)); });
+  });
+}
+
+void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
+  std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
+  transaction->author = author_of(setting_, statement_);
+  std::shared_ptr<RepeatedBatch> again;
+  if (batch->repeatable && !result_->done()) {
+    again = std::make_shared<RepeatedBatch>(std::shared_ptr<const StatementSetting>(shared_from_this(), &setting_),
+                                            StatementResult::share_execution(result_));
+  }
+  auto committed = [self = shared_from_this(),
+                    then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
+    if (outcome.ok()) {
+      self->result_->batch_committed(
+          std::make_shared<const graph::GraphView>(self->setting_.bound(self->services_.replica.applied().version)),
+          outcome->counters, outcome->position);
+    } else {
+      self->result_->batch_committed(outcome.error(), {}, {});
+    }
+    then();
+  };
+  services_.replica.commit(std::move(transaction), std::move(again),
+                           flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(committed),
+                                                                      statement_.canceller));
+}
+
+}  // namespace graft::server

@@ -1,0 +1,106 @@
+// Procedures that the server runs itself, because they have to wait for the cluster.
+
+#include "server/statement/refusals.h"
+#include "server/statement/server_call.h"
+#include "server/transaction/autocommit_statement.h"
+
+namespace graft::server {
+namespace {
+
+using graph::Value;
+using replication::CommitOutcome;
+
+// One short transaction of a label-wide bulk change. Splitting the change keeps it from blocking other writers.
+class BulkChangeStep final : public replication::ClientWrite {
+ public:
+  BulkChangeStep(std::shared_ptr<const cypher::BulkChange> change, cypher::BulkPosition from, StatementSetting setting,
+                 replication::Author author)
+      : change_(std::move(change)), from_(from), setting_(std::move(setting)), author_(std::move(author)) {}
+  replication::Author author() const override { return author_; }
+  graph::DatabaseNo database() const override { return setting_.database->number(); }
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
+    const graph::ActingFor acting(transaction, setting_.limits());
+    GRAFT_TRY_ASSIGN(to_, cypher::bulk_change_step(*change_, from_, transaction));
+    return Outcome::kDone;
+  }
+  const cypher::BulkPosition& reached() const { return to_; }
+
+ private:
+  const std::shared_ptr<const cypher::BulkChange> change_;
+  const cypher::BulkPosition from_;
+  cypher::BulkPosition to_;
+  const StatementSetting setting_;
+  const replication::Author author_;
+};
+
+// Cleans up after a failed bulk change.
+class BulkChangeCleanup final : public replication::ClientWrite {
+ public:
+  BulkChangeCleanup(std::shared_ptr<const cypher::BulkChange> change, const BulkChangeStep& failed)
+      : change_(std::move(change)), author_(failed.author()), database_(failed.database()) {}
+  replication::Author author() const override { return author_; }
+  graph::DatabaseNo database() const override { return database_; }
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
+    GRAFT_TRY(cypher::give_up_bulk_change(*change_, transaction));
+    return Outcome::kDone;
+  }
+
+ private:
+  const std::shared_ptr<const cypher::BulkChange> change_;
+  const replication::Author author_;
+  const graph::DatabaseNo database_;
+};
+
+}  // namespace
+
+void AutocommitStatement::run_server_call() {
+  if (Status given = check_no_null_argument(*call_); !given.ok()) return finish(std::move(given));
+  if (const ServerCallHandler* handler = handler_of(*call_)) return run_handler(*handler);
+  if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, call_->procedure + " has no handler."});
+  if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
+  leading_ ? run_bulk_change({}) : start_as_leader();
+}
+
+void AutocommitStatement::run_handler(const ServerCallHandler& handler) {
+  auto then = [self = shared_from_this()](const Result<cypher::RowBatch>& rows) {
+    if (!rows.ok()) return self->finish(rows.error());
+    self->answer_call(*rows, CommitOutcome{.position = self->services_.replica.applied().position});
+  };
+  handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
+}
+
+void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const CommitOutcome& outcome) {
+  if (rows.rows() == 0) return committed(outcome);
+  const replication::ReadVersion applied = services_.replica.applied();
+  if (!applied.version) return finish(unavailable_error(services_.replica));
+  RecordBuffer records;
+  if (Status status = records.append(rows, setting_.format, graph::GraphView(setting_.bound(applied.version)));
+      !status.ok())
+    return finish(std::move(status));
+  committed(outcome, std::move(records));
+}
+
+void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
+  auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_, author_of(setting_, statement_));
+  auto then = [self = shared_from_this(), step, from](Result<CommitOutcome> outcome) {
+    const cypher::BulkPosition& at = step->reached();
+    if (outcome.ok() && !at.done && self->statement_.canceller->cancelled())
+      outcome = Error{ErrorCode::kCancelled, "The procedure was cancelled; what it has changed so far stays."};
+    if (!outcome.ok()) {
+      if (from.phase > 0 || from.visiting) {
+        self->services_.replica.autocommit(std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, *step),
+                                           [](const Result<CommitOutcome>&) {});
+      }
+      return self->finish(outcome.error());
+    }
+    if (!at.done) return self->run_bulk_change(at);
+    cypher::RowBatch rows;
+    rows.columns = self->prepared_->columns().size();
+    rows.values.assign(rows.columns, Value::integer(at.affected));
+    self->answer_call(rows, *outcome);
+  };
+  services_.replica.autocommit(
+      step, flow_.callback<CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then), statement_.canceller));
+}
+
+}  // namespace graft::server

@@ -1,0 +1,110 @@
+#pragma once
+
+// An autocommit statement, from its text to its last row. There are five kinds:
+//
+//   a read        starts on the newest version, or waits for a later one if its client must see more
+//   a write       runs on the lane; its rows are available once it commits
+//   IN TRANSACTIONS   runs beside the lane and commits batch by batch, while its rows are fetched
+//   a server call     runs outside Cypher: membership, passwords, waiting for indexes, label-wide bulk changes
+//   a copy        of a database: a write, and then many short commits
+//
+// Io role, unless a method says otherwise. Worker tasks keep the statement alive.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cypher/query.h"
+#include "graph/write/graph_copy.h"
+#include "server/bolt/messages.h"
+#include "server/statement/request_flow.h"
+#include "server/statement/result.h"
+
+namespace graft::server {
+
+class LaneStatement;
+struct ServerCallHandler;
+
+class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatement> {
+ public:
+  using Done = std::function<void(Status)>;
+
+  // flow: the waiting client's; must outlive every wait.
+  AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement, TransactionExtra extra);
+
+  // Calls back when rows can be fetched: the first ones of a read, or all of a write.
+  void run(Done done);
+  // Calls back when about `rows` more rows or `bytes` more bytes are buffered, or the result ends.
+  void produce(size_t rows, size_t bytes, Done done);
+
+  const std::shared_ptr<StatementResult>& result() const { return result_; }
+  // The user's rights when the statement began.
+  const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
+  const DatabaseChoice& database() const { return *setting_.database; }
+  // The bookmark of the version read or committed.
+  std::string bookmark() const { return result_->committed().value_or(position_).bookmark(); }
+  bool has_committed() const { return result_ != nullptr && result_->committed(); }  // a batch
+  uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
+
+  // Aborts the statement between fetches and frees its resources. over() then returns the reason.
+  void end(Error why);
+  const std::optional<Error>& over() const { return over_; }
+  // What to tell the client if the statement is aborted now. A write has been committed before its first row is read.
+  Error abort_error(Error why) const;
+
+ private:
+  void start(replication::ReadVersion version);
+  bool hold_for_indexes(const replication::ReadVersion& version);
+  Result<bool> plan_and_try_read(const replication::ReadVersion& version, RunOn role);
+  void dispatch();
+  void finish(Status status);
+  void refuse(Error why);
+  bool needs_linearizable() const;
+  void await_version();
+  void start_as_leader();
+  void write();
+  void written(const replication::CommitOutcome& outcome);
+  void await_members(const replication::CommitOutcome& outcome, env::Duration time);
+  void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),
+                 std::optional<cypher::PlanDescription> profile = std::nullopt);
+
+  // autocommit_batches.cc
+  void run_batches();
+  void start_batches(replication::ReadVersion version);
+  void commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then);
+
+  // autocommit_copy.cc
+  void run_copy(std::string source);
+  void fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from, const graph::WriteCounters& counters);
+  void give_up_copy(graph::DatabaseNo target, const Error& why);
+
+  // autocommit_call.cc
+  void run_server_call();
+  void run_handler(const ServerCallHandler& handler);
+  void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
+  void run_bulk_change(const cypher::BulkPosition& from);
+
+  RequestFlow& flow_;
+  StatementSetting setting_;
+  const StatementServices& services_;
+  Statement statement_;
+  const TransactionExtra extra_;
+  Done done_;
+
+  bool awaited_ = false;        // has already waited for its version
+  bool leading_ = false;        // was planned on a leader's version
+  bool may_be_behind_ = false;  // what was found out about its database may be out of date
+  std::string used_;            // the database that its USE names
+  bool held_ = false;           // has already waited for indexes
+  Prepared prepared_;
+  uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
+  std::optional<cypher::ServerCall> call_;
+  PastVersions::View copied_;                // the source of a copy
+  std::shared_ptr<StatementResult> result_;  // null: there is nothing to fetch yet
+  replication::Position position_;           // of the version that was read, or of the commit
+  bool is_committed_ = false;
+  std::optional<Error> over_;
+};
+
+}  // namespace graft::server

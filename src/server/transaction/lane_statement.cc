@@ -1,0 +1,138 @@
+#include "server/transaction/lane_statement.h"
+
+#include <algorithm>
+
+#include <absl/cleanup/cleanup.h>
+
+#include "replication/commit/write_limits.h"
+
+namespace graft::server {
+namespace {
+
+constexpr size_t kRowsPerStep = 1024;
+
+// Leaves out the time that a replay of the transaction's new changes would take too.
+class ClockWithoutWrites final : public env::Clock {
+ public:
+  ClockWithoutWrites(const env::Clock& clock, const graph::GraphTransaction& transaction)
+      : clock_(clock), transaction_(transaction), before_(transaction.replay_cost()) {}
+  env::Duration monotonic() const override {
+    const graph::ReplayCost added = std::max(transaction_.replay_cost(), before_) - before_;
+    const env::Duration credit = std::min(added, replication::kLaneCost) / replication::kCostPerLaneTime;
+    return last_ = std::max(last_, clock_.monotonic() - credit);
+  }
+  env::Duration wall() const override { return clock_.wall(); }
+
+ private:
+  const env::Clock& clock_;
+  const graph::GraphTransaction& transaction_;
+  const graph::ReplayCost before_;
+  mutable env::Duration last_{0};
+};
+
+}  // namespace
+
+Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget) {
+  if (budget != env::Duration(0) && error.code == ErrorCode::kTimeout)
+    return replication::ClientWrite::Outcome::kOverBudget;
+  return error;
+}
+
+LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
+                             std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version)
+    : setting_(std::move(setting)),
+      statement_(std::move(statement)),
+      prepared_(std::move(prepared)),
+      catalog_version_(catalog_version),
+      rows_(setting_->services->limits.memory_pool) {}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
+  return with_memory_errors([&] { return run_now(transaction, budget); });
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction, Budget budget) {
+  rows_.clear();
+  profile_.reset();
+  repair_ = {};
+  repaired_ = false;
+  if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
+  const graph::ActingFor acting(transaction, setting_->limits());
+  const bool on_lane = budget == Budget::kLane;
+  Limits limits;
+  if (on_lane)
+    limits = {.time = replication::kLaneTime, .cost = replication::kLaneCost, .rows = replication::kLaneRows};
+  if (budget == Budget::kLastResort) limits.time = replication::kLastResortTime;
+  // Names and indexes may have been added since the statement was planned.
+  if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
+    Result<Prepared> prepared = prepare(*setting_, *statement_, transaction.view(), RunOn::kWorker, limits.time);
+    if (!prepared.ok()) return over_budget_or(std::move(prepared).error(), limits.time);
+    prepared_ = std::move(prepared).value();
+    catalog_version_ = now;
+  }
+  if (on_lane && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
+    return Outcome::kOverBudget;
+  const graph::ReplayCost cost_before = transaction.replay_cost();
+  const ClockWithoutWrites credited(setting_->services->clock, transaction);
+  const bool gets_credit = !is_short() && prepared_->mode() != cypher::QueryMode::kProfile;
+  const env::Clock& clock = gets_credit ? static_cast<const env::Clock&>(credited) : setting_->services->clock;
+  if (on_lane && gets_credit) limits.clock = &clock;
+  const env::Duration begun = clock.monotonic();
+  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kWorker ? &repair_ : nullptr));
+  prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
+                                       clock.monotonic() - begun > replication::kLaneTime ||
+                                       transaction.replay_cost() > cost_before + replication::kLaneCost);
+  return outcome;
+}
+
+Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) {
+  if (!repair_.needed) return {};
+  // The lane runs a job again when it drops a batch. The rows of the dropped repair cannot be taken back.
+  if (std::exchange(repaired_, true)) return Error{ErrorCode::kConflict, "its batch was dropped"};
+  const graph::GraphView earlier(before);
+  repair_.before = &earlier;
+  if (!repair_.counts.empty()) rows_.clear();
+  const graph::ActingFor acting(transaction, setting_->limits());
+  const Limits limits{
+      .time = replication::kRepairTime, .cost = replication::kRepairCost, .change_bytes = replication::kRepairBytes};
+  const Result<Outcome> outcome = with_memory_errors([&] { return execute(transaction, limits, &repair_); });
+  repair_.before = nullptr;
+  if (outcome.ok() && *outcome == Outcome::kDone) return {};
+  if (!outcome.ok() && outcome.error().code != ErrorCode::kTransactionTooLarge) return outcome.error();
+  return Error{ErrorCode::kConflict, "others have added too much of what it matches"};
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTransaction& transaction,
+                                                                 const Limits& limits, cypher::Repair* repair) {
+  cypher::ExecutionOptions options =
+      execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
+  if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
+  if (limits.clock != nullptr) options.clock = limits.clock;
+  options.brief = limits.cost.has_value();
+  options.repair = repair;
+  const std::shared_ptr<cypher::Execution> execution =
+      setting_->services->engine.start(prepared_, transaction.view(), &transaction, std::move(options));
+  statement_->canceller->attach(execution);
+  transaction.limit_cost(limits.cost);
+  const absl::Cleanup over = [&] {
+    transaction.limit_cost(std::nullopt);
+    statement_->canceller->detach();
+  };
+  Result<Outcome> outcome = drain(*execution, transaction, limits.rows);
+  return outcome.ok() ? outcome : over_budget_or(std::move(outcome).error(), limits.time);
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::drain(cypher::Execution& execution,
+                                                               graph::GraphTransaction& transaction, size_t max_rows) {
+  bool done = false;
+  while (!done) {
+    GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
+    GRAFT_TRY(execution.run_within([&] { return rows_.append(batch, setting_->format, transaction.view()); }));
+    if (rows_.rows() > max_rows) return Outcome::kOverBudget;
+    if (rows_.bytes() > kMaxKeptBytes) return too_many_rows();
+  }
+  if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();
+  GRAFT_TRY(transaction.check_constraints());
+  return Outcome::kDone;
+}
+
+}  // namespace graft::server

@@ -1,0 +1,87 @@
+#include "server/transaction/lane_statement.h"
+
+#include "env/posix/clock.h"
+#include "graph/read/read_set.h"
+#include "server/session/test_session.h"
+#include "testing/test_graph.h"
+
+namespace graft::server {
+namespace {
+
+using Budget = LaneStatement::Budget;
+using Outcome = LaneStatement::Outcome;
+
+// With the real engine.
+class LaneStatementTest : public SessionTest {
+ protected:
+  LaneStatement statement(const char* text, env::Clock& clock, bool large = false) {
+    const auto setting = std::make_shared<StatementSetting>();
+    setting->services =
+        std::make_shared<StatementServices>(StatementServices{{clock, random_, worker_, *replica_, *cypher_}, io_});
+    auto given = std::make_shared<Statement>();
+    given->text = text;
+    if (large) given->memory = std::make_shared<cypher::MemoryShare>(nullptr);
+    const graph::GraphView view = graph_.view();
+    return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version());
+  }
+  void commit(const char* text) {
+    auto transaction = graph_.begin();
+    ASSERT_TRUE(statement(text, clock_).run(*transaction, Budget::kWorker).ok());
+    graph_.commit(std::move(transaction));
+  }
+
+  graph::TestGraph graph_;
+  const std::unique_ptr<cypher::QueryEngine> cypher_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
+};
+
+TEST_F(LaneStatementTest, IsRepairedOnceOnly) {
+  commit("CREATE (:A)");
+  const storage::VersionRef before = graph_.store().applied();
+  LaneStatement update = statement("MATCH (n:A) SET n.x = 1 RETURN n.x", clock_);
+  const auto fork = graph_.begin(std::make_shared<graph::ReadSet>());
+  ASSERT_TRUE(update.run(*fork, Budget::kWorker).ok());
+  const graph::ChangeSetBytes changes = fork->take_change_set();
+  commit("CREATE (:A)");
+  for (const bool first : {true, false}) {
+    const auto on_head = graph_.begin();
+    ASSERT_TRUE(on_head->replay(changes, true).ok());
+    EXPECT_EQ(update.repair(*on_head, before).ok(), first);
+  }
+  EXPECT_EQ(update.take_rows().rows(), 2u);
+}
+
+// Its time is a share of what the transaction has written.
+struct WritingClock final : env::Clock {
+  env::Duration monotonic() const override {
+    return std::chrono::seconds(1) +
+           (transaction == nullptr ? env::Duration(0) : env::Duration(transaction->replay_cost() / 8));
+  }
+  env::Duration wall() const override { return monotonic(); }
+  const graph::GraphTransaction* transaction = nullptr;
+};
+
+TEST_F(LaneStatementTest, ABatchStaysOnTheLaneUnlessItCostsTooMuch) {
+  const auto outcome = [&](const char* text, bool large) {
+    WritingClock clock;
+    LaneStatement batch = statement(text, clock, large);
+    EXPECT_EQ(batch.is_short(), !large);
+    const auto transaction = graph_.begin();
+    clock.transaction = transaction.get();
+    return batch.run(*transaction, Budget::kLane).value();
+  };
+  EXPECT_EQ(outcome("UNWIND range(1, 3000) AS i CREATE ({p: i})", true), Outcome::kDone);
+  EXPECT_EQ(outcome("UNWIND range(1, 3000) AS j CREATE ({p: j})", false), Outcome::kOverBudget);
+  EXPECT_EQ(outcome("UNWIND range(1, 9000) AS i CREATE ({p: i})", true), Outcome::kOverBudget);
+}
+
+TEST_F(LaneStatementTest, CannotKeepTheLane) {
+  env::PosixClock real_clock;
+  for (const Budget budget : {Budget::kLane, Budget::kLastResort}) {
+    LaneStatement endless =
+        statement("CREATE (n) WITH n UNWIND range(1, 1000000000000) AS i WITH i WHERE i < 0 FINISH", real_clock);
+    EXPECT_EQ(endless.run(*graph_.begin(), budget).value(), Outcome::kOverBudget);
+  }
+}
+
+}  // namespace
+}  // namespace graft::server

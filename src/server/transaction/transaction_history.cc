@@ -1,0 +1,81 @@
+#include "server/transaction/transaction_history.h"
+
+#include <algorithm>
+
+#include "replication/commit/write_limits.h"
+
+namespace graft::server {
+namespace {
+
+constexpr size_t kEntryBytes = 512;  // about what an entry takes beside its text and parameters
+constexpr size_t kFreeBytes = size_t{64} << 10;
+
+size_t bytes_of(const Statement& statement) {
+  size_t bytes = kEntryBytes + statement.text.size() + statement.sources->bytes();
+  for (const auto& [name, value] : statement.parameters) bytes += name.size() + sizeof(value) + value.heap_bytes();
+  return bytes;
+}
+
+Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
+
+}  // namespace
+
+void TransactionHistory::add(std::shared_ptr<const Statement> statement, const StatementResult& result,
+                             env::Duration took) {
+  if (!complete_) return;
+  bytes_ += bytes_of(*statement);
+  took_ += took;
+  complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
+              share_.resize(bytes_ > kFreeBytes ? bytes_ : 0);
+  if (complete_) {
+    entries_.push_back({std::move(statement), result.told(), result.counters(),
+                        result.prepared()->type() != cypher::QueryType::kRead});
+  } else {
+    entries_ = {};
+    share_.resize(0);
+  }
+}
+
+Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
+  const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
+  if (with_budget && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
+  const env::Duration begun = setting_.services->clock.monotonic(),
+                      limit = with_budget ? replication::kLaneTime : 2 * kLongest;
+  cypher::MemoryShare held(setting_.services->limits.memory_pool);
+  StatementSetting setting = setting_;
+  GRAFT_TRY(renew_rights(transaction.view(), &setting));
+  const graph::ActingFor acting(transaction, setting.limits());
+  for (const Entry& entry : entries_) {
+    const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);
+    Status status = left > env::Duration(0) ? run_again(setting, entry, left, transaction, &held)
+                                            : Status(Error{ErrorCode::kTimeout, "no time is left"});
+    if (status.ok()) continue;
+    if (with_budget && status.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
+    return told_otherwise();
+  }
+  return Outcome::kDone;
+}
+
+Status TransactionHistory::run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
+                                     graph::GraphTransaction& transaction, cypher::MemoryShare* held) {
+  Statement statement = *entry.statement;
+  statement.canceller = std::make_shared<Canceller>();
+  statement.timeout = timeout;
+  statement.timeout_code = ErrorCode::kTimeout;
+  const Told& told = *entry.told;
+  GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting, statement, transaction.view()));
+  StatementResult result(setting, std::move(prepared), statement.canceller);
+  if (entry.writes) {
+    GRAFT_TRY(result.run_write(statement, transaction, held));
+  } else {
+    result.start(statement, std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view()));
+    GRAFT_TRY(result.produce(told.ended ? SIZE_MAX : told.rows.count, SIZE_MAX));
+  }
+  RowDigest rows;
+  result.rows().take(told.rows.count, SIZE_MAX, nullptr, &rows);
+  const bool same = rows == told.rows && (!told.ended || result.exhausted()) && result.counters() == entry.counters;
+  result.abandon();
+  return same ? Status() : told_otherwise();
+}
+
+}  // namespace graft::server

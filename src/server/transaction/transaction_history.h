@@ -1,0 +1,50 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "replication/replica.h"
+#include "server/statement/result.h"
+
+namespace graft::server {
+
+// The statements of an explicit transaction and the replies sent, kept for replay on a newer version. The replay
+// replaces the first run if its replies are byte-identical. Each statement gets the times and random numbers of its
+// first run. Notifications, plans and times are not compared.
+class TransactionHistory final : public replication::ClientWrite {
+ public:
+  static constexpr size_t kMaxBytes = size_t{4} << 20;                // of statements and parameters
+  static constexpr env::Duration kLongest = std::chrono::seconds(1);  // limit on the first run's duration
+
+  explicit TransactionHistory(StatementSetting setting)
+      : setting_(std::move(setting)), share_(setting_.services->limits.memory_pool) {}
+
+  // A statement that is about to be answered. took: how long it has run so far.
+  void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);
+  // False: the transaction was too long or too large to run again, and nothing is kept.
+  bool complete() const { return complete_; }
+  uint64_t memory_bytes() const { return share_.bytes(); }
+
+  // kConflict: the replies differ from those of the first run.
+  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
+  graph::DatabaseNo database() const override { return setting_.database->number(); }
+
+ private:
+  struct Entry {
+    std::shared_ptr<const Statement> statement;
+    std::shared_ptr<const Told> told;
+    graph::WriteCounters counters;
+    bool writes;
+  };
+  static Status run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
+                          graph::GraphTransaction& transaction, cypher::MemoryShare* held);
+
+  const StatementSetting setting_;
+  std::vector<Entry> entries_;
+  cypher::MemoryShare share_;
+  size_t bytes_ = 0;
+  env::Duration took_{0};
+  bool complete_ = true;
+};
+
+}  // namespace graft::server
