@@ -63,6 +63,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kInvalidChangeIdentifier, "Neo.ClientError.ChangeDataCapture.InvalidIdentifier", false},
     {ErrorCode::kUnauthorized, "Neo.ClientError.Security.Unauthorized", false},
     {ErrorCode::kCredentialsExpired, "Neo.ClientError.Security.CredentialsExpired", false},
+    {ErrorCode::kAuthorizationExpired, "Neo.ClientError.Security.AuthorizationExpired", true},
     {ErrorCode::kAuthRateLimit, "Neo.ClientError.Security.AuthenticationRateLimit", false},
     {ErrorCode::kForbidden, "Neo.ClientError.Security.Forbidden", false},
     {ErrorCode::kAccessMode, "Neo.ClientError.Statement.AccessMode", false},

@@ -70,6 +70,7 @@ enum class ErrorCode : uint8_t {
   kCredentialsExpired,  // the user has to change the password first
   kChangeCaptureDisabled,
   kInvalidChangeIdentifier,  // a cursor of a change stream
+  kAuthorizationExpired,     // the connection's login no longer holds; drivers log in again
 };
 
 // The Neo4j status string ("Neo.ClientError.Statement.SyntaxError") that a client sees for a code.

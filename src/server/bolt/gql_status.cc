@@ -111,6 +111,8 @@ constexpr StatusRow kStatusRows[] = {
      {"42N81", "error: syntax error or access rule violation - missing request parameter"}},
     {ErrorCode::kCredentialsExpired, {"42NFD", "error: syntax error or access rule violation - credentials expired"}},
     {ErrorCode::kUnauthorized, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
+    {ErrorCode::kAuthorizationExpired,
+     {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kAuthRateLimit, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kForbidden, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kConflict, {"50N05", "error: general processing exception - deadlock detected"}},

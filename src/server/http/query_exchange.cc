@@ -27,7 +27,8 @@ std::string digest(const std::string& text) {
 }
 
 int status_of(std::string_view code) {
-  if (code == neo4j_status(ErrorCode::kUnauthorized)) return 401;
+  if (code == neo4j_status(ErrorCode::kUnauthorized) || code == neo4j_status(ErrorCode::kAuthorizationExpired))
+    return 401;
   if (code == neo4j_status(ErrorCode::kAuthRateLimit)) return 429;
   if (code == neo4j_status(ErrorCode::kDatabaseNotFound) || code == neo4j_status(ErrorCode::kTransactionNotFound))
     return 404;

@@ -127,6 +127,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void run_autocommit(RunRequest& request);
   void run_in_transaction(RunRequest& request);
   void answer_run(const StatementResult& result, const DatabaseChoice& database, std::optional<int64_t> qid);
+  void add_home_database(graph::Map* metadata) const;
   void handle_begin(BeginRequest& request);
   void handle_commit();
   void handle_route(const RouteRequest& request, bool caught_up = false);
@@ -180,8 +181,9 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
-  std::string database_;         // as reported to clients
-  bool gives_password_ = false;  // it may change the session user's password
+  std::string database_;           // in which the last statement ran
+  bool in_home_database_ = false;  // its request named no database
+  bool gives_password_ = false;    // it may change the session user's password
   env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming

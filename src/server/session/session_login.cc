@@ -46,8 +46,8 @@ graph::Map Session::hello_metadata() const {
   const uint32_t timeout_s =
       driver_.needs_long_timeout ? services_.javascript_receive_timeout_s : services_.receive_timeout_s;
   if (version.has_keep_alives()) hints.emplace_back("connection.recv_timeout_seconds", Value::integer(timeout_s));
-  // Drivers use this hint for one thing: a session that names no database reuses the previous session's home database
-  // without resolving it first. That saves a round trip; there is one database, so the guess is never wrong.
+  // With this hint, a session that names no database routes by the previous session's home database, and learns its own
+  // from the first answer. That saves a round trip; all databases have one routing table, so the guess does no harm.
   if (version.has_home_database()) hints.emplace_back("ssr.enabled", Value::boolean(true));
   if (version.has_telemetry()) hints.emplace_back("telemetry.enabled", Value::boolean(false));
   metadata.emplace_back("server", Value::string(kServerAgent));

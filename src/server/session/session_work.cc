@@ -65,6 +65,7 @@ void Session::run_autocommit(RunRequest& request) {
   statement.transaction_number = entry_->number();
   statement.entry = entry_;
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
+  in_home_database_ = request.extra.database.empty();
   statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
     setting_.rights = statement_->rights();
@@ -108,8 +109,15 @@ void Session::answer_run(const StatementResult& result, const DatabaseChoice& da
   services_.metrics->answered(result.prepared()->type(), took);
   metadata.emplace_back("t_first", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
   if (qid) metadata.emplace_back("qid", Value::integer(*qid));
-  if (!qid && channel_.version().has_home_database()) metadata.emplace_back("db", Value::string(database_));
+  if (!qid) add_home_database(&metadata);
   channel_.succeed(metadata);
+}
+
+// Drivers send all later work of the session to this database, so it is never the one that a USE has chosen. A session
+// that names its database has nothing to learn.
+void Session::add_home_database(graph::Map* metadata) const {
+  if (in_home_database_ && channel_.version().has_home_database())
+    metadata->emplace_back("db", graph::Value::string(home_database_name(setting_)));
 }
 
 // ---- BEGIN and COMMIT ----
@@ -125,7 +133,8 @@ void Session::handle_begin(BeginRequest& request) {
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra());
     entry_->note_database(transaction_->database().record, false);
-    database_ = transaction_->database().name();
+    setting_.rights = transaction_->rights();
+    in_home_database_ = transaction_->extra().database.empty();
     if (const TimeLimit& limit = transaction_->time_limit(); limit.time > env::Duration(0)) {
       timer_ = services_.io.post_after(limit.time, [weak = std::weak_ptr(self()), mine = std::weak_ptr(transaction_)] {
         const std::shared_ptr<Session> session = weak.lock();
@@ -137,7 +146,7 @@ void Session::handle_begin(BeginRequest& request) {
     }
     state_ = State::kTransaction;
     graph::Map metadata;
-    if (channel_.version().has_home_database()) metadata.emplace_back("db", graph::Value::string(database_));
+    add_home_database(&metadata);
     channel_.succeed(metadata);
   };
   std::make_shared<ClientTransaction>(*this, setting_, std::move(request.extra))->begin(std::move(begun));
@@ -168,7 +177,7 @@ void Session::handle_route(const RouteRequest& request, bool caught_up) {
   const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
   if (request.database.empty()) {
     RouteRequest named = request;
-    named.database = setting.rights == nullptr ? graph::kDefaultDatabase : setting.rights->home_database();
+    named.database = home_database_name(setting);
     return answer_route(named);
   }
   if (chosen.ok()) return answer_route(request);

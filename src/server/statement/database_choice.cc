@@ -50,6 +50,10 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   return renew_rights(newest, setting);
 }
 
+std::string home_database_name(const StatementSetting& setting) {
+  return setting.rights == nullptr ? std::string(graph::kDefaultDatabase) : setting.rights->home_database();
+}
+
 bool may_be_new(std::string_view name) {
   return !name.empty() && name != graph::kDefaultDatabase && name != graph::kDefaultAlias &&
          !graph::is_system_database(name);

@@ -36,6 +36,8 @@ struct DatabaseChoice {
 // Errors: kForbidden, also for a missing database that the user may not know of; kDatabaseNotFound; kArgument for
 // a malformed moment.
 Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting);
+// The name that a session without a database stands for. A driver binds such a session to the name that it is told.
+std::string home_database_name(const StatementSetting& setting);
 // Whether a refusal of that name may be due to a version that lacks the latest commits.
 bool may_be_new(std::string_view name);
 
