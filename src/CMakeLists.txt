@@ -31,7 +31,7 @@ graft_layer(cypher DEPS algorithms graph storage env base
 graft_layer(apoc DEPS cypher TESTS_WITH cypher)
 graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher)
 graft_layer(tugraph DEPS gds cypher TESTS_WITH cypher)
-target_link_libraries(graft_cypher PUBLIC graft_apoc graft_gds graft_tugraph)
+graft_layer(libraries DEPS apoc gds tugraph cypher TESTS_WITH cypher)
 # The loops of whole-graph queries. -O2 vectorises few of them, and in a unity batch it runs out of budget for inlining.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
   set_source_files_properties(
@@ -44,7 +44,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
     PROPERTIES COMPILE_OPTIONS -O3)
 endif()
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
-graft_layer(server DEPS backup cypher replication graph raft storage env base
+graft_layer(server DEPS backup libraries cypher replication graph raft storage env base
   LIBS graft_page nlohmann_json::nlohmann_json absl::strings CLI11::CLI11)
 add_custom_target(check_includes ALL Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/tidy/test_tree.py
   COMMENT "Checking that includes go one way")

@@ -84,13 +84,13 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
 
 }  // namespace
 
-std::string missing_apoc_text(std::string_view name, CalledAs called_as, std::string_view near,
-                              const ProcedureRegistry& procedures) {
+std::string missing_apoc_text(const UnknownName& unknown, const ProcedureRegistry& registry) {
+  const auto [name, called_as, near] = unknown;
   constexpr std::string_view kPrefix = "apoc.";
   const std::string lower = to_lower(name);
   if (!lower.starts_with(kPrefix)) return "";
-  if (called_as == CalledAs::kFunction && procedures.find(name) != nullptr) return ": it is a procedure, so use CALL";
-  if (called_as == CalledAs::kProcedure && find_function(name) != nullptr)
+  if (called_as == CalledAs::kFunction && registry.find(name) != nullptr) return ": it is a procedure, so use CALL";
+  if (called_as == CalledAs::kProcedure && registry.find_function(name) != nullptr)
     return ": it is a function, so use it in an expression, as after RETURN";
   const std::string text = ": this is a name of APOC that Graft does not have. ";
   const auto* instead = std::ranges::find_if(kInsteadOfApoc, [&](const auto& entry) {

@@ -19,7 +19,6 @@
 #include "env/heap.h"
 #include "env/running_statement.h"
 #include "graph/read/read_access.h"
-#include "tugraph/functions.h"
 
 namespace graft::cypher {
 namespace {
@@ -279,7 +278,7 @@ const PlanProcedureCall* find_server_side(const PlanNode* node) {
 }
 
 // What the server has to do, or to record, for a statement cannot be hidden in a text that a procedure runs.
-void check_may_be_nested(const PreparedQuery& query, QueryType allowed) {
+void check_may_be_nested(const PreparedQuery& query, QueryType allowed, const ProcedureRegistry& registry) {
   if (query.needs_autocommit()) {
     throw_error(ErrorCode::kTransactionStartFailed,
                 "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, not by a "
@@ -291,13 +290,16 @@ void check_may_be_nested(const PreparedQuery& query, QueryType allowed) {
                 "procedure or function: run it on its own.");
   }
   if (query.mode() == QueryMode::kExplain || query.type() == QueryType::kRead || allowed == QueryType::kSchema) return;
+  const auto refuse = [&](std::string cause, std::string_view Library::* advice) {
+    for (const Library& library : registry.libraries()) {
+      if (!(library.*advice).empty()) cause.append(": ").append(library.*advice);
+    }
+    throw_error(ErrorCode::kForbidden, cause + ".");
+  };
   if (query.type() == QueryType::kSchema)
-    throw_error(ErrorCode::kForbidden, "Schema operations are not allowed here: use apoc.cypher.runSchema.");
-  if (allowed == QueryType::kRead) {
-    throw_error(ErrorCode::kForbidden,
-                "Writing is not allowed in a statement that may only read: use apoc.cypher.doIt, apoc.do.when or "
-                "apoc.do.case, or write in the second statement of apoc.periodic.iterate.");
-  }
+    refuse("Schema operations are not allowed here", &Library::nested_schema_advice);
+  if (allowed == QueryType::kRead)
+    refuse("Writing is not allowed in a statement that may only read", &Library::nested_write_advice);
 }
 
 class Engine final : public QueryEngine, public NestedStatements {
@@ -349,8 +351,10 @@ class Engine final : public QueryEngine, public NestedStatements {
     options.procedures = procedures_.get();
     options.nested = this;
     options.language = prepared.language();
-    if (procedures_->dialect() == Dialect::kTuGraph)
-      for (auto& [name, value] : options.parameters) value = without_zones(value);
+    for (const Library& library : procedures_->libraries()) {
+      if (library.convert_parameter == nullptr) continue;
+      for (auto& [name, value] : options.parameters) value = library.convert_parameter(value);
+    }
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_for(view));  // keeps the text alive too
     return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
   }
@@ -365,7 +369,7 @@ class Engine final : public QueryEngine, public NestedStatements {
       if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->code, error->message);
       query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
     }
-    check_may_be_nested(*query, allowed);
+    check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
     if (const Status used =
             check_used_databases(prepared.used_databases(), parameters, context.view(), context.options().moment, true);

@@ -24,7 +24,6 @@
 #include "cypher/runtime/other_members.h"
 #include "cypher/search/vector_index.h"
 #include "cypher/secret_text.h"
-#include "gds/gds.h"
 
 namespace graft::cypher {
 

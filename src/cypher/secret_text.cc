@@ -1,7 +1,6 @@
 #include "cypher/secret_text.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/secret.h"
 #include "cypher/parser/lexer.h"
@@ -11,36 +10,14 @@ namespace {
 
 char small_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
-// Looks at every statement, so it has to be quick: Horspool's search skips most of the text.
-class WordSearch {
- public:
-  constexpr explicit WordSearch(std::string_view lower_case) : word_(lower_case) {
-    skip_.fill(static_cast<uint8_t>(word_.size()));
-    for (size_t i = 0; i + 1 < word_.size(); ++i) {
-      const auto c = static_cast<uint8_t>(word_[i]);
-      skip_[c] = skip_[c - 32] = static_cast<uint8_t>(word_.size() - 1 - i);
-    }
-  }
-  bool is_in(std::string_view text) const {
-    for (size_t end = word_.size(); end <= text.size(); end += skip_[static_cast<uint8_t>(text[end - 1])]) {
-      const std::string_view here = text.substr(end - word_.size(), word_.size());
-      if (std::equal(here.rbegin(), here.rend(), word_.rbegin(), [](char a, char b) { return small_letter(a) == b; }))
-        return true;
-    }
-    return false;
-  }
-
- private:
-  const std::string_view word_;
-  std::array<uint8_t, 256> skip_{};
-};
-
-constexpr WordSearch kPassword("password"), kCreateUser("createuser");
+constexpr WordSearch kPassword("password");
 
 // Follows a statement token by token and knows which of its strings are passwords: all that come after PASSWORD in
-// CREATE USER and ALTER USER, and arguments of procedures for users.
+// CREATE USER and ALTER USER, and the arguments of secret calls.
 class PasswordFinder {
  public:
+  explicit PasswordFinder(std::span<const SecretCall> calls) : calls_(calls) {}
+
   // Whether this token is one. Tokens come in order.
   bool is_secret(const LexToken& token) {
     switch (token.kind) {
@@ -96,15 +73,16 @@ class PasswordFinder {
   }
 
   void begin_call() {
-    if (!name_.starts_with("dbms.security.")) return;
-    const bool of_another = name_.ends_with(".createuser") || name_.ends_with(".changeuserpassword");
-    if (!of_another && name_.find("password") == std::string::npos) return;
+    const auto call = std::ranges::find_if(
+        calls_, [&](const SecretCall& known) { return name_.starts_with(known.prefix) && known.word.is_in(name_); });
+    if (call == calls_.end()) return;
     found_ = in_call_ = true;
     call_depth_ = depth_;
     argument_ = 0;
-    first_secret_ = of_another ? 1 : 0;  // before it: whose password it is
+    first_secret_ = call->first_secret;
   }
 
+  const std::span<const SecretCall> calls_;
   std::string name_;  // the last one, in lower case, with its dots
   int depth_ = 0, call_depth_ = 0, argument_ = 0, first_secret_ = 0;
   bool after_dot_ = false, in_call_ = false, begins_command_ = false, is_user_command_ = false, after_password_ = false,
@@ -155,8 +133,19 @@ bool is_stray_password(const std::vector<LexToken>& tokens, size_t i) {
 
 }  // namespace
 
-bool take_secrets(std::string* text, std::vector<std::pair<std::string, graph::Value>>* parameters) {
-  if (!kPassword.is_in(*text) && !kCreateUser.is_in(*text)) return false;
+bool WordSearch::is_in(std::string_view text) const {
+  for (size_t end = word_.size(); end <= text.size(); end += skip_[static_cast<uint8_t>(text[end - 1])]) {
+    const std::string_view here = text.substr(end - word_.size(), word_.size());
+    if (std::equal(here.rbegin(), here.rend(), word_.rbegin(), [](char a, char b) { return small_letter(a) == b; }))
+      return true;
+  }
+  return false;
+}
+
+bool take_secrets(std::string* text, std::vector<std::pair<std::string, graph::Value>>* parameters,
+                  std::span<const SecretCall> calls) {
+  const auto is_named = [&](const SecretCall& call) { return call.word.is_in(*text); };
+  if (!kPassword.is_in(*text) && std::ranges::none_of(calls, is_named)) return false;
   std::vector<LexToken> tokens;
   std::string out;
   try {
@@ -167,7 +156,7 @@ bool take_secrets(std::string* text, std::vector<std::pair<std::string, graph::V
     *text = std::move(out);
     return true;
   }
-  PasswordFinder finder;
+  PasswordFinder finder(calls);
   std::string name(kHiddenSecret);
   size_t kept = 0, number = 1;
   for (size_t i = 0; i < tokens.size() && kept < text->size(); ++i) {

@@ -18,6 +18,7 @@
 #include "graph/read/read_access.h"
 #include "graph/read/read_set.h"
 #include "graph/write/transaction.h"
+#include "libraries/libraries.h"
 #include "storage/store.h"
 #include "testing/memory_file_system.h"
 
@@ -86,9 +87,7 @@ class InProcessDatabase {
       : store_(storage::Store::open(files_, "db", {.map_reserve_bytes = uint64_t{1} << 30}).value()),
         ids_(graph::GraphView(store_->applied())),
         procedures_(make_procedure_registry()),
-        engine_(QueryEngine::create(procedures_, options)) {
-    options_.projections = projections_.get();
-  }
+        engine_(QueryEngine::create(procedures_, options)) {}
 
   const std::shared_ptr<ProcedureRegistry>& procedures() { return procedures_; }
   QueryEngine& engine() { return *engine_; }
@@ -299,7 +298,6 @@ class InProcessDatabase {
   MemoryFileSystem files_;
   env::PosixClock clock_;
   env::KernelRandom random_;
-  const std::shared_ptr<gds::Catalog> projections_ = gds::make_catalog();
   std::unique_ptr<storage::Store> store_;
   graph::IdAllocator ids_;
   std::shared_ptr<ProcedureRegistry> procedures_;

@@ -5,7 +5,6 @@
 #include <map>
 #include <tuple>
 
-#include "gds/gds.h"
 #include "graph/access/access_rights.h"
 
 namespace graft::cypher::gds {
@@ -18,15 +17,14 @@ uint64_t access_id(const std::shared_ptr<const graph::ReadAccess>& access) {
 // Projections stay until they are dropped, so they must leave room for statements.
 uint64_t projection_limit(const MemoryPool* pool) { return pool == nullptr ? UINT64_MAX : pool->limit() / 2; }
 
-Catalog& catalog_of(const QueryContext& query) {
-  if (query.options().projections == nullptr) throw_error(ErrorCode::kSemantic, "Projections are not available here");
-  return *query.options().projections;
-}
-
 }  // namespace
 
-class Catalog {
+class Catalog final : public LibraryState {
  public:
+  bool empty() const override;
+  // Drops the projections whose user or database is gone, or whose user has other rights to read.
+  void drop_orphans(const std::function<std::optional<graph::GraphView>()>& newest) override;
+
   struct Key {
     graph::DatabaseNo database = 0;
     std::string user, name;
@@ -82,6 +80,13 @@ class Catalog {
 
 namespace {
 
+Catalog& catalog_of(const QueryContext& query) {
+  const ProcedureRegistry* registry = query.options().procedures;
+  Catalog* catalog = registry == nullptr ? nullptr : registry->state<Catalog>();
+  if (catalog == nullptr) throw_error(ErrorCode::kSemantic, "Projections are not available here");
+  return *catalog;
+}
+
 Catalog::Key key_of(const QueryContext& query, const std::string& user, const std::string& name) {
   return {query.view().database(), user, name};
 }
@@ -95,7 +100,15 @@ Catalog::Entry* usable_entry(Catalog& catalog, const QueryContext& query, const 
                                                                                              : nullptr;
 }
 
-std::span<std::shared_ptr<const Effect>> effects_ahead(const QueryContext& query) {
+using SharedEffect = std::shared_ptr<const Effect>;
+
+// Null: it is another library's.
+SharedEffect as_effect(const std::any& recorded) {
+  const auto* effect = std::any_cast<SharedEffect>(&recorded);
+  return effect == nullptr ? nullptr : *effect;
+}
+
+std::span<std::any> effects_ahead(const QueryContext& query) {
   const ExecutionOptions& options = query.options();
   if (options.effects == nullptr) return {};
   return std::span(*options.effects).subspan(options.effects_passed);
@@ -103,29 +116,28 @@ std::span<std::shared_ptr<const Effect>> effects_ahead(const QueryContext& query
 
 }  // namespace
 
-std::shared_ptr<Catalog> make_catalog() { return std::make_shared<Catalog>(); }
+std::shared_ptr<LibraryState> make_catalog() { return std::make_shared<Catalog>(); }
 
-bool has_projections(const Catalog& catalog) {
-  const MutexLock lock(catalog.mutex);
-  return !catalog.entries.empty();
+bool Catalog::empty() const {
+  const MutexLock lock(mutex);
+  return entries.empty();
 }
 
-void drop_orphans(Catalog& catalog, const std::function<std::optional<graph::GraphView>()>& newest) {
-  const auto entries = [&] {
-    const MutexLock lock(catalog.mutex);
-    return catalog.entries;
+void Catalog::drop_orphans(const std::function<std::optional<graph::GraphView>()>& newest) {
+  const auto known = [&] {
+    const MutexLock lock(mutex);
+    return entries;
   }();
   const std::optional<graph::GraphView> view = newest();  // only now, so that it is no older than any of them
   if (!view) return;
-  for (const auto& [key, entry] : entries) {
+  for (const auto& [key, entry] : known) {
     if (const std::optional<graph::DatabaseRecord> database = graph::database_by_number(*view, key.database)) {
       if (!entry->has_user) continue;
       const graph::AccessRights rights(*view, key.user, database->name);
       if (rights.is_active() && access_id(rights.read_access()) == entry->access) continue;
     }
-    const MutexLock lock(catalog.mutex);
-    if (const auto found = catalog.entries.find(key); found != catalog.entries.end() && found->second == entry)
-      catalog.entries.erase(found);
+    const MutexLock lock(mutex);
+    if (const auto found = entries.find(key); found != entries.end() && found->second == entry) entries.erase(found);
   }
 }
 
@@ -156,8 +168,9 @@ Projections::Projections(QueryContext& query, std::string user)
 }
 
 SharedProjection Projections::find(const std::string& name) const {
-  for (const std::shared_ptr<const Effect>& effect : effects_ahead(query_)) {
-    if (effect->graph_name == name) return effect->before;
+  for (const std::any& recorded : effects_ahead(query_)) {
+    if (const SharedEffect effect = as_effect(recorded); effect != nullptr && effect->graph_name == name)
+      return effect->before;
   }
   const MutexLock lock(catalog_.mutex);
   const Catalog::Entry* entry = usable_entry(catalog_, query_, user_, name);
@@ -260,13 +273,15 @@ std::shared_ptr<const Adjacency> Projections::derived(const Projection& projecti
 
 std::shared_ptr<const Effect> repeated_effect(QueryContext& query, std::string_view procedure,
                                               const std::string& name) {
-  const std::span<std::shared_ptr<const Effect>> ahead = effects_ahead(query);
-  const auto found = std::ranges::find_if(
-      ahead, [&](const auto& effect) { return effect->procedure == procedure && effect->graph_name == name; });
+  const std::span<std::any> ahead = effects_ahead(query);
+  const auto found = std::ranges::find_if(ahead, [&](const std::any& recorded) {
+    const SharedEffect effect = as_effect(recorded);
+    return effect != nullptr && effect->procedure == procedure && effect->graph_name == name;
+  });
   if (found == ahead.end()) return nullptr;
   std::rotate(ahead.begin(), found, found + 1);
   ++query.options().effects_passed;
-  return ahead.front();
+  return as_effect(ahead.front());
 }
 
 void record_effect(QueryContext& query, Effect effect) {

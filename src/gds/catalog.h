@@ -15,6 +15,9 @@
 
 namespace graft::cypher::gds {
 
+class Catalog;
+std::shared_ptr<LibraryState> make_catalog();
+
 using SharedProjection = std::shared_ptr<const Projection>;
 
 const std::string& user_of(const QueryContext& query);

@@ -33,7 +33,7 @@ TEST_F(ProjectionCatalog, ARepeatedRunChangesNothingTwice) {
       "CALL gds.graph.nodeProperty.stream('g', 'c') YIELD propertyValue WITH count(DISTINCT propertyValue) AS "
       "components "
       "CALL gds.graph.drop('g') YIELD graphName WITH components, gds.graph.project('h', 1, 2) AS h RETURN components";
-  database_.options().effects = std::make_shared<ProjectionEffects>();
+  database_.options().effects = std::make_shared<LibraryEffects>();
   EXPECT_EQ(answer(kStatement), "2000");
   EXPECT_EQ(answer(kStatement), "2000");
   database_.options().effects = nullptr;
@@ -56,7 +56,9 @@ TEST_F(ProjectionCatalog, ProjectionsTakeAtMostHalfThePoolAndGiveItBack) {
 }
 
 TEST_F(ProjectionCatalog, TheSweepFreesOnlyWhatItsUserMayNotUse) {
-  const auto sweep = [&] { gds::drop_orphans(*database_.options().projections, [&] { return database_.view(); }); };
+  const auto sweep = [&] {
+    database_.procedures()->state<LibraryState>()->drop_orphans([&] { return database_.view(); });
+  };
   answer("CREATE USER bob SET PASSWORD 'secret password' CHANGE NOT REQUIRED");
   answer("GRANT ROLE reader TO bob");
   InProcessDatabase::Session bob(database_);

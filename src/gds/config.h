@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "graph/value/value.h"
+#include "cypher/functions/registry.h"
 
 namespace graft::cypher::gds {
 
@@ -23,7 +23,6 @@ using Names = std::vector<std::string>;
 Names names_in(const Value& value, std::string_view what);  // a string or a list of strings
 Value list_of(const Names& names);
 std::string quoted(const Names& names);  // ['a', 'b']
-inline Value count_value(uint64_t count) { return Value::integer(static_cast<int64_t>(count)); }
 
 struct Interval {
   double low = -std::numeric_limits<double>::max(), high = std::numeric_limits<double>::max();

@@ -189,14 +189,9 @@ void add_utility_functions(FunctionTable& t) {
       "Whether a number is infinite, NaN or null.", Stability::kForever, true);
 }
 
-}  // namespace
-}  // namespace graft::cypher::gds
-
-void graft::cypher::add_gds_functions(FunctionTable& t) {
-  using algorithms::Metric;
-  using graph::Value;
+void add_all_functions(FunctionTable& t) {
   t.scalar(
-      "gds.version() :: STRING", "Scalar", [](QueryContext&, Arguments) { return Value::string(gds::kVersion); },
+      "gds.version() :: STRING", "Scalar", [](QueryContext&, Arguments) { return Value::string(kVersion); },
       "The version of Graph Data Science whose interface the gds procedures have.");
   t.scalar(
       "gds.isLicensed() :: BOOLEAN", "Scalar", [](QueryContext&, Arguments) { return Value::boolean(false); },
@@ -204,23 +199,34 @@ void graft::cypher::add_gds_functions(FunctionTable& t) {
   t.scalar(
       "gds.graph.exists(graphName :: STRING) :: BOOLEAN", "Predicate",
       [](QueryContext& query, Arguments args) {
-        return Value::boolean(gds::exists_anywhere(query, std::string(string_argument(args[0]))));
+        return Value::boolean(exists_anywhere(query, std::string(string_argument(args[0]))));
       },
       "Whether the user has this projection, on any member.", Stability::kNever);
   t.aggregation(
       "gds.graph.project(graphName :: STRING, sourceNode :: ANY, targetNode = null :: ANY, dataConfig = null :: ANY, "
       "configuration = null :: ANY) :: MAP",
-      []() -> std::unique_ptr<Aggregator> { return std::make_unique<gds::ProjectAggregator>(); },
+      []() -> std::unique_ptr<Aggregator> { return std::make_unique<ProjectAggregator>(); },
       "Makes a projection with a relationship for each row. Nodes may be integers.");
-  gds::add_utility_functions(t);
-  gds::add_similarity<Metric::kJaccard>(t, "jaccard",
-                                        "The size of the intersection of two lists over that of their union.");
-  gds::add_similarity<Metric::kOverlap>(t, "overlap",
-                                        "The size of the intersection of two lists over that of the shorter.");
-  gds::add_similarity<Metric::kCosine>(t, "cosine", "The cosine of the angle between two vectors.");
-  gds::add_similarity<Metric::kPearson>(t, "pearson", "The correlation of two vectors.");
-  gds::add_similarity<Metric::kEuclidean>(t, "euclidean", "1 / (1 + the distance between two vectors).");
+  add_utility_functions(t);
+  add_similarity<Metric::kJaccard>(t, "jaccard", "The size of the intersection of two lists over that of their union.");
+  add_similarity<Metric::kOverlap>(t, "overlap", "The size of the intersection of two lists over that of the shorter.");
+  add_similarity<Metric::kCosine>(t, "cosine", "The cosine of the angle between two vectors.");
+  add_similarity<Metric::kPearson>(t, "pearson", "The correlation of two vectors.");
+  add_similarity<Metric::kEuclidean>(t, "euclidean", "1 / (1 + the distance between two vectors).");
   t.scalar(
       "gds.similarity.euclideanDistance(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
-      "Numeric", gds::euclidean_distance, "The distance between two vectors.");
+      "Numeric", euclidean_distance, "The distance between two vectors.");
 }
+
+}  // namespace
+
+const FunctionTable& function_table() {
+  static const FunctionTable* const table = [] {
+    auto* t = new FunctionTable();
+    add_all_functions(*t);
+    return t;
+  }();
+  return *table;
+}
+
+}  // namespace graft::cypher::gds

@@ -6,7 +6,6 @@
 
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/other_members.h"
-#include "gds/gds.h"
 
 namespace graft::cypher::gds {
 namespace {

@@ -90,4 +90,7 @@ class Stopwatch {
 std::vector<ProcedureOutput> estimate_columns();
 RowSource estimate_row(const Call& call, uint64_t nodes, uint64_t relationships, uint64_t bytes);
 
+void add_procedures(ProcedureRegistry& registry);
+const FunctionTable& function_table();
+
 }  // namespace graft::cypher::gds

@@ -8,6 +8,7 @@
 #include "env/trace.h"
 #include "graph/access/access_records.h"
 #include "graph/access/password.h"
+#include "libraries/libraries.h"
 #include "replication/recovery/page_file_in_use.h"
 #include "server/admin/dbms_procedures.h"
 #include "server/admin/jmx_metrics.h"
@@ -117,6 +118,7 @@ Status Server::start(replication::ReplicaOptions options) {
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
   SharedServices services = shared_services();
+  services.registry = registry;
   services.information = &information_.emplace(config_, doors_.clock, services.transactions);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   GRAFT_TRY(start_backups(options.metrics->registry));

@@ -85,7 +85,7 @@ Value substring_from_one(QueryContext& context, Arguments args) {
     throw_error(ErrorCode::kArgument, "In TuGraph's dialect substring() counts from 1: its start cannot be less");
   graph::List shifted(args.begin(), args.end());
   shifted[1] = Value::integer(args[1].as_integer() - 1);
-  return find_function("substring")->call(context, shifted);
+  return builtin_function("substring")->call(context, shifted);
 }
 
 Value bytes_of_base64(QueryContext& context, Arguments args) {
@@ -123,7 +123,7 @@ Value component_of_days(QueryContext&, Arguments args) {
 }
 
 Value datetime_without_zone(QueryContext& context, Arguments args) {
-  return without_zones(find_function("datetime")->call(context, args));
+  return without_zones(builtin_function("datetime")->call(context, args));
 }
 
 bool is_zoned_value(const Value& value) {
@@ -192,20 +192,16 @@ class VarianceAggregator final : public Aggregator {
   double mean_ = 0, squares_ = 0;
 };
 
-// ---- Overloads
+// ---- Tables
 
-// They take more than Cypher's functions, and give the same answers.
-FunctionTable wider_functions() {
-  FunctionTable t;
+void add_wider_functions(FunctionTable& t) {
   t.scalar("labels(input :: NODE | RELATIONSHIP) :: LIST<STRING>", "", labels_or_type_of, "", Stability::kStatement);
   t.scalar("length(input :: PATH | STRING) :: INTEGER", "", length_of_path_or_text, "");
   t.scalar("point(x :: NUMBER, y :: NUMBER, srid = 4326 :: INTEGER) :: POINT", "", point_of_coordinates, "");
-  return t;
 }
 
-FunctionTable dialect_functions() {
+void add_dialect_functions(FunctionTable& t) {
   using graph::RelationshipRecord;
-  FunctionTable t;
   t.scalar("substring(original :: STRING, start :: INTEGER, length = null :: INTEGER) :: STRING", "",
            substring_from_one, "");
   t.scalar("startNode(input :: RELATIONSHIP) :: INTEGER", "", id_of_end<&RelationshipRecord::start>, "",
@@ -214,52 +210,6 @@ FunctionTable dialect_functions() {
            Stability::kStatement);
   t.scalar("id(input :: NODE | RELATIONSHIP | INTEGER) :: INTEGER", "", id_or_number, "");
   t.scalar("datetime(input = now :: ANY) :: LOCAL DATETIME", "", datetime_without_zone, "", Stability::kStatement);
-  return t;
-}
-
-const FunctionInfo* overload_in(const FunctionTable& overloads, const std::string& name, size_t arguments) {
-  for (const auto& function : overloads.all()) {
-    const auto count = static_cast<int>(arguments);
-    if (function->name == name && count >= function->min_args && count <= function->max_args) return function.get();
-  }
-  return nullptr;
-}
-
-}  // namespace
-
-const FunctionInfo* tugraph_overload(const FunctionInfo* function, size_t arguments, Dialect dialect) {
-  static const auto* wider = new FunctionTable(wider_functions());
-  static const auto* of_dialect = new FunctionTable(dialect_functions());
-  const FunctionInfo* found = overload_in(*wider, function->name, arguments);
-  if (found == nullptr && dialect == Dialect::kTuGraph) found = overload_in(*of_dialect, function->name, arguments);
-  return found != nullptr ? found : function;
-}
-
-std::string relationship_uid(QueryContext& context, graph::RelationshipId id) {
-  const graph::RelationshipRecord record = relationship_record(context, id);
-  return fmt::format("{}_{}_{}_0_{}", record.start, record.end, record.type, id);
-}
-
-std::optional<graph::RelationshipId> parse_relationship_uid(std::string_view text) {
-  if (std::ranges::count(text, '_') != 4) return std::nullopt;
-  text.remove_prefix(text.rfind('_') + 1);
-  graph::RelationshipId id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(id) : std::nullopt;
-}
-
-Value without_zones(const Value& value) {
-  if (!is_zoned_value(value)) return value;
-  if (value.type() == ValueType::kDateTime)
-    return Value::local_date_time({value.as_date_time().seconds, value.as_date_time().nanos});
-  if (value.type() == ValueType::kList) {
-    graph::List items;
-    for (const Value& item : value.items()) items.push_back(without_zones(item));
-    return Value::list(std::move(items));
-  }
-  graph::Map entries;
-  for (const auto& [key, item] : value.as_map()) entries.emplace_back(key, without_zones(item));
-  return Value::map(std::move(entries));
 }
 
 void add_tugraph_functions(FunctionTable& t) {
@@ -291,6 +241,49 @@ void add_tugraph_functions(FunctionTable& t) {
   t.aggregation("varianceP(input :: NUMBER) :: FLOAT", VarianceAggregator<true>::make,
                 "The variance of a whole population.");
   add_geometry_functions(t);
+}
+
+template <void (*add)(FunctionTable&)>
+const FunctionTable& table_of() {
+  static const FunctionTable* const table = [] {
+    auto* t = new FunctionTable();
+    add(*t);
+    return t;
+  }();
+  return *table;
+}
+
+}  // namespace
+
+const FunctionTable& tugraph_functions() { return table_of<add_tugraph_functions>(); }
+const FunctionTable& wider_functions() { return table_of<add_wider_functions>(); }
+const FunctionTable& dialect_functions() { return table_of<add_dialect_functions>(); }
+
+std::string relationship_uid(QueryContext& context, graph::RelationshipId id) {
+  const graph::RelationshipRecord record = relationship_record(context, id);
+  return fmt::format("{}_{}_{}_0_{}", record.start, record.end, record.type, id);
+}
+
+std::optional<graph::RelationshipId> parse_relationship_uid(std::string_view text) {
+  if (std::ranges::count(text, '_') != 4) return std::nullopt;
+  text.remove_prefix(text.rfind('_') + 1);
+  graph::RelationshipId id = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(id) : std::nullopt;
+}
+
+Value without_zones(const Value& value) {
+  if (!is_zoned_value(value)) return value;
+  if (value.type() == ValueType::kDateTime)
+    return Value::local_date_time({value.as_date_time().seconds, value.as_date_time().nanos});
+  if (value.type() == ValueType::kList) {
+    graph::List items;
+    for (const Value& item : value.items()) items.push_back(without_zones(item));
+    return Value::list(std::move(items));
+  }
+  graph::Map entries;
+  for (const auto& [key, item] : value.as_map()) entries.emplace_back(key, without_zones(item));
+  return Value::map(std::move(entries));
 }
 
 }  // namespace graft::cypher

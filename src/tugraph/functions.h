@@ -6,16 +6,15 @@
 #include <string>
 
 #include "cypher/functions/registry.h"
-#include "cypher/parser/dialect.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
 
-void add_tugraph_functions(FunctionTable& table);  // those whose names Cypher does not have
-
-// What a statement's call of one of Cypher's functions means: TuGraph's form of it, which takes further arguments or,
-// in its dialect, answers differently; or else the function itself.
-const FunctionInfo* tugraph_overload(const FunctionInfo* function, size_t arguments, Dialect dialect);
+const FunctionTable& tugraph_functions();  // those whose names Cypher does not have
+// Forms of Cypher's functions that take more, and give the same answers.
+const FunctionTable& wider_functions();
+// Forms of Cypher's functions that answer differently in TuGraph's dialect.
+const FunctionTable& dialect_functions();
 
 // euid(): "start_end_type_0_id".
 std::string relationship_uid(QueryContext& context, graph::RelationshipId id);

@@ -111,7 +111,7 @@ bool polygon_contains(const std::vector<ShapeEdge>& edges, const SpaceVector& p,
 
 Value point_of_coordinates(QueryContext& context, Arguments args) {
   const Value map = Value::map({{"x", args[0]}, {"y", args[1]}, {"srid", Value::integer(srid_argument(args, 2))}});
-  return find_function("point")->call(context, {&map, 1});
+  return builtin_function("point")->call(context, {&map, 1});
 }
 
 double geometry_distance(QueryContext& context, const Geometry& a, const Geometry& b) {

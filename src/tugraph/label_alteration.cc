@@ -9,6 +9,7 @@
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/catalog/schema_check.h"
+#include "tugraph/tugraph_procedures.h"
 
 namespace graft::cypher {
 namespace {

@@ -7,6 +7,7 @@
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
 #include "tugraph/label_description.h"
+#include "tugraph/tugraph_procedures.h"
 
 namespace graft::cypher {
 namespace {
@@ -214,12 +215,6 @@ uint32_t known_token(const graph::Catalog& catalog, EntityKind entity, const std
                                                (entity == EntityKind::kNode ? "label" : "relationship type") + " '" +
                                                name + "'");
   return *token;
-}
-
-graph::GraphTransaction& writer_of(const ProcedureCall& call) {
-  if (call.caller.transaction == nullptr)
-    throw_error(ErrorCode::kAccessMode, "Writing is not possible in a read transaction");
-  return *call.caller.transaction;
 }
 
 void add_schema_procedures(ProcedureRegistry& r) {

@@ -75,7 +75,7 @@ uint64_t id_argument(const Value& id) {
 }
 
 Value described_entity(QueryContext& query, const Value& entity, graph::Map fields) {
-  fields.emplace_back("label", find_function("label")->call(query, {&entity, 1}));
+  fields.emplace_back("label", tugraph_functions().find("label")->call(query, {&entity, 1}));
   if (Value properties = properties_of(query, entity); !properties.as_map().empty())
     fields.emplace_back("properties", std::move(properties));
   return Value::map(std::move(fields));
@@ -170,20 +170,13 @@ void add_tugraph_procedures(ProcedureRegistry& r) {
 Dialect dialect_of(const ProcedureCall& call) { return call.query.options().procedures->dialect(); }
 
 void adapt_to_tugraph_dialect(ProcedureRegistry& registry) {
-  const auto change = [&](std::string_view name, const auto& edit) {
-    const ProcedureInfo* known = registry.find(name);
-    GRAFT_CHECK(known != nullptr);
-    ProcedureInfo procedure = *known;
-    edit(procedure);
-    procedure.signature.clear();
-    registry.add(std::move(procedure));
-  };
-  for (const char* name : {"db.dropDB", "db.dropAllVertex"}) change(name, [](ProcedureInfo& p) { p.admin = true; });
+  for (const char* name : {"db.dropDB", "db.dropAllVertex"})
+    registry.amend(name, [](ProcedureInfo& p) { p.admin = true; });
   for (const char* name : {"db.getVertexSchema", "db.getEdgeSchema", "db.showVertexVectorIndex",
                            "dbms.graph.listGraphs", "dbms.graph.listUserGraphs", "dbms.graph.getGraphInfo",
                            "dbms.security.getRoleInfo", "dbms.security.getUserInfo", "dbms.security.getUserPermissions",
                            "dbms.security.listRoles", "dbms.security.listUsers", "dbms.task.listTasks"}) {
-    change(name, [](ProcedureInfo& p) {
+    registry.amend(name, [](ProcedureInfo& p) {
       for (ProcedureOutput& output : p.outputs)
         if (output.type == "MAP") output.type = "STRING";
       p.call = [maps = p.call](const ProcedureCall& call) { return std::make_unique<RowsWithJsonText>(maps(call)); };

@@ -1,8 +1,9 @@
 #pragma once
 
-// Further families of TuGraph's procedures, and what its dialect changes in all of them.
+// The families of TuGraph's procedures, what they share, and what its dialect changes in all of them.
 
 #include <memory>
+#include <string>
 
 #include "cypher/procedures/registry.h"
 
@@ -10,11 +11,20 @@ namespace graft::cypher {
 
 // db.addVertexVectorIndex ... indexes: as for add_search_procedures.
 void add_vertex_vector_procedures(ProcedureRegistry& registry, const std::shared_ptr<VectorIndexes>& indexes);
+void add_alteration_procedures(ProcedureRegistry& registry);    // db.alterLabelAddFields ..., db.deleteLabel
+void add_upsert_procedures(ProcedureRegistry& registry);        // db.upsertVertex, db.upsertEdge
+void add_algorithm_procedures(ProcedureRegistry& registry);     // algo.shortestPath ...
+void add_schema_procedures(ProcedureRegistry& registry);        // db.createVertexLabel, db.addIndex ...
+void add_graph_procedures(ProcedureRegistry& registry);         // dbms.graph.createGraph ...
+void add_security_procedures(ProcedureRegistry& registry);      // dbms.security.*
+void add_catalog_procedures(ProcedureRegistry& registry);       // db.vertexLabels, db.indexes ...
 void add_allowed_host_procedures(ProcedureRegistry& registry);  // dbms.security.listAllowedHosts ...
 void add_task_procedures(ProcedureRegistry& registry);          // dbms.task.*
 void add_tugraph_procedures(ProcedureRegistry& registry);       // db.subgraph, spatial.distance, db.warmup ...
 
 Dialect dialect_of(const ProcedureCall& call);
+// The label's or relationship type's number. Throws kLabelNotFound.
+uint32_t known_token(const graph::Catalog& catalog, graph::EntityKind entity, const std::string& name);
 
 // Call last. Columns of maps become JSON text, and only administrators may drop the graph.
 void adapt_to_tugraph_dialect(ProcedureRegistry& registry);

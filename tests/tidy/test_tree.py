@@ -17,12 +17,13 @@ ALLOWED = {
     "replication": {"base", "env", "storage", "graph", "raft"},
     "backup": {"base", "env", "storage", "graph", "raft", "replication"},
     "algorithms": {"base", "env"},
-    "cypher": {"base", "env", "storage", "graph", "algorithms", "apoc", "gds", "tugraph"},
+    "cypher": {"base", "env", "storage", "graph", "algorithms"},
     "apoc": {"base", "env", "storage", "graph", "cypher"},
     "gds": {"base", "env", "storage", "graph", "algorithms", "cypher"},
     "tugraph": {"base", "env", "storage", "graph", "cypher", "gds"},
-    "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher"},
-    "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "server"},
+    "libraries": {"base", "env", "storage", "graph", "cypher", "apoc", "gds", "tugraph"},
+    "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries"},
+    "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "server"},
     "sim": {"base", "env", "storage", "graph", "raft", "replication", "cypher", "server"},
     "testing": {"base", "env", "storage", "graph"},
 }
@@ -69,7 +70,7 @@ ROOMS = {
 }
 
 # The libraries of procedures and functions. They use the engine's inner parts.
-LIBRARIES = {"apoc", "gds", "tugraph"}
+LIBRARIES = {"apoc", "gds", "tugraph", "libraries"}
 
 # What other layers may include of a layer, where that is not all of it.
 FRONT_DOORS = {"cypher": {"cypher/query.h", "cypher/procedures/restore.h"}}
@@ -109,8 +110,11 @@ def test_layers_go_one_way():
     wrong = []
     for path in sources():
         layer = path.relative_to(SRC).parts[0]
+        allowed = ALLOWED[layer] | {layer}
+        if layer == "cypher" and is_test(path):  # statements are tested with all procedures and functions
+            allowed |= {"libraries"}
         for included in INCLUDE.findall(path.read_text()):
-            if not layers_behind(included) <= ALLOWED[layer] | {layer}:
+            if not layers_behind(included) <= allowed:
                 wrong.append(f"{path.relative_to(ROOT)} includes {included}")
     assert not wrong, "\n".join(wrong)
 

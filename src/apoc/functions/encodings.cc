@@ -132,7 +132,7 @@ Value util_digest(QueryContext& context, Arguments args) {
   return Value::string(absl::BytesToHexString({reinterpret_cast<const char*>(digest), size}));
 }
 
-Value create_uuid(QueryContext& context, Arguments) { return find_function("randomUUID")->call(context, {}); }
+Value create_uuid(QueryContext& context, Arguments) { return builtin_function("randomUUID")->call(context, {}); }
 
 Value uuid_hex_to_base64(QueryContext&, Arguments args) {
   std::string text(args[0].as_string().substr(0, 40));

@@ -32,6 +32,14 @@ Value any_is_deleted(QueryContext& context, Arguments args) {
                         !(node ? context.view().node_exists(id) : context.view().relationship_exists(id)));
 }
 
+Value virtual_node_function(QueryContext& context, Arguments args) {
+  return make_virtual_node(context, args[0], args.size() > 1 ? args[1] : Value());
+}
+
+Value virtual_relationship_function(QueryContext& context, Arguments args) {
+  return make_virtual_relationship(context, args[0], args[1], args[2], args[3]);
+}
+
 Value virtual_from_node(QueryContext& context, Arguments args) {
   return make_virtual_node(context, label_names(context, args[0].as_node()), any_chosen_properties(context, args));
 }
@@ -44,7 +52,7 @@ Value label_exists(QueryContext& context, Arguments args) {
 }
 
 Value call_of(std::string_view name, QueryContext& context, Arguments args) {
-  return find_function(name)->call(context, args);
+  return builtin_function(name)->call(context, args);
 }
 Value entity_id(QueryContext& context, Arguments args) { return call_of("id", context, args); }
 Value node_labels(QueryContext& context, Arguments args) { return call_of("labels", context, args); }
@@ -106,6 +114,11 @@ void add_entity_functions(FunctionTable& table) {
         "All or some properties of a node, a relationship or a map, virtual ones too.", kBoth},
        {"any.property(thing :: ANY, key :: STRING) :: ANY", any_property,
         "A property of a node, a relationship or a map, virtual ones too.", kReadsEntity},
+       {"create.vNode(labels :: LIST<STRING>, props = {} :: NODE | RELATIONSHIP | MAP) :: NODE", virtual_node_function,
+        "A node for display, which is not stored.", kBoth | kChanges},
+       {"create.vRelationship(from :: NODE, relType :: STRING, props :: NODE | RELATIONSHIP | MAP, to :: NODE) :: "
+        "RELATIONSHIP",
+        virtual_relationship_function, "A relationship for display, which is not stored.", kBoth | kChanges},
        {"create.virtual.fromNode(node :: NODE, propertyNames :: LIST<STRING>) :: NODE", virtual_from_node,
         "A node for display with the labels and some properties of another.", kReadsEntity | kChanges},
        {"any.isDeleted(object :: NODE | RELATIONSHIP) :: BOOLEAN", any_is_deleted, "Whether an entity was deleted.",

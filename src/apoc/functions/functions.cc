@@ -63,16 +63,7 @@ Value apoc_validate(QueryContext&, Arguments args) {
 
 Value apoc_version(QueryContext&, Arguments) { return Value::string(kNeo4jVersion); }
 
-}  // namespace
-
-void add_apoc_functions(FunctionTable& t) {
-  for (const auto add :
-       {apoc::add_coll_functions, apoc::add_coll_set_functions, apoc::add_coll_order_functions, apoc::add_map_functions,
-        apoc::add_map_tree_functions, apoc::add_text_functions, apoc::add_text_case_functions,
-        apoc::add_text_distance_functions, apoc::add_text_format_functions, apoc::add_text_regex_functions,
-        apoc::add_encoding_functions, apoc::add_convert_functions, apoc::add_date_functions, apoc::add_entity_functions,
-        apoc::add_graph_functions, apoc::add_math_functions, apoc::add_aggregations})
-    add(t);
+void add_type_functions(FunctionTable& t) {
   t.scalar("apoc.meta.cypher.type(value :: ANY) :: STRING", "Scalar", apoc_type,
            "The type of a value as APOC names it: INTEGER, DATE_TIME, LIST OF STRING.", Stability::kForever, true);
   t.scalar("apoc.meta.cypher.types(properties :: NODE | RELATIONSHIP | MAP) :: MAP", "Scalar", apoc_types,
@@ -83,6 +74,23 @@ void add_apoc_functions(FunctionTable& t) {
            "Predicate", apoc_validate, "Fails with the message if the predicate is true; else true.",
            Stability::kForever, true);
   t.scalar("apoc.version() :: STRING", "Scalar", apoc_version, "The version of APOC whose functions these are.");
+}
+
+}  // namespace
+
+const FunctionTable& apoc::function_table() {
+  static const FunctionTable* const table = [] {
+    auto* t = new FunctionTable();
+    for (const auto add :
+         {add_coll_functions, add_coll_set_functions, add_coll_order_functions, add_map_functions,
+          add_map_tree_functions, add_text_functions, add_text_case_functions, add_text_distance_functions,
+          add_text_format_functions, add_text_regex_functions, add_encoding_functions, add_convert_functions,
+          add_date_functions, add_entity_functions, add_graph_functions, add_math_functions, add_aggregations,
+          add_type_functions, add_nested_cypher_functions})
+      add(*t);
+    return t;
+  }();
+  return *table;
 }
 
 }  // namespace graft::cypher

@@ -59,9 +59,9 @@ TEST(ApocFunctions, AnswerOrRefuseOddArguments) {
   ASSERT_TRUE(database.run("CREATE (:A {a: 'x'})-[:R]->()").ok());
   std::mt19937 random(1);  // the same calls in each run
   size_t answered = 0;
-  for (const std::string_view name : function_names()) {
-    if (!name.starts_with("apoc.")) continue;
-    const FunctionInfo& function = *find_function(name);
+  for (const FunctionInfo* each : database.procedures()->functions()) {
+    if (!each->name.starts_with("apoc.")) continue;
+    const FunctionInfo& function = *each;
     for (int i = 0; i <= 8 * function.max_args * function.max_args; ++i) {
       const std::string text = "MATCH p = (n)-[r]->() RETURN " + odd_call(function, &random);
       const Result<QueryAnswer> answer = database.run(text);

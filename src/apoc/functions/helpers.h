@@ -38,6 +38,7 @@ struct Function {
 };
 void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions);
 
+const FunctionTable& function_table();  // with all families
 void add_coll_functions(FunctionTable& table);
 void add_coll_set_functions(FunctionTable& table);
 void add_coll_order_functions(FunctionTable& table);
@@ -47,13 +48,14 @@ void add_text_functions(FunctionTable& table);
 void add_text_case_functions(FunctionTable& table);
 void add_text_distance_functions(FunctionTable& table);
 void add_text_format_functions(FunctionTable& table);
-void add_text_regex_functions(FunctionTable& table);  // in regex/
+void add_text_regex_functions(FunctionTable& table);
 void add_encoding_functions(FunctionTable& table);
 void add_convert_functions(FunctionTable& table);
 void add_date_functions(FunctionTable& table);
 void add_entity_functions(FunctionTable& table);
 void add_graph_functions(FunctionTable& table);
 void add_math_functions(FunctionTable& table);
+void add_nested_cypher_functions(FunctionTable& table);
 void add_aggregations(FunctionTable& table);
 
 // Optional arguments. An integer or boolean that is given may not be null.
@@ -80,7 +82,6 @@ Value map_of(QueryContext& context, const Value& value);
 // An entry of a map of options; null if there is none.
 Value option_of(const Value& options, std::string_view key);
 
-inline Value count_value(size_t count) { return Value::integer(static_cast<int64_t>(count)); }
 inline void push(QueryContext& context, Value item, List* out) {
   context.tick();
   if (out->size() == out->capacity()) context.room_for(2 * out->size() * sizeof(Value));

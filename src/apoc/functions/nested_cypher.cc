@@ -1,5 +1,5 @@
 // apoc.cypher.runFirstColumnSingle and runFirstColumnMany.
-#include "cypher/functions/function_helpers.h"
+#include "apoc/functions/helpers.h"
 #include "cypher/runtime/nested_statement.h"
 
 namespace graft::cypher {
@@ -35,7 +35,7 @@ Value run_first_column_many(QueryContext& context, Arguments args) {
 
 }  // namespace
 
-void add_apoc_cypher_functions(FunctionTable& t) {
+void apoc::add_nested_cypher_functions(FunctionTable& t) {
   t.scalar("apoc.cypher.runFirstColumnSingle(statement :: STRING, params :: MAP) :: ANY", "Scalar",
            run_first_column_single, "The first value that a reading statement returns, or null.", Stability::kNever,
            true);

@@ -120,7 +120,7 @@ std::unique_ptr<ProcedureRows> edit_properties(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> create_uuids(const ProcedureCall& call) {
-  static const FunctionInfo* const random_uuid = find_function("randomUUID");
+  static const FunctionInfo* const random_uuid = builtin_function("randomUUID");
   std::vector<Row> rows;
   for (int64_t i = 0; i < call.arguments[0].as_integer(); ++i) {
     call.query.tick();

@@ -1,6 +1,7 @@
 // The procedures that control what runs: apoc.cypher.*, apoc.when, apoc.case, apoc.do.* and apoc.util.*.
 #include <algorithm>
 
+#include "apoc/functions/helpers.h"
 #include "apoc/procedures/support.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/runtime/nested_statement.h"
@@ -143,7 +144,7 @@ std::unique_ptr<ProcedureRows> sleep_procedure(const ProcedureCall& call) {
 // The function apoc.util.validatePredicate, under the procedure's name.
 std::unique_ptr<ProcedureRows> validate_procedure(const ProcedureCall& call) {
   constexpr std::string_view kCause = "Caused by: ";
-  static const FunctionInfo* const function = find_function("apoc.util.validatePredicate");
+  static const FunctionInfo* const function = apoc::function_table().find("apoc.util.validatePredicate");
   try {
     function->call(call.query, call.arguments);
   } catch (const QueryError& error) {

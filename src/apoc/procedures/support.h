@@ -1,6 +1,6 @@
 #pragma once
 
-// What APOC's procedures share: their maps of options, and values that several of them return.
+// What APOC's procedures share: their families, their maps of options, and values that several of them return.
 
 #include <string>
 #include <string_view>
@@ -9,6 +9,22 @@
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
+
+void add_apoc_meta_procedures(ProcedureRegistry& registry);      // apoc.meta.data, schema, graph ...
+void add_apoc_schema_procedures(ProcedureRegistry& registry);    // apoc.schema.nodes, properties.distinct
+void add_apoc_merge_procedures(ProcedureRegistry& registry);     // apoc.merge.node, relationship
+void add_apoc_create_procedures(ProcedureRegistry& registry);    // apoc.create.*, apoc.atomic.*
+void add_apoc_copy_procedures(ProcedureRegistry& registry);      // apoc.refactor.cloneNodes, setType
+void add_apoc_cypher_procedures(ProcedureRegistry& registry);    // apoc.cypher.*, apoc.when, apoc.case, apoc.util.*
+void add_apoc_periodic_procedures(ProcedureRegistry& registry);  // apoc.periodic.iterate, commit
+void add_apoc_path_procedures(ProcedureRegistry& registry);      // apoc.path.*
+void add_apoc_assert_procedure(ProcedureRegistry& registry);     // apoc.schema.assert
+void add_apoc_property_procedures(ProcedureRegistry& registry);  // apoc.meta.nodeTypeProperties, relTypeProperties
+void add_apoc_export_procedures(ProcedureRegistry& registry);    // apoc.export.cypher.*
+void add_apoc_load_procedures(ProcedureRegistry& registry);      // apoc.load.json, jsonArray
+void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refactor.mergeNodes
+void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
+void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
 
 // A procedure's map of options. Null stands for the default, and unknown keys are ignored. Throws kArgument.
 class ApocConfig {
@@ -24,8 +40,6 @@ class ApocConfig {
  private:
   graph::Value map_;
 };
-
-inline graph::Value count_value(uint64_t count) { return graph::Value::integer(static_cast<int64_t>(count)); }
 
 // nodesCreated, propertiesSet ...: the changes of data, without those of the schema.
 graph::Map update_statistics(const graph::WriteCounters& counters);

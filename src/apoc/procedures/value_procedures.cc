@@ -58,7 +58,8 @@ Rows set_json_property(const ProcedureCall& call) {
 }
 
 // A final + also searches the descriptions.
-Rows help(const ProcedureRegistry& registry, const ProcedureCall& call) {
+Rows help(const ProcedureCall& call) {
+  const ProcedureRegistry& registry = *call.query.options().procedures;
   call.query.reads(string_at(call.arguments, 0, "").size());
   std::string wanted = to_lower(trim(string_at(call.arguments, 0, ""), TrimSide::kBoth));
   const bool in_text = wanted.ends_with('+');
@@ -71,7 +72,7 @@ Rows help(const ProcedureRegistry& registry, const ProcedureCall& call) {
                     Value::string(info.signature), Value(), Value(), Value::boolean(true), Value::boolean(false)});
   };
   for (const ProcedureInfo* procedure : registry.all()) add("procedure", *procedure);
-  for (const std::string_view name : function_names()) add("function", *find_function(name));
+  for (const FunctionInfo* function : registry.functions()) add("function", *function);
   return make_rows(std::move(rows));
 }
 
@@ -108,7 +109,7 @@ void add_apoc_value_procedures(ProcedureRegistry& r) {
                  {"core", "BOOLEAN"},
                  {"isDeprecated", "BOOLEAN"}},
                 "APOC's procedures and functions whose name has a text; with a final +, also their description.",
-                [&r](const ProcedureCall& call) { return apoc::help(r, call); });  // the registry owns this procedure
+                apoc::help);
   ProcedureInfo set;
   set.name = "apoc.convert.setJsonProperty";
   set.inputs = {{"node", "NODE", {}}, {"key", "STRING", {}}, {"value", "ANY", {}}};

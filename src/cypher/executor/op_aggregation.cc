@@ -57,7 +57,7 @@ class AggregationOperator final : public PipelineBreaker {
     a.slot = item.slot;
     const Expr& call = *item.expression;
     if (call.kind == ExprKind::kCountStar) return a;
-    a.call = {call.function != nullptr ? call.function : find_function(call.name), call.distinct};
+    a.call = {call.function != nullptr ? call.function : builtin_function(call.name), call.distinct};
     for (const Expr* argument : call.children) a.arguments.push_back(compile_expression(argument));
     a.values.resize(a.arguments.size());
     return a;

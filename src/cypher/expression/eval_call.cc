@@ -185,7 +185,7 @@ class Coalesce final : public Evaluator {
 }  // namespace
 
 EvaluatorPtr make_call(Compiler& compiler, const Expr& e) {
-  const FunctionInfo* function = e.function != nullptr ? e.function : find_function(e.name);
+  const FunctionInfo* function = e.function != nullptr ? e.function : builtin_function(e.name);
   if (function == nullptr) throw QueryError{ErrorCode::kSyntax, "Unknown function '" + e.name + "'", e.position};
   if (function->call == nullptr) {
     throw QueryError{ErrorCode::kSyntax, "The aggregation " + function->name + "() cannot be used here", e.position};

@@ -58,15 +58,11 @@ void add_list_functions(FunctionTable& table);
 void add_string_functions(FunctionTable& table);
 void add_numeric_functions(FunctionTable& table);
 void add_conversion_functions(FunctionTable& table);
-void add_gds_functions(FunctionTable& table);  // in procedures/gds
 void add_aggregation_functions(FunctionTable& table);
 void add_temporal_functions(FunctionTable& table);
 void add_spatial_functions(FunctionTable& table);
-void add_apoc_cypher_functions(FunctionTable& table);
-void add_made_entity_functions(FunctionTable& table);
 void add_vector_functions(FunctionTable& table);
 void add_regex_functions(FunctionTable& table);     // in regex/
 void add_cypher25_functions(FunctionTable& table);  // after all that it has other names for
-void add_apoc_functions(FunctionTable& table);
 
 }  // namespace graft::cypher

@@ -33,14 +33,6 @@ uint64_t add_made(QueryContext& context, graph::MadeEntity entity, const Value& 
   return made->add(std::move(entity));
 }
 
-Value virtual_node_function(QueryContext& context, Arguments args) {
-  return make_virtual_node(context, args[0], args.size() > 1 ? args[1] : Value());
-}
-
-Value virtual_relationship_function(QueryContext& context, Arguments args) {
-  return make_virtual_relationship(context, args[0], args[1], args[2], args[3]);
-}
-
 }  // namespace
 
 Value make_virtual_node(QueryContext& context, const Value& labels, const Value& properties) {
@@ -67,16 +59,6 @@ Value make_virtual_relationship(QueryContext& context, const Value& start, const
 const graph::MadeEntity* find_made(QueryContext& context, const Value& value) {
   if (value.type() == ValueType::kNode) return find_made(context, value.as_node());
   return value.type() == ValueType::kRelationship ? find_made(context, value.as_relationship()) : nullptr;
-}
-
-void add_made_entity_functions(FunctionTable& t) {
-  t.scalar("apoc.create.vNode(labels :: LIST<STRING>, props = {} :: NODE | RELATIONSHIP | MAP) :: NODE", "Scalar",
-           virtual_node_function, "A node for display, which is not stored.", Stability::kNever, true);
-  t.scalar(
-      "apoc.create.vRelationship(from :: NODE, relType :: STRING, props :: NODE | RELATIONSHIP | MAP, to :: NODE) :: "
-      "RELATIONSHIP",
-      "Scalar", virtual_relationship_function, "A relationship for display, which is not stored.", Stability::kNever,
-      true);
 }
 
 }  // namespace graft::cypher

@@ -1,13 +1,10 @@
 #include "cypher/functions/registry.h"
 
-#include <absl/container/flat_hash_map.h>
-
 #include <algorithm>
 
 #include "base/check.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/unicode.h"
-#include "tugraph/functions.h"
 
 namespace graft::cypher {
 
@@ -76,9 +73,11 @@ void add_parameter(std::string_view text, FunctionInfo* function) {
   function->max_args = repeats ? -1 : function->max_args + 1;
 }
 
-const FunctionTable& table() {
+}  // namespace
+
+const FunctionTable& builtin_functions() {
   static const FunctionTable* instance = [] {
-    auto* t = new FunctionTable();
+    auto* t = new FunctionTable(true);
     add_scalar_functions(*t);
     add_list_functions(*t);
     add_string_functions(*t);
@@ -86,21 +85,14 @@ const FunctionTable& table() {
     add_conversion_functions(*t);
     add_aggregation_functions(*t);
     add_temporal_functions(*t);
-    add_tugraph_functions(*t);
     add_spatial_functions(*t);
-    add_apoc_cypher_functions(*t);
-    add_made_entity_functions(*t);
     add_vector_functions(*t);
     add_regex_functions(*t);
     add_cypher25_functions(*t);
-    add_apoc_functions(*t);
-    add_gds_functions(*t);
     return t;
   }();
   return *instance;
 }
-
-}  // namespace
 
 TypeMask type_mask(ValueType type) {
   switch (type) {
@@ -141,6 +133,8 @@ FunctionInfo& FunctionTable::add(std::string_view signature) {
     parameters.remove_prefix(comma == std::string_view::npos ? parameters.size() : comma + 2);
   }
   function->result_type = parse_types(signature.substr(signature.find("::", close) + 2));
+  function->built_in = built_in_;
+  by_name_.emplace(to_lower(function->name), function.get());
   functions_.push_back(std::move(function));
   return *functions_.back();
 }
@@ -159,16 +153,14 @@ void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call,
   scalar(signature, "", call, "", stability);
   std::unique_ptr<FunctionInfo> variant = std::move(functions_.back());
   functions_.pop_back();
-  const auto earlier =
-      std::find_if(functions_.begin(), functions_.end(), [&](const auto& f) { return f->name == variant->name; });
-  GRAFT_CHECK(earlier != functions_.end());
-  (*earlier)->cypher25 = std::move(variant);
+  FunctionInfo* const earlier = by_name_.at(to_lower(variant->name));
+  GRAFT_CHECK(earlier != variant.get());
+  earlier->cypher25 = std::move(variant);
 }
 
 void FunctionTable::alias(std::string_view name, std::string_view twin) {
-  const auto found = std::find_if(functions_.begin(), functions_.end(), [&](const auto& f) { return f->name == twin; });
-  GRAFT_CHECK(found != functions_.end());
-  const FunctionInfo& original = **found;
+  GRAFT_CHECK(find(twin) != nullptr);
+  const FunctionInfo& original = *find(twin);
   FunctionInfo& function = add(std::string(name) + original.signature.substr(twin.size()));
   function.category = original.category;
   function.description = "As " + original.name + "().";
@@ -185,21 +177,9 @@ void FunctionTable::aggregation(std::string_view signature, std::unique_ptr<Aggr
   function.make = make;
 }
 
-const FunctionInfo* find_function(std::string_view name) {
-  static const auto* index = [] {
-    auto* map = new absl::flat_hash_map<std::string, const FunctionInfo*>();
-    for (const auto& function : table().all()) map->emplace(to_lower(function->name), function.get());
-    return map;
-  }();
-  auto found = index->find(to_lower(name));
-  return found == index->end() ? nullptr : found->second;
-}
-
-std::vector<std::string_view> function_names() {
-  std::vector<std::string_view> names;
-  for (const auto& function : table().all()) names.push_back(function->name);
-  std::sort(names.begin(), names.end());
-  return names;
+const FunctionInfo* FunctionTable::find(std::string_view name) const {
+  const auto found = by_name_.find(to_lower(name));
+  return found == by_name_.end() ? nullptr : found->second;
 }
 
 }  // namespace graft::cypher

@@ -1,13 +1,14 @@
 #pragma once
 
-// All functions by name. The table is built once, at first use. Number and types of the arguments are read from the
-// signature that SHOW FUNCTIONS prints.
+// Tables of functions: Cypher's own, and those that libraries register (procedures/registry.h). Number and types of the
+// arguments are read from the signature that SHOW FUNCTIONS prints.
 
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "graph/value/value.h"
@@ -65,6 +66,7 @@ struct FunctionInfo {
   int min_args = 0;
   int max_args = 0;  // -1: any number
   bool aggregating = false;
+  bool built_in = false;  // one of Cypher's own, and not a library's
   Stability stability = Stability::kForever;
   std::string signature;  // "left(original :: STRING, length :: INTEGER) :: STRING"
   std::string category;
@@ -78,16 +80,14 @@ struct FunctionInfo {
   const FunctionInfo* twin = nullptr;               // this is another name of that function
 };
 
-// Case-insensitive, with namespace; null: no such function.
-const FunctionInfo* find_function(std::string_view name);
-std::vector<std::string_view> function_names();  // sorted, as documented
-
 // Whether a path has no node twice, for ACYCLIC. Not in the table.
 const FunctionInfo& acyclic_test();
 
-// Filled by functions_*.cc.
+// Filled once, and from then on only read.
 class FunctionTable {
  public:
+  explicit FunctionTable(bool built_in = false) : built_in_(built_in) {}
+
   // signature: "name(a :: TYPE, b = default :: TYPE) :: TYPE"; "..." behind the last type: any number of them.
   void scalar(std::string_view signature, std::string_view category, ScalarFunction call, std::string_view description,
               Stability stability = Stability::kForever, bool sees_null = false);
@@ -97,11 +97,21 @@ class FunctionTable {
   void alias(std::string_view name, std::string_view twin);
   void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description);
 
+  const FunctionInfo* find(std::string_view name) const;  // case-insensitive, with namespace; null: none
   const std::vector<std::unique_ptr<FunctionInfo>>& all() const { return functions_; }
 
  private:
   FunctionInfo& add(std::string_view signature);
+
+  bool built_in_;
   std::vector<std::unique_ptr<FunctionInfo>> functions_;
+  std::unordered_map<std::string, FunctionInfo*> by_name_;  // in lower case
 };
+
+// Cypher's own functions. Names in a statement are looked up in its engine's ProcedureRegistry instead.
+const FunctionTable& builtin_functions();
+inline const FunctionInfo* builtin_function(std::string_view name) { return builtin_functions().find(name); }
+
+inline graph::Value count_value(uint64_t count) { return graph::Value::integer(static_cast<int64_t>(count)); }
 
 }  // namespace graft::cypher

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "apoc/functions/helpers.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
@@ -228,7 +227,7 @@ void AccessReader::Collector::apoc_function(const Expr* e) {
   GraphReads& all = reads(kNoSlot);
   read_all({});
   all.labels.add_any();
-  if (f->category != apoc::kGraphCategory) return;
+  if (f->category != "Graph") return;
   all.types.add_any();
   if (f->name == "apoc.map.fromNodes") all.found.add_any();
 }
@@ -481,8 +480,7 @@ void AccessReader::note_values(const PlanNode& op) {
 bool AccessReader::is_value(const Expr* e) const {
   if (e->plan != nullptr) return e->kind == ExprKind::kCountSubquery || e->kind == ExprKind::kExists;
   if (e->kind == ExprKind::kVariable) return values_.contains(e->slot);
-  if (e->kind == ExprKind::kFunction && e->function != nullptr && e->function->category == apoc::kGraphCategory)
-    return false;
+  if (e->kind == ExprKind::kFunction && e->function != nullptr && e->function->category == "Graph") return false;
   if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable) {
     const SlotKind kind = slots_[static_cast<size_t>(e->children[0]->slot)].kind;
     if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) return true;  // stored values contain no entities

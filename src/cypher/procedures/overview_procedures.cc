@@ -1,6 +1,4 @@
-// Overviews of a graph: db.schema.nodeTypeProperties, relTypeProperties, visualization; dbms.graph.getGraphSchema.
-#include <nlohmann/json.hpp>
-
+// Overviews of a graph: db.schema.nodeTypeProperties, relTypeProperties, visualization.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -9,9 +7,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
-#include "graph/read/pair_unique.h"
 #include "graph/value/virtual_entity.h"
-#include "tugraph/label_description.h"
 
 namespace graft::cypher {
 namespace {
@@ -145,45 +141,6 @@ std::unique_ptr<ProcedureRows> visualization(const ProcedureCall& call) {
   return make_rows({{Value::list(std::move(nodes)), Value::list(std::move(relationships))}});
 }
 
-nlohmann::ordered_json described(const graph::Catalog& catalog, EntityKind entity, const std::string& name,
-                                 const graph::LabelSchema& schema) {
-  nlohmann::ordered_json out;
-  out["label"] = name;
-  out["type"] = entity == EntityKind::kNode ? "VERTEX" : "EDGE";
-  out["detach_property"] = true;
-  if (entity == EntityKind::kNode) {
-    out["primary"] = schema.primary;
-  } else {
-    out["constraints"] = nlohmann::ordered_json::array();
-    for (const auto& [start, end] : schema.end_labels) out["constraints"].push_back({start, end});
-  }
-  out["properties"] = nlohmann::ordered_json::array();
-  for (const graph::SchemaField& f : schema.fields) {
-    nlohmann::ordered_json property{{"name", f.name}, {"type", f.type}, {"optional", f.optional}};
-    if (const graph::IndexDefinition* index = field_index(catalog, schema, f.name)) {
-      property["index"] = true;
-      property["unique"] = index->unique;
-      if (graph::is_pair_unique(*index)) property["pair_unique"] = true;
-    }
-    out["properties"].push_back(std::move(property));
-  }
-  return out;
-}
-
-std::unique_ptr<ProcedureRows> graph_schema(const ProcedureCall& call) {
-  const graph::Catalog& catalog = call.caller.view->catalog();
-  nlohmann::ordered_json all = nlohmann::ordered_json::array();
-  for (const std::string& name : catalog.labels())
-    if (const graph::LabelSchema* s = catalog.schema(EntityKind::kNode, *catalog.label(name)))
-      all.push_back(described(catalog, EntityKind::kNode, name, *s));
-  for (const std::string& name : catalog.types())
-    if (const graph::LabelSchema* s = catalog.schema(EntityKind::kRelationship, *catalog.type(name)))
-      all.push_back(described(catalog, EntityKind::kRelationship, name, *s));
-  nlohmann::ordered_json schema;
-  schema["schema"] = std::move(all);
-  return make_rows({{Value::string(schema.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace))}});
-}
-
 }  // namespace
 
 void add_overview_procedures(ProcedureRegistry& r) {
@@ -208,7 +165,6 @@ void add_overview_procedures(ProcedureRegistry& r) {
       "Show the derived property schema of the relationships in tabular form.", relationship_type_properties);
   add("db.schema.visualization", {{"nodes", "LIST<NODE>"}, {"relationships", "LIST<RELATIONSHIP>"}},
       "Visualizes the schema of the data: labels, and which types lead from which to which.", visualization);
-  add("dbms.graph.getGraphSchema", {{"schema", "STRING"}}, "All typed schemas, as JSON.", graph_schema);
 }
 
 }  // namespace graft::cypher

@@ -7,10 +7,8 @@
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/runtime/query_context.h"
-#include "gds/gds.h"
 #include "graph/access/access_rights.h"
 #include "graph/value/vector.h"
-#include "tugraph/tugraph_procedures.h"
 
 namespace graft::cypher {
 namespace {
@@ -58,7 +56,7 @@ TypeMask mask_of(std::string_view type) {
 Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value v) {
   bool nullable = input.type.ends_with("?") || mask_of(input.type) == kAnyMask;
   if (v.is_null() && nullable) return v;
-  if (v.is_null() && p.name.starts_with("apoc.")) {  // APOC takes null for an empty map or list
+  if (v.is_null() && p.null_is_empty) {
     if (input.type == "MAP") return Value::map({});
     if (input.type.starts_with("LIST")) return Value::list({});
   }
@@ -129,6 +127,15 @@ void ProcedureRegistry::add(ProcedureInfo procedure) {
   ++version_;
 }
 
+void ProcedureRegistry::amend(std::string_view name, const std::function<void(ProcedureInfo&)>& edit) {
+  const ProcedureInfo* known = find(name);
+  GRAFT_CHECK(known != nullptr);
+  ProcedureInfo procedure = *known;
+  edit(procedure);
+  procedure.signature.clear();
+  add(std::move(procedure));
+}
+
 const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
   MutexLock lock(mutex_);
   const ProcedureInfo* alike = nullptr;
@@ -183,44 +190,23 @@ std::vector<Value> check_arguments(const ProcedureInfo& p, std::vector<Value> ar
   return arguments;
 }
 
-std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes,
-                                                           Dialect dialect) {
+graph::GraphTransaction& writer_of(const ProcedureCall& call) {
+  if (call.caller.transaction == nullptr)
+    throw_error(ErrorCode::kAccessMode, "Writing is not possible in a read transaction");
+  return *call.caller.transaction;
+}
+
+std::shared_ptr<ProcedureRegistry> make_builtin_registry(std::shared_ptr<VectorIndexes> vector_indexes,
+                                                         Dialect dialect) {
   auto registry = std::make_shared<ProcedureRegistry>(dialect, vector_indexes);
-  add_vertex_vector_procedures(*registry, vector_indexes);
-  add_allowed_host_procedures(*registry);
-  add_tugraph_procedures(*registry);
-  add_task_procedures(*registry);
-  add_catalog_procedures(*registry);
+  add_token_procedures(*registry);
   add_index_procedures(*registry);
-  add_schema_procedures(*registry);
   add_search_procedures(*registry, std::move(vector_indexes));
-  add_alteration_procedures(*registry);
-  add_upsert_procedures(*registry);
-  add_security_procedures(*registry);
-  add_graph_procedures(*registry);
-  add_algorithm_procedures(*registry);
-  gds::add_procedures(*registry);
   add_overview_procedures(*registry);
-  add_apoc_value_procedures(*registry);
-  add_apoc_tree_procedures(*registry);
-  add_apoc_meta_procedures(*registry);
-  add_apoc_schema_procedures(*registry);
-  add_apoc_merge_procedures(*registry);
-  add_apoc_create_procedures(*registry);
-  add_apoc_refactor_procedures(*registry);
-  add_apoc_copy_procedures(*registry);
-  add_apoc_cypher_procedures(*registry);
-  add_apoc_periodic_procedures(*registry);
-  add_apoc_path_procedures(*registry);
-  add_apoc_assert_procedure(*registry);
-  add_apoc_property_procedures(*registry);
-  add_apoc_export_procedures(*registry);
-  add_apoc_load_procedures(*registry);
   add_statistics_procedures(*registry);
   add_cdc_procedures(*registry);
   add_history_procedures(*registry);
   add_system_procedures(registry);
-  if (dialect == Dialect::kTuGraph) adapt_to_tugraph_dialect(*registry);
   return registry;
 }
 

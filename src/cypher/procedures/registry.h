@@ -1,6 +1,7 @@
 #pragma once
 
-// Procedures by name. make_procedure_registry() has the built-in ones; the server adds its own before it serves.
+// Procedures and functions by name. make_builtin_registry() has the engine's own. Libraries add theirs (library.h), and
+// so does the server before it serves.
 
 #include <any>
 #include <cstdint>
@@ -15,6 +16,7 @@
 #include "cypher/functions/registry.h"
 #include "cypher/parser/dialect.h"
 #include "cypher/procedures/bulk_change.h"
+#include "cypher/procedures/library.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
 
@@ -73,7 +75,9 @@ using ProcedureFunction = std::function<std::unique_ptr<ProcedureRows>(const Pro
 struct ProcedureInfo {
   std::string name;
   std::vector<ProcedureInput> inputs;
-  bool variadic = false;  // the last input repeats (TuGraph's createVertexLabel)
+  bool variadic = false;          // the last input repeats
+  bool null_is_empty = false;     // an input that is a map or a list takes null for an empty one
+  bool takes_type_names = false;  // the types of fields need no quotes in its arguments
   std::vector<ProcedureOutput> outputs;
   ProcedureMode mode = ProcedureMode::kRead;
   bool admin = false;  // needs EXECUTE ADMIN PROCEDURES
@@ -105,12 +109,33 @@ class ProcedureRegistry {
   // Adds a procedure that only reads and has a fixed number of arguments.
   void add_reading(std::string name, std::vector<ProcedureInput> inputs, std::vector<ProcedureOutput> outputs,
                    std::string description, ProcedureFunction call);
+  // Replaces a known procedure by an edited copy.
+  void amend(std::string_view name, const std::function<void(ProcedureInfo&)>& edit);
   const ProcedureInfo* find(std::string_view name) const;  // exact, else case-insensitive; null: none
   std::vector<const ProcedureInfo*> all() const;           // sorted by name
   std::vector<std::string> names() const;                  // sorted
   uint64_t version() const;  // grows when a procedure is added; part of the plan cache's key
 
+  void add_library(Library library);  // only while no other thread knows the registry
+  const std::vector<Library>& libraries() const { return libraries_; }
+  // A library's state, by its class; null: there is none.
+  template <class State>
+  State* state() const {
+    for (const Library& library : libraries_) {
+      if (auto* found = dynamic_cast<State*>(library.state.get())) return found;
+    }
+    return nullptr;
+  }
+
+  // Cypher's own functions and those of the libraries.
+  const FunctionInfo* find_function(std::string_view name) const;  // case-insensitive; null: none
+  std::vector<const FunctionInfo*> functions() const;              // sorted by name
+  // What a call with so many arguments means: a library's form of the function, or else the function itself.
+  const FunctionInfo* overload(const FunctionInfo* function, size_t arguments) const;
+  std::string explain_unknown(const UnknownName& unknown) const;  // see Library
+
  private:
+  std::vector<Library> libraries_;
   const Dialect dialect_;
   const std::shared_ptr<VectorIndexes> vector_indexes_;
   mutable Mutex mutex_;
@@ -119,9 +144,9 @@ class ProcedureRegistry {
   uint64_t version_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-// With all built-in procedures. vector_indexes: speeds up vector search; null: every vector is compared.
-std::shared_ptr<ProcedureRegistry> make_procedure_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr,
-                                                           Dialect dialect = Dialect::kCypher);
+// Without libraries. vector_indexes: speeds up vector search; null: every vector is compared.
+std::shared_ptr<ProcedureRegistry> make_builtin_registry(std::shared_ptr<VectorIndexes> vector_indexes = nullptr,
+                                                         Dialect dialect = Dialect::kCypher);
 
 // A standalone CALL of a procedure that has to wait for the cluster: the server runs it itself.
 struct ServerCall {

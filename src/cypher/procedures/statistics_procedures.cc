@@ -1,9 +1,10 @@
 // What the planner works with: db.stats.retrieve and db.clearQueryCaches.
-#include "apoc/procedures/support.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/procedures/schema_text.h"
 #include "cypher/runtime/nested_statement.h"
+#include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
 namespace {

@@ -19,10 +19,9 @@ std::unique_ptr<ProcedureRows> list_procedures(const ProcedureRegistry& registry
   return make_rows(std::move(rows));
 }
 
-std::unique_ptr<ProcedureRows> list_functions(const ProcedureCall&) {
+std::unique_ptr<ProcedureRows> list_functions(const ProcedureRegistry& registry) {
   std::vector<Row> rows;
-  for (std::string_view name : function_names()) {
-    const FunctionInfo* f = find_function(name);
+  for (const FunctionInfo* f : registry.functions()) {
     rows.push_back({Value::string(f->name), Value::string(f->signature), Value::string(f->category),
                     Value::string(f->description), Value::boolean(f->aggregating)});
   }
@@ -73,7 +72,7 @@ void add_system_procedures(const std::shared_ptr<ProcedureRegistry>& registry) {
        {"category", "STRING"},
        {"description", "STRING"},
        {"aggregating", "BOOLEAN"}},
-      "All functions.", list_functions);
+      "All functions.", [self](const ProcedureCall&) { return list_functions(*self); });
   add("dbms.components", {{"name", "STRING"}, {"versions", "LIST<STRING>"}, {"edition", "STRING"}},
       "The server's components and their versions.", components);
   add("db.info", {{"id", "STRING"}, {"name", "STRING"}, {"creationDate", "STRING"}}, "Information about the database.",

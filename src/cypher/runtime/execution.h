@@ -2,6 +2,7 @@
 
 // The caller's view of a running statement: its inputs, its result rows, and the server's services to it while it runs.
 
+#include <any>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -33,10 +34,6 @@ class NestedStatements;
 class OtherMembers;
 class ProcedureRegistry;
 struct ImportHosts;
-namespace gds {
-class Catalog;
-struct Effect;
-}  // namespace gds
 
 struct Notification {
   std::string code, title, description, severity, category;  // Neo4j's
@@ -110,9 +107,9 @@ struct Repair {
   env::Duration statement_time{0};
 };
 
-// What a statement has done to projections, which no rollback undoes. The runs of one statement share it, so that a
-// repeated run does nothing twice.
-using ProjectionEffects = std::vector<std::shared_ptr<const gds::Effect>>;
+// What a statement has done to the state of libraries, which no rollback undoes, in the libraries' own types. The runs
+// of one statement share it, so that a repeated run does nothing twice.
+using LibraryEffects = std::vector<std::any>;
 
 // Connects the runs of a statement with db.cdc.wait. A call that finds no change sets `seen` and fails. The server
 // waits for the next commit, and runs the statement again.
@@ -146,7 +143,7 @@ struct ExecutionOptions {
   std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   ProcedureContext procedure_context;
-  const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start, for SHOW PROCEDURES
+  const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start
   ServerInformation* server = nullptr;            // null: there is no server to ask
   const ImportDirectory* imports = nullptr;       // null: no file is loaded
   const ImportHosts* import_hosts = nullptr;      // null: nothing is downloaded
@@ -155,8 +152,7 @@ struct ExecutionOptions {
   uint64_t transaction_number = 0;                // the server's, as in SHOW TRANSACTIONS
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write; outlives the execution
   Repair* repair = nullptr;                       // null: the statement is not repaired; outlives the execution
-  gds::Catalog* projections = nullptr;            // null: there are none
-  std::shared_ptr<ProjectionEffects> effects;     // null: the statement is not run again
+  std::shared_ptr<LibraryEffects> effects;        // null: the statement is not run again
   mutable size_t effects_passed = 0;              // by this run
   OtherMembers* other_members = nullptr;          // null: there are none
   std::shared_ptr<ChangeWait> change_wait;        // null: nobody would wait

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "apoc/missing.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/procedures/registry.h"
@@ -59,15 +58,16 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
   const ProcedureInfo* info = procedures_.find(c->name);
   if (!info || info->internal) {
     const std::string near = nearest_name(c->name, procedures_.names());
-    const std::string apoc = missing_apoc_text(c->name, CalledAs::kProcedure, near, procedures_);
+    const std::string advice = procedures_.explain_unknown({c->name, CalledAs::kProcedure, near});
     throw QueryError{ErrorCode::kProcedureNotFound,
                      "There is no procedure with the name `" + c->name + "` registered for this database instance" +
-                         (near.empty() || !apoc.empty() ? apoc : ": did you mean `" + near + "`?"),
+                         (near.empty() || !advice.empty() ? advice : ": did you mean `" + near + "`?"),
                      c->position};
   }
   if (info->server_side && !standalone)
     fail("Procedure `" + info->name + "` can only be called on its own, not inside a query", c->position);
-  quote_field_types(info->name, c->arguments, [&](const std::string& name) { return scope->contains(name); });
+  if (info->takes_type_names)
+    quote_field_types(c->arguments, [&](const std::string& name) { return scope->contains(name); });
   call_arguments(c, *info, *scope, standalone);
   if (c->yield_star && !standalone) fail("YIELD * can only be used in a standalone CALL: name the fields", c->position);
   if (info->outputs.empty() && c->has_yield && (!c->yields.empty()))

@@ -136,7 +136,7 @@ Slot Analyzer::collect_rows(Chain* chain) {
   }
   Expr* rows = make(ExprKind::kFunction, position, {row});
   rows->name = "collect";
-  rows->function = find_function(rows->name);
+  rows->function = builtin_function(rows->name);
   auto* with = added_clause<ProjectionClause>(arena_, position, ClauseKind::kWith);
   with->items.push_back(added_item(rows, "", new_slot("")));
   chain->clauses.push_back(with);

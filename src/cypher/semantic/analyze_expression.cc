@@ -5,11 +5,9 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 
-#include "apoc/missing.h"
 #include "base/work_meter.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
-#include "tugraph/functions.h"
 
 namespace graft::cypher {
 
@@ -64,7 +62,7 @@ bool same_labels(const LabelExpr* a, const LabelExpr* b) {
 bool non_deterministic(const Expr* e) {
   if (!e) return false;
   if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever &&
-      !e->function->name.starts_with("apoc."))  // Neo4j applies the rule to its own functions only
+      e->function->built_in)  // Neo4j applies the rule to its own functions only
     return true;
   return std::any_of(e->children.begin(), e->children.end(), non_deterministic);
 }
@@ -429,18 +427,18 @@ bool Analyzer::import_function(Expr* e, const Scope& scope) {
 
 Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
   if (import_function(e, scope)) return e->kind == ExprKind::kVariable ? scope.find(e->name)->second.type : Type{};
-  e->function = find_function(e->name);
+  e->function = procedures_.find_function(e->name);
   if (!e->function) {
     std::vector<std::string> known;
-    for (std::string_view name : function_names()) known.emplace_back(name);
+    for (const FunctionInfo* function : procedures_.functions()) known.push_back(function->name);
     const std::string near = nearest_name(e->name, known);
-    if (const std::string apoc = missing_apoc_text(e->name, CalledAs::kFunction, near, procedures_); !apoc.empty())
-      fail("Unknown function '" + e->name + "'" + apoc, e->position);
+    if (const std::string advice = procedures_.explain_unknown({e->name, CalledAs::kFunction, near}); !advice.empty())
+      fail("Unknown function '" + e->name + "'" + advice, e->position);
     fail("Unknown function '" + e->name + "'" + (near.empty() ? "" : ": did you mean '" + near + "'?"), e->position);
   }
   if (e->function->twin) e->function = e->function->twin;
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
-  e->function = tugraph_overload(e->function, e->children.size(), procedures_.dialect());
+  e->function = procedures_.overload(e->function, e->children.size());
   const FunctionInfo& f = *e->function;
   if (f.call == nullptr && !f.aggregating) fail("Invalid call of '" + f.name + "'. " + f.description, e->position);
   const int count = static_cast<int>(e->children.size());

@@ -16,10 +16,10 @@ void add_once(Expr* e, std::vector<Expr*>* list) {
     list->push_back(e);
 }
 
-void add_aggregations(Expr* e, std::vector<Expr*>* out) {
+void add_aggregations(Expr* e, const ProcedureRegistry& registry, std::vector<Expr*>* out) {
   if (e == nullptr) return;
-  if (names_aggregation(e)) return add_once(e, out);
-  for (Expr* child : e->children) add_aggregations(child, out);
+  if (names_aggregation(e, registry)) return add_once(e, out);
+  for (Expr* child : e->children) add_aggregations(child, registry, out);
 }
 
 const ProjectionItem* item_named(const ProjectionClause& c, const std::string& name) {
@@ -65,8 +65,8 @@ bool Analyzer::aggregates_further(const ProjectionClause& c) const {
   // openCypher demands an error for WITH.
   if (language_ == LanguageVersion::kCypher5 && (only_cypher5_ || c.kind == ClauseKind::kWith)) return false;
   std::vector<Expr*> aggregations;
-  add_aggregations(c.where, &aggregations);
-  for (const SortItem& item : c.order) add_aggregations(item.expression, &aggregations);
+  add_aggregations(c.where, procedures_, &aggregations);
+  for (const SortItem& item : c.order) add_aggregations(item.expression, procedures_, &aggregations);
   const auto is_further = [&](const Expr* e) {
     return std::none_of(c.items.begin(), c.items.end(),
                         [&](const ProjectionItem& item) { return same_expression(item.expression, e); }) &&
@@ -74,19 +74,19 @@ bool Analyzer::aggregates_further(const ProjectionClause& c) const {
   };
   return std::any_of(aggregations.begin(), aggregations.end(), is_further) &&
          std::any_of(c.items.begin(), c.items.end(),
-                     [](const ProjectionItem& item) { return calls_aggregation(item.expression); });
+                     [&](const ProjectionItem& item) { return calls_aggregation(item.expression, procedures_); });
 }
 
 std::vector<Expr*> Analyzer::grouping_keys(const ProjectionClause& c) {
   std::vector<Expr*> keys;
   for (const ProjectionItem& item : c.items) {
-    if (c.grouping != ProjectionClause::kByKeys && !calls_aggregation(item.expression))
+    if (c.grouping != ProjectionClause::kByKeys && !calls_aggregation(item.expression, procedures_))
       add_once(item.expression, &keys);
   }
   for (Expr* key : c.keys) {
     const ProjectionItem* column = key->kind == ExprKind::kVariable ? item_named(c, key->name) : nullptr;
     Expr* e = column != nullptr ? column->expression : key;
-    if (calls_aggregation(e)) fail("Invalid use of an aggregating function in GROUP BY", key->position);
+    if (calls_aggregation(e, procedures_)) fail("Invalid use of an aggregating function in GROUP BY", key->position);
     add_once(e, &keys);
   }
   return keys;
@@ -98,10 +98,10 @@ ProjectionClause* Analyzer::split_grouping(ProjectionClause* c, Scope* scope, co
   std::vector<Expr*> aggregations;
   for (ProjectionItem& item : c->items) {
     projection_item(c, &item, *scope);
-    add_aggregations(item.expression, &aggregations);
+    add_aggregations(item.expression, procedures_, &aggregations);
   }
-  for (const SortItem& item : c->order) add_aggregations(item.expression, &aggregations);
-  add_aggregations(c->where, &aggregations);
+  for (const SortItem& item : c->order) add_aggregations(item.expression, procedures_, &aggregations);
+  add_aggregations(c->where, procedures_, &aggregations);
   const std::vector<Expr*> keys = grouping_keys(*c);
   if (keys.empty() && aggregations.empty()) aggregations.push_back(make(ExprKind::kCountStar, c->position));
 

@@ -108,13 +108,14 @@ void Analyzer::check_grouping(const ProjectionClause& c, const Scope& fixed) {
   }
 }
 
-bool names_aggregation(const Expr* e) {
-  const FunctionInfo* f = e->kind == ExprKind::kFunction ? find_function(e->name) : nullptr;
+bool names_aggregation(const Expr* e, const ProcedureRegistry& registry) {
+  const FunctionInfo* f = e->kind == ExprKind::kFunction ? registry.find_function(e->name) : nullptr;
   return e->kind == ExprKind::kCountStar || (f && f->aggregating);
 }
 
-bool calls_aggregation(const Expr* e) {
-  return e && (names_aggregation(e) || std::any_of(e->children.begin(), e->children.end(), calls_aggregation));
+bool calls_aggregation(const Expr* e, const ProcedureRegistry& registry) {
+  return e && (names_aggregation(e, registry) ||
+               std::ranges::any_of(e->children, [&](const Expr* child) { return calls_aggregation(child, registry); }));
 }
 
 // In the ORDER BY of an aggregating projection, projected aggregations have become columns.
@@ -122,14 +123,14 @@ Type Analyzer::order_item(Expr* e, const Scope& visible, bool aggregating) {
   Context context;
   context.place = "ORDER BY, if there was no aggregation in the projection";
   if (!aggregating) return expression(e, visible, context);
-  const FunctionInfo* f = e->kind == ExprKind::kFunction ? find_function(e->name) : nullptr;
+  const FunctionInfo* f = e->kind == ExprKind::kFunction ? procedures_.find_function(e->name) : nullptr;
   if (e->kind == ExprKind::kCountStar || (f && f->aggregating)) {
     // An aggregation that is not projected can only use what the projection leaves visible
     context.aggregation_allowed = true;
     return expression(e, visible, context);
   }
-  const bool has_inner =
-      std::any_of(e->children.begin(), e->children.end(), [](const Expr* child) { return calls_aggregation(child); });
+  const bool has_inner = std::any_of(e->children.begin(), e->children.end(),
+                                     [&](const Expr* child) { return calls_aggregation(child, procedures_); });
   if (!has_inner) return expression(e, visible, context);
   for (Expr* child : e->children) {
     if (child) order_item(child, visible, aggregating);
@@ -143,7 +144,7 @@ void Analyzer::order_by(ProjectionClause* c, const Scope& before, const Scope& p
   Scope visible = projected;
   if (!c->distinct && !aggregating) visible.insert(before.begin(), before.end());
   for (SortItem& item : c->order) {
-    item.expression = refer_to_columns(item.expression, *c, calls_aggregation(item.expression), arena_);
+    item.expression = refer_to_columns(item.expression, *c, calls_aggregation(item.expression, procedures_), arena_);
     order_item(item.expression, visible, aggregating);
   }
   if (c->where) {

@@ -202,8 +202,8 @@ class Analyzer {
 Expr* refer_to_columns(Expr* e, const ProjectionClause& c, bool simple_keys_only, Arena* arena);
 bool is_simple_key(const Expr* e);
 // Like is_aggregation and contains_aggregation, before functions are resolved.
-bool names_aggregation(const Expr* e);
-bool calls_aggregation(const Expr* e);
+bool names_aggregation(const Expr* e, const ProcedureRegistry& registry);
+bool calls_aggregation(const Expr* e, const ProcedureRegistry& registry);
 // The RETURN that ends these clauses, or null.
 ProjectionClause* result_of(const std::vector<Clause*>& clauses);
 

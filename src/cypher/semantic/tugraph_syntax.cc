@@ -114,11 +114,8 @@ bool is_datetime_field(const graph::Catalog& catalog, const std::string& key) {
 
 }  // namespace
 
-void quote_field_types(const std::string& procedure, const std::vector<Expr*>& arguments,
+void quote_field_types(const std::vector<Expr*>& arguments,
                        const std::function<bool(const std::string&)>& is_variable) {
-  constexpr std::string_view kDeclaring[] = {"db.createVertexLabel", "db.createEdgeLabel", "db.createLabel",
-                                             "db.alterLabelAddFields", "db.alterLabelModFields"};
-  if (std::ranges::count(kDeclaring, procedure) == 0) return;
   const auto quote = [&](Expr* e) {
     if (e->kind != ExprKind::kVariable || is_variable(e->name) || !graph::is_field_type(to_upper(e->name))) return;
     e->kind = ExprKind::kLiteral;

@@ -12,10 +12,9 @@
 
 namespace graft::cypher {
 
-// Replaces names of types that have no quotes by strings, as in db.alterLabelAddFields(..., ['a', string, null, true]).
-// procedure: as registered. A variable of that name stays one.
-void quote_field_types(const std::string& procedure, const std::vector<Expr*>& arguments,
-                       const std::function<bool(const std::string&)>& is_variable);
+// Replaces names of types that have no quotes by strings, as in the argument ['a', string, null, true].
+// A variable of that name stays one.
+void quote_field_types(const std::vector<Expr*>& arguments, const std::function<bool(const std::string&)>& is_variable);
 
 // Rewrites an analysed part of a query into the Cypher that does what it means in TuGraph's dialect.
 void rewrite_tugraph_dialect(SingleQuery* part, Query* whole, Arena* arena);

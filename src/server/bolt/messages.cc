@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "cypher/query.h"
+#include "libraries/libraries.h"
 #include "server/bolt/packstream.h"
 #include "server/bolt/value_codec.h"
 
@@ -168,7 +169,7 @@ Result<Request> run(const graph::List& f, BoltVersion version) {
   RunRequest request;
   request.query = f[0].as_string();
   request.parameters = f[1].as_map();
-  if (cypher::take_secrets(&request.query, &request.parameters)) {
+  if (cypher::take_secrets(&request.query, &request.parameters, cypher::secret_calls())) {
     wipe_text(f[0]);
     request.secrets = std::make_shared<SecretParameters>(request.parameters);
   }

@@ -4,16 +4,19 @@
 
 namespace graft::server {
 
-// Frees, on a worker, the projections that nobody may use any more. Call periodically.
+// Frees, on a worker, what libraries keep and nobody may use any more, such as projections. Call periodically.
 inline void sweep_projections(const SharedServices& services) {
-  if (!cypher::gds::has_projections(*services.projections)) return;
-  services.worker.post([projections = services.projections, &replica = services.replica] {
-    cypher::gds::drop_orphans(*projections, [&]() -> std::optional<graph::GraphView> {
-      const replication::ReadVersion applied = replica.applied();
-      if (!applied.version) return std::nullopt;
-      return graph::GraphView(applied.version);
+  if (services.registry == nullptr) return;
+  for (const cypher::Library& library : services.registry->libraries()) {
+    if (library.state == nullptr || library.state->empty()) continue;
+    services.worker.post([state = library.state, &replica = services.replica] {
+      state->drop_orphans([&]() -> std::optional<graph::GraphView> {
+        const replication::ReadVersion applied = replica.applied();
+        if (!applied.version) return std::nullopt;
+        return graph::GraphView(applied.version);
+      });
     });
-  });
+  }
 }
 
 }  // namespace graft::server

@@ -80,10 +80,9 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.imports = services.imports;
   options.import_hosts = services.import_hosts;
   options.transaction_number = statement.transaction_number;
-  options.projections = services.projections.get();
   options.other_members = setting.other_members.get();
   if (!view.is_version() && statement.effects == nullptr)
-    statement.effects = std::make_shared<cypher::ProjectionEffects>();
+    statement.effects = std::make_shared<cypher::LibraryEffects>();
   options.effects = statement.effects;
   options.clock = &services.clock;
   options.random = &services.random;

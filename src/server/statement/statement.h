@@ -70,7 +70,8 @@ struct SharedServices {
   std::shared_ptr<PastVersions> past = std::make_shared<PastVersions>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
-  std::shared_ptr<cypher::gds::Catalog> projections = cypher::gds::make_catalog();
+  std::shared_ptr<const cypher::ProcedureRegistry> registry =
+      nullptr;  // the engine's; null: its libraries are not swept
 };
 
 // What the statements of one io role use.
@@ -113,12 +114,12 @@ struct Statement {
   env::Duration timeout{0};
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   ErrorCode timeout_code = ErrorCode::kTimeout;
-  std::shared_ptr<StatementSources> sources;                   // null: the server's clock and random numbers
-  std::shared_ptr<const cypher::MemoryShare> memory;           // of text and parameters; null: they are small
-  uint64_t transaction_number = 0;                             // in the TransactionRegistry
-  std::weak_ptr<RunningTransaction> entry;                     // there
-  mutable std::shared_ptr<cypher::ProjectionEffects> effects;  // made by the first run in a transaction
-  std::shared_ptr<cypher::ChangeWait> change_wait;             // see ExecutionOptions for these two
+  std::shared_ptr<StatementSources> sources;                // null: the server's clock and random numbers
+  std::shared_ptr<const cypher::MemoryShare> memory;        // of text and parameters; null: they are small
+  uint64_t transaction_number = 0;                          // in the TransactionRegistry
+  std::weak_ptr<RunningTransaction> entry;                  // there
+  mutable std::shared_ptr<cypher::LibraryEffects> effects;  // made by the first run in a transaction
+  std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these two
   std::shared_ptr<cypher::DatabaseCopy> copy;
 };
 

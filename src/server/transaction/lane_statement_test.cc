@@ -2,6 +2,7 @@
 
 #include "env/posix/clock.h"
 #include "graph/read/read_set.h"
+#include "libraries/libraries.h"
 #include "server/session/test_session.h"
 #include "testing/test_graph.h"
 

@@ -7,6 +7,7 @@
 #include "graph/access/database_records.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/bulk_loader.h"
+#include "libraries/libraries.h"
 #include "replication/members/member_records.h"
 #include "replication/recovery/seed.h"
 #include "tools/client/progress.h"

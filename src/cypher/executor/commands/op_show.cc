@@ -66,7 +66,7 @@ class Show final : public Operator {
         rows_ = show_constraints(context());
         break;
       case ShowKind::kProcedures: rows_ = show_procedures(context()); break;
-      case ShowKind::kFunctions: rows_ = show_functions(); break;
+      case ShowKind::kFunctions: rows_ = show_functions(context()); break;
       case ShowKind::kDatabases: rows_ = show_databases(context(), command, wanted_names()); return;
       case ShowKind::kAliases: rows_ = show_aliases(context(), wanted_names()); return;
       case ShowKind::kTransactions:

@@ -117,11 +117,12 @@ constexpr std::string_view kWithCypher5Form[] = {"date",      "datetime", "durat
 
 }  // namespace
 
-std::vector<Map> show_functions() {
+std::vector<Map> show_functions(QueryContext& context) {
   std::vector<Map> rows;
-  for (std::string_view name : function_names()) {
-    const FunctionInfo& f = *find_function(name);
-    if (std::ranges::count(kWithCypher5Form, name) > 0) {
+  if (context.options().procedures == nullptr) return rows;
+  for (const FunctionInfo* function : context.options().procedures->functions()) {
+    const FunctionInfo& f = *function;
+    if (std::ranges::count(kWithCypher5Form, f.name) > 0) {
       const std::string& whole = f.signature;
       rows.push_back(function_row(f, whole.substr(0, whole.rfind(", ")) + whole.substr(whole.rfind(')'))));
     }

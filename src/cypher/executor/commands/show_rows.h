@@ -13,7 +13,7 @@ namespace graft::cypher {
 std::vector<graph::Map> show_indexes(QueryContext& context);
 std::vector<graph::Map> show_constraints(QueryContext& context);
 std::vector<graph::Map> show_procedures(QueryContext& context);
-std::vector<graph::Map> show_functions();
+std::vector<graph::Map> show_functions(QueryContext& context);
 // names: the one that is asked for; empty: all.
 std::vector<graph::Map> show_databases(QueryContext& context, const ShowCommand& command,
                                        std::vector<std::string> names);

@@ -32,7 +32,7 @@ Expr* integer_literal(int64_t value, Arena* arena) {
 Expr* call_of(const char* function, Expr* argument, Arena* arena) {
   Expr* e = make_expr(ExprKind::kFunction, {argument}, arena);
   e->name = function;
-  e->function = find_function(function);
+  e->function = builtin_function(function);
   return e;
 }
 

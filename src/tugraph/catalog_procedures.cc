@@ -1,4 +1,6 @@
-// Procedures that list labels, types, keys, indexes and constraints.
+// TuGraph's procedures that list labels, schemas, indexes and counts.
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 
 #include "cypher/functions/unicode.h"
@@ -16,43 +18,16 @@ using graph::Value;
 Value text(std::string_view s) { return Value::string(s); }
 const graph::GraphView& view_of(const ProcedureCall& call) { return *call.caller.view; }
 
-// Names in use. Dropped and never used ones are not listed.
-std::vector<Row> used_labels(const ProcedureCall& call) {
-  std::vector<Row> rows;
-  const graph::Catalog& catalog = view_of(call).catalog();
-  for (const std::string& name : catalog.labels()) {
-    graph::LabelId id = *catalog.label(name);
-    view_of(call).record_label_read(id);
-    if (view_of(call).node_count(id) > 0 || catalog.schema(EntityKind::kNode, id) != nullptr)
-      rows.push_back({text(name)});
-  }
-  return rows;
+std::unique_ptr<ProcedureRows> labels(const ProcedureCall& call) {
+  return make_rows(names_in_use(call, EntityKind::kNode));
 }
-
-std::vector<Row> used_types(const ProcedureCall& call) {
-  std::vector<Row> rows;
-  const graph::Catalog& catalog = view_of(call).catalog();
-  for (const std::string& name : catalog.types()) {
-    graph::TypeId id = *catalog.type(name);
-    view_of(call).record_type_read(id);
-    if (view_of(call).relationship_count(id) > 0 || catalog.schema(EntityKind::kRelationship, id) != nullptr)
-      rows.push_back({text(name)});
-  }
-  return rows;
+std::unique_ptr<ProcedureRows> types(const ProcedureCall& call) {
+  return make_rows(names_in_use(call, EntityKind::kRelationship));
 }
-
-std::unique_ptr<ProcedureRows> labels(const ProcedureCall& call) { return make_rows(used_labels(call)); }
-std::unique_ptr<ProcedureRows> types(const ProcedureCall& call) { return make_rows(used_types(call)); }
 
 std::unique_ptr<ProcedureRows> types_in_two_columns(const ProcedureCall& call) {
   std::vector<Row> rows;
-  for (const Row& row : used_types(call)) rows.push_back({row[0], row[0]});
-  return make_rows(std::move(rows));
-}
-
-std::unique_ptr<ProcedureRows> property_keys(const ProcedureCall& call) {
-  std::vector<Row> rows;
-  for (const std::string& name : view_of(call).catalog().property_keys()) rows.push_back({text(name)});
+  for (const Row& row : names_in_use(call, EntityKind::kRelationship)) rows.push_back({row[0], row[0]});
   return make_rows(std::move(rows));
 }
 
@@ -141,13 +116,11 @@ std::unique_ptr<ProcedureRows> schema_as_map(const ProcedureCall& call) {
   return make_rows({{Value::map(std::move(map))}});
 }
 
-Value count(uint64_t n) { return Value::integer(static_cast<int64_t>(n)); }
-
 std::unique_ptr<ProcedureRows> meta_count(const ProcedureCall& call) {
   view_of(call).record_label_read(graph::kNoToken);
   view_of(call).record_type_read(graph::kNoToken);
-  return make_rows(
-      {{text("vertex"), count(view_of(call).node_count())}, {text("edge"), count(view_of(call).relationship_count())}});
+  return make_rows({{text("vertex"), count_value(view_of(call).node_count())},
+                    {text("edge"), count_value(view_of(call).relationship_count())}});
 }
 
 std::unique_ptr<ProcedureRows> meta_count_detail(const ProcedureCall& call) {
@@ -156,18 +129,55 @@ std::unique_ptr<ProcedureRows> meta_count_detail(const ProcedureCall& call) {
   view_of(call).record_type_read(graph::kNoToken);
   const graph::Catalog& catalog = view_of(call).catalog();
   for (const std::string& name : catalog.labels())
-    rows.push_back({Value::boolean(true), text(name), count(view_of(call).node_count(*catalog.label(name)))});
+    rows.push_back({Value::boolean(true), text(name), count_value(view_of(call).node_count(*catalog.label(name)))});
   for (const std::string& name : catalog.types())
-    rows.push_back({Value::boolean(false), text(name), count(view_of(call).relationship_count(*catalog.type(name)))});
+    rows.push_back(
+        {Value::boolean(false), text(name), count_value(view_of(call).relationship_count(*catalog.type(name)))});
   return make_rows(std::move(rows));
+}
+
+nlohmann::ordered_json schema_as_json(const graph::Catalog& catalog, EntityKind entity, const std::string& name,
+                                      const graph::LabelSchema& schema) {
+  nlohmann::ordered_json out;
+  out["label"] = name;
+  out["type"] = entity == EntityKind::kNode ? "VERTEX" : "EDGE";
+  out["detach_property"] = true;
+  if (entity == EntityKind::kNode) {
+    out["primary"] = schema.primary;
+  } else {
+    out["constraints"] = nlohmann::ordered_json::array();
+    for (const auto& [start, end] : schema.end_labels) out["constraints"].push_back({start, end});
+  }
+  out["properties"] = nlohmann::ordered_json::array();
+  for (const graph::SchemaField& f : schema.fields) {
+    nlohmann::ordered_json property{{"name", f.name}, {"type", f.type}, {"optional", f.optional}};
+    if (const graph::IndexDefinition* index = field_index(catalog, schema, f.name)) {
+      property["index"] = true;
+      property["unique"] = index->unique;
+      if (graph::is_pair_unique(*index)) property["pair_unique"] = true;
+    }
+    out["properties"].push_back(std::move(property));
+  }
+  return out;
+}
+
+std::unique_ptr<ProcedureRows> graph_schema(const ProcedureCall& call) {
+  const graph::Catalog& catalog = call.caller.view->catalog();
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const std::string& name : catalog.labels())
+    if (const graph::LabelSchema* s = catalog.schema(EntityKind::kNode, *catalog.label(name)))
+      all.push_back(schema_as_json(catalog, EntityKind::kNode, name, *s));
+  for (const std::string& name : catalog.types())
+    if (const graph::LabelSchema* s = catalog.schema(EntityKind::kRelationship, *catalog.type(name)))
+      all.push_back(schema_as_json(catalog, EntityKind::kRelationship, name, *s));
+  nlohmann::ordered_json schema;
+  schema["schema"] = std::move(all);
+  return make_rows({{Value::string(schema.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace))}});
 }
 
 }  // namespace
 
 void add_catalog_procedures(ProcedureRegistry& r) {
-  r.add_reading("db.labels", {}, {{"label", "STRING"}}, "The labels in use.", labels);
-  r.add_reading("db.relationshipTypes", {}, {{"relationshipType", "STRING"}}, "The relationship types in use.", types);
-  r.add_reading("db.propertyKeys", {}, {{"propertyKey", "STRING"}}, "All property keys.", property_keys);
   r.add_reading("db.vertexLabels", {}, {{"label", "STRING"}}, "The labels in use.", labels);
   if (r.dialect() == Dialect::kTuGraph) {
     r.add_reading("db.edgeLabels", {}, {{"label", "STRING"}}, "The relationship types in use.", types);
@@ -192,6 +202,7 @@ void add_catalog_procedures(ProcedureRegistry& r) {
                 schema_as_map<EntityKind::kNode>);
   r.add_reading("db.getEdgeSchema", {{"label", "STRING", {}}}, {{"schema", "MAP"}}, "A relationship type's schema.",
                 schema_as_map<EntityKind::kRelationship>);
+  r.add_reading("dbms.graph.getGraphSchema", {}, {{"schema", "STRING"}}, "All typed schemas, as JSON.", graph_schema);
   r.add_reading("dbms.meta.count", {}, {{"type", "STRING"}, {"number", "INTEGER"}},
                 "How many nodes and relationships there are.", meta_count);
   r.add_reading("dbms.meta.countDetail", {}, {{"is_vertex", "BOOLEAN"}, {"label", "STRING"}, {"count", "INTEGER"}},

@@ -2,13 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include "libraries/libraries.h"
+
 namespace graft::cypher {
 namespace {
 
 // The text after take_secrets, and the extracted secrets, each after a |. "-": the statement gives no password.
 std::string taken(std::string text) {
   std::vector<std::pair<std::string, graph::Value>> parameters;
-  if (!take_secrets(&text, &parameters)) return "-";
+  if (!take_secrets(&text, &parameters, secret_calls())) return "-";
   for (const auto& [name, value] : parameters) text += "|" + std::string(value.as_string());
   return text;
 }

@@ -1,0 +1,29 @@
+#include "apoc/library.h"
+
+#include "apoc/functions/helpers.h"
+#include "apoc/missing.h"
+#include "apoc/procedures/support.h"
+
+namespace graft::cypher {
+
+void add_apoc_library(ProcedureRegistry& registry) {
+  ProcedureRegistry own;
+  for (const auto add :
+       {add_apoc_meta_procedures, add_apoc_schema_procedures, add_apoc_merge_procedures, add_apoc_create_procedures,
+        add_apoc_copy_procedures, add_apoc_cypher_procedures, add_apoc_periodic_procedures, add_apoc_path_procedures,
+        add_apoc_assert_procedure, add_apoc_property_procedures, add_apoc_export_procedures, add_apoc_load_procedures,
+        add_apoc_refactor_procedures, add_apoc_value_procedures, add_apoc_tree_procedures})
+    add(own);
+  for (const ProcedureInfo* each : own.all()) {
+    ProcedureInfo procedure = *each;
+    procedure.null_is_empty = true;
+    registry.add(std::move(procedure));
+  }
+  registry.add_library({.functions = &apoc::function_table(),
+                        .explain_unknown = missing_apoc_text,
+                        .nested_write_advice = "use apoc.cypher.doIt, apoc.do.when or apoc.do.case, or write in the "
+                                               "second statement of apoc.periodic.iterate",
+                        .nested_schema_advice = "use apoc.cypher.runSchema"});
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,20 @@
+#include "libraries/libraries.h"
+
+#include "apoc/library.h"
+#include "gds/library.h"
+#include "tugraph/library.h"
+
+namespace graft::cypher {
+
+std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr<VectorIndexes>& vector_indexes,
+                                                           Dialect dialect) {
+  std::shared_ptr<ProcedureRegistry> registry = make_builtin_registry(vector_indexes, dialect);
+  add_apoc_library(*registry);
+  add_gds_library(*registry);
+  add_tugraph_library(*registry, vector_indexes);
+  return registry;
+}
+
+std::span<const SecretCall> secret_calls() { return kTuGraphSecretCalls; }
+
+}  // namespace graft::cypher
