@@ -302,10 +302,26 @@ void check_may_be_nested(const PreparedQuery& query, QueryType allowed, const Pr
     refuse("Writing is not allowed in a statement that may only read", &Library::nested_write_advice);
 }
 
+bool holds_entity(const graph::Value& value) {
+  QueryContext::tick();
+  switch (value.type()) {
+    case graph::ValueType::kNode:
+    case graph::ValueType::kRelationship:
+    case graph::ValueType::kPath: return true;
+    case graph::ValueType::kList:
+      return value.as_range() == nullptr && std::ranges::any_of(value.items(), holds_entity);
+    case graph::ValueType::kMap:
+      return std::ranges::any_of(value.as_map(), holds_entity, &graph::Map::value_type::second);
+    default: return false;
+  }
+}
+
 class Engine final : public QueryEngine, public NestedStatements {
  public:
   Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options)
-      : procedures_(std::move(procedures)), options_(options) {}
+      : procedures_(std::move(procedures)), options_(options) {
+    if (!std::exchange(options.entity_parameters, true)) for_entities_ = std::make_unique<Engine>(procedures_, options);
+  }
 
   std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
                                                                          const graph::GraphView& view,
@@ -361,6 +377,9 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
                                                 QueryType allowed) override {
+    if (for_entities_ != nullptr && allowed != QueryType::kRead &&
+        std::ranges::any_of(parameters, holds_entity, &graph::Map::value_type::second))
+      return for_entities_->start_nested(context, text, std::move(parameters), allowed);
     std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
     if (query == nullptr) {
       context.refuse_briefly();
@@ -379,7 +398,9 @@ class Engine final : public QueryEngine, public NestedStatements {
                                   context, std::move(parameters));
   }
 
-  size_t clear_plans() override { return cache_.clear(); }
+  size_t clear_plans() override {
+    return cache_.clear() + (for_entities_ == nullptr ? 0 : for_entities_->clear_plans());
+  }
 
   std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                    const ExecutionOptions& options) override {
@@ -473,6 +494,8 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::shared_ptr<const ProcedureRegistry> procedures_;
   PlannerOptions options_;
   PlanCache cache_;
+  // Plans the nested writes that get entities as parameters: they may need more barriers. Null: this is that engine.
+  std::unique_ptr<Engine> for_entities_;
   std::atomic<uint64_t> cached_{0}, made_{0};
 };
 

@@ -166,13 +166,13 @@ void add_utility_functions(FunctionTable& t) {
   t.scalar(
       "gds.util.asNode(nodeId :: INTEGER | FLOAT) :: NODE", "Scalar",
       [](QueryContext& query, Arguments args) { return node_with_id(query, args[0]); },
-      "The node with this id, or null.", Stability::kStatement);
+      "The node with this id, or null.", kReadsGraph);
   t.scalar("gds.util.asNodes(nodeIds :: LIST<NUMBER>) :: LIST<NODE>", "List", nodes_with_id,
-           "The nodes with these ids, as far as they exist.", Stability::kStatement);
+           "The nodes with these ids, as far as they exist.", kReadsGraph);
   t.scalar(
       "gds.util.nodeProperty(graphName :: STRING, nodeId :: NODE | INTEGER, propertyKey :: STRING, nodeLabel = * :: "
       "STRING) :: ANY",
-      "Scalar", projected_property, "A node's property in a projection.", Stability::kNever);
+      "Scalar", projected_property, "A node's property in a projection.", kAnyEffects);
   t.scalar(
       "gds.util.NaN() :: FLOAT", "Numeric",
       [](QueryContext&, Arguments) { return Value::floating(std::numeric_limits<double>::quiet_NaN()); }, "NaN.");
@@ -182,31 +182,34 @@ void add_utility_functions(FunctionTable& t) {
   t.scalar(
       "gds.util.isFinite(value :: INTEGER | FLOAT) :: BOOLEAN", "Numeric",
       [](QueryContext&, Arguments args) { return Value::boolean(is_finite_number(args[0])); },
-      "Whether a number is neither infinite, NaN nor null.", Stability::kForever, true);
+      "Whether a number is neither infinite, NaN nor null.", kPure, true);
   t.scalar(
       "gds.util.isInfinite(value :: INTEGER | FLOAT) :: BOOLEAN", "Numeric",
       [](QueryContext&, Arguments args) { return Value::boolean(!is_finite_number(args[0])); },
-      "Whether a number is infinite, NaN or null.", Stability::kForever, true);
+      "Whether a number is infinite, NaN or null.", kPure, true);
 }
 
-void add_all_functions(FunctionTable& t) {
+void add_projection_functions(FunctionTable& t) {
+  t.scalar(
+      "gds.graph.exists(graphName :: STRING) :: BOOLEAN", "Predicate",
+      [](QueryContext& query, Arguments args) {
+        return Value::boolean(exists_anywhere(query, std::string(string_argument(args[0]))));
+      },
+      "Whether the user has this projection, on any member.");
+  t.aggregation(
+      "gds.graph.project(graphName :: STRING, sourceNode :: ANY, targetNode = null :: ANY, dataConfig = null :: ANY, "
+      "configuration = null :: ANY) :: MAP",
+      []() -> std::unique_ptr<Aggregator> { return std::make_unique<ProjectAggregator>(); },
+      "Makes a projection with a relationship for each row. Nodes may be integers.");
+}
+
+void add_other_functions(FunctionTable& t) {
   t.scalar(
       "gds.version() :: STRING", "Scalar", [](QueryContext&, Arguments) { return Value::string(kVersion); },
       "The version of Graph Data Science whose interface the gds procedures have.");
   t.scalar(
       "gds.isLicensed() :: BOOLEAN", "Scalar", [](QueryContext&, Arguments) { return Value::boolean(false); },
       "False, so that clients do not ask for the features of GDS's licensed edition.");
-  t.scalar(
-      "gds.graph.exists(graphName :: STRING) :: BOOLEAN", "Predicate",
-      [](QueryContext& query, Arguments args) {
-        return Value::boolean(exists_anywhere(query, std::string(string_argument(args[0]))));
-      },
-      "Whether the user has this projection, on any member.", Stability::kNever);
-  t.aggregation(
-      "gds.graph.project(graphName :: STRING, sourceNode :: ANY, targetNode = null :: ANY, dataConfig = null :: ANY, "
-      "configuration = null :: ANY) :: MAP",
-      []() -> std::unique_ptr<Aggregator> { return std::make_unique<ProjectAggregator>(); },
-      "Makes a projection with a relationship for each row. Nodes may be integers.");
   add_utility_functions(t);
   add_similarity<Metric::kJaccard>(t, "jaccard", "The size of the intersection of two lists over that of their union.");
   add_similarity<Metric::kOverlap>(t, "overlap", "The size of the intersection of two lists over that of the shorter.");
@@ -223,7 +226,8 @@ void add_all_functions(FunctionTable& t) {
 const FunctionTable& function_table() {
   static const FunctionTable* const table = [] {
     auto* t = new FunctionTable();
-    add_all_functions(*t);
+    t->family(add_projection_functions, kAnyEffects);
+    t->family(add_other_functions, kPure);
     return t;
   }();
   return *table;

@@ -195,7 +195,7 @@ class VarianceAggregator final : public Aggregator {
 // ---- Tables
 
 void add_wider_functions(FunctionTable& t) {
-  t.scalar("labels(input :: NODE | RELATIONSHIP) :: LIST<STRING>", "", labels_or_type_of, "", Stability::kStatement);
+  t.scalar("labels(input :: NODE | RELATIONSHIP) :: LIST<STRING>", "", labels_or_type_of, "", kReadsLabels);
   t.scalar("length(input :: PATH | STRING) :: INTEGER", "", length_of_path_or_text, "");
   t.scalar("point(x :: NUMBER, y :: NUMBER, srid = 4326 :: INTEGER) :: POINT", "", point_of_coordinates, "");
 }
@@ -205,18 +205,17 @@ void add_dialect_functions(FunctionTable& t) {
   t.scalar("substring(original :: STRING, start :: INTEGER, length = null :: INTEGER) :: STRING", "",
            substring_from_one, "");
   t.scalar("startNode(input :: RELATIONSHIP) :: INTEGER", "", id_of_end<&RelationshipRecord::start>, "",
-           Stability::kStatement);
-  t.scalar("endNode(input :: RELATIONSHIP) :: INTEGER", "", id_of_end<&RelationshipRecord::end>, "",
-           Stability::kStatement);
+           kReadsIdentity);
+  t.scalar("endNode(input :: RELATIONSHIP) :: INTEGER", "", id_of_end<&RelationshipRecord::end>, "", kReadsIdentity);
   t.scalar("id(input :: NODE | RELATIONSHIP | INTEGER) :: INTEGER", "", id_or_number, "");
-  t.scalar("datetime(input = now :: ANY) :: LOCAL DATETIME", "", datetime_without_zone, "", Stability::kStatement);
+  t.scalar("datetime(input = now :: ANY) :: LOCAL DATETIME", "", datetime_without_zone, "", kUsesClock);
 }
 
 void add_tugraph_functions(FunctionTable& t) {
   t.scalar("label(input :: NODE | RELATIONSHIP) :: STRING", "Scalar", sole_label,
-           "The label of a node (of several the first by name), or the type of a relationship.", Stability::kStatement);
+           "The label of a node (of several the first by name), or the type of a relationship.", kReadsLabels);
   t.scalar("euid(input :: RELATIONSHIP) :: STRING", "Scalar", uid_of, "A text that names a relationship.",
-           Stability::kStatement);
+           kReadsIdentity);
   t.scalar("bin(base64 :: STRING) :: BYTES | LIST<INTEGER>", "Scalar", bytes_of_base64,
            "The bytes that a text in Base64 stands for.");
   t.scalar("concat(first :: STRING, others :: STRING...) :: STRING", "String", concatenated_texts,
@@ -228,7 +227,7 @@ void add_tugraph_functions(FunctionTable& t) {
   t.scalar("dateComponent(days :: INTEGER, component :: STRING) :: INTEGER", "Temporal", component_of_days,
            "The 'year', 'month' or 'day' of a date that is counted from 1970.");
   t.scalar("getMemberProp(list :: LIST<ANY>, key :: STRING) :: LIST<ANY>", "List", member_properties,
-           "One property of each node or relationship of a list.", Stability::kStatement);
+           "One property of each node or relationship of a list.", kReadsEntities);
   t.scalar("isAsc(list :: LIST<ANY>) :: BOOLEAN", "List", is_strictly_ordered<graph::Comparison::kLess>,
            "True if each element is greater than the one before.");
   t.scalar("isDesc(list :: LIST<ANY>) :: BOOLEAN", "List", is_strictly_ordered<graph::Comparison::kGreater>,
@@ -247,7 +246,7 @@ template <void (*add)(FunctionTable&)>
 const FunctionTable& table_of() {
   static const FunctionTable* const table = [] {
     auto* t = new FunctionTable();
-    add(*t);
+    t->family(add, kPure);
     return t;
   }();
   return *table;

@@ -161,6 +161,17 @@ def test_others_come_in_by_the_front_door():
     assert not wrong, "\n".join(wrong)
 
 
+def test_the_engine_names_no_librarys_procedures():
+    wrong = [
+        f"{path.relative_to(ROOT)}:{number}: {line.strip()}"
+        for path in sources()
+        if path.is_relative_to(SRC / "cypher") and not is_test(path)
+        for number, line in enumerate(path.read_text().splitlines(), 1)
+        if re.search(r'"[^"]*\b(?:apoc|gds|algo)\.', line.split("//")[0])
+    ]
+    assert not wrong, "\n".join(wrong)
+
+
 def test_only_the_doors_touch_the_outside():
     wrong = []
     for path in sources():

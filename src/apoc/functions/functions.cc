@@ -65,14 +65,13 @@ Value apoc_version(QueryContext&, Arguments) { return Value::string(kNeo4jVersio
 
 void add_type_functions(FunctionTable& t) {
   t.scalar("apoc.meta.cypher.type(value :: ANY) :: STRING", "Scalar", apoc_type,
-           "The type of a value as APOC names it: INTEGER, DATE_TIME, LIST OF STRING.", Stability::kForever, true);
+           "The type of a value as APOC names it: INTEGER, DATE_TIME, LIST OF STRING.", kPure, true);
   t.scalar("apoc.meta.cypher.types(properties :: NODE | RELATIONSHIP | MAP) :: MAP", "Scalar", apoc_types,
-           "The types of all properties, by name.", Stability::kStatement, true);
+           "The types of all properties, by name.", kReadsProperties, true);
   t.scalar("apoc.meta.cypher.isType(value :: ANY, type :: STRING) :: BOOLEAN", "Scalar", apoc_is_type,
-           "Whether apoc.meta.cypher.type gives this type.", Stability::kForever, true);
+           "Whether apoc.meta.cypher.type gives this type.", kPure, true);
   t.scalar("apoc.util.validatePredicate(predicate :: BOOLEAN, message :: STRING, params :: LIST<ANY>) :: BOOLEAN",
-           "Predicate", apoc_validate, "Fails with the message if the predicate is true; else true.",
-           Stability::kForever, true);
+           "Predicate", apoc_validate, "Fails with the message if the predicate is true; else true.", kPure, true);
   t.scalar("apoc.version() :: STRING", "Scalar", apoc_version, "The version of APOC whose functions these are.");
 }
 
@@ -85,9 +84,10 @@ const FunctionTable& apoc::function_table() {
          {add_coll_functions, add_coll_set_functions, add_coll_order_functions, add_map_functions,
           add_map_tree_functions, add_text_functions, add_text_case_functions, add_text_distance_functions,
           add_text_format_functions, add_text_regex_functions, add_encoding_functions, add_convert_functions,
-          add_date_functions, add_entity_functions, add_graph_functions, add_math_functions, add_aggregations,
-          add_type_functions, add_nested_cypher_functions})
-      add(*t);
+          add_date_functions, add_entity_functions, add_math_functions, add_aggregations, add_type_functions})
+      t->family(add, kPure);
+    t->family(add_graph_functions, {GraphReach::kRelationships, Stability::kStatement, false});
+    t->family(add_nested_cypher_functions, kAnyEffects);
     return t;
   }();
   return *table;

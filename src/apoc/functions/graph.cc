@@ -139,7 +139,7 @@ Value map_from_nodes(QueryContext& context, Arguments args) {
 void add_graph_functions(FunctionTable& table) {
   constexpr int kBoth = kSeesNull | kReadsEntity;
   add_functions(
-      table, kGraphCategory,
+      table, "Graph",
       {{"node.degree(node :: NODE, relTypes = '' :: STRING) :: INTEGER", node_degree,
         "The number of a node's relationships that fit a pattern such as 'KNOWS>|<LIKES'.", kBoth},
        {"node.degree.in(node :: NODE, relTypes = '' :: STRING) :: INTEGER", node_degree_towards<Direction::kIncoming>,
@@ -155,7 +155,7 @@ void add_graph_functions(FunctionTable& table) {
        {"nodes.connected(startNode :: NODE, endNode :: NODE, types = '' :: STRING) :: BOOLEAN", nodes_connected,
         "Whether a relationship that fits a pattern joins two nodes.", kBoth},
        {"map.fromNodes(label :: STRING, prop :: STRING) :: MAP", map_from_nodes,
-        "The nodes with a label, by their value of a property.", kReadsEntity}});
+        "The nodes with a label, by their value of a property.", kSearchesGraph | kFindsEntities}});
 }
 
 }  // namespace graft::cypher::apoc

@@ -9,11 +9,15 @@ namespace graft::cypher::apoc {
 
 void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions) {
   for (const Function& f : functions) {
-    const Stability stability = (f.traits & kChanges) != 0                       ? Stability::kNever
-                                : (f.traits & (kReadsEntity | kReadsClock)) != 0 ? Stability::kStatement
-                                                                                 : Stability::kForever;
-    table.scalar("apoc." + std::string(f.signature), category, f.call, f.description, stability,
-                 (f.traits & kSeesNull) != 0);
+    const auto has = [&](int traits) { return (f.traits & traits) != 0; };
+    FunctionEffects effects = table.usual_effects();
+    if (has(kReadsEntity)) effects.reads = std::max(effects.reads, GraphReach::kEntities);
+    if (has(kSearchesGraph)) effects.reads = GraphReach::kAnything;
+    if (has(kReadsEntity | kSearchesGraph | kReadsClock))
+      effects.stability = std::max(effects.stability, Stability::kStatement);
+    if (has(kChanges)) effects.stability = Stability::kNever;
+    effects.finds_entities |= has(kFindsEntities);
+    table.scalar("apoc." + std::string(f.signature), category, f.call, f.description, effects, has(kSeesNull));
   }
 }
 

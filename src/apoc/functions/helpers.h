@@ -21,14 +21,15 @@ using graph::Map;
 using graph::Value;
 using graph::ValueType;
 
+// In what a function differs from the usual effects of its family.
 enum Trait : uint8_t {
   kSeesNull = 1,     // without it the result for a null argument is null
   kReadsEntity = 2,  // the labels or properties of nodes and relationships in its arguments
   kChanges = 4,      // the result differs from call to call
   kReadsClock = 8,
+  kFindsEntities = 16,  // returns some that were not in its arguments
+  kSearchesGraph = 32,  // reads entities that its arguments do not lead to
 };
-// The category of those that also read relationships or nodes that are not in their arguments.
-inline constexpr std::string_view kGraphCategory = "Graph";
 
 struct Function {
   std::string_view signature;  // without "apoc."

@@ -37,10 +37,9 @@ Value run_first_column_many(QueryContext& context, Arguments args) {
 
 void apoc::add_nested_cypher_functions(FunctionTable& t) {
   t.scalar("apoc.cypher.runFirstColumnSingle(statement :: STRING, params :: MAP) :: ANY", "Scalar",
-           run_first_column_single, "The first value that a reading statement returns, or null.", Stability::kNever,
-           true);
+           run_first_column_single, "The first value that a reading statement returns, or null.", kAnyEffects, true);
   t.scalar("apoc.cypher.runFirstColumnMany(statement :: STRING, params :: MAP) :: LIST<ANY>", "List",
-           run_first_column_many, "The first column of a reading statement.", Stability::kNever, true);
+           run_first_column_many, "The first column of a reading statement.", kAnyEffects, true);
 }
 
 }  // namespace graft::cypher

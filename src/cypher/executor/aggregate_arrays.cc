@@ -233,11 +233,15 @@ class ExtremeStates final : public AggregateStates {
 }  // namespace
 
 std::unique_ptr<AggregateStates> make_array_states(const FunctionInfo* function) {
-  if (function == nullptr || function->name == "count") return std::make_unique<CountStates>();
-  if (function->name == "sum") return std::make_unique<SumStates<false>>();
-  if (function->name == "avg") return std::make_unique<SumStates<true>>();
-  if (function->name == "min") return std::make_unique<ExtremeStates<-1>>();
-  if (function->name == "max") return std::make_unique<ExtremeStates<1>>();
+  switch (function == nullptr ? AggregateKind::kCount : function->aggregate) {
+    case AggregateKind::kCount: return std::make_unique<CountStates>();
+    case AggregateKind::kSum: return std::make_unique<SumStates<false>>();
+    case AggregateKind::kAverage: return std::make_unique<SumStates<true>>();
+    case AggregateKind::kMin: return std::make_unique<ExtremeStates<-1>>();
+    case AggregateKind::kMax: return std::make_unique<ExtremeStates<1>>();
+    case AggregateKind::kObject:
+    case AggregateKind::kAllValues: break;
+  }
   return nullptr;
 }
 

@@ -141,8 +141,7 @@ class DistinctStates final : public AggregateStates {
 }  // namespace
 
 bool AggregateCall::works_in_parts() const {
-  return distinct || function == nullptr || function->make == nullptr || function->name.starts_with("collect") ||
-         function->name.starts_with("percentile");
+  return distinct || function == nullptr || function->aggregate != AggregateKind::kObject;
 }
 
 std::unique_ptr<AggregateStates> AggregateCall::make_states(QueryContext& context) const {

@@ -5,6 +5,7 @@
 #include "cypher/executor/operator.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/operators.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/runtime/held_values.h"
 
@@ -25,7 +26,7 @@ class Subquery final : public Evaluator {
       locals_.push_back(compiler.is_local(slot));
     }
     if (has_locals_) argument_ = Batch(executor_.slot_count());
-    once_ = e.arguments.empty() && repeats(*e.plan);
+    once_ = e.arguments.empty() && is_deterministic(*e.plan);
   }
 
   // A subquery that reads nothing of the row has the same answer throughout a version.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "cypher/executor/executor.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
@@ -67,7 +68,7 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
 
 bool has_pure_expressions(const PlanNode& node) {
   bool pure = true;
-  each_expression(node, [&](const Expr* e) { pure &= repeats(*e); });
+  each_expression(node, [&](const Expr* e) { pure &= is_deterministic(*e); });
   return pure;
 }
 
@@ -83,7 +84,7 @@ uint64_t Morsels::worth(Executor& executor, const PlanNode& top) {
   work *= static_cast<double>(scan.rows) / planned_rows;  // the plan may be older than the graph
   const auto most = static_cast<double>(std::min(kMaxMorsels, scan.rows));
   const auto count = static_cast<uint64_t>(std::min(most, work / static_cast<double>(context.options().morsel_rows)));
-  return count > 1 && repeats(top) ? count : 1;
+  return count > 1 && is_deterministic(top) ? count : 1;
 }
 
 std::unique_ptr<Morsels> Morsels::of(Executor& executor, const PlanNode& top, const Argument& argument) {

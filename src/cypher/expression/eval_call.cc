@@ -3,6 +3,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "cypher/expression/evaluators.h"
 #include "cypher/functions/operators.h"
@@ -35,16 +36,19 @@ class Call final : public Evaluator {
   Call(const FunctionInfo& function, std::vector<EvaluatorPtr> arguments, Position position)
       : function_(function), arguments_(std::move(arguments)), position_(position) {
     is_view_ = function.name == "tail" || function.name == "range";
-    invariant_ = function.stability != Stability::kNever && !arguments_.empty() &&
+    invariant_ = function.effects.stability != Stability::kNever && !arguments_.empty() &&
                  std::all_of(arguments_.begin(), arguments_.end(),
                              [](const EvaluatorPtr& a) { return a->constant() != nullptr; });
   }
 
   Value eval(const Frame& frame) override {
     if (!invariant_) return call(frame);
-    if (!known_) {
+    const bool follows_graph = function_.effects.reads > GraphReach::kIdentity;
+    const GraphState now =
+        follows_graph ? GraphState{frame.context.state_read(), frame.context.ground_changes()} : GraphState{};
+    if (known_in_ != now) {
       value_ = call(frame);
-      known_ = true;
+      known_in_ = now;
     }
     return value_;
   }
@@ -68,6 +72,7 @@ class Call final : public Evaluator {
   }
 
  private:
+  using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
   using Values = absl::InlinedVector<Value, 4>;
 
   Value call(const Frame& frame) {
@@ -100,7 +105,7 @@ class Call final : public Evaluator {
   // nodes(p)[i], split(text, ',')[i]: keeps a long result for the next row, which often has the same arguments.
   void remember(const Values& values, const Value& result) {
     constexpr size_t kWorthKeeping = 64;
-    const bool keep = function_.stability == Stability::kForever && result.type() == ValueType::kList &&
+    const bool keep = function_.effects.stability == Stability::kForever && result.type() == ValueType::kList &&
                       result.list_size() >= kWorthKeeping && !is_view_;
     if (!keep && last_values_.empty()) return;
     last_values_ = keep ? values : Values();
@@ -144,7 +149,8 @@ class Call final : public Evaluator {
   std::vector<EvaluatorPtr> arguments_;
   std::vector<Column> columns_;  // unset for a constant
   Position position_;
-  bool invariant_ = false, known_ = false;  // the same for every row: called once, when the first row needs it
+  bool invariant_ = false;  // the same for every row: called when the first row needs it, and again after a write
+  std::optional<GraphState> known_in_;  // what value_ was read from
   bool is_view_ = false;  // the result costs nothing to make, and keeping it would prevent appending in place
   Value value_;
   Values last_values_;  // the arguments of last_result_; empty: there is none

@@ -116,21 +116,23 @@ std::unique_ptr<Aggregator> make() {
 }  // namespace
 
 void add_aggregation_functions(FunctionTable& t) {
-  t.aggregation("count(input :: ANY) :: INTEGER", nullptr, "How many values are not null.");
-  t.aggregation("collect(input :: ANY) :: LIST<ANY>", make<Collect>, "The values, as a list.");
-  t.aggregation("min(input :: ANY) :: ANY", nullptr, "The smallest value.");
-  t.aggregation("max(input :: ANY) :: ANY", nullptr, "The largest value.");
-  t.aggregation("sum(input :: NUMBER | DURATION) :: NUMBER | DURATION", nullptr, "The sum of numbers or durations.");
-  t.aggregation("avg(input :: NUMBER | DURATION) :: NUMBER | DURATION", nullptr,
-                "The average of numbers or durations.");
+  t.aggregation("count(input :: ANY) :: INTEGER", nullptr, "How many values are not null.", AggregateKind::kCount);
+  t.aggregation("collect(input :: ANY) :: LIST<ANY>", make<Collect>, "The values, as a list.",
+                AggregateKind::kAllValues);
+  t.aggregation("min(input :: ANY) :: ANY", nullptr, "The smallest value.", AggregateKind::kMin);
+  t.aggregation("max(input :: ANY) :: ANY", nullptr, "The largest value.", AggregateKind::kMax);
+  t.aggregation("sum(input :: NUMBER | DURATION) :: NUMBER | DURATION", nullptr, "The sum of numbers or durations.",
+                AggregateKind::kSum);
+  t.aggregation("avg(input :: NUMBER | DURATION) :: NUMBER | DURATION", nullptr, "The average of numbers or durations.",
+                AggregateKind::kAverage);
   t.aggregation("stDev(input :: NUMBER) :: FLOAT", make<StandardDeviation<false>>,
                 "The standard deviation of a sample.");
   t.aggregation("stDevP(input :: NUMBER) :: FLOAT", make<StandardDeviation<true>>,
                 "The standard deviation of a population.");
   t.aggregation("percentileCont(input :: NUMBER, percentile :: NUMBER) :: FLOAT", make<Percentile<true>>,
-                "A percentile, interpolated between values.");
+                "A percentile, interpolated between values.", AggregateKind::kAllValues);
   t.aggregation("percentileDisc(input :: NUMBER, percentile :: NUMBER) :: NUMBER", make<Percentile<false>>,
-                "A percentile: the nearest value.");
+                "A percentile: the nearest value.", AggregateKind::kAllValues);
 }
 
 }  // namespace graft::cypher

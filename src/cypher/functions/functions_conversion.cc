@@ -180,9 +180,9 @@ void add_conversion_functions(FunctionTable& t) {
            "toBooleanOrNull() of each element.");
   t.scalar("toStringList(input :: LIST<ANY>) :: LIST<STRING>", "List", each<convert_string>,
            "toStringOrNull() of each element.");
-  t.in_cypher25("toString(input :: ANY) :: STRING", any_to_string, Stability::kStatement);
-  t.in_cypher25("toStringOrNull(input :: ANY) :: STRING", any_to_string, Stability::kStatement);
-  t.in_cypher25("toStringList(input :: LIST<ANY>) :: LIST<STRING>", each_to_string, Stability::kStatement);
+  t.in_cypher25("toString(input :: ANY) :: STRING", any_to_string, kReadsEntities);
+  t.in_cypher25("toStringOrNull(input :: ANY) :: STRING", any_to_string, kReadsEntities);
+  t.in_cypher25("toStringList(input :: LIST<ANY>) :: LIST<STRING>", each_to_string, kReadsEntities);
 }
 
 }  // namespace graft::cypher

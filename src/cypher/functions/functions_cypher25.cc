@@ -155,7 +155,7 @@ void add_coll_namespace(FunctionTable& t) {
   t.scalar("coll.indexOf(list :: LIST<ANY>, value :: ANY) :: INTEGER", "List", position_in_list,
            "The first position of a value, or -1.");
   t.scalar("coll.insert(list :: LIST<ANY>, index :: INTEGER, value :: ANY) :: LIST<ANY>", "List", list_with_item,
-           "A list with a further element at a position.", Stability::kForever, true);
+           "A list with a further element at a position.", kPure, true);
   t.scalar("coll.max(list :: LIST<ANY>) :: ANY", "List", extreme_of_list<true>,
            "The element that ORDER BY puts last, which may be null.");
   t.scalar("coll.min(list :: LIST<ANY>) :: ANY", "List", extreme_of_list<false>,
@@ -194,7 +194,7 @@ void add_special_forms(FunctionTable& t) {
 const FunctionInfo& acyclic_test() {
   static const FunctionTable* own = [] {
     auto* t = new FunctionTable();
-    t->scalar("acyclic(path :: PATH) :: BOOLEAN", "Predicate", has_no_node_twice, "");
+    t->scalar("acyclic(path :: PATH) :: BOOLEAN", "Predicate", has_no_node_twice, "", kPure);
     return t;
   }();
   return *own->all()[0];

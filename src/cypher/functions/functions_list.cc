@@ -116,7 +116,7 @@ void add_list_functions(FunctionTable& t) {
   t.scalar("reverse(input :: STRING | LIST<ANY>) :: STRING | LIST<ANY>", "List", reverse,
            "The elements or characters in reverse order.");
   t.scalar("range(start :: INTEGER, end :: INTEGER, step = 1 :: INTEGER) :: LIST<INTEGER>", "List", range,
-           "All integers from start to end, both included, by step.", Stability::kForever, true);
+           "All integers from start to end, both included, by step.", kPure, true);
   t.scalar("nodes(input :: PATH) :: LIST<NODE>", "List", nodes, "The nodes of a path.");
   t.scalar("relationships(input :: PATH) :: LIST<RELATIONSHIP>", "List", relationships, "The relationships of a path.");
 }

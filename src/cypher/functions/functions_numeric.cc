@@ -95,7 +95,7 @@ void add_numeric_functions(FunctionTable& t) {
            "The input rounded to so many decimal places.");
   t.scalar("sign(input :: NUMBER) :: INTEGER", "Numeric", sign, "-1, 0 or 1.");
   t.scalar("isNaN(input :: NUMBER) :: BOOLEAN", "Numeric", is_nan, "True for NaN.");
-  t.scalar("rand() :: FLOAT", "Numeric", random, "A random number, 0 <= x < 1.", Stability::kNever);
+  t.scalar("rand() :: FLOAT", "Numeric", random, "A random number, 0 <= x < 1.", kVolatile);
   t.scalar("e() :: FLOAT", "Logarithmic", e, "The base of natural logarithms.");
   t.scalar("exp(input :: NUMBER) :: FLOAT", "Logarithmic", real<std::exp>, "e to the power of the input.");
   t.scalar("log(input :: NUMBER) :: FLOAT", "Logarithmic", real<std::log>, "The natural logarithm.");

@@ -191,32 +191,30 @@ std::string value_type_text(QueryContext& context, const Value& value) {
 
 void add_scalar_functions(FunctionTable& t) {
   t.scalar("coalesce(input :: ANY...) :: ANY", "Scalar", coalesce, "The first of its arguments that is not null.",
-           Stability::kForever, true);
+           kPure, true);
   t.scalar("nullIf(v1 :: ANY, v2 :: ANY) :: ANY", "Scalar", null_if,
-           "null where the two values are equal, else the first.", Stability::kForever, true);
+           "null where the two values are equal, else the first.", kPure, true);
   t.scalar("id(input :: NODE | RELATIONSHIP) :: INTEGER", "Scalar", entity_id,
            "The numeric id of a node or relationship.");
   t.scalar("elementId(input :: NODE | RELATIONSHIP) :: STRING", "Scalar", element_id,
-           "The element id of a node or relationship.");
+           "The element id of a node or relationship.", kReadsIdentity);
   t.scalar("startNode(input :: RELATIONSHIP) :: NODE", "Scalar", start_node, "The node a relationship starts at.",
-           Stability::kStatement);
-  t.scalar("endNode(input :: RELATIONSHIP) :: NODE", "Scalar", end_node, "The node a relationship ends at.",
-           Stability::kStatement);
-  t.scalar("type(input :: RELATIONSHIP) :: STRING", "Scalar", type, "The type of a relationship.",
-           Stability::kStatement);
-  t.scalar("labels(input :: NODE) :: LIST<STRING>", "List", labels, "The labels of a node.", Stability::kStatement);
+           kFindsEnd);
+  t.scalar("endNode(input :: RELATIONSHIP) :: NODE", "Scalar", end_node, "The node a relationship ends at.", kFindsEnd);
+  t.scalar("type(input :: RELATIONSHIP) :: STRING", "Scalar", type, "The type of a relationship.", kReadsIdentity);
+  t.scalar("labels(input :: NODE) :: LIST<STRING>", "List", labels, "The labels of a node.", kReadsLabels);
   t.scalar("properties(input :: NODE | RELATIONSHIP | MAP) :: MAP", "Scalar", properties, "All properties, as a map.",
-           Stability::kStatement);
+           kReadsProperties);
   t.scalar("keys(input :: NODE | RELATIONSHIP | MAP) :: LIST<STRING>", "List", keys, "The names of all properties.",
-           Stability::kStatement);
+           kReadsProperties);
   t.scalar("length(input :: PATH) :: INTEGER", "Scalar", length, "How many relationships a path has.");
   t.scalar("timestamp() :: INTEGER", "Scalar", timestamp, "Milliseconds since 1970, the same throughout a statement.",
-           Stability::kStatement);
-  t.scalar("randomUUID() :: STRING", "Scalar", random_uuid, "A random UUID (version 4).", Stability::kNever);
+           kUsesClock);
+  t.scalar("randomUUID() :: STRING", "Scalar", random_uuid, "A random UUID (version 4).", kVolatile);
   t.scalar("uuid(input = random :: STRING | INTEGER, leastSigBits = none :: INTEGER) :: UUID", "Scalar", to_uuid,
-           "A UUID from a text or from its two halves, or a random one.", Stability::kNever);
-  t.scalar("valueType(input :: ANY) :: STRING", "Scalar", value_type, "The most precise Cypher type of a value.",
-           Stability::kForever, true);
+           "A UUID from a text or from its two halves, or a random one.", kVolatile);
+  t.scalar("valueType(input :: ANY) :: STRING", "Scalar", value_type, "The most precise Cypher type of a value.", kPure,
+           true);
 }
 
 }  // namespace graft::cypher

@@ -50,15 +50,15 @@ Value truncate(QueryContext& context, Arguments args) {
 template <ValueType type>
 void add_type(FunctionTable& t, const std::string& name, const std::string& result) {
   t.scalar(name + "(input = now :: ANY, pattern = ISO :: STRING) :: " + result, "Temporal", construct<type>,
-           "Makes a " + result + " from text, a map or another temporal value.", Stability::kStatement);
+           "Makes a " + result + " from text, a map or another temporal value.", kUsesClock);
   for (const char* clock : {".statement", ".transaction"}) {
     t.scalar(name + clock + "(timezone = UTC :: STRING) :: " + result, "Temporal", at_statement<type>,
-             "The time of the statement.", Stability::kStatement);
+             "The time of the statement.", kUsesClock);
   }
   t.scalar(name + ".realtime(timezone = UTC :: STRING) :: " + result, "Temporal", at_once<type>, "This very moment.",
-           Stability::kNever);
+           kVolatile);
   t.scalar(name + ".truncate(unit :: STRING, input = now :: TEMPORAL, fields = null :: MAP) :: " + result, "Temporal",
-           truncate<type>, "A temporal value truncated to a unit.", Stability::kStatement, true);
+           truncate<type>, "A temporal value truncated to a unit.", kUsesClock, true);
 }
 
 Value from_epoch(QueryContext&, Arguments args) { return datetime_from_epoch(args[0], args[1]); }

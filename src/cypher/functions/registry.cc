@@ -1,6 +1,7 @@
 #include "cypher/functions/registry.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "cypher/functions/function_helpers.h"
@@ -78,17 +79,10 @@ void add_parameter(std::string_view text, FunctionInfo* function) {
 const FunctionTable& builtin_functions() {
   static const FunctionTable* instance = [] {
     auto* t = new FunctionTable(true);
-    add_scalar_functions(*t);
-    add_list_functions(*t);
-    add_string_functions(*t);
-    add_numeric_functions(*t);
-    add_conversion_functions(*t);
-    add_aggregation_functions(*t);
-    add_temporal_functions(*t);
-    add_spatial_functions(*t);
-    add_vector_functions(*t);
-    add_regex_functions(*t);
-    add_cypher25_functions(*t);
+    for (const auto add : {add_scalar_functions, add_list_functions, add_string_functions, add_numeric_functions,
+                           add_conversion_functions, add_aggregation_functions, add_temporal_functions,
+                           add_spatial_functions, add_vector_functions, add_regex_functions, add_cypher25_functions})
+      t->family(add, kPure);
     return t;
   }();
   return *instance;
@@ -134,23 +128,31 @@ FunctionInfo& FunctionTable::add(std::string_view signature) {
   }
   function->result_type = parse_types(signature.substr(signature.find("::", close) + 2));
   function->built_in = built_in_;
+  function->effects = usual_;
   by_name_.emplace(to_lower(function->name), function.get());
   functions_.push_back(std::move(function));
   return *functions_.back();
 }
 
+void FunctionTable::family(void (*add)(FunctionTable&), FunctionEffects usual) {
+  const FunctionEffects outer = std::exchange(usual_, usual);
+  add(*this);
+  usual_ = outer;
+}
+
 void FunctionTable::scalar(std::string_view signature, std::string_view category, ScalarFunction call,
-                           std::string_view description, Stability stability, bool sees_null) {
+                           std::string_view description, std::optional<FunctionEffects> effects, bool sees_null) {
   FunctionInfo& function = add(signature);
   function.category = std::string(category);
   function.description = std::string(description);
-  function.stability = stability;
+  function.effects = effects.value_or(usual_);
+  GRAFT_CHECK(function.effects.stability != Stability::kForever || function.effects.reads == GraphReach::kNothing);
   function.sees_null = sees_null;
   function.call = call;
 }
 
-void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call, Stability stability) {
-  scalar(signature, "", call, "", stability);
+void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects) {
+  scalar(signature, "", call, "", effects);
   std::unique_ptr<FunctionInfo> variant = std::move(functions_.back());
   functions_.pop_back();
   FunctionInfo* const earlier = by_name_.at(to_lower(variant->name));
@@ -165,12 +167,15 @@ void FunctionTable::alias(std::string_view name, std::string_view twin) {
   function.category = original.category;
   function.description = "As " + original.name + "().";
   function.aggregating = original.aggregating;
+  function.effects = original.effects;
   function.twin = &original;
 }
 
 void FunctionTable::aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(),
-                                std::string_view description) {
+                                std::string_view description, AggregateKind kind) {
+  GRAFT_CHECK((make == nullptr) == (kind >= AggregateKind::kCount));
   FunctionInfo& function = add(signature);
+  function.aggregate = kind;
   function.category = "Aggregating";
   function.description = std::string(description);
   function.aggregating = true;

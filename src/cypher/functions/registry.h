@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,8 +56,46 @@ class Aggregator {
 // How long the result for equal arguments stays the same.
 enum class Stability : uint8_t {
   kForever,    // may be folded when the query is planned
-  kStatement,  // reads the graph or the statement's clock
+  kStatement,  // as long as what it reads does; it may read the statement's clock
   kNever,      // rand(), randomUUID()
+};
+
+// How much of the graph a function reads.
+enum class GraphReach : uint8_t {
+  kNothing,
+  kIdentity,       // what no write changes of the entities in its arguments: type, ends, database
+  kLabels,         // of the entity that is its first argument
+  kProperties,     // likewise
+  kEntities,       // labels and properties of all entities in its arguments, however nested, and of relationships' ends
+  kRelationships,  // those too, and the relationships of such nodes
+  kAnything,       // also the schema, the history and projections
+};
+
+// What the planner and the checks of a statement may assume of a function. By default nothing.
+struct FunctionEffects {
+  GraphReach reads = GraphReach::kAnything;
+  Stability stability = Stability::kNever;
+  bool finds_entities = true;  // its result may hold entities that were not in its arguments
+};
+inline constexpr FunctionEffects kPure{GraphReach::kNothing, Stability::kForever, false},
+    kUsesClock{GraphReach::kNothing, Stability::kStatement, false},
+    kVolatile{GraphReach::kNothing, Stability::kNever, false},
+    kReadsIdentity{GraphReach::kIdentity, Stability::kStatement, false},
+    kFindsEnd{GraphReach::kIdentity, Stability::kStatement, true},
+    kReadsLabels{GraphReach::kLabels, Stability::kStatement, false},
+    kReadsProperties{GraphReach::kProperties, Stability::kStatement, false},
+    kReadsEntities{GraphReach::kEntities, Stability::kStatement, false},
+    kReadsGraph{GraphReach::kAnything, Stability::kStatement, true}, kAnyEffects{};
+
+// How the executor keeps the state of an aggregating function.
+enum class AggregateKind : uint8_t {
+  kObject,     // an Aggregator for each group
+  kAllValues,  // the same, and it keeps all its values
+  kCount,      // this one and the following: arrays by group (executor/aggregate_arrays.cc)
+  kSum,
+  kAverage,
+  kMin,
+  kMax,
 };
 
 using ScalarFunction = graph::Value (*)(QueryContext& context, std::span<const graph::Value> arguments);
@@ -67,7 +106,7 @@ struct FunctionInfo {
   int max_args = 0;  // -1: any number
   bool aggregating = false;
   bool built_in = false;  // one of Cypher's own, and not a library's
-  Stability stability = Stability::kForever;
+  FunctionEffects effects;
   std::string signature;  // "left(original :: STRING, length :: INTEGER) :: STRING"
   std::string category;
   std::string description;
@@ -75,9 +114,13 @@ struct FunctionInfo {
   TypeMask result_type = kAnyMask;
   bool sees_null = false;                           // false: the result for a null argument is null, without a call
   ScalarFunction call = nullptr;                    // not aggregating
-  std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating, except those of executor/aggregate_arrays.cc
-  std::unique_ptr<FunctionInfo> cypher25;           // takes its place in Cypher 25; null: the same in both
-  const FunctionInfo* twin = nullptr;               // this is another name of that function
+  std::unique_ptr<Aggregator> (*make)() = nullptr;  // aggregating, unless its states are arrays
+  AggregateKind aggregate = AggregateKind::kObject;
+  std::unique_ptr<FunctionInfo> cypher25;  // takes its place in Cypher 25; null: the same in both
+  const FunctionInfo* twin = nullptr;      // this is another name of that function
+
+  // Whether it can read a graph, its schema, history or projections other than through the entities in its arguments.
+  bool reaches_graph() const { return effects.reads == GraphReach::kAnything; }
 };
 
 // Whether a path has no node twice, for ACYCLIC. Not in the table.
@@ -88,14 +131,19 @@ class FunctionTable {
  public:
   explicit FunctionTable(bool built_in = false) : built_in_(built_in) {}
 
+  // Calls `add`. The functions that it adds have the effects `usual`, unless they state their own.
+  void family(void (*add)(FunctionTable&), FunctionEffects usual);
+  FunctionEffects usual_effects() const { return usual_; }
+
   // signature: "name(a :: TYPE, b = default :: TYPE) :: TYPE"; "..." behind the last type: any number of them.
   void scalar(std::string_view signature, std::string_view category, ScalarFunction call, std::string_view description,
-              Stability stability = Stability::kForever, bool sees_null = false);
+              std::optional<FunctionEffects> effects = std::nullopt, bool sees_null = false);
   // What the scalar function of this name, added before, takes and does in Cypher 25.
-  void in_cypher25(std::string_view signature, ScalarFunction call, Stability stability);
+  void in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects);
   // Another name for a function that was added before.
   void alias(std::string_view name, std::string_view twin);
-  void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description);
+  void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description,
+                   AggregateKind kind = AggregateKind::kObject);
 
   const FunctionInfo* find(std::string_view name) const;  // case-insensitive, with namespace; null: none
   const std::vector<std::unique_ptr<FunctionInfo>>& all() const { return functions_; }
@@ -104,6 +152,7 @@ class FunctionTable {
   FunctionInfo& add(std::string_view signature);
 
   bool built_in_;
+  FunctionEffects usual_;
   std::vector<std::unique_ptr<FunctionInfo>> functions_;
   std::unordered_map<std::string, FunctionInfo*> by_name_;  // in lower case
 };

@@ -139,7 +139,7 @@ Value point_component(const Point& p, std::string_view key) {
 
 void add_spatial_functions(FunctionTable& t) {
   t.scalar("point(input :: MAP | NODE | RELATIONSHIP) :: POINT", "Spatial", make_point,
-           "Makes a point from the coordinates in a map or in properties.", Stability::kStatement);
+           "Makes a point from the coordinates in a map or in properties.", kReadsProperties);
   for (const char* name :
        {"point.distance(from :: POINT, to :: POINT) :: FLOAT", "distance(from :: POINT, to :: POINT) :: FLOAT"}) {
     t.scalar(

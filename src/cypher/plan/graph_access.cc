@@ -146,7 +146,6 @@ class AccessReader::Collector {
   void expression(const Expr* e);
   void index(const Expr* e);
   void function(const Expr* e);
-  void apoc_function(const Expr* e);
   void label_test(const LabelExpr* labels, NameSet* out);
   void dynamic_labels(const LabelExpr* labels);
   void tree(const PlanNode* plan);
@@ -186,10 +185,7 @@ void AccessReader::Collector::expression(const Expr* e) {
       if (e->all_properties) read_all(subject(e->children[0]));
       break;
     case ExprKind::kHasLabels: label_test(e->labels, &reads(subject(e->children[0]).slot).labels); break;
-    case ExprKind::kFunction:
-      function(e);
-      apoc_function(e);
-      break;
+    case ExprKind::kFunction: function(e); break;
     default: break;
   }
   for (const Expr* child : e->children) {
@@ -207,29 +203,16 @@ void AccessReader::Collector::index(const Expr* e) {
 }
 
 void AccessReader::Collector::function(const Expr* e) {
-  if (e->function == nullptr || e->children.empty() || e->children[0] == nullptr) return;
-  if (e->function->name.starts_with("apoc.cypher.")) return read_anything();
-  const Subject of = subject(e->children[0]);
-  if (e->function->name == "labels" || e->function->name == "label") reads(of.slot).labels.add_any();
-  // In Cypher 25 the text of a node has its labels, also inside a list, map or path.
-  if (e->function->name.starts_with("toString") && e->function->stability == Stability::kStatement)
-    reads(kNoSlot).labels.add_any();
-  if (e->function->name == "getMemberProp") read_all({kNoSlot, true, true});
-  if (e->function->name == "properties" || e->function->name == "keys" || e->function->name == "point") read_all(of);
-}
-
-// These may go into lists, maps and paths, and from a relationship to its nodes.
-void AccessReader::Collector::apoc_function(const Expr* e) {
-  const FunctionInfo* f = e->function;
-  if (f == nullptr || !f->name.starts_with("apoc.") || f->stability == Stability::kForever || f->aggregating ||
-      reader_.is_value(e))
-    return;
+  if (e->function == nullptr) return;
+  const GraphReach reach = e->function->effects.reads;
+  if (reach == GraphReach::kAnything) return read_anything();
+  if (reach <= GraphReach::kIdentity || reader_.are_values(e->children)) return;
+  if (reach == GraphReach::kLabels) return reads(subject(e->children[0]).slot).labels.add_any();
+  if (reach == GraphReach::kProperties) return read_all(subject(e->children[0]));
   GraphReads& all = reads(kNoSlot);
   read_all({});
   all.labels.add_any();
-  if (f->category != "Graph") return;
-  all.types.add_any();
-  if (f->name == "apoc.map.fromNodes") all.found.add_any();
+  if (reach == GraphReach::kRelationships) all.types.add_any();
 }
 
 void AccessReader::Collector::label_test(const LabelExpr* labels, NameSet* out) {
@@ -480,13 +463,21 @@ void AccessReader::note_values(const PlanNode& op) {
 bool AccessReader::is_value(const Expr* e) const {
   if (e->plan != nullptr) return e->kind == ExprKind::kCountSubquery || e->kind == ExprKind::kExists;
   if (e->kind == ExprKind::kVariable) return values_.contains(e->slot);
-  if (e->kind == ExprKind::kFunction && e->function != nullptr && e->function->category == "Graph") return false;
+  if (e->kind == ExprKind::kParameter) return !entity_parameters_;
+  if (e->kind == ExprKind::kFunction && e->function != nullptr) {
+    constexpr TypeMask kMayHoldEntities = kNodeMask | kRelationshipMask | kPathMask | kListMask | kMapMask;
+    if ((e->function->result_type & kMayHoldEntities) == 0) return true;
+    if (e->function->effects.finds_entities) return false;
+  }
   if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable) {
     const SlotKind kind = slots_[static_cast<size_t>(e->children[0]->slot)].kind;
     if (kind == SlotKind::kNode || kind == SlotKind::kRelationship) return true;  // stored values contain no entities
   }
-  return std::all_of(e->children.begin(), e->children.end(),
-                     [&](const Expr* child) { return child == nullptr || is_value(child); });
+  return are_values(e->children);
+}
+
+bool AccessReader::are_values(const std::vector<Expr*>& expressions) const {
+  return std::ranges::all_of(expressions, [&](const Expr* e) { return e == nullptr || is_value(e); });
 }
 
 }  // namespace graft::cypher

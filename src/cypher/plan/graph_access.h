@@ -79,7 +79,9 @@ struct OperatorAccess {
 // Reads plans from their leaves up.
 class AccessReader {
  public:
-  explicit AccessReader(const std::vector<SlotInfo>& slots) : slots_(slots) {}
+  // entity_parameters: as in PlannerOptions.
+  AccessReader(const std::vector<SlotInfo>& slots, bool entity_parameters)
+      : slots_(slots), entity_parameters_(entity_parameters) {}
   // entity: the slot whose accesses go to `own`; kNoSlot: none.
   OperatorAccess of(const PlanNode& op, Slot entity);
 
@@ -87,8 +89,10 @@ class AccessReader {
   class Collector;
   void note_values(const PlanNode& op);
   bool is_value(const Expr* e) const;
+  bool are_values(const std::vector<Expr*>& expressions) const;
 
   const std::vector<SlotInfo>& slots_;
+  const bool entity_parameters_;
   // Slots whose values contain no entities, such as rows of a parameter or a file.
   absl::flat_hash_set<Slot> values_;
 };

@@ -211,22 +211,4 @@ SlotSet created_slots(const PlanMerge& merge) {
   return slots;
 }
 
-bool repeats(const Expr& e) {
-  if (e.kind == ExprKind::kFunction && e.function != nullptr && e.function->stability == Stability::kNever)
-    return false;
-  if (e.plan != nullptr && !repeats(*e.plan)) return false;
-  return std::all_of(e.children.begin(), e.children.end(),
-                     [](const Expr* child) { return child == nullptr || repeats(*child); });
-}
-
-bool repeats(const PlanNode& plan) {
-  for (const PlanNode* n = &plan; n != nullptr; n = n->left) {
-    if (has_trait(*n, OperatorTraits::kWrites | OperatorTraits::kExternal)) return false;
-    bool same = true;
-    each_expression(*n, [&](const Expr* e) { same &= repeats(*e); });
-    if (!same || (n->right != nullptr && !repeats(*n->right))) return false;
-  }
-  return true;
-}
-
 }  // namespace graft::cypher

@@ -16,9 +16,6 @@ void add_reads(const Expr* e, SlotSet* out);
 void add_reads_of_tree(const PlanNode* node, SlotSet* out);
 // The slots that a Merge binds itself. It takes all others from its left side.
 SlotSet created_slots(const PlanMerge& merge);
-// Whether a second run would return the same on the same graph: the plan only reads, and uses nothing random.
-bool repeats(const PlanNode& plan);
-bool repeats(const Expr& e);
 // Calls visit for each expression that the operator evaluates.
 void each_expression(const PlanNode& node, const std::function<void(Expr*)>& visit);
 

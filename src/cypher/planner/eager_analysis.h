@@ -15,8 +15,8 @@ namespace graft::cypher {
 
 class EagerAnalysis {
  public:
-  // Uses the plan's slots and allocates barriers in its arena.
-  explicit EagerAnalysis(Plan* plan) : plan_(*plan), access_(plan->slots) {}
+  // Uses the plan's slots and allocates barriers in its arena. entity_parameters: as in PlannerOptions.
+  EagerAnalysis(Plan* plan, bool entity_parameters) : plan_(*plan), access_(plan->slots, entity_parameters) {}
   // Inserts the barriers. Costs next to nothing for a plan that only reads.
   void run();
 

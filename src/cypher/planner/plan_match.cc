@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/join_order/hints.h"
@@ -197,7 +198,7 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
     std::swap(join->left, join->right);
     auto* by_hash = static_cast<PlanHashJoin*>(join);
     std::swap(by_hash->left_key, by_hash->right_key);
-    by_hash->keeps_table = repeats(*by_hash->left);
+    by_hash->keeps_table = is_deterministic(*by_hash->left);
   }
   s->bound.insert(right.bound.begin(), right.bound.end());
   draft_.place(s, join, step.rows);

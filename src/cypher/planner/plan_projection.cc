@@ -203,8 +203,8 @@ void PlanBuilder::order_and_page(const ProjectionClause& c, const std::vector<Ex
 bool PlanBuilder::count_store(const ProjectionClause& c, PlanStream* s) {
   if (c.items.size() != 1 || !is_aggregation(c.items[0].expression) || !s->top || s->top->left) return false;
   const Expr* e = c.items[0].expression;
-  if (e->distinct ||
-      (e->kind == ExprKind::kFunction && (e->function->name != "count" || e->children[0]->kind != ExprKind::kVariable)))
+  if (e->distinct || (e->kind == ExprKind::kFunction &&
+                      (e->function->aggregate != AggregateKind::kCount || e->children[0]->kind != ExprKind::kVariable)))
     return false;
   const Slot counted = e->kind == ExprKind::kFunction ? e->children[0]->slot : kNoSlot;
   PlanCountStore* count = nullptr;

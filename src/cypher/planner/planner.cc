@@ -18,7 +18,7 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
     add_key_lookups(&draft, estimates.statistics(), options);
     PlanRewriter(&draft, estimates).run();
   }
-  EagerAnalysis(&draft.plan()).run();
+  EagerAnalysis(&draft.plan(), options.entity_parameters).run();
   find_repairable_scan(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();

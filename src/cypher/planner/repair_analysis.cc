@@ -22,7 +22,8 @@ bool scans_one_name_or_all(const PlanNode& leaf) {
 }
 
 bool adds_up(const Expr& aggregation) {
-  return aggregation.kind == ExprKind::kCountStar || (aggregation.function->name == "count" && !aggregation.distinct);
+  return aggregation.kind == ExprKind::kCountStar ||
+         (aggregation.function->aggregate == AggregateKind::kCount && !aggregation.distinct);
 }
 
 // Whether the statement returns nothing but counts over all rows.

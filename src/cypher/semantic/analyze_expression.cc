@@ -6,6 +6,7 @@
 #include <absl/strings/match.h>
 
 #include "base/work_meter.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 
@@ -57,14 +58,6 @@ bool same_labels(const LabelExpr* a, const LabelExpr* b) {
   if (!a || !b) return a == b;
   if (a->kind != b->kind || a->name != b->name || a->dynamic || b->dynamic) return false;
   return std::equal(a->children.begin(), a->children.end(), b->children.begin(), b->children.end(), same_labels);
-}
-
-bool non_deterministic(const Expr* e) {
-  if (!e) return false;
-  if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever &&
-      e->function->built_in)  // Neo4j applies the rule to its own functions only
-    return true;
-  return std::any_of(e->children.begin(), e->children.end(), non_deterministic);
 }
 
 }  // namespace
@@ -397,14 +390,14 @@ Type Analyzer::aggregation(Expr* e, const Scope& scope, const Context& context) 
   TypeMask elements = kAnyMask;
   for (size_t i = 0; i < e->children.size(); ++i) {
     const Type type = expression(e->children[i], scope, inner);
-    if (non_deterministic(e->children[i]))
+    if (!is_deterministic(*e->children[i], Functions::kBuiltIn))  // Neo4j applies the rule to its own functions only
       fail("Can't use non-deterministic (random) functions inside of aggregate functions", e->children[i]->position);
     if (i < e->function->argument_types.size()) require(type, e->function->argument_types[i], e->children[i]);
     if (i == 0) elements = type.mask;
   }
-  const std::string name = absl::AsciiStrToLower(e->function->name);
-  if (name == "collect") return type_of(kListMask, elements);
-  if (name == "min" || name == "max") return type_of(elements);
+  if (e->function->name == "collect") return type_of(kListMask, elements);
+  if (e->function->aggregate == AggregateKind::kMin || e->function->aggregate == AggregateKind::kMax)
+    return type_of(elements);
   return type_of(e->function->result_type);
 }
 

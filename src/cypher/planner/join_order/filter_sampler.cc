@@ -5,6 +5,7 @@
 #include "base/work_meter.h"
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
@@ -70,10 +71,14 @@ size_t count_passing(const SampledFilter& filter, std::span<const uint64_t> ids,
 }  // namespace
 
 void ExpressionInputs::add(const Expr* e) {
+  pure &= e == nullptr || is_deterministic(*e);
+  add_part(e);
+}
+
+void ExpressionInputs::add_part(const Expr* e) {
   if (e == nullptr) return;
   WorkMeter::steps(1);
-  pure &= e->pattern == nullptr && e->query == nullptr && e->plan == nullptr && has_static_names(e->labels) &&
-          (e->function == nullptr || e->function->stability != Stability::kNever);
+  pure &= e->pattern == nullptr && e->query == nullptr && e->plan == nullptr && has_static_names(e->labels);
   parameters |= e->kind == ExprKind::kParameter;
   if (e->kind == ExprKind::kVariable) {
     if (!locals.contains(e->slot)) variables.insert(e->slot);
@@ -82,7 +87,7 @@ void ExpressionInputs::add(const Expr* e) {
   for (Slot local : {e->slot, e->slot2}) {
     if (local != kNoSlot) locals.insert(local);
   }
-  for (const Expr* child : e->children) add(child);
+  for (const Expr* child : e->children) add_part(child);
 }
 
 std::optional<double> FilterSampler::share(const SampledFilter& filter) {

@@ -35,6 +35,9 @@ struct ExpressionInputs {
   SlotSet variables, locals;
 
   void add(const Expr* e);
+
+ private:
+  void add_part(const Expr* e);
 };
 
 // Made for one call of a statement.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/query_graph.h"
@@ -34,8 +35,8 @@ Demand demand_of_aggregation(const PlanAggregation& aggregation) {
   for (const SlotExpr& item : aggregation.aggregations) {
     const Expr* e = item.expression;
     if (e->kind != ExprKind::kFunction || e->function == nullptr) return {};
-    const bool min = e->function->name == "min";
-    if (!e->distinct && !min && e->function->name != "max") return {};
+    const bool min = e->function->aggregate == AggregateKind::kMin;
+    if (!e->distinct && !min && e->function->aggregate != AggregateKind::kMax) return {};
     if (min && demand.least.empty()) want_least(e->children[0], false, &demand);
     else add_reads(e, &demand.observed);
   }
@@ -68,7 +69,7 @@ Demand through_projection(const PlanProjection& projection, Demand demand) {
 
 bool has_random_expression(const PlanNode& n) {
   bool random = false;
-  each_expression(n, [&](const Expr* e) { random |= !repeats(*e); });
+  each_expression(n, [&](const Expr* e) { random |= !is_deterministic(*e); });
   return random;
 }
 
@@ -105,7 +106,7 @@ Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
   }
   Demand demand = through_operator(n, std::move(above));
   if (demand.every_row || n.right == nullptr || n.op == PlanOp::kUnion) return demand;
-  if (!repeats(*n.right)) return {};
+  if (!is_deterministic(*n.right)) return {};
   if (n.op == PlanOp::kApply || n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply)
     add_reads_of_tree(n.right, &demand.observed);
   return demand;

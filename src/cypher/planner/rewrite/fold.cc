@@ -29,7 +29,7 @@ bool can_be_folded(const Expr* e) {
     return is_connective(e) || is_value_test(e) || is_arithmetic(e) || is_one_of(e, {ExprKind::kXor, ExprKind::kCase});
   constexpr TypeMask kSmall = kBooleanMask | kNumberMask | kDateMask | kLocalTimeMask | kTimeMask | kLocalDateTimeMask |
                               kDateTimeMask | kDurationMask | kPointMask;
-  return e->function != nullptr && !e->function->aggregating && e->function->stability == Stability::kForever &&
+  return e->function != nullptr && !e->function->aggregating && e->function->effects.stability == Stability::kForever &&
          (e->function->result_type & ~kSmall) == 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/repeatable.h"
 #include "cypher/semantic/analyzer.h"
@@ -119,7 +120,9 @@ void move_filters_into(PlanNode* apply, PlanNode** top) {
 
 int extreme_of(const Expr& aggregation) {
   if (aggregation.kind != ExprKind::kFunction || aggregation.function == nullptr) return 0;
-  return aggregation.function->name == "max" ? 1 : aggregation.function->name == "min" ? -1 : 0;
+  return aggregation.function->aggregate == AggregateKind::kMax   ? 1
+         : aggregation.function->aggregate == AggregateKind::kMin ? -1
+                                                                  : 0;
 }
 
 void serve_extremes(PlanNode* op, PlanDraft* draft) {

@@ -147,7 +147,7 @@ void PlanRewriter::count_rows(PlanNode* chain, PlanAggregation* aggregation) {
   for (SlotExpr& item : aggregation->aggregations) {
     const Expr* e = item.expression;
     const bool plain = e->kind == ExprKind::kFunction && !e->distinct && e->name.size() == 5 && e->function &&
-                       e->function->name == "count" && e->children.size() == 1 &&
+                       e->function->aggregate == AggregateKind::kCount && e->children.size() == 1 &&
                        e->children[0]->kind == ExprKind::kVariable && pattern.binds(e->children[0]->slot);
     if (plain) item.expression = make_expr(ExprKind::kCountStar, {}, draft_.arena());
   }

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/query_graph.h"
 #include "cypher/planner/rewrite/index_extremes.h"
@@ -152,7 +153,8 @@ class PredicatePushdown {
   // A copy of the expression in terms of the variables that the MATCH sees. Null: there is none.
   Expr* translated(const Expr* e) {
     nodes_left_ = kMaxMovedNodes;
-    return is_translatable(e) ? translate(e) : nullptr;
+    Expr* copy = is_translatable(e) ? translate(e) : nullptr;
+    return copy != nullptr && is_deterministic(*copy) ? copy : nullptr;
   }
   const Expr* without_alias(const Expr* e) const {
     while (e->kind == ExprKind::kVariable && aliases_.contains(e->slot)) e = aliases_.at(e->slot);
@@ -163,7 +165,6 @@ class PredicatePushdown {
     if (--nodes_left_ < 0 || is_aggregation(e)) return false;
     if (e->kind == ExprKind::kVariable) return own_.contains(e->slot) || bound_.contains(e->slot);
     if (e->pattern || e->query || e->slot != kNoSlot || !has_static_names(e->labels)) return false;
-    if (e->function && e->function->stability == Stability::kNever) return false;
     return std::ranges::all_of(e->children, [&](const Expr* child) { return !child || is_translatable(child); });
   }
   Expr* translate(const Expr* e) const {

@@ -2,17 +2,16 @@
 
 #include <algorithm>
 
-#include "cypher/functions/registry.h"
 #include "cypher/parser/ast.h"
+#include "cypher/plan/determinism.h"
 
 namespace graft::cypher {
 
-// Whether the expression may be evaluated more or less often than it is written, without changing the result.
-inline bool is_repeatable(const Expr* e) {
-  if (e->plan || e->pattern || e->query) return false;
-  if (e->kind == ExprKind::kFunction && e->function && e->function->stability == Stability::kNever) return false;
-  return std::all_of(e->children.begin(), e->children.end(),
-                     [](const Expr* child) { return !child || is_repeatable(child); });
+inline bool contains_subquery(const Expr* e) {
+  return e != nullptr && (e->plan || e->pattern || e->query || std::ranges::any_of(e->children, contains_subquery));
 }
+
+// Whether the expression may be evaluated more or less often than it is written, without changing the result.
+inline bool is_repeatable(const Expr* e) { return !contains_subquery(e) && is_deterministic(*e); }
 
 }  // namespace graft::cypher

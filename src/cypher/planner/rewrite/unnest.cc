@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
@@ -83,7 +84,7 @@ void PlanRewriter::run_once(PlanNode** link) {
     return;
   if (!semi && may_write(*apply->left)) return;  // its writes would then come after the reads of the right side
   if (apply->right->op == PlanOp::kArgument || reads_any_of(apply->right, apply->left->available) ||
-      !repeats(*apply->right))
+      !is_deterministic(*apply->right))
     return;
   if (semi) {
     static_cast<PlanApply*>(apply)->once = true;

@@ -1,0 +1,41 @@
+#include "cypher/plan/determinism.h"
+
+#include <algorithm>
+
+#include "cypher/functions/registry.h"
+#include "cypher/plan/operator_traits.h"
+#include "cypher/plan/plan_slots.h"
+
+namespace graft::cypher {
+namespace {
+
+bool has_deterministic_names(const LabelExpr* labels, Functions among) {
+  if (labels == nullptr) return true;
+  return (labels->dynamic == nullptr || is_deterministic(*labels->dynamic, among)) &&
+         std::ranges::all_of(labels->children,
+                             [&](const LabelExpr* child) { return has_deterministic_names(child, among); });
+}
+
+}  // namespace
+
+bool is_deterministic(const Expr& e, Functions among) {
+  const FunctionInfo* function = e.kind == ExprKind::kFunction ? e.function : nullptr;
+  const bool counts = function != nullptr && (among == Functions::kAll || function->built_in);
+  if (counts && function->effects.stability == Stability::kNever) return false;
+  if (e.plan != nullptr && !is_deterministic(*e.plan)) return false;
+  return has_deterministic_names(e.labels, among) && std::ranges::all_of(e.children, [&](const Expr* child) {
+           return child == nullptr || is_deterministic(*child, among);
+         });
+}
+
+bool is_deterministic(const PlanNode& plan) {
+  for (const PlanNode* n = &plan; n != nullptr; n = n->left) {
+    if (has_trait(*n, OperatorTraits::kWrites | OperatorTraits::kExternal)) return false;
+    bool same = true;
+    each_expression(*n, [&](const Expr* e) { same &= is_deterministic(*e); });
+    if (!same || (n->right != nullptr && !is_deterministic(*n->right))) return false;
+  }
+  return true;
+}
+
+}  // namespace graft::cypher
