@@ -1,6 +1,5 @@
 // apoc.text.format and apoc.text.toCypher: values written into a text.
 #include <absl/strings/ascii.h>
-#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <unicode/dcfmtsym.h>
 
@@ -10,6 +9,7 @@
 #include "cypher/functions/decimal.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -148,17 +148,11 @@ class CypherText {
   CypherText(QueryContext& context, Value options) : context_(context), options_(std::move(options)) {}
 
   std::string write(const Value& value) {
-    const auto key = [](const std::string& text) { return name(text) + ":"; };
+    const auto key = [](const std::string& text) { return graph::cypher_name(text) + ":"; };
     return nested_text(context_, value, {",", key, [this](const Value& v) { return item(v); }});
   }
 
  private:
-  static std::string name(std::string_view text) {
-    const auto is_plain = [](unsigned char c) { return c >= 0x80 || c == '_' || absl::ascii_isalnum(c); };
-    if (!text.empty() && (text[0] < '0' || text[0] > '9') && std::ranges::all_of(text, is_plain))
-      return std::string(text);
-    return "`" + absl::StrReplaceAll(std::string(text), {{"`", "``"}}) + "`";
-  }
   std::string variable(std::string_view option) const {
     const Value given = option_of(options_, option);
     return given.is_null() ? "" : std::string(string_argument(given));
@@ -181,7 +175,7 @@ class CypherText {
       case ValueType::kNode: return Value::string(node(v, variable("node")));
       case ValueType::kRelationship: return Value::string(relationship(v));
       case ValueType::kPath: return path_elements(v.as_path());
-      default: return Value::string(graph::to_text(v));
+      default: return Value::string(graph::cypher_literal(v, graph::Quotes::kSingle));
     }
   }
 
@@ -202,7 +196,7 @@ class CypherText {
     List labels = label_names(context_, v.as_node()).as_list();
     std::ranges::sort(labels, {}, &Value::as_string);
     std::string out = "(" + variable_name;
-    for (const Value& label : labels) out += ":" + name(label.as_string());
+    for (const Value& label : labels) out += ":" + graph::cypher_name(label.as_string());
     return out + " " + properties(v) + ")";
   }
 
@@ -212,8 +206,8 @@ class CypherText {
       return variable(option).empty() ? node(Value::node(id), "") : "(" + variable(option) + ")";
     };
     const Value type = relationship_type_name(context_, v.as_relationship());
-    return end(record.start, "start") + "-[" + variable("relationship") + ":" + name(string_argument(type)) + " " +
-           properties(v) + "]->" + end(record.end, "end");
+    return end(record.start, "start") + "-[" + variable("relationship") + ":" +
+           graph::cypher_name(string_argument(type)) + " " + properties(v) + "]->" + end(record.end, "end");
   }
 
   QueryContext& context_;

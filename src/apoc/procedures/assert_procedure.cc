@@ -6,6 +6,7 @@
 #include "apoc/procedures/support.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/runtime/nested_statement.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 namespace {
@@ -53,13 +54,14 @@ class SchemaAssertion {
   std::vector<Row> run() {
     review_existing();
     for (const AssertedRule& rule : indexes_.missing) {
-      commands_.push_back(
-          fmt::format("CREATE INDEX IF NOT EXISTS FOR (n:{}) ON ({})", escaped_name(rule.label), keys_text(rule)));
+      commands_.push_back(fmt::format("CREATE INDEX IF NOT EXISTS FOR (n:{}) ON ({})", graph::quoted_name(rule.label),
+                                      keys_text(rule)));
       indexes_.rows.push_back(rule.row(false, "CREATED"));
     }
     for (const AssertedRule& rule : constraints_.missing) {
       commands_.push_back(fmt::format("CREATE CONSTRAINT IF NOT EXISTS FOR (n:{}) REQUIRE ({}) IS {}",
-                                      escaped_name(rule.label), keys_text(rule), rule.listed ? "NODE KEY" : "UNIQUE"));
+                                      graph::quoted_name(rule.label), keys_text(rule),
+                                      rule.listed ? "NODE KEY" : "UNIQUE"));
       constraints_.rows.push_back(rule.row(true, "CREATED"));
     }
     for (const std::string& command : commands_) start_nested(context_, command, {}, QueryType::kSchema)->run_to_end();
@@ -75,7 +77,7 @@ class SchemaAssertion {
 
   static std::string keys_text(const AssertedRule& rule) {
     std::string text;
-    for (const std::string& key : rule.keys) text += (text.empty() ? "n." : ", n.") + escaped_name(key);
+    for (const std::string& key : rule.keys) text += (text.empty() ? "n." : ", n.") + graph::quoted_name(key);
     return text;
   }
 
@@ -88,12 +90,13 @@ class SchemaAssertion {
       if (owned || index.kind == graph::IndexKind::kLookup || index.kind == graph::IndexKind::kVector ||
           index.labels_or_types.size() != 1)
         continue;
-      review(existing(index.entity, index.labels_or_types[0], index.keys), false, "INDEX " + escaped_name(index.name),
-             &indexes_);
+      review(existing(index.entity, index.labels_or_types[0], index.keys), false,
+             "INDEX " + graph::quoted_name(index.name), &indexes_);
     }
     for (const graph::ConstraintDefinition& c : catalog.constraints()) {
       const bool unique = c.kind == graph::ConstraintKind::kUnique || c.kind == graph::ConstraintKind::kKey;
-      review(existing(c.entity, c.label_or_type, c.keys), unique, "CONSTRAINT " + escaped_name(c.name), &constraints_);
+      review(existing(c.entity, c.label_or_type, c.keys), unique, "CONSTRAINT " + graph::quoted_name(c.name),
+             &constraints_);
     }
   }
 

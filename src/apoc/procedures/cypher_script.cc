@@ -1,68 +1,24 @@
 #include "apoc/procedures/cypher_script.h"
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "cypher/functions/entities.h"
 #include "cypher/runtime/nested_statement.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 namespace {
 
 using graph::NodeId;
 using graph::Value;
-using graph::ValueType;
 
 // Nodes without a unique key carry these until their relationships have been created.
 constexpr const char *kImportLabel = "`UNIQUE IMPORT LABEL`", *kImportKey = "`UNIQUE IMPORT ID`";
 constexpr uint64_t kCleanedAtOnce = 20'000;
 
-std::string script_name(std::string_view name) {
-  const bool plain = !name.empty() && !absl::ascii_isdigit(name[0]) &&
-                     std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
-  return plain ? std::string(name) : escaped_name(name);
-}
-
-std::string script_point(const graph::Point& p) {
-  const auto number = [](double d) { return graph::to_text(Value::floating(d)); };
-  const bool three = p.srid == 9157 || p.srid == 4979;
-  return fmt::format("point({{x: {}, y: {}, {}srid: {}}})", number(p.x), number(p.y),
-                     three ? "z: " + number(p.z) + ", " : "", p.srid);
-}
-
-std::string script_literal(const Value& v) {
-  WorkMeter::steps(1);
-  const auto parsed_by = [&](const char* function) { return fmt::format("{}('{}')", function, graph::to_text(v)); };
-  std::string items;
-  switch (v.type()) {
-    case ValueType::kString:
-      WorkMeter::steps(v.as_string().size());
-      return '"' +
-             absl::StrReplaceAll(std::string(v.as_string()),
-                                 {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}}) +
-             '"';
-    case ValueType::kList:
-      for (const Value& item : v.items()) items += (items.empty() ? "" : ", ") + script_literal(item);
-      return "[" + items + "]";
-    case ValueType::kBytes:  // Cypher has no literal for them
-      WorkMeter::steps(v.as_bytes().size());
-      for (const char byte : v.as_bytes())
-        items += (items.empty() ? "" : ", ") + std::to_string(static_cast<int8_t>(byte));
-      return "[" + items + "]";
-    case ValueType::kDate: return parsed_by("date");
-    case ValueType::kTime: return parsed_by("time");
-    case ValueType::kLocalTime: return parsed_by("localtime");
-    case ValueType::kDateTime: return parsed_by("datetime");
-    case ValueType::kLocalDateTime: return parsed_by("localdatetime");
-    case ValueType::kDuration: return parsed_by("duration");
-    case ValueType::kUuid: return parsed_by("uuid");
-    case ValueType::kPoint: return script_point(v.as_point());
-    default: return graph::to_text(v);
-  }
-}
+std::string script_literal(const Value& value) { return graph::cypher_literal(value, graph::Quotes::kDouble); }
 
 class ScriptWriter {
  public:
@@ -72,7 +28,7 @@ class ScriptWriter {
     std::string labels, entries = entries_of(node_properties(context_, id));
     std::set<std::string> names;
     for (const graph::LabelId label : view_.labels(id)) names.insert(view_.catalog().label_name(label));
-    for (const std::string& name : names) labels += ":" + script_name(name);
+    for (const std::string& name : names) labels += ":" + graph::cypher_name(name);
     tokens_.merge(names);
     if (unique_pattern(id).empty()) {
       ++marked_;
@@ -88,7 +44,7 @@ class ScriptWriter {
     const std::string entries = entries_of(relationship_properties(context_, id));
     tokens_.insert(type);
     script_.relationships.push_back(fmt::format("MATCH (n1{}), (n2{}) CREATE (n1)-[r:{}{}]->(n2)", pattern(r.start),
-                                                pattern(r.end), script_name(type),
+                                                pattern(r.end), graph::cypher_name(type),
                                                 entries.empty() ? "" : " {" + entries + "}"));
   }
 
@@ -111,7 +67,7 @@ class ScriptWriter {
     context_.tick();
     script_.properties += properties.as_map().size();
     for (const auto& [key, value] : properties.as_map())
-      text += (text.empty() ? "" : ", ") + script_name(key) + ":" + script_literal(value);
+      text += (text.empty() ? "" : ", ") + graph::cypher_name(key) + ":" + script_literal(value);
     return text;
   }
 
@@ -124,8 +80,8 @@ class ScriptWriter {
           !view_.has_label(id, c.label_or_type))
         continue;
       if (const Value value = view_.node_property(id, c.keys[0]); !value.is_null()) {
-        return fmt::format(":{}{{{}:{}}}", script_name(catalog.label_name(c.label_or_type)),
-                           script_name(catalog.property_key_name(c.keys[0])), script_literal(value));
+        return fmt::format(":{}{{{}:{}}}", graph::cypher_name(catalog.label_name(c.label_or_type)),
+                           graph::cypher_name(catalog.property_key_name(c.keys[0])), script_literal(value));
       }
     }
     return {};

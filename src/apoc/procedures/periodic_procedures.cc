@@ -9,6 +9,7 @@
 #include "cypher/functions/unicode.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/runtime/nested_statement.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 namespace {
@@ -76,7 +77,7 @@ struct BatchAction {
     std::string head;
     for (const std::string& column : columns)
       head += fmt::format("{0} {1}{2} AS {2}", head.empty() ? "WITH" : ",", for_each_row ? "$" : "_batch.",
-                          escaped_name(column));
+                          graph::quoted_name(column));
     text = (for_each_row ? "" : "UNWIND $_batch AS _batch ") + head + " " + text;
   }
 

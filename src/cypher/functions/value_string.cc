@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "cypher/functions/entities.h"
+#include "graph/value/cypher_text.h"
 #include "graph/value/vector.h"
 
 namespace graft::cypher {
@@ -34,14 +35,7 @@ class ValueStringWriter {
     out_ += text;
   }
 
-  void write_name(std::string_view name) {
-    const auto is_plain = [](unsigned char c) { return c >= 0x80 || c == '_' || std::isalnum(c) != 0; };
-    if (!name.empty() && (name[0] < '0' || name[0] > '9') && std::all_of(name.begin(), name.end(), is_plain))
-      return append(name);
-    std::string escaped = "`";
-    for (char c : name) escaped.append(c == '`' ? 2 : 1, c);
-    append(escaped + "`");
-  }
+  void write_name(std::string_view name) { append(graph::cypher_name(name)); }
 
   void write_list(const graph::List& list) {
     append("[");

@@ -7,6 +7,7 @@
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
+#include "graph/value/cypher_text.h"
 #include "graph/value/virtual_entity.h"
 
 namespace graft::cypher {
@@ -15,8 +16,6 @@ namespace {
 using graph::EntityKind;
 using graph::Value;
 using graph::ValueType;
-
-std::string quoted_name(const std::string& name) { return "`" + name + "`"; }
 
 std::string_view scalar_type(ValueType type) {
   if (type == ValueType::kInteger) return "Long";
@@ -87,7 +86,7 @@ std::unique_ptr<ProcedureRows> node_type_properties(const ProcedureCall& call) {
     std::string type;
     graph::List labels;
     for (const std::string& name : names) {
-      type += ":" + quoted_name(name);
+      type += ":" + graph::quoted_name(name);
       labels.push_back(Value::string(name));
     }
     seen.append({Value::string(type), Value::list(std::move(labels))}, &rows);
@@ -109,7 +108,7 @@ std::unique_ptr<ProcedureRows> relationship_type_properties(const ProcedureCall&
         call.query.tick();
       }
     }
-    if (seen.entities > 0) seen.append({Value::string(":" + quoted_name(name))}, &rows);
+    if (seen.entities > 0) seen.append({Value::string(":" + graph::quoted_name(name))}, &rows);
   }
   return make_rows(std::move(rows));
 }

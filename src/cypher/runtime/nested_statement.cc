@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "env/fiber.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 
@@ -37,17 +38,11 @@ std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string
   return context.options().nested->start_nested(context, text, std::move(parameters), allowed);
 }
 
-std::string escaped_name(std::string_view name) {
-  std::string out = "`";
-  for (const char c : name) out.append(c == '`' ? 2 : 1, c);
-  return out + "`";
-}
-
 std::string with_parameters_as_variables(std::string_view text, const graph::Map& parameters) {
   std::string out;
   for (const auto& parameter : parameters) {
     WorkMeter::steps(parameter.first.size());
-    out += fmt::format("{0} ${1} AS {1}", out.empty() ? "WITH" : ",", escaped_name(parameter.first));
+    out += fmt::format("{0} ${1} AS {1}", out.empty() ? "WITH" : ",", graph::quoted_name(parameter.first));
   }
   if (!out.empty()) out += ' ';
   return out.append(text);

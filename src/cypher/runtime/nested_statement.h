@@ -39,7 +39,6 @@ std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string
 
 // The statement behind a WITH that gives each parameter a variable of the same name.
 std::string with_parameters_as_variables(std::string_view text, const graph::Map& parameters);
-std::string escaped_name(std::string_view name);
 
 // An error of a nested statement as APOC's callers get it: kProcedureCallFailed, unless it is about limits, rights or
 // the cluster. kind: "procedure" or "function".

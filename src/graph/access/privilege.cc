@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::graph {
 namespace {
@@ -203,12 +204,6 @@ Privilege decode_privilege(ByteReader* in) {
                                  [&](const PrivilegeInfo& info) { return info.action == privilege.action; });
   if (!known) in->fail();
   return privilege;
-}
-
-std::string quoted_name(std::string_view name) {
-  std::string out = "`";
-  for (char c : name) out += c == '`' ? "``" : std::string(1, c);
-  return out + "`";
 }
 
 std::string command_text(const Privilege& privilege, std::string_view role, bool revoke) {

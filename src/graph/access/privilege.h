@@ -133,8 +133,6 @@ bool matches_pattern(std::string_view name, std::string_view pattern);
 void encode_privilege(const Privilege& privilege, ByteWriter* out);
 Privilege decode_privilege(ByteReader* in);
 
-// A name as commands show it: in backticks.
-std::string quoted_name(std::string_view name);
 // "GRANT MATCH {*} ON GRAPH * NODE * TO `reader`", or the REVOKE that takes it back.
 std::string command_text(const Privilege& privilege, std::string_view role, bool revoke);
 // The columns `resource` and `segment` of SHOW PRIVILEGES.

@@ -26,7 +26,7 @@ Result<uint64_t> write_script_entities(Client& client, graph::EntityKind kind, O
   const bool nodes = kind == graph::EntityKind::kNode;
   std::map<std::string, std::string> pending;  // rows by labels
   const auto add = [&](const ExportedEntity& entity) -> Status {
-    GRAFT_TRY_ASSIGN(const std::string properties, cypher_literal(entity.properties));
+    GRAFT_TRY_ASSIGN(const std::string properties, properties_literal(entity.properties));
     const std::string labels = cypher_labels(entity.names);
     const std::string ids = nodes ? to_text(entity.id) : to_text(entity.start) + ", " + to_text(entity.end);
     std::string& rows = pending[labels];

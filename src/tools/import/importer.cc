@@ -171,8 +171,8 @@ Status Importer::prepare_ids(const ImportSource& source) {
   if (!space.stored_as.emplace(label, id->name).second) return {};
   if (sink_.online()) return sink_.find_nodes(label, id->name, &space.ids);
   if (!source.plain) return {};
-  return sink_.change_schema(
-      fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE", cypher_name(label), cypher_name(id->name)));
+  return sink_.change_schema(fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE",
+                                         graph::quoted_name(label), graph::quoted_name(id->name)));
 }
 
 // Returns null if the database must be queried.

@@ -29,8 +29,8 @@ class OnlineSink final : public ImportSink {
   bool online() const override { return true; }
 
   Status find_nodes(const std::string& label, const std::string& key, IdSpace* space) override {
-    const std::string statement =
-        fmt::format("MATCH (n:{0}) WHERE n.{1} IS NOT NULL RETURN n.{1}, id(n)", cypher_name(label), cypher_name(key));
+    const std::string statement = fmt::format("MATCH (n:{0}) WHERE n.{1} IS NOT NULL RETURN n.{1}, id(n)",
+                                              graph::quoted_name(label), graph::quoted_name(key));
     return client_.run(statement, {}, [&](const graph::List& row) -> Status {
       const Value id = id_key(row[0]);
       const auto node = static_cast<graph::NodeId>(row[1].as_integer());
@@ -96,8 +96,8 @@ class OnlineSink final : public ImportSink {
                                    const std::map<uint32_t, size_t>& common, bool has_rare_keys) {
     std::string pattern = cypher_labels(batch.names[names]) + " {";
     for (const auto& [key, field] : common)
-      pattern += fmt::format("{}{}: row[{}]", field == kFirstPropertyField ? "" : ", ", cypher_name((*batch.keys)[key]),
-                             field);
+      pattern += fmt::format("{}{}: row[{}]", field == kFirstPropertyField ? "" : ", ",
+                             graph::quoted_name((*batch.keys)[key]), field);
     pattern += '}';
     const char* rare = has_rare_keys ? "SET n += row[3] " : "";
     if (entity == graph::EntityKind::kNode)
@@ -155,7 +155,7 @@ Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target) {
   if (const Status found = client.run("CALL db.labels()");
       !found.ok() && found.error().code == ErrorCode::kDatabaseNotFound) {
     return bad_input("{} To create it, run CREATE DATABASE {} in lgraph_cli.", found.error().message,
-                     target.database.empty() ? "NAME" : cypher_name(target.database));
+                     target.database.empty() ? "NAME" : graph::quoted_name(target.database));
   }
   return {std::make_unique<OnlineSink>(std::move(client))};
 }

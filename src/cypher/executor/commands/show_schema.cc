@@ -6,6 +6,7 @@
 #include "cypher/search/vector_index.h"
 #include "graph/read/pair_unique.h"
 #include "graph/search/search_options.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 
@@ -29,12 +30,6 @@ std::string_view state_name(IndexState state) {
 
 std::string_view entity_name(EntityKind entity) { return entity == EntityKind::kNode ? "NODE" : "RELATIONSHIP"; }
 
-std::string backticked(std::string_view name) {
-  std::string text = "`";
-  for (char c : name) text.append(c == '`' ? 2 : 1, c);
-  return text + '`';
-}
-
 const std::string& token_name(const graph::Catalog& catalog, EntityKind entity, uint32_t token) {
   return entity == EntityKind::kNode ? catalog.label_name(token) : catalog.type_name(token);
 }
@@ -52,7 +47,8 @@ List key_names(const graph::Catalog& catalog, const std::vector<graph::PropertyK
 }
 
 std::string pattern(EntityKind entity, const std::string& name) {
-  return entity == EntityKind::kNode ? "(n:" + backticked(name) + ")" : "()-[r:" + backticked(name) + "]-()";
+  return entity == EntityKind::kNode ? "(n:" + graph::quoted_name(name) + ")"
+                                     : "()-[r:" + graph::quoted_name(name) + "]-()";
 }
 
 std::string properties_text(const graph::Catalog& catalog, EntityKind entity,
@@ -60,7 +56,7 @@ std::string properties_text(const graph::Catalog& catalog, EntityKind entity,
   std::string out = "(";
   for (size_t i = 0; i < keys.size(); ++i) {
     if (i != 0) out += ", ";
-    out += (entity == EntityKind::kNode ? "n." : "r.") + backticked(catalog.property_key_name(keys[i]));
+    out += (entity == EntityKind::kNode ? "n." : "r.") + graph::quoted_name(catalog.property_key_name(keys[i]));
   }
   return out + ")";
 }
@@ -89,7 +85,7 @@ std::string options_text(const IndexDefinition& index) {
   const Value* config = options.is_null() ? nullptr : options.find("indexConfig");
   if (config != nullptr) {
     for (const auto& [key, value] : config->as_map())
-      out += (out.back() == '{' ? "" : ",") + backticked(key) + ": " + graph::to_text(value);
+      out += (out.back() == '{' ? "" : ",") + graph::quoted_name(key) + ": " + graph::to_text(value);
   }
   return out + "}}";
 }
@@ -100,13 +96,13 @@ std::string create_index_text(const graph::Catalog& catalog, const IndexDefiniti
            graph::to_text(row_text(catalog.property_key_name(index.keys[0]))) + ", false, true)";
   }
   std::string text =
-      "CREATE " + std::string(index_type_name(index.kind)) + " INDEX " + backticked(index.name) + " FOR ";
+      "CREATE " + std::string(index_type_name(index.kind)) + " INDEX " + graph::quoted_name(index.name) + " FOR ";
   if (index.kind == IndexKind::kLookup || index.labels_or_types.empty()) {
     return text + (index.entity == EntityKind::kNode ? "(n) ON EACH labels(n)" : "()-[r]-() ON EACH type(r)");
   }
   std::string names;
   for (uint32_t token : index.labels_or_types)
-    names += (names.empty() ? "" : "|") + backticked(token_name(catalog, index.entity, token));
+    names += (names.empty() ? "" : "|") + graph::quoted_name(token_name(catalog, index.entity, token));
   text += index.entity == EntityKind::kNode ? "(n:" + names + ")" : "()-[r:" + names + "]-()";
   std::string properties = properties_text(catalog, index.entity, index.keys);
   if (index.kind == IndexKind::kFulltext) properties = "EACH [" + properties.substr(1, properties.size() - 2) + "]";
@@ -199,8 +195,9 @@ std::vector<Map> show_constraints(QueryContext& context) {
                         ? Value()
                         : Value::map({{"indexConfig", Value::map({})},
                                       {"indexProvider", row_text(index_provider_name(IndexKind::kRange))}})},
-        {"createStatement", row_text("CREATE CONSTRAINT " + backticked(c.name) + " FOR " + pattern(c.entity, label) +
-                                     " REQUIRE " + properties_text(catalog, c.entity, c.keys) + requirement(c))},
+        {"createStatement",
+         row_text("CREATE CONSTRAINT " + graph::quoted_name(c.name) + " FOR " + pattern(c.entity, label) + " REQUIRE " +
+                  properties_text(catalog, c.entity, c.keys) + requirement(c))},
     });
   }
   sort_by_name(&rows);
