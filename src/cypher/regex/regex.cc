@@ -8,6 +8,7 @@
 #include <exception>
 #include <functional>
 #include <list>
+#include <span>
 #include <utility>
 
 #include "base/utf8.h"
@@ -28,26 +29,77 @@ Error invalid_regex(const std::string& why, std::string_view pattern) {
                                     (shown < pattern.size() ? "...'" : "'")};
 }
 
+// Beyond the size if `at` is the end.
+size_t next_character(std::string_view text, size_t at) {
+  do ++at;
+  while (at < text.size() && is_utf8_continuation(text[at]));
+  return at;
+}
+
 class LinearMatcher {
  public:
   // Null: the pattern is beyond RE2's limits, as with a count above 1,000.
-  static std::unique_ptr<LinearMatcher> compile(QueryContext& context, const RegexNode& tree) {
+  static std::unique_ptr<LinearMatcher> compile(QueryContext& context, const RegexNode& tree, bool captures) {
     re2::RE2::Options options;
     options.set_log_errors(false);
     if (context.options().brief) options.set_max_mem(kBriefProgramBytes);
-    auto matcher = std::make_unique<LinearMatcher>(pattern_for_re2(tree), options);
+    auto matcher = std::make_unique<LinearMatcher>(pattern_for_re2(tree, captures), options);
     if (matcher->regex_.error_code() == re2::RE2::ErrorPatternTooLarge) context.refuse_briefly();
     context.check();
     return matcher->regex_.ok() ? std::move(matcher) : nullptr;
   }
   LinearMatcher(const std::string& pattern, const re2::RE2::Options& options) : regex_(pattern, options) {}
 
+  // Calls work(text), which may use find() on what it gets.
+  // RE2 cannot be interrupted. But it reads the text byte by byte, and the invalid byte 0xFF ends every match. So for
+  // long work it is given a copy of the text, and stopping the statement fills the copy with 0xFF. also_stop: if it is
+  // given, the work counts as long.
+  template <class Work>
+  void run(QueryContext& context, std::string_view text, const Work& work,
+           const std::function<void()>& also_stop = nullptr) const {
+    if (cost(text) > kMaxBriefly) context.refuse_briefly();
+    if (cost(text) <= kMaxAtOnce && !also_stop) return work(text);
+    context.room_for(text.size());
+    std::string copy(text);
+    context.run_stoppable([&] { work(copy); },
+                          [&] {
+                            std::memset(copy.data(), 0xFF, copy.size());
+                            if (also_stop) also_stop();
+                          });
+  }
+
   bool matches(QueryContext& context, std::string_view text) const {
-    const size_t work = text.size() * static_cast<size_t>(regex_.ProgramSize());
-    if (work > kMaxBriefly) context.refuse_briefly();
-    if (work > kMaxAtOnce) return matches_long(context, text);
-    WorkMeter::steps(work / kWorkPerStep);
-    return re2::RE2::FullMatch(re2::StringPiece(text.data(), text.size()), regex_);
+    bool matched = false;
+    run(context, text, [&](std::string_view given) {
+      WorkMeter::steps(cost(given) / kWorkPerStep);
+      matched = re2::RE2::FullMatch(re2::StringPiece(given.data(), given.size()), regex_);
+    });
+    return matched;
+  }
+
+  // The first match that begins at `from` or later, with as many groups as there is room for.
+  bool find(std::string_view text, size_t from, std::span<re2::StringPiece> groups) const {
+    WorkMeter::steps(1 + cost(text.substr(from)) / kWorkPerStep);
+    return regex_.Match({text.data(), text.size()}, from, text.size(), re2::RE2::UNANCHORED, groups.data(),
+                        static_cast<int>(groups.size()));
+  }
+
+  // As RegexMatches::bounds.
+  std::vector<int32_t> find_all(QueryContext& context, std::string_view whole, size_t group_count) const {
+    std::vector<int32_t> bounds;
+    std::vector<re2::StringPiece> groups(group_count);
+    run(context, whole, [&](std::string_view text) {
+      for (size_t from = 0; from <= text.size() && find(text, from, groups);) {
+        for (const re2::StringPiece& group : groups) {
+          context.tick();
+          const auto begin = group.data() == nullptr ? -1 : static_cast<int32_t>(group.data() - text.data());
+          bounds.insert(bounds.end(), {begin, begin + static_cast<int32_t>(group.size())});
+        }
+        from = static_cast<size_t>(groups[0].data() - text.data()) + groups[0].size();
+        if (groups[0].empty()) from = next_character(text, from);
+      }
+    });
+    return bounds;
   }
 
  private:
@@ -56,16 +108,7 @@ class LinearMatcher {
   static constexpr size_t kWorkPerStep = 16;
   static constexpr int64_t kBriefProgramBytes = int64_t{256} << 10;
 
-  // RE2 cannot be interrupted. But it reads the text byte by byte, and the invalid byte 0xFF ends every match. So it is
-  // given a copy of the text, and stopping the statement fills the copy with 0xFF.
-  bool matches_long(QueryContext& context, std::string_view text) const {
-    context.room_for(text.size());
-    std::string copy(text);
-    bool matched = false;
-    context.run_stoppable([&] { matched = re2::RE2::FullMatch(re2::StringPiece(copy.data(), copy.size()), regex_); },
-                          [&copy] { std::memset(copy.data(), 0xFF, copy.size()); });
-    return matched;
-  }
+  size_t cost(std::string_view text) const { return text.size() * static_cast<size_t>(regex_.ProgramSize()); }
 
   re2::RE2 regex_;
 };
@@ -89,47 +132,78 @@ class BacktrackingMatcher {
 
   bool matches(QueryContext& context, std::string_view text) {
     bool matched = false;
-    run(context, text, [&](UErrorCode& status) { matched = matcher_->matches(status) != 0; });
+    load(context, text);
+    run(context, text, nullptr,
+        [&](std::string_view, UErrorCode& status) { matched = matcher_->matches(status) != 0; });
     return matched;
   }
 
-  // As RegexMatches::bounds.
-  std::vector<int32_t> find_all(QueryContext& context, std::string_view text, int32_t groups) {
+  // As RegexMatches::bounds. guide: finds the places at which matches begin, so that no time is lost at the others;
+  // null: each place is tried.
+  std::vector<int32_t> find_all(QueryContext& context, std::string_view text, int32_t groups,
+                                const LinearMatcher* guide) {
+    load(context, text);
+    const std::vector<int32_t> bytes = bytes_by_unit(context, text);
+    const auto byte_of = [&](int32_t unit) {
+      return bytes.empty() || unit < 0 ? unit : bytes[static_cast<size_t>(unit)];
+    };
     std::vector<int32_t> bounds;
-    run(context, text, [&](UErrorCode& status) {
-      while (matcher_->find(status) != 0) {
+    run(context, text, guide, [&](std::string_view given, UErrorCode& status) {
+      size_t from = 0;
+      const auto find_next = [&] {
+        if (guide == nullptr) return matcher_->find(status) != 0;
+        re2::StringPiece match;
+        if (from > given.size() || !guide->find(given, from, {&match, 1})) return false;
+        const ptrdiff_t byte = match.data() - given.data();
+        return matcher_->find(bytes.empty() ? byte : std::ranges::lower_bound(bytes, byte) - bytes.begin(), status) !=
+               0;
+      };
+      while (find_next()) {
         for (int32_t group = 0; group < groups; ++group) {
           context.tick();
-          bounds.insert(bounds.end(), {matcher_->start(group, status), matcher_->end(group, status)});
+          bounds.insert(bounds.end(), {byte_of(matcher_->start(group, status)), byte_of(matcher_->end(group, status))});
         }
+        from = static_cast<size_t>(byte_of(matcher_->end(status)));
+        if (matcher_->start(status) == matcher_->end(status)) from = next_character(text, from);
       }
     });
-    if (static_cast<size_t>(text_.length()) == text.size()) return bounds;
+    return bounds;
+  }
+
+ private:
+  void load(QueryContext& context, std::string_view text) {
+    context.room_for(text.size() * sizeof(char16_t));
+    if (text.size() > kMaxStackBytes) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
+    text_ = icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
+    if (text_.isBogus()) throw std::bad_alloc();
+    context_ = &context;
+    matcher_->reset(text_);
+  }
+
+  // Where each UTF-16 unit of the loaded text begins in UTF-8, and where it ends. Empty: the two are the same.
+  std::vector<int32_t> bytes_by_unit(QueryContext& context, std::string_view text) const {
+    std::vector<int32_t> bytes;
+    if (static_cast<size_t>(text_.length()) == text.size()) return bytes;
     context.room_for(text.size() * sizeof(int32_t));
-    std::vector<int32_t> bytes;  // by UTF-16 unit
     for (size_t at = 0; at < text.size(); ++at) {
       context.tick();
       const bool is_pair = static_cast<unsigned char>(text[at]) >= 0xF0;
       if (!is_utf8_continuation(text[at])) bytes.insert(bytes.end(), is_pair ? 2 : 1, static_cast<int32_t>(at));
     }
     bytes.resize(static_cast<size_t>(text_.length()) + 1, static_cast<int32_t>(text.size()));
-    for (int32_t& bound : bounds)
-      if (bound >= 0) bound = bytes[static_cast<size_t>(bound)];
-    return bounds;
+    return bytes;
   }
 
- private:
-  void run(QueryContext& context, std::string_view text, const std::function<void(UErrorCode&)>& work) {
-    context.room_for(text.size() * sizeof(char16_t));
-    if (text.size() > kMaxStackBytes) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
-    text_ = icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
-    if (text_.isBogus()) throw std::bad_alloc();
-    context_ = &context;
+  // Works on the loaded text. `work` gets it in the form in which `guide` has to read it.
+  void run(QueryContext& context, std::string_view text, const LinearMatcher* guide,
+           const std::function<void(std::string_view, UErrorCode&)>& work) {
     UErrorCode status = U_ZERO_ERROR;
-    matcher_->reset(text_);
-    const auto match = [&] { work(status); };
-    if (text_.length() <= kMaxUnitsAtOnce) match();
-    else context.run_stoppable(match, [this] { spoil_text(); });
+    const auto match = [&](std::string_view given) { work(given, status); };
+    std::function<void()> stop;
+    if (text_.length() > kMaxUnitsAtOnce) stop = [this] { spoil_text(); };
+    if (guide != nullptr) guide->run(context, text, match, stop);
+    else if (stop) context.run_stoppable([&] { match(text); }, stop);
+    else match(text);
     if (ended_) std::rethrow_exception(std::exchange(ended_, nullptr));
     context.check();
     if (U_FAILURE(status)) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
@@ -174,10 +248,10 @@ void require_answerable(const RegexStudy& study, std::string_view text, std::str
 
 class JavaRegex final : public Regex {
  public:
-  // Throws RegexRefusal.
-  JavaRegex(QueryContext& context, std::string_view pattern)
-      : tree_(parse_regex(context, pattern)), study_(study_regex(&tree_)), pattern_(pattern) {
-    if (study_.regular) linear_ = LinearMatcher::compile(context, tree_);
+  // whole: for matches(); otherwise for find_all(). Throws RegexRefusal.
+  JavaRegex(QueryContext& context, std::string_view pattern, bool whole)
+      : tree_(parse_regex(context, pattern, &groups_)), study_(study_regex(&tree_, whole)), pattern_(pattern) {
+    if (study_.regular) linear_ = LinearMatcher::compile(context, tree_, !whole && !study_.empty_rounds);
     if (linear_ == nullptr) backtracking_ = std::make_unique<BacktrackingMatcher>(context, tree_);
   }
 
@@ -185,17 +259,37 @@ class JavaRegex final : public Regex {
 
   bool matches(QueryContext& context, std::string_view text) override {
     context.reads(text.size());
-    if (linear_ != nullptr && traits_of(text, study_.needs_icu) == 0) return linear_->matches(context, text);
+    const LinearMatcher* linear = linear_for(text);
+    return linear != nullptr ? linear->matches(context, text) : backtracking_for(context, text).matches(context, text);
+  }
+
+  RegexMatches find_all(QueryContext& context, std::string_view text) {
+    if (text.data() == nullptr) text = "";  // to RE2 a null pointer is a group that took no part
+    const uint32_t groups = groups_.count + 1;
+    const LinearMatcher* linear = text.size() < INT32_MAX ? linear_for(text) : nullptr;
+    return {text, groups, groups_.names,
+            linear != nullptr && !study_.empty_rounds
+                ? linear->find_all(context, text, groups)
+                : backtracking_for(context, text).find_all(context, text, static_cast<int32_t>(groups), linear)};
+  }
+
+ private:
+  // Null: RE2 would not find what Java finds in this text.
+  const LinearMatcher* linear_for(std::string_view text) const {
+    return linear_ != nullptr && traits_of(text, study_.needs_icu) == 0 ? linear_.get() : nullptr;
+  }
+
+  BacktrackingMatcher& backtracking_for(QueryContext& context, std::string_view text) {
     require_answerable(study_, text, pattern_);
     try {
       if (backtracking_ == nullptr) backtracking_ = std::make_unique<BacktrackingMatcher>(context, tree_);
     } catch (const RegexRefusal& refusal) {
       throw_error(invalid_regex(refusal.why, pattern_));
     }
-    return backtracking_->matches(context, text);
+    return *backtracking_;
   }
 
- private:
+  RegexGroups groups_;
   RegexNode tree_;
   RegexStudy study_;
   std::string pattern_;
@@ -206,47 +300,30 @@ class JavaRegex final : public Regex {
 }  // namespace
 
 struct CompiledSearches {
-  struct Search {
-    std::string pattern;
-    RegexGroups groups{};
-    RegexStudy study{};
-    std::function<std::vector<int32_t>(QueryContext&, std::string_view, int32_t)> find_all{};
-  };
-
-  const Search& of(QueryContext& context, std::string_view pattern) {
-    constexpr size_t kKept = 16;
-    if (const auto known = std::ranges::find(recent, pattern, &Search::pattern); known != recent.end()) {
-      recent.splice(recent.begin(), recent, known);
-      return recent.front();
-    }
-    Search search{std::string(pattern)};
-    try {
-      RegexNode tree = parse_regex(context, pattern, &search.groups);
-      search.study = study_regex(&tree, false);
-      search.find_all =
-          std::bind_front(&BacktrackingMatcher::find_all, std::make_shared<BacktrackingMatcher>(context, tree));
-    } catch (const RegexRefusal& refusal) {
-      throw_error(invalid_regex(refusal.why, pattern));
-    }
-    if (recent.size() == kKept) recent.pop_back();
-    return recent.emplace_front(std::move(search));
-  }
-
-  std::list<Search> recent;  // the last used first
+  std::list<std::unique_ptr<Regex>> recent;  // each a JavaRegex for find_all(), the last used first
 };
 
 RegexMatches find_matches(QueryContext& context, std::string_view text, std::string_view pattern) {
+  constexpr size_t kKept = 16;
   std::shared_ptr<CompiledSearches>& searches = context.compiled_searches();
   if (searches == nullptr) searches = std::make_shared<CompiledSearches>();
-  const CompiledSearches::Search& search = searches->of(context, pattern);
-  require_answerable(search.study, text, pattern);
-  const uint32_t groups = search.groups.count + 1;
-  return {text, groups, search.groups.names, search.find_all(context, text, static_cast<int32_t>(groups))};
+  std::list<std::unique_ptr<Regex>>& recent = searches->recent;
+  if (const auto known = std::ranges::find(recent, pattern, &Regex::pattern); known != recent.end()) {
+    recent.splice(recent.begin(), recent, known);
+  } else {
+    try {
+      recent.push_front(std::make_unique<JavaRegex>(context, pattern, false));
+    } catch (const RegexRefusal& refusal) {
+      throw_error(invalid_regex(refusal.why, pattern));
+    }
+    if (recent.size() > kKept) recent.pop_back();
+  }
+  return static_cast<JavaRegex&>(*recent.front()).find_all(context, text);
 }
 
 Result<std::unique_ptr<Regex>> Regex::compile(QueryContext& context, std::string_view pattern) {
   try {
-    return std::unique_ptr<Regex>(std::make_unique<JavaRegex>(context, pattern));
+    return std::unique_ptr<Regex>(std::make_unique<JavaRegex>(context, pattern, true));
   } catch (const RegexRefusal& refusal) {
     return invalid_regex(refusal.why, pattern);
   }

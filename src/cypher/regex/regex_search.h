@@ -1,7 +1,7 @@
 #pragma once
 
-// Finding a regular expression inside a text, as Java's Matcher.find does. ICU does all of it, under the statement's
-// limits. All throw QueryError.
+// Finding a regular expression inside a text, as Java's Matcher.find does. It uses the libraries as regex.h
+// does, under the statement's limits. All throw QueryError.
 
 #include <cstdint>
 #include <map>

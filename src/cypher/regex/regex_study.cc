@@ -179,6 +179,7 @@ class RegexStudent {
     const bool simple = possessive || body.kind != RegexKind::kGroup || (facts.deterministic && !optional);
     node->atomic_rounds = possessive || (simple && facts.line_break);
     if (node->atomic_rounds) result_.regular = false;
+    result_.empty_rounds |= facts.may_be_empty;
     if (simple) end_part(first, possessive ? 0 : body.group);
     for_captures(first, [&](Capture& capture) {
       capture.avoidable = true;

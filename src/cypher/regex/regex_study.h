@@ -28,9 +28,10 @@ uint8_t traits_of(std::string_view text, uint8_t wanted);
 std::string_view describe_trait(uint8_t traits);
 
 struct RegexStudy {
-  bool regular = true;       // RE2 has all that it needs
-  uint8_t needs_icu = 0;     // texts for which RE2's anchors are not Java's
-  uint8_t unanswerable = 0;  // texts for which neither library has Java's answer
+  bool regular = true;        // RE2 has all that it needs
+  bool empty_rounds = false;  // a round of a loop may be empty: RE2 then has other groups, and ends, than Java
+  uint8_t needs_icu = 0;      // texts for which RE2's anchors are not Java's
+  uint8_t unanswerable = 0;   // texts for which neither library has Java's answer
 };
 
 // Also spells out in the tree what Java does implicitly. Throws RegexRefusal if no text can be answered for sure.

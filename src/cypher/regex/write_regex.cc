@@ -57,7 +57,7 @@ std::string anchor_for_re2(const RegexNode& node) {
 
 class RegexWriter {
  public:
-  explicit RegexWriter(bool icu) : icu_(icu) {}
+  RegexWriter(bool icu, bool captures) : icu_(icu), captures_(captures) {}
 
   std::string run(const RegexNode& tree) {
     write(tree);
@@ -87,7 +87,7 @@ class RegexWriter {
       case Kind::kBackReference:
         out_ += fmt::format(R"((?{}:\{}))", node.folding == CaseFolding::kNone ? "" : "i", node.group);
         break;
-      case Kind::kGroup: enclose(icu_ && node.group != 0 ? "(" : "(?:", node.children[0]); break;
+      case Kind::kGroup: enclose(captures_ && node.group != 0 ? "(" : "(?:", node.children[0]); break;
       case Kind::kAtomicGroup: enclose("(?>", node.children[0]); break;
       case Kind::kLookAhead: enclose(node.negated ? "(?!" : "(?=", node.children[0]); break;
       case Kind::kLookBehind: enclose(node.negated ? "(?<!" : "(?<=", node.children[0]); break;
@@ -142,14 +142,14 @@ class RegexWriter {
     out_ += ']';
   }
 
-  bool icu_;
+  bool icu_, captures_;
   std::string out_;
   size_t nodes_ = 0, loops_ = 0;
 };
 
 }  // namespace
 
-std::string pattern_for_re2(const RegexNode& tree) { return RegexWriter(false).run(tree); }
-std::string pattern_for_icu(const RegexNode& tree) { return RegexWriter(true).run(tree); }
+std::string pattern_for_re2(const RegexNode& tree, bool captures) { return RegexWriter(false, captures).run(tree); }
+std::string pattern_for_icu(const RegexNode& tree) { return RegexWriter(true, true).run(tree); }
 
 }  // namespace graft::cypher

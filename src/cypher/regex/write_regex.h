@@ -8,8 +8,8 @@
 
 namespace graft::cypher {
 
-// Only for a tree that is regular (RegexStudy).
-std::string pattern_for_re2(const RegexNode& tree);
+// Only for a tree that is regular (RegexStudy). captures: whether its groups are wanted.
+std::string pattern_for_re2(const RegexNode& tree, bool captures);
 // None of its characters matches a surrogate. Throws RegexRefusal if ICU would take long to compile it.
 std::string pattern_for_icu(const RegexNode& tree);
 

@@ -1,0 +1,76 @@
+#include "cypher/regex/regex_search.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "env/posix/clock.h"
+
+namespace graft::cypher {
+namespace {
+
+class RegexSearch : public testing::Test {
+ protected:
+  std::string pick(std::initializer_list<const char*> choices) { return choices.begin()[random_() % choices.size()]; }
+
+  std::string random_pattern(int depth) {
+    std::string out;
+    for (size_t parts = 1 + random_() % 3; parts > 0; --parts) {
+      if (random_() % 8 == 0) {
+        out += pick({"^", "$", "\\b", "\\B", "(?m:^)", "(?m:$)", "|"});
+        continue;
+      }
+      const bool group = depth > 0 && random_() % 3 == 0;
+      out += group ? pick({"(", "(", "(?:"}) + random_pattern(depth - 1) + ")"
+                   : pick({"a", "a", "b", ".", "[ab]", "[^a]", "é", "\\s"});
+      out += pick({"", "", "", "*", "+", "?", "*?", "+?", "??", "{2}", "{1,2}", "{0,2}?"});
+      if (parts > 1 && random_() % 5 == 0) out += '|';
+    }
+    return out;
+  }
+
+  // Nothing for a pattern that is refused.
+  std::optional<std::vector<int32_t>> bounds(const std::string& text, const std::string& pattern) {
+    try {
+      return find_matches(context_, text, pattern).bounds;
+    } catch (const QueryError& error) {
+      EXPECT_EQ(error.code, ErrorCode::kSemantic) << pattern;
+      return std::nullopt;
+    }
+  }
+
+  std::mt19937 random_{1};  // NOLINT(bugprone-random-generator-seed): the same cases in each run
+  env::PosixClock clock_;
+  QueryContext context_{nullptr, nullptr, {.timeout = std::chrono::seconds(300), .clock = &clock_}};
+  const QueryContext::Stretch stretch_{context_};
+};
+
+TEST_F(RegexSearch, BothLibrariesFindTheSameMatchesAndGroups) {
+  size_t compared = 0;
+  for (int i = 0; i < 2000; ++i) {
+    const std::string pattern = random_pattern(2);
+    for (int j = 0; j < 6; ++j) {
+      std::string text;
+      for (size_t length = random_() % 8; length > 0; --length)
+        text += pick({"a", "a", "a", "b", "b", " ", "\n", "é", "😀"});
+      const auto by_icu = bounds(text, "(?=)(?:" + pattern + ")");  // RE2 has no look-ahead
+      if (!by_icu) continue;
+      ASSERT_EQ(bounds(text, pattern), by_icu) << pattern << " in '" << text << "'";
+      ++compared;
+    }
+  }
+  EXPECT_GT(compared, 10'000U);
+}
+
+TEST_F(RegexSearch, PlacesWithoutAMatchTakeNoBacktracking) {
+  for (const size_t length : {size_t{60}, size_t{200'000}}) {
+    const std::string run(length, 'a');
+    for (const char* pattern : {"(a+)+b", "(a|aa)+b", "(a*)*b", "(a|a?)+b"}) {
+      EXPECT_EQ(replace_matches(context_, run, pattern, ""), run) << pattern;
+      EXPECT_EQ(replace_matches(context_, "éab" + run + " ab", pattern, "-"), "é-" + run + " -") << pattern;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace graft::cypher
