@@ -52,11 +52,6 @@ void SimNetwork::block(int from, int to) {
   }
 }
 
-void SimNetwork::unblock(int from, int to) {
-  blocked_.erase({from, to});
-  kick_stalled();
-}
-
 void SimNetwork::unblock_all() {
   blocked_.clear();
   kick_stalled();

@@ -41,9 +41,8 @@ class SimNetwork {
   SimRandom& random() { return random_; }
   NetworkConditions conditions;
 
-  // One way. A connection that crosses it may break some time later; else its bytes wait for unblock.
+  // One way. A connection that crosses it may break some time later; else its bytes wait for unblock_all.
   void block(int from, int to);
-  void unblock(int from, int to);
   void unblock_all();
   bool blocked(int from, int to) const { return blocked_.count({from, to}) > 0; }
   // Breaks one connection between the two, if there is one.

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "apoc/functions/helpers.h"
+#include "base/edit_distance.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -15,36 +16,21 @@ struct TextPair {
   std::vector<uint32_t> a, b;
 };
 
-size_t edit_distance(QueryContext& context, const TextPair& texts) {
-  room_for_many(context, texts.b.size(), sizeof(size_t));
-  std::vector<size_t> row(texts.b.size() + 1);
-  std::iota(row.begin(), row.end(), 0);
-  for (const uint32_t c : texts.a) {
-    size_t diagonal = row[0]++;
-    for (size_t j = 1; j < row.size(); ++j) {
-      context.tick();
-      const size_t replaced = diagonal + (c == texts.b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({replaced, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row.back();
-}
-
 Value text_levenshtein(QueryContext& context, Arguments args) {
-  return count_value(edit_distance(context, TextPair(context, args)));
+  const TextPair texts(context, args);
+  return count_value(edit_distance(texts.a, texts.b));
 }
 
 Value text_levenshtein_similarity(QueryContext& context, Arguments args) {
   const TextPair texts(context, args);
   const auto longer = static_cast<double>(std::max(texts.a.size(), texts.b.size()));
-  return Value::floating(longer == 0 ? 1 : (longer - static_cast<double>(edit_distance(context, texts))) / longer);
+  return Value::floating(longer == 0 ? 1 : (longer - static_cast<double>(edit_distance(texts.a, texts.b))) / longer);
 }
 
 Value text_fuzzy_match(QueryContext& context, Arguments args) {
   const TextPair texts(context, args);
   const size_t allowed = texts.a.size() < 3 ? 0 : texts.a.size() < 5 ? 1 : 2;
-  return Value::boolean(edit_distance(context, texts) <= allowed);
+  return Value::boolean(edit_distance(texts.a, texts.b, allowed) <= allowed);
 }
 
 Value text_hamming(QueryContext& context, Arguments args) {

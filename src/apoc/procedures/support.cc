@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "apoc/functions/helpers.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/runtime/nested_statement.h"
 
@@ -21,10 +22,7 @@ namespace {
 
 }  // namespace
 
-Value ApocConfig::value(std::string_view key) const {
-  const Value* found = map_.find(key);
-  return found == nullptr ? Value() : *found;
-}
+Value ApocConfig::value(std::string_view key) const { return apoc::option_of(map_, key); }
 
 int64_t ApocConfig::integer(std::string_view key, int64_t otherwise) const {
   const Value v = value(key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/edit_distance.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/regex/regex.h"
 #include "cypher/search/text_distance.h"
@@ -55,7 +56,7 @@ TermPattern terms_near(const std::string& word, float asked) {
   const auto edits = static_cast<uint32_t>(std::min(asked >= 1 || asked == 0 ? asked : (1 - asked) * length, 2.0f));
   return {{}, never_passed, [wanted, edits](std::string_view term) {
             const std::vector<uint32_t> other = decode_utf8(term);
-            const uint32_t distance = edit_distance(wanted, other, edits);
+            const auto distance = static_cast<uint32_t>(edit_distance(wanted, other, edits, Transpositions::kOneEdit));
             if (distance > edits) return kNoMatch;
             const auto shorter = static_cast<float>(std::max<size_t>(1, std::min(wanted.size(), other.size())));
             return std::max(0.0f, 1 - static_cast<float>(distance) / shorter);

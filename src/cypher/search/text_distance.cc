@@ -6,26 +6,6 @@
 
 namespace graft::cypher {
 
-uint32_t edit_distance(const std::vector<uint32_t>& a, const std::vector<uint32_t>& b, uint32_t most) {
-  size_t n = a.size(), m = b.size();
-  if ((n > m ? n - m : m - n) > most) return most + 1;
-  std::vector<uint32_t> before(m + 1), last(m + 1), row(m + 1);
-  for (size_t j = 0; j <= m; ++j) last[j] = static_cast<uint32_t>(j);
-  for (size_t i = 1; i <= n; ++i) {
-    row[0] = static_cast<uint32_t>(i);
-    uint32_t least = row[0];
-    for (size_t j = 1; j <= m; ++j) {
-      row[j] = std::min({last[j] + 1, row[j - 1] + 1, last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) row[j] = std::min(row[j], before[j - 2] + 1);
-      least = std::min(least, row[j]);
-    }
-    if (least > most) return most + 1;
-    std::swap(before, last);
-    std::swap(last, row);
-  }
-  return last[m];
-}
-
 WildcardPattern::WildcardPattern(std::string_view pattern,
                                  const std::function<std::string(std::string_view)>& normalize) {
   std::string literal;

@@ -10,10 +10,6 @@
 
 namespace graft::cypher {
 
-// The number of insertions, deletions, substitutions and transpositions (each character moved once) that turn one text
-// into the other. Any number above `most` if there are more.
-uint32_t edit_distance(const std::vector<uint32_t>& a, const std::vector<uint32_t>& b, uint32_t most);
-
 // A pattern with * (any characters) and ? (one character); a backslash makes the next character literal.
 class WildcardPattern {
  public:

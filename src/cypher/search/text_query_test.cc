@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/edit_distance.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/parser/position.h"
 #include "cypher/search/text_distance.h"
@@ -11,7 +12,9 @@
 namespace graft::cypher {
 namespace {
 
-uint32_t distance(std::string_view a, std::string_view b) { return edit_distance(decode_utf8(a), decode_utf8(b), 2); }
+uint32_t distance(std::string_view a, std::string_view b) {
+  return static_cast<uint32_t>(edit_distance(decode_utf8(a), decode_utf8(b), 2, Transpositions::kOneEdit));
+}
 
 TEST(TextDistance, CountsEdits) {
   EXPECT_EQ(distance("", ""), 0u);

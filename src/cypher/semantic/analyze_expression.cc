@@ -5,6 +5,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 
+#include "base/edit_distance.h"
 #include "base/work_meter.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/procedures/registry.h"
@@ -86,20 +87,8 @@ std::string nearest_name(std::string_view name, const std::vector<std::string>& 
   size_t best_distance = std::max<size_t>(1, wanted.size() / 3) + 1;
   for (const std::string& candidate : known) {
     const std::string other = absl::AsciiStrToLower(candidate);
-    if (other.size() > wanted.size() + best_distance || wanted.size() > other.size() + best_distance) continue;
-    std::vector<size_t> row(other.size() + 1);
-    for (size_t j = 0; j <= other.size(); ++j) row[j] = j;
-    for (size_t i = 1; i <= wanted.size(); ++i) {
-      size_t diagonal = row[0];
-      row[0] = i;
-      for (size_t j = 1; j <= other.size(); ++j) {
-        const size_t above = row[j];
-        row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + (wanted[i - 1] == other[j - 1] ? 0 : 1)});
-        diagonal = above;
-      }
-    }
-    if (row.back() < best_distance) {
-      best_distance = row.back();
+    if (const size_t distance = edit_distance(wanted, other, best_distance); distance < best_distance) {
+      best_distance = distance;
       best = candidate;
     }
   }

@@ -5,6 +5,7 @@
 namespace graft::server {
 namespace {
 
+using cypher::count_value;
 using graph::Value;
 
 Value wall_time_value(env::Duration wall) {
@@ -13,9 +14,7 @@ Value wall_time_value(env::Duration wall) {
       {graph::floor_div(ms, 1000), static_cast<int32_t>(graph::floor_mod(ms, 1000) * 1'000'000), 0, ""});
 }
 
-Value count_value(uint64_t count, bool known = true) {
-  return known ? Value::integer(static_cast<int64_t>(count)) : Value();
-}
+Value count_if_known(uint64_t count, bool known) { return known ? count_value(count) : Value(); }
 Value remark_value(const std::string& text) { return text.empty() ? Value() : Value::string(text); }
 
 std::vector<std::vector<Value>> health_rows(const replication::Replica& replica) {
@@ -28,8 +27,8 @@ std::vector<std::vector<Value>> health_rows(const replication::Replica& replica)
     rows.push_back({count_value(m.id), Value::string(m.ip), count_value(m.bolt_port), count_value(m.bolt_raft_port),
                     Value::boolean(m.id == replica.self()), Value::string(h.leads ? "leader" : role),
                     Value::string(health_name(h.health)), wall_time_value(h.since),
-                    h.last_seen ? wall_time_value(*h.last_seen) : Value(), count_value(h.term, h.term != 0),
-                    count_value(h.applied, seen), count_value(h.lag, seen), remark_value(h.reason),
+                    h.last_seen ? wall_time_value(*h.last_seen) : Value(), count_if_known(h.term, h.term != 0),
+                    count_if_known(h.applied, seen), count_if_known(h.lag, seen), remark_value(h.reason),
                     Value::string(advertised_address(m, advertised))});
   }
   return rows;
@@ -39,7 +38,7 @@ std::vector<std::vector<Value>> event_rows(const replication::Replica& replica) 
   std::vector<std::vector<Value>> rows;
   for (const replication::ClusterEvent& e : replica.events()) {
     rows.push_back({wall_time_value(e.time), Value::string(e.kind), count_value(e.member),
-                    count_value(e.term, e.term != 0),
+                    count_if_known(e.term, e.term != 0),
                     e.duration ? Value::integer(*e.duration / std::chrono::milliseconds(1)) : Value(),
                     Value::string(e.summary), remark_value(e.detail)});
   }

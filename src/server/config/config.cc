@@ -1,5 +1,6 @@
 #include "server/config/config.h"
 
+#include "base/edit_distance.h"
 #include "base/user_text.h"
 #include "base/utf8.h"
 #include "env/downloader.h"
@@ -93,27 +94,11 @@ bool turns_rpc_cluster_off(const Json& file, const std::vector<std::pair<std::st
   return off;
 }
 
-// Levenshtein distance.
-size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t above = row[j];
-      row[j] = std::min({above + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      diagonal = above;
-    }
-  }
-  return row[b.size()];
-}
-
 std::string_view nearest_key(std::string_view name) {
   std::string_view best;
   size_t least = SIZE_MAX;
   for (const ConfigKey& key : config_keys()) {
-    const size_t distance = edit_distance(name, key.name);
+    const size_t distance = edit_distance<std::string_view>(name, key.name);
     if (distance < least) {
       least = distance;
       best = key.name;
