@@ -3,11 +3,9 @@
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/expression/constant.h"
-#include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
-#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/plan_cache.h"
 #include "cypher/planner/informed_plan.h"
@@ -15,6 +13,7 @@
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer.h"
 #include "cypher/semantic/notifications.h"
+#include "cypher/server_command.h"
 #include "cypher/used_database.h"
 #include "env/heap.h"
 #include "env/running_statement.h"
@@ -22,116 +21,6 @@
 
 namespace graft::cypher {
 namespace {
-
-bool has_server_show(const PlanNode* node) {
-  if (node == nullptr) return false;
-  if (node->op == PlanOp::kShow) {
-    const ShowKind kind = static_cast<const ShowCommand&>(*static_cast<const PlanShow*>(node)->command).show;
-    return kind == ShowKind::kTransactions || kind == ShowKind::kTerminateTransactions || kind == ShowKind::kSettings;
-  }
-  return has_server_show(node->left) || has_server_show(node->right);
-}
-
-bool has_show(const PlanNode* node) {
-  return node != nullptr && (node->op == PlanOp::kShow || has_show(node->left) || has_show(node->right));
-}
-
-// Whether no clause of the plan reads or writes the graph.
-bool only_shows(const PlanNode* node) {
-  if (node == nullptr) return true;
-  switch (node->op) {
-    case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply: return only_shows(node->left);
-    case PlanOp::kShow:
-    case PlanOp::kArgument:
-    case PlanOp::kApply:
-    case PlanOp::kUnion:
-    case PlanOp::kUnwind:
-    case PlanOp::kFilter:
-    case PlanOp::kProjection:
-    case PlanOp::kEagerAggregation:
-    case PlanOp::kDistinct:
-    case PlanOp::kSort:
-    case PlanOp::kTop:
-    case PlanOp::kSkip:
-    case PlanOp::kLimit:
-    case PlanOp::kEmptyResult:
-    case PlanOp::kProduceResults: return only_shows(node->left) && only_shows(node->right);
-    default: return false;
-  }
-}
-
-int count_nodes(const PlanNode* node) {
-  return node == nullptr ? 0 : 1 + count_nodes(node->left) + count_nodes(node->right);
-}
-
-// Whether the plan only calls a procedure about the server, and filters, projects or orders its rows.
-bool calls_server(const PlanNode* node) {
-  while (has_trait(*node, OperatorTraits::kRowsOnly)) node = node->left;
-  if (node->op != PlanOp::kProcedureCall) return false;
-  const ProcedureInfo* procedure = static_cast<const PlanProcedureCall*>(node)->procedure;
-  const bool alone = node->left == nullptr || node->left->op == PlanOp::kArgument;
-  return alone && procedure != nullptr && procedure->mode == ProcedureMode::kDbms && !procedure->server_side;
-}
-
-// Operators of subqueries in expressions are not in the tree, but are included in node_count.
-bool asks_server_only(const Plan& plan) {
-  return (has_server_show(plan.root) && only_shows(plan.root)) ||
-         (calls_server(plan.root) && count_nodes(plan.root) == plan.node_count);
-}
-
-// How a statement affects users, roles and databases. SHOW only reads them, and is recognized by its first word.
-enum class Administration : uint8_t { kNone, kAny, kOwnPassword, kDatabases };
-
-Administration administration_of(const PlanNode* node) {
-  for (; node != nullptr; node = node->left) {
-    if (node->op == PlanOp::kSchemaCommand) {
-      const Command& command = *static_cast<const PlanSchemaCommand*>(node)->command;
-      if (command.kind == CommandKind::kDatabase) return Administration::kDatabases;
-      if (command.kind != CommandKind::kAccess) return Administration::kNone;
-      const bool own = static_cast<const AccessCommand&>(command).verb == AccessVerb::kChangeOwnPassword;
-      return own ? Administration::kOwnPassword : Administration::kAny;
-    }
-    if (node->op != PlanOp::kProcedureCall) continue;
-    const ProcedureInfo* procedure = static_cast<const PlanProcedureCall*>(node)->procedure;
-    if (procedure != nullptr && procedure->name.starts_with("dbms.graph.") && procedure->mode == ProcedureMode::kWrite)
-      return Administration::kDatabases;
-    if (procedure == nullptr || !procedure->name.starts_with("dbms.security.")) return Administration::kNone;
-    return procedure->name.ends_with(".changePassword") ? Administration::kOwnPassword : Administration::kAny;
-  }
-  return Administration::kNone;
-}
-
-// Whether the plan has no operator but these, and those that work on their rows: a command about users or databases,
-// SHOW of something else than the schema, and a procedure about the server.
-bool leaves_graph_alone(const PlanNode* node) {
-  if (node == nullptr) return true;
-  bool alone = node->op == PlanOp::kArgument || node->op == PlanOp::kEmptyResult ||
-               node->op == PlanOp::kProduceResults || node->op == PlanOp::kApply ||
-               has_trait(*node, OperatorTraits::kRowsOnly);
-  if (node->op == PlanOp::kSchemaCommand)
-    alone = static_cast<const PlanSchemaCommand*>(node)->command->kind >= CommandKind::kAccess;
-  if (node->op == PlanOp::kShow) {
-    const ShowKind kind = static_cast<const ShowCommand&>(*static_cast<const PlanShow*>(node)->command).show;
-    alone = kind != ShowKind::kIndexes && kind != ShowKind::kConstraints;
-  }
-  if (node->op == PlanOp::kProcedureCall) {
-    const ProcedureInfo* called = static_cast<const PlanProcedureCall*>(node)->procedure;
-    alone = called != nullptr && (called->mode == ProcedureMode::kDbms || called->name.starts_with("dbms.security.") ||
-                                  (called->name.starts_with("dbms.graph.") && !called->name.ends_with("Schema")));
-  }
-  return alone && leaves_graph_alone(node->left) && leaves_graph_alone(node->right);
-}
-
-bool has_call_or_command(const PlanNode* node) {
-  return node != nullptr &&
-         (node->op == PlanOp::kShow || node->op == PlanOp::kProcedureCall || node->op == PlanOp::kSchemaCommand ||
-          has_call_or_command(node->left) || has_call_or_command(node->right));
-}
-
-bool plan_needs_graph(const Plan& plan) {
-  return !has_call_or_command(plan.root) || !leaves_graph_alone(plan.root) || count_nodes(plan.root) < plan.node_count;
-}
 
 std::optional<env::Duration> wait_of(const Statement& statement) {
   if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
@@ -146,45 +35,38 @@ std::optional<UsedDatabase> copy_source_of(const Statement& statement) {
   return static_cast<const DatabaseCommand&>(*statement.command).source;
 }
 
-bool calls_cdc(const PlanNode* node) {
-  if (node == nullptr) return false;
-  const ProcedureInfo* called =
-      node->op == PlanOp::kProcedureCall ? static_cast<const PlanProcedureCall*>(node)->procedure : nullptr;
-  return (called != nullptr && called->name.starts_with("db.cdc.")) || calls_cdc(node->left) || calls_cdc(node->right);
-}
-
-bool has_transaction_apply(const PlanNode* node) {
-  if (node == nullptr) return false;
-  return node->op == PlanOp::kTransactionApply || has_transaction_apply(node->left) ||
-         has_transaction_apply(node->right);
+// The operator of a statement that is one CALL.
+const PlanProcedureCall* standalone_call_of(const Plan& plan) {
+  const PlanNode* node = plan.root;
+  while (node != nullptr && node->op != PlanOp::kProcedureCall) node = node->left;
+  GRAFT_CHECK(node != nullptr);
+  return static_cast<const PlanProcedureCall*>(node);
 }
 
 class Prepared final : public PreparedQuery {
  public:
   // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
   Prepared(std::string_view text, PlannedStatement planned, std::shared_ptr<const Plan> unproved,
-           std::vector<Notification> notifications, const Statement& statement, const PlanProcedureCall* server_side,
-           bool restricted, uint64_t bytes)
+           std::vector<Notification> notifications, const Statement& statement, Analysis analysis, bool restricted,
+           uint64_t bytes)
       : text_(text.substr(0, kMaxTextBytes)),
         planned_(std::move(planned)),
         unproved_(std::move(unproved)),
         notifications_(std::move(notifications)),
         mode_(statement.mode),
         language_(statement.language),
-        server_side_(server_side),
+        server_side_(analysis.server_call ? standalone_call_of(*planned_.plan) : nullptr),
         bytes_(bytes),
         restricted_(restricted),
-        in_batches_(has_transaction_apply(planned_.plan->root)),
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
-        asks_server_(asks_server_only(*planned_.plan)),
         depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
-        shows_beside_graph_(has_show(planned_.plan->root) && !only_shows(planned_.plan->root)),
-        administration_(administration_of(planned_.plan->root)),
-        needs_graph_(!asks_server_ && plan_needs_graph(*planned_.plan)),
+        effects_(analysis.effects),
+        searched_indexes_(std::move(analysis.searched_indexes)),
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
-        reads_changes_(calls_cdc(planned_.plan->root)),
         wait_(wait_of(statement)) {
+    // The planner finds the writes by itself.
+    GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.has(Effect::kWritesGraph) || effects_.changes_records());
     if (wait_) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
@@ -199,14 +81,19 @@ class Prepared final : public PreparedQuery {
   PlanDescription plan() const override { return describe_plan(*planned_.plan, !restricted_); }
   uint64_t memory_bytes() const override { return bytes_; }
 
-  bool commits_in_batches() const override { return in_batches_ || begins_with_batches_; }
-  bool needs_autocommit() const override { return in_batches_; }
-  bool asks_server() const override { return asks_server_; }
-  bool shows_beside_graph() const override { return shows_beside_graph_; }
-  bool administers() const override { return administration_ != Administration::kNone; }
-  bool changes_own_password() const override { return administration_ == Administration::kOwnPassword; }
-  bool changes_databases() const override { return administration_ == Administration::kDatabases; }
-  bool needs_graph() const override { return needs_graph_; }
+  bool commits_in_batches() const override { return effects_.has(Effect::kCommitsBatches) || begins_with_batches_; }
+  Effects effects() const override { return effects_; }
+  std::vector<std::string> searched_indexes(const graph::Map& parameters) const override {
+    std::vector<std::string> names;
+    for (const GivenName& given : searched_indexes_) {
+      if (!given.is_parameter) names.push_back(given.text);
+      for (const auto& [name, value] : parameters) {
+        if (given.is_parameter && name == given.text && value.type() == graph::ValueType::kString)
+          names.emplace_back(value.as_string());
+      }
+    }
+    return names;
+  }
   Result<std::string> used_database(const graph::Map& parameters) const override {
     if (used_databases_.empty() || !used_databases_.front().leading) return std::string();
     return used_name(used_databases_.front(), parameters);
@@ -214,7 +101,6 @@ class Prepared final : public PreparedQuery {
   Result<std::string> copied_database(const graph::Map& parameters) const override {
     return copy_source_ ? used_name(*copy_source_, parameters) : std::string();
   }
-  bool reads_changes() const override { return reads_changes_; }
   std::optional<env::Duration> waits_for_members() const override { return wait_; }
 
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
@@ -255,39 +141,27 @@ class Prepared final : public PreparedQuery {
   LanguageVersion language_;
   const PlanProcedureCall* server_side_;  // in planned_.plan; null: an ordinary statement
   uint64_t bytes_;
-  bool restricted_, in_batches_, begins_with_batches_, asks_server_, depends_on_call_, shows_beside_graph_;
+  bool restricted_, begins_with_batches_, depends_on_call_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
-  Administration administration_;
-  bool needs_graph_;
+  Effects effects_;
+  std::vector<GivenName> searched_indexes_;
   std::vector<UsedDatabase> used_databases_;
   std::optional<UsedDatabase> copy_source_;
-  bool reads_changes_;
   std::optional<env::Duration> wait_;
   std::vector<std::string> columns_;
 };
 
-// The call of a procedure that the server runs itself, if there is one in the tree.
-const PlanProcedureCall* find_server_side(const PlanNode* node) {
-  if (node == nullptr) return nullptr;
-  if (node->op == PlanOp::kProcedureCall) {
-    const auto* call = static_cast<const PlanProcedureCall*>(node);
-    if (call->procedure != nullptr && call->procedure->server_side) return call;
-  }
-  const PlanProcedureCall* left = find_server_side(node->left);
-  return left != nullptr ? left : find_server_side(node->right);
-}
-
 // What the server has to do, or to record, for a statement cannot be hidden in a text that a procedure runs.
 void check_may_be_nested(const PreparedQuery& query, QueryType allowed, const ProcedureRegistry& registry) {
-  if (query.needs_autocommit()) {
+  if (query.effects().has(Effect::kCommitsBatches)) {
     throw_error(ErrorCode::kTransactionStartFailed,
                 "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, not by a "
                 "procedure or function.");
   }
-  if (query.administers() || query.is_server_call()) {
+  if (query.effects().changes_records() || query.is_server_call()) {
     throw_error(ErrorCode::kForbidden,
-                "A statement about users, roles or the cluster, or one that waits for the cluster, cannot be run by a "
-                "procedure or function: run it on its own.");
+                "A statement that changes users, roles, databases or the cluster, or one that waits for the cluster, "
+                "cannot be run by a procedure or function: run it on its own.");
   }
   if (query.mode() == QueryMode::kExplain || query.type() == QueryType::kRead || allowed == QueryType::kSchema) return;
   const auto refuse = [&](std::string cause, std::string_view Library::* advice) {
@@ -354,6 +228,10 @@ class Engine final : public QueryEngine, public NestedStatements {
     return cached;
   }
 
+  bool begins_with_server_command(std::string_view text) const override {
+    return cypher::begins_with_server_command(text, *procedures_);
+  }
+
   PlanUse plan_use() const override {
     return {cached_.load(std::memory_order_relaxed), made_.load(std::memory_order_relaxed)};
   }
@@ -361,7 +239,10 @@ class Engine final : public QueryEngine, public NestedStatements {
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                    graph::GraphTransaction* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (Status used = check_used_databases(prepared.used_databases(), options.parameters, view, options.moment, false);
+    const bool needs_graph = prepared.effects().needs_graph();
+    const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;
+    if (Status used =
+            check_used_databases(prepared.used_databases(), options.parameters, view, database, options.moment, false);
         !used.ok())
       return refused_execution(std::move(used).error());
     options.procedures = procedures_.get();
@@ -372,7 +253,14 @@ class Engine final : public QueryEngine, public NestedStatements {
       for (auto& [name, value] : options.parameters) value = library.convert_parameter(value);
     }
     std::shared_ptr<const Plan> plan(std::move(query), prepared.plan_for(view));  // keeps the text alive too
-    return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
+    if (needs_graph)
+      return start_execution(std::move(plan), prepared.text(), prepared.mode(), view, transaction, std::move(options));
+    // Nobody has checked whether the user may read this graph now, so the statement sees an empty one.
+    const auto both = std::make_shared<std::pair<std::shared_ptr<const Plan>, graph::GraphView>>(
+        std::move(plan), view.everything().restricted(sees_nothing_));
+    options.procedure_context.view = &both->second;
+    return start_execution({both, both->first.get()}, prepared.text(), prepared.mode(), both->second, transaction,
+                           std::move(options));
   }
 
   std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
@@ -390,8 +278,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (const Status used =
-            check_used_databases(prepared.used_databases(), parameters, context.view(), context.options().moment, true);
+    if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(),
+                                                 context.view().database(), context.options().moment, true);
         !used.ok())
       throw_error(used.error().code, used.error().message);
     return start_nested_execution({query, prepared.plan_for(context.view())}, prepared.mode(), prepared.language(),
@@ -443,7 +331,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     std::shared_ptr<const PreparedQuery> query = make(text, view, sampler);
     made_.fetch_add(1, std::memory_order_relaxed);
-    if (query->administers()) return query;  // there may be a password in it
+    if (query->effects().changes_users()) return query;  // there may be a password in it
     // EXPLAIN and PROFILE show the counts that a plan was made with.
     const bool shared = known.empty() && view.database() != 0 && query->mode() == QueryMode::kNormal;
     cache_.put(text, shared ? basis.shared() : basis, query, others);
@@ -465,30 +353,21 @@ class Engine final : public QueryEngine, public NestedStatements {
     auto arena = std::make_shared<Arena>();
     Statement statement = parse(text, arena.get());
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
-    bool standalone = analysis.standalone_call;
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
-    PlannedStatement planned = plan_statement(statement, std::move(analysis), arena, *procedures_, view, options_);
+    PlannedStatement planned = plan_statement(statement, analysis, arena, *procedures_, view, options_);
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
     std::shared_ptr<const Plan> unproved;
     if (is_worth_sampling(planned, options_)) {
       const DataKnowledge knowledge{sampler,
-                                    planned.type == QueryType::kRead && !has_transaction_apply(planned.plan->root)};
+                                    planned.type == QueryType::kRead && !analysis.effects.has(Effect::kCommitsBatches)};
       unproved = planned.plan;
       planned = plan_with_samples([&] { return plan_again(text, view, knowledge); }, sampler);
       if (planned.proofs_used.empty()) unproved = nullptr;
     }
-    const PlanProcedureCall* server_side = find_server_side(planned.plan->root);
-    if (server_side != nullptr && !standalone) {
-      throw QueryError{ErrorCode::kSemantic,
-                       "The procedure " + server_side->procedure->name +
-                           " waits for the cluster and can only be called on its own: CALL " +
-                           server_side->procedure->signature,
-                       {}};
-    }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
     return std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications),
-                                      statement, server_side, view.access() != nullptr, bytes);
+                                      statement, std::move(analysis), view.access() != nullptr, bytes);
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;
@@ -496,6 +375,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   PlanCache cache_;
   // Plans the nested writes that get entities as parameters: they may need more barriers. Null: this is that engine.
   std::unique_ptr<Engine> for_entities_;
+  const std::shared_ptr<const graph::ReadAccess> sees_nothing_ = graph::ReadAccess::of({});
   std::atomic<uint64_t> cached_{0}, made_{0};
 };
 

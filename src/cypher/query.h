@@ -19,6 +19,7 @@
 #include "cypher/plan/planner_options.h"
 #include "cypher/planning.h"
 #include "cypher/procedures/registry.h"
+#include "cypher/runtime/effects.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/other_members.h"
@@ -64,20 +65,17 @@ class PreparedQuery {
   virtual bool is_server_call() const = 0;       // a standalone CALL of a server_side procedure: see server_call
   virtual bool expects_large_write() const = 0;  // the planner's guess: run it beside the lane
   virtual bool commits_in_batches() const { return false; }  // in an auto-commit transaction: see BatchTransactions
-  virtual bool needs_autocommit() const { return false; }    // has CALL { } IN TRANSACTIONS
-  virtual bool asks_server() const { return false; }         // SHOW TRANSACTIONS and the like: see ServerInformation
-  virtual bool shows_beside_graph() const { return false; }  // SHOW with clauses that read or write the graph
-  virtual bool administers() const { return false; }         // about users, roles, privileges or databases
-  virtual bool changes_databases() const { return false; }   // or aliases
-  virtual bool needs_graph() const { return true; }  // false: it runs even in a database that is stopped or read-only
+  virtual Effects effects() const { return {Effect::kReadsGraph}; }
+  // It is answered from this member's own state, also during an outage: see ServerInformation.
+  bool asks_member_only() const { return effects().only({Effect::kAsksMember}) && !is_server_call(); }
+  // The full-text indexes that it searches, as far as literals and parameters name them.
+  virtual std::vector<std::string> searched_indexes(const graph::Map& /*parameters*/) const { return {}; }
   // The database that a leading USE names; empty: there is none. Errors: its parameter is missing, or no string.
   virtual Result<std::string> used_database(const graph::Map& /*parameters*/) const { return std::string(); }
   // The same for the source of CREATE DATABASE ... AS COPY OF.
   virtual Result<std::string> copied_database(const graph::Map& /*parameters*/) const { return std::string(); }
-  virtual bool reads_changes() const { return false; }  // calls db.cdc.*
   // How long WAIT lets the server wait for the members. It then makes the rows, of columns().
   virtual std::optional<env::Duration> waits_for_members() const { return std::nullopt; }
-  virtual bool changes_own_password() const { return false; }
   virtual const std::vector<Notification>& notifications() const = 0;
   virtual PlanDescription plan() const = 0;  // with estimates
   virtual uint64_t memory_bytes() const { return 0; }
@@ -101,6 +99,9 @@ class QueryEngine {
                                                                                  Planning* limits = nullptr) = 0;
   // The cached plan; takes next to no time. Null: there is none, or prepare() has to look at the data to choose one.
   virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
+  // Whether the first words are SHOW, TERMINATE or the CALL of a procedure about the server. Takes next to no time. It
+  // may only choose the thread on which a text is planned: what the statement does is PreparedQuery::effects().
+  virtual bool begins_with_server_command(std::string_view /*text*/) const { return false; }
   // How often the cache had the plan, and how often one was made. Any thread.
   struct PlanUse {
     uint64_t cached = 0, made = 0;

@@ -251,6 +251,7 @@ class InProcessDatabase {
     GRAFT_TRY_ASSIGN(const auto query, prepare(text, work.view(), parameters));
     ExecutionOptions options = options_;
     options.parameters = parameters;
+    options.procedure_context.database = work.view().database();
     options.clock = &clock_;
     options.random = &random_;
     if (!user.empty()) {
@@ -261,7 +262,8 @@ class InProcessDatabase {
     Batches batches(*this, rights);
     bool in_batches = alone && query->commits_in_batches() && !reads;
     if (in_batches) options.batches = &batches;
-    graph::GraphTransaction* writer = reads || in_batches || query->needs_autocommit() ? nullptr : &work;
+    graph::GraphTransaction* writer =
+        reads || in_batches || query->effects().has(Effect::kCommitsBatches) ? nullptr : &work;
     std::optional<graph::GraphView> version;
     if (alone && reads) version = view().restricted(access_ != nullptr ? access_ : work.view().access());
     const graph::GraphView& seen = version ? *version : work.view();
@@ -302,7 +304,11 @@ class InProcessDatabase {
   graph::IdAllocator ids_;
   std::shared_ptr<ProcedureRegistry> procedures_;
   std::unique_ptr<QueryEngine> engine_;
-  ExecutionOptions options_{.procedure_context = {nullptr, nullptr, "admin", nullptr}};
+  ExecutionOptions options_ = [] {
+    ExecutionOptions options;
+    options.procedure_context.user = "admin";
+    return options;
+  }();
   std::shared_ptr<const graph::ReadAccess> access_;
   uint64_t transactions_ = 0;
   std::function<void(const graph::ChangeSetBytes&)> follower_;

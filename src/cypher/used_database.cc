@@ -40,13 +40,13 @@ Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parame
 
 // Another database gets the same error as one that does not exist: the user may have no right to know the difference.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
-                            const graph::GraphView& view, std::string_view moment, bool nested) {
+                            const graph::GraphView& view, graph::DatabaseNo own, std::string_view moment, bool nested) {
   for (const UsedDatabase& used : all) {
     GRAFT_TRY_ASSIGN(const std::string name, used_name(used, parameters));
     if (used.leading && !nested && graph::is_system_database(name)) continue;
     const NameAndMoment named = split_moment(name);
     const std::optional<graph::DatabaseRecord> database = graph::find_database(view.unrecorded(), named.name);
-    if (database && database->number == view.database() && named.moment == moment) continue;
+    if (database && database->number == own && named.moment == moment) continue;
     return Error{ErrorCode::kDatabaseNotFound,
                  "Graph not found: " + name +
                      " is not the database of this transaction. A transaction works in one "

@@ -14,9 +14,10 @@ namespace graft::cypher {
 
 // "name", or "name@moment". Errors: a parameter is missing, or of the wrong type.
 Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters);
-// moment: ExecutionOptions::moment. nested: the statement is run by a procedure, so that no server has looked at it.
+// own, moment: where the statement runs. nested: the statement is run by a procedure, so that no server has looked at
+// it.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
-                            const graph::GraphView& view, std::string_view moment, bool nested);
+                            const graph::GraphView& view, graph::DatabaseNo own, std::string_view moment, bool nested);
 // An execution whose first next() fails.
 std::unique_ptr<Execution> refused_execution(Error why);
 

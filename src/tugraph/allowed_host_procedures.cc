@@ -40,6 +40,7 @@ std::unique_ptr<ProcedureRows> change_allowed_hosts(const ProcedureCall& call) {
 void add_allowed_host_procedures(ProcedureRegistry& r) {
   r.add({.name = "dbms.security.listAllowedHosts",
          .outputs = {{"host", "STRING"}},
+         .effects = {Effect::kReadsRecords},
          .admin = true,
          .description = "The addresses from which clients may log in at members with enable_ip_check.",
          .call = list_allowed_hosts});
@@ -49,6 +50,7 @@ void add_allowed_host_procedures(ProcedureRegistry& r) {
            .variadic = true,
            .outputs = {{output, "INTEGER"}},
            .mode = ProcedureMode::kWrite,
+           .effects = {Effect::kChangesUsers},
            .admin = true,
            .description = description,
            .call = std::move(call)});

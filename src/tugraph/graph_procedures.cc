@@ -93,6 +93,7 @@ void add_graph_procedures(ProcedureRegistry& registry) {
     registry.add({.name = std::move(name),
                   .inputs = std::move(inputs),
                   .mode = ProcedureMode::kWrite,
+                  .effects = {Effect::kChangesDatabases},
                   .description = std::move(description),
                   .call = [change](const ProcedureCall& call) {
                     change(call);
@@ -108,10 +109,12 @@ void add_graph_procedures(ProcedureRegistry& registry) {
   changes("dbms.graph.modGraph", {name, {"config", "MAP", {}}}, "Changes a database's description or max_size_GB.",
           modify_graph);
   const std::vector<ProcedureOutput> outputs = {{"graph_name", "STRING"}, {"configuration", "MAP"}};
-  registry.add_reading("dbms.graph.listGraphs", {}, outputs, "The databases that the caller may know of.", list_graphs);
+  registry.add_reading("dbms.graph.listGraphs", {}, outputs, "The databases that the caller may know of.", list_graphs,
+                       {Effect::kReadsRecords});
   registry.add_reading("dbms.graph.listUserGraphs", {{"user_name", "STRING", {}}}, outputs,
-                       "The databases that a user may read.", list_user_graphs);
-  registry.add_reading("dbms.graph.getGraphInfo", {name}, outputs, "One database.", get_graph_info);
+                       "The databases that a user may read.", list_user_graphs, {Effect::kReadsRecords});
+  registry.add_reading("dbms.graph.getGraphInfo", {name}, outputs, "One database.", get_graph_info,
+                       {Effect::kReadsRecords});
 }
 
 }  // namespace graft::cypher

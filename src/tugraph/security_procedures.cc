@@ -298,14 +298,15 @@ class SecurityAdder {
   void reads(std::string name, std::vector<ProcedureInput> inputs, std::vector<ProcedureOutput> outputs,
              std::string description, ProcedureFunction call) {
     registry_.add_reading(std::move(name), std::move(inputs), std::move(outputs), std::move(description),
-                          std::move(call));
+                          std::move(call), {Effect::kReadsRecords});
   }
   void changes(std::string name, std::vector<ProcedureInput> inputs, std::string description,
-               std::function<void(const ProcedureCall&)> change) {
+               std::function<void(const ProcedureCall&)> change, Effect effect = Effect::kChangesUsers) {
     ProcedureInfo info;
     info.name = std::move(name);
     info.inputs = std::move(inputs);
     info.mode = ProcedureMode::kWrite;
+    info.effects = {effect};
     info.takes_long = true;  // like the commands
     info.description = std::move(description);
     info.call = [change = std::move(change)](const ProcedureCall& call) {
@@ -329,9 +330,11 @@ void add_user_procedures(SecurityAdder add) {
   add.changes("dbms.security.deleteUser", {kUser}, "Removes a user, and the role of the same name.", delete_user);
   add.changes(
       "dbms.security.changePassword", {{"current_password", "STRING", {}}, {"new_password", "STRING", {}}},
-      "Changes the password of the user who calls it.", [](const ProcedureCall& call) {
+      "Changes the password of the user who calls it.",
+      [](const ProcedureCall& call) {
         AccessEditor(call.query).change_own_password(call.arguments[0].as_string(), call.arguments[1].as_string());
-      });
+      },
+      Effect::kChangesOwnPassword);
   add.changes("dbms.security.changeUserPassword", {kUser, {"new_password", "STRING", {}}}, "Changes a user's password.",
               [](const ProcedureCall& call) {
                 AccessEditor(call.query).alter_user(string_at(call, 0), {.password = call.arguments[1].as_string()});

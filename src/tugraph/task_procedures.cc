@@ -45,6 +45,7 @@ void add_task_procedures(ProcedureRegistry& registry) {
   list.name = "dbms.task.listTasks";
   list.outputs = {{"tasks_info", "MAP"}};
   list.mode = ProcedureMode::kDbms;
+  list.effects = {Effect::kAsksMember};
   list.description = "The transactions that run on this server; all of them for administrators.";
   list.call = list_tasks;
   registry.add(std::move(list));
@@ -52,6 +53,7 @@ void add_task_procedures(ProcedureRegistry& registry) {
   terminate.name = "dbms.task.terminateTask";
   terminate.inputs = {{"task_id", "STRING", {}}};
   terminate.mode = ProcedureMode::kDbms;
+  terminate.effects = {Effect::kAsksMember};
   terminate.description = "Ends a transaction of dbms.task.listTasks.";
   terminate.call = terminate_task;
   registry.add(std::move(terminate));

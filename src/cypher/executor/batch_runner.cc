@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "cypher/plan/plan_writes.h"
+#include "graph/access/access_rights.h"
 
 namespace graft::cypher {
 namespace {
@@ -74,14 +75,16 @@ std::unique_ptr<BatchTransaction> BatchRunner::begin() {
   const size_t held = context_.heap_held();
   auto batch = unwrap(context_.options().batches->begin());
   batch->heap_before = held;
-  batch->graph().restrict(pinned_.view->access());
+  access_ = batch->rights != nullptr ? batch->rights->read_access() : pinned_.view->access();
+  if (batch->rights != nullptr) context_.set_rights(batch->rights);
+  batch->graph().restrict(access_);
   check_catalog(batch->graph().view());
   return batch;
 }
 
 void BatchRunner::repeat(graph::GraphTransaction& transaction) {
   GRAFT_CHECK(again_ != nullptr);
-  transaction.restrict(pinned_.view->access());
+  transaction.restrict(access_);
   check_catalog(transaction.view());
   again_(transaction);
 }
@@ -101,8 +104,7 @@ Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch, Work again) 
   outcome_.reset();
   if (!outcome.ok()) return outcome.error();
   newest_ = std::move(outcome).value();
-  if (auto access = pinned_.view->access(); access != nullptr)
-    newest_ = std::make_shared<const graph::GraphView>(newest_->everything().restricted(std::move(access)));
+  if (access_ != nullptr) newest_ = std::make_shared<const graph::GraphView>(newest_->everything().restricted(access_));
   ++commits_;
   context_.forget_deleted();
   return {};

@@ -50,6 +50,7 @@ class BatchRunner {
   QueryContext& context_;
   const QueryContext::Ground pinned_;  // read by the statement itself
   const bool writes_outside_;
+  std::shared_ptr<const graph::ReadAccess> access_;  // the user's, as of the last batch
   std::function<void()> stop_;
   std::unique_ptr<BatchTransaction> pending_;
   Work again_;  // of the batch that is being committed

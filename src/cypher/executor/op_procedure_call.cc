@@ -82,6 +82,7 @@ class ProcedureCallOperator final : public Operator {
 
   std::unique_ptr<ProcedureRows> call(const Batch& batch, uint32_t row) {
     const ProcedureInfo& procedure = *call_.procedure;
+    caller_.rights = context().options().procedure_context.rights;  // each batch has those of its time
     require_executable(procedure, caller_);
     if (!procedure.call)
       throw_error(ErrorCode::kProcedureCallFailed, "Procedure " + procedure.name + " can only be called on its own");
@@ -96,9 +97,23 @@ class ProcedureCallOperator final : public Operator {
     const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;
     caller_.view = &context().view();
     caller_.transaction = context().transaction();
+    // Batches have transactions of their own, and their statements are checked one by one.
+    const graph::GraphTransaction* watched = commits_ ? nullptr : caller_.transaction;
+    const graph::WriteCounters before = watched == nullptr ? graph::WriteCounters() : watched->counters();
     auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
+    if (watched != nullptr) require_declared(watched->counters() - before);
     if (commits_) executor_.batches().go_on_outside();
     return rows;
+  }
+
+  // The statement was admitted and is audited by its declared effects, so nothing else may commit.
+  void require_declared(const graph::WriteCounters& written) const {
+    const Effects declared = call_.procedure->effects;
+    if ((written.contains_system_updates() && !declared.changes_records()) ||
+        (written.contains_updates() && !declared.has(Effect::kWritesGraph))) {
+      throw_error(ErrorCode::kInternal,
+                  "The procedure " + call_.procedure->name + " has changed what it does not declare to change");
+    }
   }
 
   // Where a map is expected, a node or relationship stands for its properties.

@@ -89,9 +89,14 @@ std::unique_ptr<ProcedureRows> wait_for_changes(const ProcedureCall& call) {
   constexpr double kLongestSeconds = 86'400;
   const double seconds = call.arguments[2].as_float();
   if (std::isnan(seconds) || seconds < 0) throw_error(ErrorCode::kArgument, "db.cdc.wait: seconds must be 0 or more.");
-  ChangeWait nowhere;
+  ChangeWait nowhere{.may_wait = false};
   ChangeWait& wait = call.query.options().change_wait != nullptr ? *call.query.options().change_wait : nowhere;
-  std::string& from = wait.cursors[graph::to_text(Value::list(call.arguments))];
+  const graph::GraphView& view = captured_graph(call);
+  const graph::StreamCursor current = graph::current_cursor(view);
+  // A statement that takes its cursor from db.cdc.current() has a new one in each run, and still means the first.
+  std::vector<Value> asked = call.arguments;
+  if (asked[0].as_string() == current.text()) asked[0] = Value::string("");
+  std::string& from = wait.cursors[graph::to_text(Value::list(asked))];
   auto rows = std::make_unique<ChangeRows>(call, from.empty() ? call.arguments[0].as_string() : from);
   if (rows->has_next()) return rows;
   const env::Duration now = call.query.monotonic(), limit = call.query.options().timeout;
@@ -101,13 +106,14 @@ std::unique_ptr<ProcedureRows> wait_for_changes(const ProcedureCall& call) {
     wait.deadline = now + (limit > env::Duration(0) ? std::min(time, limit) : time);
   }
   if (now >= *wait.deadline) return rows;
-  const graph::GraphView& view = call.query.view().everything();
-  const graph::StreamCursor current = graph::current_cursor(view);
+  if (!wait.may_wait) {
+    throw_error(ErrorCode::kProcedureCallFailed,
+                "db.cdc.wait cannot wait here, only in the first statement of a transaction, if that reads the present "
+                "and has returned no row yet. Use db.cdc.query.");
+  }
   from = current.text();
   wait.seen = {current.tx, view.system_sum()};
-  throw_error(ErrorCode::kProcedureCallFailed,
-              "db.cdc.wait cannot wait here, only in the first statement of a transaction, if that reads the present "
-              "and has returned no row yet. Use db.cdc.query.");
+  return rows;
 }
 
 std::unique_ptr<ProcedureRows> cursor_row(const graph::StreamCursor& cursor) {
@@ -117,17 +123,19 @@ std::unique_ptr<ProcedureRows> cursor_row(const graph::StreamCursor& cursor) {
 }  // namespace
 
 void add_cdc_procedures(ProcedureRegistry& registry) {
+  constexpr Effects kFollows = {Effect::kReadsGraph, Effect::kFollowsChanges};
   registry.add_reading(
       "db.cdc.current", {}, {{"id", "STRING"}}, "The change identifier of the last commit that this transaction sees.",
-      [](const ProcedureCall& call) { return cursor_row(graph::current_cursor(captured_graph(call))); });
+      [](const ProcedureCall& call) { return cursor_row(graph::current_cursor(captured_graph(call))); }, kFollows);
   registry.add_reading(
       "db.cdc.earliest", {}, {{"id", "STRING"}},
       "The change identifier from which db.cdc.query returns all changes that are still kept.",
-      [](const ProcedureCall& call) { return cursor_row(graph::earliest_cursor(captured_graph(call))); });
+      [](const ProcedureCall& call) { return cursor_row(graph::earliest_cursor(captured_graph(call))); }, kFollows);
   ProcedureInfo query{
       .name = "db.cdc.query",
       .inputs = {{"from", "STRING", Value::string("")}, {"selectors", "LIST<MAP>", Value::list({})}},
       .outputs = {{"id", "STRING"}, {"txId", "INTEGER"}, {"seq", "INTEGER"}, {"metadata", "MAP"}, {"event", "MAP"}},
+      .effects = kFollows,
       .admin = true,
       .description = "The changes after a change identifier that match any of the selectors, in order.",
       .call = [](const ProcedureCall& call) {

@@ -183,6 +183,7 @@ void add_history_procedures(ProcedureRegistry& registry) {
                        history_window);
   registry.add({.name = "db.history.purge",
                 .mode = ProcedureMode::kWrite,
+                .effects = {Effect::kReadsGraph, Effect::kErasesHistory},
                 .admin = true,
                 .description = "Forgets the whole history: the past can no longer be read, undone or streamed.",
                 .call = purge_history});

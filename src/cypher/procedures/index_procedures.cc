@@ -45,15 +45,6 @@ std::unique_ptr<ProcedureRows> nothing_to_sample(const ProcedureCall&) { return 
 
 }  // namespace
 
-std::vector<graph::SchemaTask> awaited_tasks(const ServerCall& call, const graph::Catalog& catalog) {
-  if (call.procedure == "db.awaitIndex")
-    return {graph::SchemaTask{.index = index_named(catalog, call.arguments[0].as_string()).id}};
-  std::vector<graph::SchemaTask> tasks;
-  for (const IndexDefinition& index : catalog.indexes())
-    if (index.state != IndexState::kOnline) tasks.push_back({.index = index.id, .may_be_dropped = true});
-  return tasks;
-}
-
 void add_index_procedures(ProcedureRegistry& r) {
   auto add = [&](std::string name, std::vector<ProcedureInput> inputs, bool waits, std::string description,
                  ProcedureFunction call) {
@@ -61,6 +52,7 @@ void add_index_procedures(ProcedureRegistry& r) {
     p.name = std::move(name);
     p.inputs = std::move(inputs);
     p.server_side = waits;
+    if (waits) p.effects = {Effect::kListsSchema};
     p.description = std::move(description);
     p.call = std::move(call);
     r.add(std::move(p));

@@ -101,8 +101,9 @@ std::unique_ptr<ProcedureRows> make_rows(std::vector<std::vector<Value>> rows) {
 
 void ProcedureRegistry::add_reading(std::string name, std::vector<ProcedureInput> inputs,
                                     std::vector<ProcedureOutput> outputs, std::string description,
-                                    ProcedureFunction call) {
+                                    ProcedureFunction call, Effects effects) {
   ProcedureInfo procedure;
+  procedure.effects = effects;
   procedure.name = std::move(name);
   procedure.inputs = std::move(inputs);
   procedure.outputs = std::move(outputs);
@@ -113,6 +114,11 @@ void ProcedureRegistry::add_reading(std::string name, std::vector<ProcedureInput
 
 void ProcedureRegistry::add(ProcedureInfo procedure) {
   GRAFT_CHECK(!procedure.name.empty() && (!procedure.variadic || !procedure.inputs.empty()));
+  const bool writes = procedure.mode == ProcedureMode::kWrite || procedure.mode == ProcedureMode::kSchema;
+  if (writes && procedure.effects.has(Effect::kReadsGraph)) procedure.effects.add({Effect::kWritesGraph});
+  if (procedure.mode == ProcedureMode::kSchema) procedure.effects.add({Effect::kChangesSchema});
+  // Only a write has a transaction, in which a record can be changed.
+  GRAFT_CHECK(writes || procedure.server_side || !procedure.effects.changes_records());
   if (procedure.signature.empty()) procedure.signature = signature_of(procedure);
   MutexLock lock(mutex_);
   owned_.push_back(std::make_unique<ProcedureInfo>(std::move(procedure)));

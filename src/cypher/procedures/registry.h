@@ -17,6 +17,7 @@
 #include "cypher/parser/dialect.h"
 #include "cypher/procedures/bulk_change.h"
 #include "cypher/procedures/library.h"
+#include "cypher/runtime/effects.h"
 #include "cypher/runtime/execution.h"
 #include "graph/value/value.h"
 
@@ -80,6 +81,9 @@ struct ProcedureInfo {
   bool takes_type_names = false;  // the types of fields need no quotes in its arguments
   std::vector<ProcedureOutput> outputs;
   ProcedureMode mode = ProcedureMode::kRead;
+  // What it may do; a call that changes anything else fails. To kReadsGraph, add() adds the writes that `mode` stands
+  // for. The default needs all checks of the database. No procedure counts as deterministic: each row has its own call.
+  Effects effects = {Effect::kReadsGraph};
   bool admin = false;  // needs EXECUTE ADMIN PROCEDURES
   // Has to wait for the cluster. Allowed only as a standalone CALL, which the server runs itself
   // (QueryEngine::server_call).
@@ -108,7 +112,7 @@ class ProcedureRegistry {
   void add(ProcedureInfo procedure);
   // Adds a procedure that only reads and has a fixed number of arguments.
   void add_reading(std::string name, std::vector<ProcedureInput> inputs, std::vector<ProcedureOutput> outputs,
-                   std::string description, ProcedureFunction call);
+                   std::string description, ProcedureFunction call, Effects effects = {Effect::kReadsGraph});
   // Replaces a known procedure by an edited copy.
   void amend(std::string_view name, const std::function<void(ProcedureInfo&)>& edit);
   const ProcedureInfo* find(std::string_view name) const;  // exact, else case-insensitive; null: none
@@ -159,9 +163,6 @@ struct ServerCall {
 // Adds graft.test.registerProcedure(signature, columns, rows), with which the openCypher TCK defines its own
 // procedures. For the TCK only, never in a real server.
 void add_test_procedures(const std::shared_ptr<ProcedureRegistry>& registry);
-
-// The tasks that a call of db.awaitIndex or db.awaitIndexes waits for. Throws QueryError if there is no such index.
-std::vector<graph::SchemaTask> awaited_tasks(const ServerCall& call, const graph::Catalog& catalog);
 
 // Throws kForbidden, in Neo4j's words, if the caller may not run the procedure.
 void require_executable(const ProcedureInfo& procedure, const ProcedureContext& caller);

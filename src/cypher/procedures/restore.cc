@@ -119,6 +119,7 @@ void add_restore_procedures(ProcedureRegistry& registry) {
                   .inputs = std::move(inputs),
                   .outputs = std::move(outputs),
                   .mode = ProcedureMode::kWrite,
+                  .effects = {Effect::kChangesDatabases},
                   .admin = true,
                   .description = std::move(description),
                   .call = [change](const ProcedureCall& call) {

@@ -83,7 +83,7 @@ std::unique_ptr<ProcedureRows> search_fulltext_index(const ProcedureCall& call) 
 }  // namespace
 
 void add_search_clause_procedures(ProcedureRegistry& registry, const std::shared_ptr<VectorIndexes>& indexes) {
-  const auto add = [&](const char* name, ProcedureFunction call) {
+  const auto add = [&](const char* name, Effects effects, ProcedureFunction call) {
     registry.add({.name = name,
                   .inputs = {{"index", "STRING", {}},
                              {"nodes", "BOOLEAN", {}},
@@ -92,12 +92,13 @@ void add_search_clause_procedures(ProcedureRegistry& registry, const std::shared
                              {"skip", "ANY", {}},
                              {"limit", "ANY", {}}},
                   .outputs = {{"entity", "ANY"}, {"score", "FLOAT"}},
+                  .effects = effects,
                   .internal = true,
                   .call = std::move(call)});
   };
-  add(kVectorSearchProcedure,
+  add(kVectorSearchProcedure, {Effect::kReadsGraph},
       [indexes](const ProcedureCall& call) { return search_vector_index(call, indexes.get()); });
-  add(kFulltextSearchProcedure, search_fulltext_index);
+  add(kFulltextSearchProcedure, {Effect::kReadsGraph, Effect::kSearchesText}, search_fulltext_index);
 }
 
 }  // namespace graft::cypher

@@ -183,11 +183,13 @@ void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIn
       {"indexName", "STRING", {}}, {"numberOfNearestNeighbours", "INTEGER", {}}, {"query", "LIST<FLOAT>", {}}};
   std::vector<ProcedureOutput> nodes{{"node", "NODE"}, {"score", "FLOAT"}},
       relationships{{"relationship", "RELATIONSHIP"}, {"score", "FLOAT"}};
-  procedures.add("db.index.fulltext.queryNodes", text, nodes, ProcedureMode::kRead,
-                 "The nodes that match a full text query, best first.", query_fulltext<EntityKind::kNode>);
-  procedures.add("db.index.fulltext.queryRelationships", text, relationships, ProcedureMode::kRead,
-                 "The relationships that match a full text query, best first.",
-                 query_fulltext<EntityKind::kRelationship>);
+  constexpr Effects kSearches = {Effect::kReadsGraph, Effect::kSearchesText};
+  registry.add_reading("db.index.fulltext.queryNodes", text, nodes,
+                       "The nodes that match a full text query, best first.", query_fulltext<EntityKind::kNode>,
+                       kSearches);
+  registry.add_reading("db.index.fulltext.queryRelationships", text, relationships,
+                       "The relationships that match a full text query, best first.",
+                       query_fulltext<EntityKind::kRelationship>, kSearches);
   procedures.add("db.index.fulltext.listAvailableAnalyzers", {},
                  {{"analyzer", "STRING"}, {"description", "STRING"}, {"stopwords", "LIST<STRING>"}},
                  ProcedureMode::kRead, "The analyzers that `fulltext.analyzer` may name.", list_analyzers);

@@ -139,6 +139,7 @@ void add_statistics_procedures(ProcedureRegistry& r) {
   r.add({.name = "db.clearQueryCaches",
          .outputs = {{"value", "STRING"}},
          .mode = ProcedureMode::kDbms,
+         .effects = {Effect::kAsksMember},
          .admin = true,
          .description = "Empties this member's cache of plans.",
          .call = clear_query_caches});

@@ -38,7 +38,7 @@ std::unique_ptr<ProcedureRows> components(const ProcedureCall&) {
 
 // The identity of database 0 is that of the cluster, see db.bolt.getRaftStatus.
 std::unique_ptr<ProcedureRows> info(const ProcedureCall& call) {
-  const graph::DatabaseNo number = call.query.view().database();
+  const graph::DatabaseNo number = call.caller.database;
   return make_rows({{Value::string(number == 0 ? "" : std::to_string(number)),
                      Value::string(call.query.options().database), Value()}});
 }
@@ -54,6 +54,7 @@ void add_system_procedures(const std::shared_ptr<ProcedureRegistry>& registry) {
     p.name = std::move(name);
     p.outputs = std::move(outputs);
     p.mode = ProcedureMode::kDbms;
+    p.effects = {Effect::kAsksMember};
     p.description = std::move(description);
     p.call = std::move(call);
     registry->add(std::move(p));

@@ -67,6 +67,7 @@ void add_test_procedures(const std::shared_ptr<ProcedureRegistry>& registry) {
   hook.name = "graft.test.registerProcedure";
   hook.inputs = {{"signature", "STRING", {}}, {"columns", "LIST<STRING>", {}}, {"rows", "LIST<ANY>", {}}};
   hook.mode = ProcedureMode::kDbms;
+  hook.effects = {Effect::kAsksMember};
   hook.description = "Registers a procedure that answers from a table. For the openCypher TCK only.";
   ProcedureRegistry* target = registry.get();  // a plain pointer: the registry owns the procedure that uses it
   hook.call = [target](const ProcedureCall& call) {

@@ -58,6 +58,7 @@ struct ProcedureContext {
   graph::GraphTransaction* transaction = nullptr;  // null in a read
   std::string user;
   const graph::AccessRights* rights = nullptr;  // null: there is no authentication, and everything is allowed
+  graph::DatabaseNo database = 0;               // a statement that needs no graph may have the view of another one
 };
 
 // CALL { } IN TRANSACTIONS. The statement itself reads a pinned version; each batch runs in a transaction of its own,
@@ -69,8 +70,10 @@ class BatchTransaction {
   virtual ~BatchTransaction() = default;  // rolls back
   virtual graph::GraphTransaction& graph() = 0;
   virtual std::string name() const = 0;  // "neo4j-transaction-12", for REPORT STATUS
-  bool repeatable = false;               // false: the writes of clauses outside the subquery
-  size_t heap_before = 0;                // the statement's memory when the batch began; for BatchRunner
+  // The user's when the batch began; they outlive the statement. Null: those that the statement began with.
+  const graph::AccessRights* rights = nullptr;
+  bool repeatable = false;  // false: the writes of clauses outside the subquery
+  size_t heap_before = 0;   // the statement's memory when the batch began; for BatchRunner
 };
 class BatchTransactions {
  public:
@@ -111,9 +114,10 @@ struct Repair {
 // of one statement share it, so that a repeated run does nothing twice.
 using LibraryEffects = std::vector<std::any>;
 
-// Connects the runs of a statement with db.cdc.wait. A call that finds no change sets `seen` and fails. The server
-// waits for the next commit, and runs the statement again.
+// Connects the runs of a statement with db.cdc.wait. A call that finds no change sets `seen` and has no rows. The
+// server discards the result, waits for the next commit, and runs the statement again.
 struct ChangeWait {
+  bool may_wait = true;  // false: the client has got an answer, so the statement cannot run again
   std::optional<std::pair<graph::TxId, Sum128>> seen;  // the database's last commit, and the sum of the system records
   std::optional<env::Duration> deadline;               // monotonic
   std::map<std::string, std::string> cursors;          // how far each call has looked, by its arguments
@@ -125,38 +129,50 @@ struct DatabaseCopy {
   std::optional<graph::DatabaseNo> target;  // set by the command, unless it creates nothing
 };
 
-struct ExecutionOptions {
-  std::vector<std::pair<std::string, graph::Value>> parameters;
+// What a statement may take.
+struct ExecutionLimits {
   env::Duration timeout{0};                      // 0: none
   ErrorCode timeout_code = ErrorCode::kTimeout;  // the error at the time limit
-  bool brief = false;                     // others wait for this thread: long library calls also fail with timeout_code
-  env::TaskRunner* timers = nullptr;      // stops library calls at the time limit; null: they run to their end
-  env::Processors* processors = nullptr;  // null: only the caller's thread works
-  uint64_t morsel_rows = 32768;           // the work of one morsel: executor/morsels.h
-  bool row_by_row = false;                // the oracle of tests: boxed values, one row at a time
+  bool brief = false;  // others wait for this thread: long library calls also fail with timeout_code
   uint64_t memory_budget_bytes = uint64_t{1} << 30;
   MemoryPool* memory_pool = nullptr;  // null: no common limit
   uint64_t change_bytes = 0;          // encoded size up to which its transaction may grow; 0: no limit
-  const env::Clock* clock = nullptr;  // required
-  env::Random* random = nullptr;      // required: rand(), randomUUID()
-  std::string database = "neo4j";
-  std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
-  LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
-  ProcedureContext procedure_context;
-  const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start
+};
+
+// What the server and the engine provide. All of it outlives the execution.
+struct ExecutionServices {
+  const env::Clock* clock = nullptr;              // required
+  env::Random* random = nullptr;                  // required: rand(), randomUUID()
+  env::TaskRunner* timers = nullptr;              // stops library calls at the time limit; null: they run to their end
+  env::Processors* processors = nullptr;          // null: only the caller's thread works
   ServerInformation* server = nullptr;            // null: there is no server to ask
+  OtherMembers* other_members = nullptr;          // null: there are none
   const ImportDirectory* imports = nullptr;       // null: no file is loaded
   const ImportHosts* import_hosts = nullptr;      // null: nothing is downloaded
-  NestedStatements* nested = nullptr;             // set by QueryEngine::start
-  int nesting = 0;                                // the nested statements that are running, one within the other
-  uint64_t transaction_number = 0;                // the server's, as in SHOW TRANSACTIONS
-  BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write; outlives the execution
-  Repair* repair = nullptr;                       // null: the statement is not repaired; outlives the execution
-  std::shared_ptr<LibraryEffects> effects;        // null: the statement is not run again
-  mutable size_t effects_passed = 0;              // by this run
-  OtherMembers* other_members = nullptr;          // null: there are none
-  std::shared_ptr<ChangeWait> change_wait;        // null: nobody would wait
-  std::shared_ptr<DatabaseCopy> copy;             // null: nobody would copy
+  BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write
+  const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start
+  NestedStatements* nested = nullptr;             // the same
+};
+
+// What outlasts one run of a statement that the server runs again, or completes.
+struct StateBetweenRuns {
+  Repair* repair = nullptr;                 // null: the statement is not repaired; outlives the execution
+  std::shared_ptr<LibraryEffects> effects;  // null: the statement is not run again
+  mutable size_t effects_passed = 0;        // by this run
+  std::shared_ptr<ChangeWait> change_wait;  // null where the statement cannot be restarted
+  std::shared_ptr<DatabaseCopy> copy;       // null where no server would fill the copy
+};
+
+struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
+  std::vector<std::pair<std::string, graph::Value>> parameters;
+  std::string database = "neo4j";
+  std::string moment;  // of the database's past that the view shows (moment_text.h); empty: the present
+  ProcedureContext procedure_context;
+  uint64_t transaction_number = 0;                       // the server's, as in SHOW TRANSACTIONS
+  LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
+  int nesting = 0;                                       // the nested statements that are running, one within the other
+  uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/morsels.h
+  bool row_by_row = false;                               // the oracle of tests: boxed values, one row at a time
 };
 
 // Rows in row-major order, with the columns of PreparedQuery::columns().

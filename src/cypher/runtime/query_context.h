@@ -50,6 +50,7 @@ class QueryContext {
   };
   Ground ground() const { return {view_, transaction_}; }
   void set_ground(const Ground& ground);
+  void set_rights(const graph::AccessRights* rights) { options_.procedure_context.rights = rights; }
   uint64_t ground_changes() const { return ground_changes_; }  // calls of set_ground()
   // Identifies the present state of the graph: an equal pair means the same graph.
   std::pair<const graph::GraphView*, size_t> state_read() const {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/command_effects.h"
 #include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {
@@ -54,6 +56,17 @@ void Analyzer::call_arguments(CallProcedureClause* c, const ProcedureInfo& info,
   }
 }
 
+void Analyzer::note_effects(const ProcedureInfo& info, const CallProcedureClause& c) {
+  out_.effects.add(info.effects);
+  out_.server_call |= info.server_side;
+  if (!info.effects.has(Effect::kSearchesText)) return;
+  GRAFT_CHECK(!c.arguments.empty());
+  const Expr& index = *c.arguments[0];
+  if (index.kind == ExprKind::kParameter) out_.searched_indexes.push_back({index.name, true});
+  if (index.kind == ExprKind::kLiteral && index.literal.type() == graph::ValueType::kString)
+    out_.searched_indexes.push_back({std::string(index.literal.as_string()), false});
+}
+
 void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standalone) {
   const ProcedureInfo* info = procedures_.find(c->name);
   if (!info || info->internal) {
@@ -69,6 +82,7 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
   if (info->takes_type_names)
     quote_field_types(c->arguments, [&](const std::string& name) { return scope->contains(name); });
   call_arguments(c, *info, *scope, standalone);
+  note_effects(*info, *c);
   if (c->yield_star && !standalone) fail("YIELD * can only be used in a standalone CALL: name the fields", c->position);
   if (info->outputs.empty() && c->has_yield && (!c->yields.empty()))
     fail("Cannot yield value from void procedure", c->position);
@@ -158,6 +172,7 @@ void Analyzer::call_subquery(CallSubqueryClause* c, Scope* scope) {
 }
 
 void Analyzer::in_transactions(InTransactions* options, Scope* scope) {
+  out_.effects.add({Effect::kCommitsBatches});
   page_count(options->batch_size, "OF ... ROWS", 1);
   page_count(options->concurrency, "CONCURRENT TRANSACTIONS", 1);
   for (Expr* e : options->disjoint_by) plain(e, *scope, "DISJOINT BY");
@@ -170,6 +185,7 @@ void Analyzer::in_transactions(InTransactions* options, Scope* scope) {
 }
 
 void Analyzer::command(Command* c) {
+  out_.effects.add(effects_of(*c));
   const auto check = [&](Expr* e) {
     if (e) plain(e, Scope{}, "a command");
   };

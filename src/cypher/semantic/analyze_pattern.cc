@@ -8,6 +8,7 @@ namespace graft::cypher {
 // ---- Patterns that are read ---------------------------------------------------------------------------------------
 
 void Analyzer::read_patterns(const std::vector<PathPattern*>& patterns, Scope* scope, bool allow_new, bool repeatable) {
+  out_.effects.add({Effect::kReadsGraph});
   std::set<std::string> here;
   for (PathPattern* path : patterns) {
     check_selector(*path, patterns.size() == 1, repeatable);

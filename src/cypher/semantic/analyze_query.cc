@@ -225,6 +225,8 @@ void Analyzer::check_end(const SingleQuery& part, QueryRole role) {
 
 void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalone) {
   WorkMeter::steps(scope->size());
+  if (is_update(c->kind) || c->kind == ClauseKind::kInsert)
+    out_.effects.add({Effect::kReadsGraph, Effect::kWritesGraph});
   switch (c->kind) {
     case ClauseKind::kUse: return;
     case ClauseKind::kMatch: return match(static_cast<MatchClause*>(c), scope);
@@ -302,6 +304,7 @@ void Analyzer::foreach_clause(ForeachClause* c, const Scope& scope, const Scope&
 }
 
 void Analyzer::load_csv(LoadCsvClause* c, Scope* scope) {
+  out_.effects.add({Effect::kLoadsFiles});
   require(plain(c->url, *scope, "LOAD CSV"), kStringMask, c->url);
   c->slot = new_slot(c->variable);
   c->line_slot = new_slot(kLineVariable);

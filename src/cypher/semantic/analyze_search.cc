@@ -102,6 +102,7 @@ CallProcedureClause* Analyzer::search_call(const SearchSubclause& search, bool n
   call->has_arguments = call->has_yield = true;
   call->arguments = {name,       constant(graph::Value::boolean(nodes), position), search.query,
                      refinement, search.skip ? search.skip : integer(0, position), search.limit};
+  note_effects(*procedures_.find(call->name), *call);
   return call;
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cypher/semantic/analyzer_impl.h"
+#include "cypher/semantic/command_effects.h"
 #include "cypher/semantic/show_columns.h"
 
 namespace graft::cypher {
@@ -175,6 +176,7 @@ void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole ro
 
 // Assigns slots to the wanted fields, then analyses the rest of YIELD and WHERE over them.
 void Analyzer::show(ShowCommand* c, Scope* scope, const Scope& fixed) {
+  out_.effects.add(effects_of(*c));
   const std::vector<ShowColumn>& columns = show_columns(c->show);
   for (Expr* name : c->names) plain(name, *scope, "a command");
   if (!c->has_yield || c->yield_star) {

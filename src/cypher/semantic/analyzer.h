@@ -8,14 +8,24 @@
 
 #include "cypher/parser/arena.h"
 #include "cypher/parser/ast.h"
+#include "cypher/runtime/effects.h"
 
 namespace graft::cypher {
 
 class ProcedureRegistry;
 
+// A string that a statement gives as a literal or as a parameter.
+struct GivenName {
+  std::string text;
+  bool is_parameter = false;
+};
+
 struct Analysis {
   std::vector<SlotInfo> slots;   // the planner adds its own
   bool standalone_call = false;  // the statement is one CALL procedure
+  bool server_call = false;      // that procedure is server_side
+  Effects effects;
+  std::vector<GivenName> searched_indexes;  // see Effect::kSearchesText; without names that are computed
 };
 
 // Throws QueryError: kSyntax with the position, or kProcedureNotFound.

@@ -66,6 +66,7 @@ class Analyzer {
   void delete_clause(DeleteClause* c, const Scope& scope);
   void foreach_clause(ForeachClause* c, const Scope& scope, const Scope& fixed);
   void call_procedure(CallProcedureClause* c, Scope* scope, bool standalone);
+  void note_effects(const ProcedureInfo& info, const CallProcedureClause& c);
   void call_arguments(CallProcedureClause* c, const ProcedureInfo& info, const Scope& scope, bool standalone);
   void check_subquery_result(const SingleQuery& part, const Scope& outer);
   void call_subquery(CallSubqueryClause* c, Scope* scope);

@@ -76,14 +76,17 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
                          const std::shared_ptr<TransactionRegistry>& transactions,
                          const std::shared_ptr<ConnectionRegistry>& connections) {
   constexpr auto kDbms = cypher::ProcedureMode::kDbms;
+  constexpr cypher::Effects kAsksMember = {cypher::Effect::kAsksMember};
   registry.add({.name = "tx.setMetaData",
                 .inputs = {{"data", "MAP", {}}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .description = "Replaces what SHOW TRANSACTIONS shows as the metaData of this transaction.",
                 .call = [transactions](const ProcedureCall& call) { return set_metadata(call, *transactions); }});
   registry.add({.name = "tx.getMetaData",
                 .outputs = {{"metadata", "MAP"}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .description = "The metadata of this transaction.",
                 .call = [transactions](const ProcedureCall& call) {
                   return cypher::make_rows({{Value::map(callers_transaction(call, *transactions)->metadata())}});
@@ -91,11 +94,13 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
   registry.add({.name = "dbms.info",
                 .outputs = {{"id", "STRING"}, {"name", "STRING"}, {"creationDate", "STRING"}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .description = "The cluster's id.",
                 .call = dbms_info});
   registry.add({.name = "dbms.listCapabilities",
                 .outputs = {{"name", "STRING"}, {"description", "STRING"}, {"value", "ANY"}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .description = "No rows.",
                 .call = [](const ProcedureCall&) { return cypher::make_rows({}); }});
   registry.add({.name = "dbms.listConfig",
@@ -109,6 +114,7 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
                             {"explicitlySet", "BOOLEAN"},
                             {"validValues", "STRING"}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .admin = true,
                 .description = "The settings whose names contain the text.",
                 .call = list_config});
@@ -121,6 +127,7 @@ void add_dbms_procedures(cypher::ProcedureRegistry& registry, const Config& conf
                             {"serverAddress", "STRING"},
                             {"clientAddress", "STRING"}},
                 .mode = kDbms,
+                .effects = kAsksMember,
                 .description = "The clients that are logged in on this member.",
                 .call = [connections, address = env::Address{own_member(config).ip, config.bolt_port}.to_string()](
                             const ProcedureCall& call) { return list_connections(call, *connections, address); }});

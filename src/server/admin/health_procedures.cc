@@ -65,6 +65,7 @@ void add_health_procedures(cypher::ProcedureRegistry& registry, const replicatio
                     {"reason", "STRING"},
                     {"advertised_address", "STRING"}};
   health.mode = cypher::ProcedureMode::kDbms;
+  health.effects = {cypher::Effect::kAsksMember};
   health.description = "Which members are up, lag or are away, and since when, as this member sees them.";
   health.call = [&replica](const cypher::ProcedureCall&) { return cypher::make_rows(health_rows(replica)); };
   registry.add(std::move(health));
@@ -74,6 +75,7 @@ void add_health_procedures(cypher::ProcedureRegistry& registry, const replicatio
   events.outputs = {{"time", "ZONED DATETIME"}, {"event", "STRING"},   {"node_id", "INTEGER"}, {"term", "INTEGER"},
                     {"duration_ms", "INTEGER"}, {"summary", "STRING"}, {"detail", "STRING"}};
   events.mode = cypher::ProcedureMode::kDbms;
+  events.effects = {cypher::Effect::kAsksMember};
   events.description = "The cluster's recent elections, absences, changes of members and snapshots, oldest first.";
   events.call = [&replica](const cypher::ProcedureCall&) { return cypher::make_rows(event_rows(replica)); };
   registry.add(std::move(events));

@@ -17,6 +17,7 @@
 namespace graft::server {
 namespace {
 
+using cypher::Effect;
 using cypher::ProcedureCall;
 using cypher::ProcedureInfo;
 using cypher::ProcedureMode;
@@ -49,8 +50,9 @@ bool is_voter(const replication::ReplicaStatus& status, raft::MemberId id) {
 }
 
 ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureInput> inputs, std::string description,
-                                ServerCallHandler handler) {
+                                ServerCallHandler handler, cypher::Effects effects = {Effect::kChangesMembers}) {
   ProcedureInfo info;
+  info.effects = effects;
   info.name = std::move(name);
   info.inputs = std::move(inputs);
   info.mode = ProcedureMode::kDbms;
@@ -62,18 +64,19 @@ ProcedureInfo waiting_procedure(std::string name, std::vector<cypher::ProcedureI
 }
 
 void add_backup_procedures(cypher::ProcedureRegistry& registry) {
-  ProcedureInfo begin =
-      waiting_procedure("dbms.backup.begin", {{"linearizable", "BOOLEAN", Value::boolean(true)}},
-                        "For lgraph_backup: pins this member's newest version.", begin_backup_handler());
+  ProcedureInfo begin = waiting_procedure("dbms.backup.begin", {{"linearizable", "BOOLEAN", Value::boolean(true)}},
+                                          "For lgraph_backup: pins this member's newest version.",
+                                          begin_backup_handler(), {Effect::kTransfersPages, Effect::kBeginsBackup});
   begin.outputs = {{"session", "STRING"}};
   registry.add(std::move(begin));
-  ProcedureInfo read =
-      waiting_procedure("dbms.backup.read", {{"session", "STRING", {}}, {"request", "ANY", {}}},
-                        "For lgraph_backup: reads pages of the pinned version, or the log.", read_backup_handler());
+  ProcedureInfo read = waiting_procedure("dbms.backup.read", {{"session", "STRING", {}}, {"request", "ANY", {}}},
+                                         "For lgraph_backup: reads pages of the pinned version, or the log.",
+                                         read_backup_handler(), {Effect::kTransfersPages});
   read.outputs = {{"answer", "ANY"}};
   registry.add(std::move(read));
   registry.add(waiting_procedure("dbms.backup.end", {{"session", "STRING", {}}},
-                                 "For lgraph_backup: releases the pinned version.", end_backup_handler()));
+                                 "For lgraph_backup: releases the pinned version.", end_backup_handler(),
+                                 {Effect::kTransfersPages}));
 }
 
 Value config_value(const ConfigKey& key, const Config& config) {
@@ -126,6 +129,7 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
   system.name = "dbms.system.info";
   system.outputs = {{"name", "STRING"}, {"value", "ANY"}};
   system.mode = ProcedureMode::kDbms;
+  system.effects = {Effect::kAsksMember};
   system.description = "This server's version and how long it has been up, in seconds.";
   system.call = [&clock, begun = clock.monotonic(), dialect = registry.dialect()](const ProcedureCall&) {
     return cypher::make_rows(system_rows(clock.monotonic() - begun, dialect));
@@ -138,6 +142,7 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
                     {"dynamic", "BOOLEAN"},       {"defaultValue", "STRING"}, {"startupValue", "STRING"},
                     {"explicitlySet", "BOOLEAN"}, {"validValues", "STRING"}};
   client.mode = ProcedureMode::kDbms;
+  client.effects = {Effect::kAsksMember};
   client.description = "The settings that clients look at.";
   client.call = [&config](const ProcedureCall&) { return cypher::make_rows(client_rows(!config.disable_auth)); };
   registry.add(std::move(client));
@@ -146,6 +151,7 @@ void add_information_procedures(cypher::ProcedureRegistry& registry, const Confi
   list.name = "dbms.config.list";
   list.outputs = {{"name", "STRING"}, {"value", "ANY"}};
   list.mode = ProcedureMode::kDbms;
+  list.effects = {Effect::kAsksMember};
   list.admin = true;
   list.description = "This server's configuration.";
   list.call = [&config](const ProcedureCall&) {
@@ -162,6 +168,7 @@ void add_config_update_procedure(cypher::ProcedureRegistry& registry, const Conf
   update.name = "dbms.config.update";
   update.inputs = {{"updates", "MAP", {}}};
   update.mode = ProcedureMode::kDbms;
+  update.effects = {Effect::kAsksMember};
   update.admin = true;
   update.description = "Accepts TuGraph's keys that have no effect here, and values that are already set.";
   update.call = [&config](const ProcedureCall& call) {
@@ -207,6 +214,7 @@ void add_routing_procedure(cypher::ProcedureRegistry& registry, const replicatio
   routing.inputs = {{"context", "MAP", {}}, {"database", "STRING?", Value()}};
   routing.outputs = {{"ttl", "INTEGER"}, {"servers", "LIST<MAP>"}};
   routing.mode = ProcedureMode::kDbms;
+  routing.effects = {Effect::kAsksMember};
   routing.description = "Which members take writes, reads and this question.";
   routing.call = [&replica, has_host = !advertised_bolt(config).host.empty()](const ProcedureCall& call) {
     const replication::ReplicaStatus status = replica.status();
@@ -279,17 +287,21 @@ void add_server_procedures(cypher::ProcedureRegistry& registry, replication::Rep
   list.description = "The members of the cluster as this member knows them.";
   list.call = [&replica](const ProcedureCall&) { return cypher::make_rows(member_rows(replica.status())); };
   list.mode = ProcedureMode::kDbms;
+  list.effects = {Effect::kAsksMember};
   registry.add(std::move(list));
 
   ProcedureInfo status;
   status.name = "db.bolt.getRaftStatus";
   status.outputs = {{"status", "STRING"}};
   status.mode = ProcedureMode::kDbms;
+  status.effects = {Effect::kAsksMember};
   status.description = "This member's Raft state, as JSON.";
   status.call = [&replica](const ProcedureCall& call) {
     // The sums would let a restricted user confirm a guess at hidden data.
-    const graph::GraphView* view = call.caller.view;
-    const std::string sums = view == nullptr || view->access() != nullptr ? "" : graph::state_sums(*view).to_string();
+    const graph::AccessRights* rights = call.caller.rights;
+    const bool hidden = rights != nullptr && (rights->read_access() != nullptr || !rights->check_access().ok());
+    const graph::GraphView database(call.caller.view->version().in(call.caller.database));
+    const std::string sums = hidden ? "" : graph::state_sums(database).to_string();
     return cypher::make_rows({{Value::string(raft_status_json(replica.status(), sums))}});
   };
   registry.add(std::move(status));

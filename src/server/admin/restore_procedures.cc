@@ -71,6 +71,7 @@ void add_restore_procedures(cypher::ProcedureRegistry& registry) {
   registry.add({.name = "dbms.graph.continueRestore",
                 .inputs = {{"id", "INTEGER", {}}, {"changes", "ANY", {}}, {"stateSums", "STRING", {}}},
                 .mode = cypher::ProcedureMode::kDbms,
+                .effects = {cypher::Effect::kTransfersPages},
                 .admin = true,
                 .server_side = true,
                 .description = "For lgraph_backup: adds the next part of a database that is being restored.",

@@ -7,14 +7,16 @@
 
 namespace graft::server {
 
-std::optional<AuditEvent> audited_as(const AuditLog* log, const cypher::PreparedQuery* query,
-                                     std::string_view procedure) {
+std::optional<AuditEvent> audited_as(const AuditLog* log, const cypher::PreparedQuery* query) {
+  using cypher::Effect;
   const bool runs = query != nullptr && query->mode() != cypher::QueryMode::kExplain;
-  if (runs && query->changes_databases()) return AuditEvent::kDatabases;
-  if (runs && query->administers()) return AuditEvent::kUsers;
-  if (runs && procedure.starts_with("db.bolt.")) return AuditEvent::kMembers;
-  if (runs && procedure == "dbms.backup.begin") return AuditEvent::kBackup;
-  if (runs && query->type() == cypher::QueryType::kSchema) return AuditEvent::kSchema;
+  const cypher::Effects effects = runs ? query->effects() : cypher::Effects();
+  if (effects.has_any({Effect::kChangesDatabases, Effect::kErasesHistory})) return AuditEvent::kDatabases;
+  if (effects.changes_users()) return AuditEvent::kUsers;
+  if (effects.has(Effect::kChangesMembers)) return AuditEvent::kMembers;
+  GRAFT_CHECK(!effects.changes_records());
+  if (effects.has(Effect::kChangesSchema)) return AuditEvent::kSchema;
+  if (effects.has(Effect::kBeginsBackup)) return AuditEvent::kBackup;
   return log != nullptr && log->wants_statements() ? std::optional(AuditEvent::kStatement) : std::nullopt;
 }
 

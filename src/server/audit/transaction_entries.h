@@ -8,16 +8,21 @@
 
 namespace graft::server {
 
-// Audit entries for an explicit transaction's changes. They are written when it ends and the outcome is known.
+// Audit entries for a transaction's changes. They are written when it ends and the outcome is known, or else at the
+// destruction: a client that leaves while its commit is under way must leave its lines too.
 class TransactionEntries {
  public:
   explicit TransactionEntries(AuditLog* log) : log_(log) {}  // null: they are only traced
-  ~TransactionEntries() { write_all("rolled back", nullptr); }
+  ~TransactionEntries() { write_all(last_known_, nullptr); }
   TransactionEntries(const TransactionEntries&) = delete;
   TransactionEntries& operator=(const TransactionEntries&) = delete;
 
   void add(AuditEntry entry) { entries_.push_back(std::move(entry)); }
   bool empty() const { return entries_.empty(); }
+  // Call before a commit is handed on, and then with its outcome, on the role that learns it.
+  void committing() { note(Error{ErrorCode::kUnknownOutcome, ""}); }
+  void note(const Status& outcome) { last_known_ = audit_result(outcome); }
+  void discard() { entries_.clear(); }
   // done: as in AuditLog::write. The list must not be empty.
   void committed(const Status& status, std::function<void()> done) { write_all(audit_result(status), std::move(done)); }
 
@@ -36,6 +41,7 @@ class TransactionEntries {
 
   AuditLog* const log_;
   std::vector<AuditEntry> entries_;
+  std::string last_known_ = "rolled back";
 };
 
 }  // namespace graft::server

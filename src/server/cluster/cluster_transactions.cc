@@ -120,6 +120,7 @@ void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
     info.inputs = std::move(inputs);
     info.outputs = transaction_outputs(name);
     info.mode = cypher::ProcedureMode::kDbms;
+    info.effects = {cypher::Effect::kAsksMember};
     info.server_side = true;
     info.server_handler = ServerCallHandler{run_transaction_procedure};
     info.description = description;
@@ -128,10 +129,6 @@ void add_transaction_procedures(cypher::ProcedureRegistry& registry) {
   add(kListTransactions, {}, "The transactions that run on all members, as far as the user may see them.");
   add(kTerminateTransaction, {{"node_id", "INTEGER", {}}, {"transaction_id", "STRING", {}}},
       "Ends a transaction on any member.");
-}
-
-bool is_transaction_procedure(std::string_view name) {
-  return name == kListTransactions || name == kTerminateTransaction;
 }
 
 }  // namespace graft::server

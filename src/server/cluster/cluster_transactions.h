@@ -4,8 +4,6 @@
 
 #include <functional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "cypher/query.h"
 #include "server/statement/statement.h"
@@ -14,6 +12,5 @@ namespace graft::server {
 
 // db.bolt.listTransactions and db.bolt.terminateTransaction.
 void add_transaction_procedures(cypher::ProcedureRegistry& registry);
-bool is_transaction_procedure(std::string_view name);
 
 }  // namespace graft::server

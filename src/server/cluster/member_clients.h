@@ -1,7 +1,6 @@
 #pragma once
 
-// Runs the server's own short statements on any member, for a client and under that client's login: each member
-// checks the password and the privileges itself. Io role.
+// Runs the server's own short statements on any member, for a client and under that client's login. Io role.
 
 #include <functional>
 #include <map>
@@ -9,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "server/cluster/leader_client.h"
+#include "server/cluster/member_link.h"
 
 namespace graft::server {
 
@@ -29,12 +28,10 @@ class MemberClients {
            std::string_view bookmark = {});
 
  private:
-  class Link;
-
   const std::shared_ptr<const StatementServices> services_;
   const std::string client_;
   const ClientLogin login_;
-  std::map<raft::MemberId, std::shared_ptr<Link>> links_;
+  std::map<raft::MemberId, std::shared_ptr<MemberLink>> links_;
 };
 
 }  // namespace graft::server

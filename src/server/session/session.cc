@@ -258,9 +258,10 @@ void Session::fail(const Error& error) {
   if (state_ >= State::kReady && state_ != State::kClosed) state_ = State::kFailed;
 }
 
-// Rejects a statement that did not run. Also closes the connection if the user has been dropped or suspended.
+// Rejects a statement that did not run. Also closes the connection if the user has been dropped, replaced or suspended.
 void Session::refuse(const Error& error) {
-  const bool gone = setting_.rights != nullptr && !setting_.rights->is_active();
+  const bool gone =
+      error.code == ErrorCode::kAuthorizationExpired || (setting_.rights != nullptr && !setting_.rights->is_active());
   gone ? fail_and_close(error) : fail(error);
 }
 

@@ -121,6 +121,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_logoff();
   void logged_in(User user);
   void gave_password();
+  const StatementSetting& setting_for_work();
 
   // session_work.cc: statements and transactions
   void handle_run(RunRequest& request);
@@ -171,10 +172,10 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::string user_agent_;
   std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;
-  uint64_t password_stamp_ = 0;        // 0: there was no login
-  bool gave_leader_password_ = false;  // the stamp will change
-  const bool may_forward_;             // writes, to the leader
-  bool routes_itself_ = false;         // the client asks for routing tables
+  uint64_t password_stamp_ = 0;          // 0: there was no login
+  env::Duration new_password_until_{0};  // it has given the leader one, so the stamp may change until then
+  const bool may_forward_;               // writes, to the leader
+  bool routes_itself_ = false;           // the client asks for routing tables
   ClientLogin login_;
   std::shared_ptr<MemberClients> members_;
   NotificationFilter connection_notifications_;

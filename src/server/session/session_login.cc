@@ -124,7 +124,10 @@ void Session::logged_in(User user) {
   if (!services_.disable_auth) {
     const replication::ReadVersion applied = services_.replica.applied();
     if (!applied.version) return fail_and_close(unavailable_error(services_.replica));
-    setting_.rights = services_.rights->of(setting_.user, graph::GraphView(applied.version));
+    const graph::GraphView newest(applied.version);
+    if (password_stamp(newest.system_record(graph::user_key(setting_.user))) != password_stamp_)
+      return fail_and_close(login_expired_error());  // while its password was checked
+    setting_.rights = services_.rights->of(setting_.user, newest);
   }
   members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_);
   setting_.members = members_;
@@ -149,6 +152,13 @@ void Session::gave_password() {
   password_stamp_ = now;
 }
 
+// The setting of the next statement or transaction.
+const StatementSetting& Session::setting_for_work() {
+  const bool may_change = new_password_until_ > env::Duration(0) && new_password_until_ > services_.clock.monotonic();
+  setting_.password_stamp = may_change ? 0 : password_stamp_;
+  return setting_;
+}
+
 void Session::check_login(const std::function<uint64_t(const std::string& user)>& stamp_of) {
   GRAFT_CHECK(services_.io.is_current());
   if (state_ < State::kReady || state_ == State::kClosed || password_stamp_ == 0) return;
@@ -156,7 +166,7 @@ void Session::check_login(const std::function<uint64_t(const std::string& user)>
   if (waits_for() == Wait::kCommit || waits_for() == Wait::kLeader) return;
   const uint64_t now = stamp_of(setting_.user);
   if (now == password_stamp_) return;
-  if (std::exchange(gave_leader_password_, false)) {
+  if (std::exchange(new_password_until_, {}) > services_.clock.monotonic()) {
     password_stamp_ = now;
     return;
   }

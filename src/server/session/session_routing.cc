@@ -7,6 +7,8 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kSentAtOnce = 64 << 10;
+// A member that applies a client's new password later than this closes its connection.
+constexpr env::Duration kTimeToApplyPassword = std::chrono::seconds(5);
 
 bool is_hello(std::string_view message) { return message.size() > 1 && message[1] == '\x01'; }
 bool begins_something(std::string_view message) {  // RUN, BEGIN
@@ -67,7 +69,8 @@ void Session::take_leaders_answer(Result<LeaderClient::Answer> answer) {
     state_ = State::kReady;
     return handle(std::move(answer->message));
   }
-  if (gives_password_ && answer->then != Then::kFailed) gave_leader_password_ = true;
+  if (gives_password_ && answer->then != Then::kFailed)
+    new_password_until_ = services_.clock.monotonic() + kTimeToApplyPassword;
   append_message(answer->message, channel_.records());
   if (answer->then == Then::kOver) state_ = State::kReady;
   if (answer->then == Then::kFailed) state_ = State::kFailed;

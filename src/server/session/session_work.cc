@@ -66,7 +66,8 @@ void Session::run_autocommit(RunRequest& request) {
   statement.entry = entry_;
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   in_home_database_ = request.extra.database.empty();
-  statement_ = std::make_shared<AutocommitStatement>(*this, setting_, std::move(statement), std::move(request.extra));
+  statement_ =
+      std::make_shared<AutocommitStatement>(*this, setting_for_work(), std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
     setting_.rights = statement_->rights();
     if (!status.ok() && status.error().code == ErrorCode::kNotLeader && !for_leader_.empty()) return begin_on_leader();
@@ -127,7 +128,7 @@ void Session::handle_begin(BeginRequest& request) {
   const bool writes = request.extra.mode == AccessMode::kWrite;
   if (writes && knows_leader_elsewhere()) return begin_on_leader();
   auto begun = [this, writes](Result<std::shared_ptr<ClientTransaction>> transaction) {
-    if (!transaction.ok()) return fail(transaction.error());
+    if (!transaction.ok()) return refuse(transaction.error());
     if (writes && knows_leader_elsewhere()) return begin_on_leader();  // it has been elected meanwhile
     wipe(&for_leader_);
     transaction_ = std::move(transaction).value();
@@ -149,7 +150,7 @@ void Session::handle_begin(BeginRequest& request) {
     add_home_database(&metadata);
     channel_.succeed(metadata);
   };
-  std::make_shared<ClientTransaction>(*this, setting_, std::move(request.extra))->begin(std::move(begun));
+  std::make_shared<ClientTransaction>(*this, setting_for_work(), std::move(request.extra))->begin(std::move(begun));
 }
 
 // From here on nobody else can end the transaction: its outcome must be reported.
@@ -159,7 +160,7 @@ void Session::handle_commit() {
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   auto committed = [this, entry = std::exchange(entry_, nullptr)](const Result<replication::Position>& position) {
-    if (!position.ok()) return fail(position.error());
+    if (!position.ok()) return refuse(position.error());
     if (gives_password_) gave_password();
     state_ = State::kReady;
     channel_.succeed({{"bookmark", graph::Value::string(position->bookmark())}});
@@ -173,8 +174,9 @@ void Session::handle_commit() {
 void Session::handle_route(const RouteRequest& request, bool caught_up) {
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version || (!request.database.empty() && !may_be_new(request.database))) return answer_route(request);
-  StatementSetting setting = setting_;
+  StatementSetting setting = setting_for_work();
   const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
+  if (!chosen.ok() && chosen.error().code == ErrorCode::kAuthorizationExpired) return refuse(chosen.error());
   if (request.database.empty()) {
     RouteRequest named = request;
     named.database = home_database_name(setting);

@@ -1,21 +1,26 @@
 #include "server/statement/admission.h"
 
-#include "server/cluster/cluster_transactions.h"
 #include "server/statement/refusals.h"
 
 namespace graft::server {
 namespace {
 
 Status check_runs_in(const DatabaseChoice& database, const Statement& statement, const cypher::PreparedQuery& query) {
-  if (!query.needs_graph()) return {};
+  const cypher::Effects effects = query.effects();
+  if (!effects.needs_graph()) return {};
   if (database.homeless) return *database.homeless;
-  if (database.system) return check_runs_on_system(query, statement.text);
-  const bool writes = query.type() != cypher::QueryType::kRead && query.mode() != cypher::QueryMode::kExplain;
+  if (database.system) return effects.runs_on_system() ? Status() : not_on_system_error(statement.text);
+  const bool writes = effects.has(cypher::Effect::kWritesGraph) && query.mode() != cypher::QueryMode::kExplain;
   GRAFT_TRY(graph::check_complete(database.record));
   if (writes && database.is_past()) {
     return Error{ErrorCode::kDatabaseReadOnly,
                  "No write operations are allowed: '" + database.full_name() +
                      "' is the past. Use db.undo, or CREATE DATABASE ... AS COPY OF ... AT."};
+  }
+  // A write runs on the present, whatever it changes.
+  if (database.is_past() && effects.changes_records()) {
+    return Error{ErrorCode::kDatabaseReadOnly, "A statement that reads the past, '" + database.full_name() +
+                                                   "', cannot change users or databases: use two statements."};
   }
   return writes ? graph::check_writable(database.record) : graph::check_online(database.record);
 }
@@ -23,27 +28,25 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
 }  // namespace
 
 Status admit(const StatementSetting& setting, const Statement& statement, const cypher::PreparedQuery& query,
-             const graph::GraphView& view, std::optional<cypher::ServerCall>* call) {
-  const StatementServices& services = *setting.services;
+             AccessMode mode) {
   const DatabaseChoice& database = *setting.database;
   GRAFT_TRY(check_runs_in(database, statement, query));
   if (const auto entry = statement.entry.lock())
-    entry->note_database(database.record, query.needs_graph() && !database.system);
-  if (query.is_server_call() && query.mode() != cypher::QueryMode::kExplain) {
-    auto made = services.engine.server_call(query, view, execution_options(setting, statement, view, nullptr));
-    if (auto* error = std::get_if<cypher::QueryError>(&made)) return to_error(*error);
-    *call = std::get<cypher::ServerCall>(std::move(made));
-  }
-  if (setting.must_change_password() && !query.changes_own_password()) return password_expired_error();
-  if (services.audit == nullptr) return {};
-  const std::optional<AuditEvent> event = audited_as(setting, &query, *call);
-  return event && is_change(*event) ? services.audit->check_writable() : Status();
+    entry->note_database(database.record, query.effects().needs_graph() && !database.system);
+  if (setting.must_change_password() && !query.effects().only({cypher::Effect::kChangesOwnPassword}))
+    return password_expired_error();
+  if (mode == AccessMode::kRead && query.type() != cypher::QueryType::kRead &&
+      query.mode() != cypher::QueryMode::kExplain)
+    return write_in_read_mode();
+  const AuditLog* audit = setting.services->audit;
+  if (audit == nullptr) return {};
+  const std::optional<AuditEvent> event = audited_as(audit, &query);
+  return event && is_change(*event) ? audit->check_writable() : Status();
 }
 
-std::optional<AuditEvent> audited_as(const StatementSetting& setting, const cypher::PreparedQuery* query,
-                                     const std::optional<cypher::ServerCall>& call) {
-  const bool may_change = call && !is_transaction_procedure(call->procedure);
-  return audited_as(setting.services->audit, query, may_change ? std::string_view(call->procedure) : "");
+Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query) {
+  GRAFT_TRY(renew_setting(setting));
+  return admit(*setting, statement, query, AccessMode::kWrite);
 }
 
 AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const Statement& statement,

@@ -1,6 +1,6 @@
 #pragma once
 
-// The one way into a statement, in an autocommit or an explicit transaction: choose_database, prepare, admit.
+// Whether a planned statement may run, and how it is audited. Both follow from its declared effects alone.
 
 #include <optional>
 
@@ -9,15 +9,13 @@
 
 namespace graft::server {
 
-// Checks all that may keep a prepared statement from running: an expired password, the kind and state of its database,
-// and an audit log that cannot be written. *call is set if the server has to run the statement itself; EXPLAIN runs
-// nothing. view: the user's.
+// Checks all that may keep it from running: an expired password, the kind and state of its database, the access mode,
+// and an audit log that cannot be written.
 Status admit(const StatementSetting& setting, const Statement& statement, const cypher::PreparedQuery& query,
-             const graph::GraphView& view, std::optional<cypher::ServerCall>* call);
+             AccessMode mode);
+// Before each further commit of a statement that has many: brings the setting up to date, and admits the write again.
+Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query);
 
-// query: null if the text could not be prepared. nullopt: the statement is not recorded.
-std::optional<AuditEvent> audited_as(const StatementSetting& setting, const cypher::PreparedQuery* query,
-                                     const std::optional<cypher::ServerCall>& call);
 AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const Statement& statement,
                        const Status& status);
 

@@ -5,31 +5,70 @@
 #include "graph/history/history_table.h"
 
 namespace graft::server {
+namespace {
+
+// A member that is cut off applies nothing, just as if nothing changed. So after this much silence, and at the
+// deadline, it asks the leader.
+constexpr env::Duration kSilenceToConfirm = std::chrono::seconds(1);
+constexpr env::Duration kTimeToConfirm = std::chrono::seconds(2);  // longer than an election
+
+class CommitWait : public std::enable_shared_from_this<CommitWait> {
+ public:
+  CommitWait(RequestFlow& flow, StatementSetting setting, std::shared_ptr<cypher::ChangeWait> wait,
+             std::function<void(Status)> done)
+      : flow_(flow), setting_(std::move(setting)), wait_(std::move(wait)), done_(std::move(done)) {}
+
+  // confirmed: this member has just caught up with the leader.
+  void look(bool confirmed) {
+    const StatementServices& services = *setting_.services;
+    const replication::ReadVersion applied = services.replica.applied();
+    const env::Duration left = wait_->deadline.value_or(env::Duration(0)) - services.clock.monotonic();
+    if (!applied.version || has_news(applied.version)) return done_({});
+    if (left <= env::Duration(0)) return confirmed ? done_({}) : confirm();
+    replication::Position next = applied.position;
+    ++next.index;
+    read({.bookmarks = {next.bookmark()}, .timeout = std::min(left, kSilenceToConfirm)},
+         [](CommitWait& self, const Status& status) {
+           if (status.ok()) return self.look(false);
+           status.error().code == ErrorCode::kBookmarkTimeout ? self.confirm() : self.done_(status);
+         });
+  }
+
+ private:
+  bool has_news(const storage::VersionRef& version) const {
+    return wait_->seen != std::pair(graph::read_history_state(version.reader_of(setting_.database->number())).last_tx,
+                                    graph::read_meta(version.reader_of(0)).sums.system);
+  }
+
+  void confirm() {
+    read({.linearizable = true, .timeout = kTimeToConfirm}, [](CommitWait& self, const Status& status) {
+      if (status.ok()) return self.look(true);
+      self.done_(Error{ErrorCode::kUnavailable,
+                       "This member cannot tell whether there are changes, since it does not keep up with a leader: "
+                       "ask another one. The cause: " +
+                           status.error().message});
+    });
+  }
+
+  void read(replication::ReadRequest request, void (*then)(CommitWait&, const Status&)) {
+    auto answered = [self = shared_from_this(), then](Result<replication::ReadVersion> version) {
+      then(*self, version.ok() ? Status() : Status(std::move(version).error()));
+    };
+    setting_.services->replica.read(
+        std::move(request), flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(answered)));
+  }
+
+  RequestFlow& flow_;
+  const StatementSetting setting_;
+  const std::shared_ptr<cypher::ChangeWait> wait_;
+  const std::function<void(Status)> done_;
+};
+
+}  // namespace
 
 void await_commit(RequestFlow& flow, const StatementSetting& setting, std::shared_ptr<cypher::ChangeWait> wait,
                   std::function<void(Status)> done) {
-  // The replica holds on to the session for this long after its client has gone.
-  constexpr env::Duration kLongestRead = std::chrono::seconds(5);
-  const StatementServices& services = *setting.services;
-  const replication::ReadVersion applied = services.replica.applied();
-  const env::Duration left = wait->deadline.value_or(env::Duration(0)) - services.clock.monotonic();
-  const auto state = [&] {
-    return std::pair(graph::read_history_state(applied.version.reader_of(setting.database->number())).last_tx,
-                     graph::read_meta(applied.version.reader_of(0)).sums.system);
-  };
-  if (!applied.version || left <= env::Duration(0) || wait->seen != state()) {
-    wait->seen.reset();
-    return done({});
-  }
-  replication::Position next = applied.position;
-  ++next.index;
-  auto then = [&flow, setting, wait = std::move(wait),
-               done = std::move(done)](const Result<replication::ReadVersion>& read) {
-    if (!read.ok() && read.error().code != ErrorCode::kBookmarkTimeout) return done(read.error());
-    await_commit(flow, setting, wait, done);
-  };
-  services.replica.read({.bookmarks = {next.bookmark()}, .timeout = std::min(left, kLongestRead)},
-                        flow.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
+  std::make_shared<CommitWait>(flow, setting, std::move(wait), std::move(done))->look(false);
 }
 
 }  // namespace graft::server

@@ -1,13 +1,33 @@
 #include "server/statement/database_choice.h"
 
+#include "server/auth/users.h"
+#include "server/statement/refusals.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
 namespace {
 
-void take_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
-  if (!setting->rights->hold_in(newest) || setting->rights->database() != database)
+// Rights go by name. The password tells whether the name still belongs to the user who has logged in.
+Status take_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
+  const bool hold = setting->rights->hold_in(newest);
+  if (!hold && setting->password_stamp != 0) {
+    const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->user)));
+    if (now != 0 && now != setting->password_stamp) return login_expired_error();
+  }
+  if (!hold || setting->rights->database() != database)
     setting->rights = setting->services->rights->of(setting->user, newest, database);
+  return {};
+}
+
+Status renew_database(const graph::GraphView& newest, StatementSetting* setting) {
+  if (setting->database->system) return {};
+  std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
+  if (!record) return graph::dropped_database();
+  if (*record == setting->database->record) return {};
+  auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
+  renewed->record = std::move(*record);
+  setting->database = std::move(renewed);
+  return {};
 }
 
 // The same answer as for a database that exists, unless the user may know the difference.
@@ -24,7 +44,7 @@ const std::shared_ptr<const DatabaseChoice>& DatabaseChoice::first() {
 }
 
 Status choose_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) {
-  if (setting->rights != nullptr) take_rights(newest, setting->rights->database(), setting);
+  if (setting->rights != nullptr) GRAFT_TRY(take_rights(newest, setting->rights->database(), setting));
   const std::string_view moment = cypher::split_moment(name).moment;
   name = cypher::split_moment(name).name;
   const bool home = name.empty();
@@ -40,14 +60,14 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   } else {
     return refuse_unknown(newest, name, *setting);
   }
-  if (!moment.empty()) {
-    if (choice->system)
-      return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
-    GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
-    choice->moment_text = moment;
-  }
-  setting->database = std::move(choice);
-  return renew_rights(newest, setting);
+  setting->database = choice;
+  GRAFT_TRY(renew_rights(newest, setting));  // first: no other error may tell that the database exists
+  if (moment.empty()) return {};
+  if (choice->system)
+    return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
+  GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
+  choice->moment_text = moment;
+  return {};
 }
 
 std::string home_database_name(const StatementSetting& setting) {
@@ -61,21 +81,19 @@ bool may_be_new(std::string_view name) {
 
 Status renew_rights(const graph::GraphView& newest, StatementSetting* setting) {
   if (setting->rights == nullptr) return {};
-  take_rights(newest, setting->database->record.name, setting);
+  GRAFT_TRY(take_rights(newest, setting->database->record.name, setting));
   const graph::AccessRights& rights = *setting->rights;
   if (rights.unlimited() || (rights.is_active() && setting->database->system)) return {};
   return rights.check_access();
 }
 
-Status renew_database(const graph::GraphView& newest, StatementSetting* setting) {
-  if (setting->database->system) return {};
-  std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
-  if (!record) return graph::dropped_database();
-  if (*record == setting->database->record) return {};
-  auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
-  renewed->record = std::move(*record);
-  setting->database = std::move(renewed);
-  return {};
+Status renew_setting(StatementSetting* setting) {
+  const replication::Replica& replica = setting->services->replica;
+  const replication::ReadVersion newest = replica.applied();
+  if (!newest.version) return unavailable_error(replica);
+  const graph::GraphView view(newest.version);
+  GRAFT_TRY(renew_database(view, setting));
+  return renew_rights(view, setting);
 }
 
 }  // namespace graft::server

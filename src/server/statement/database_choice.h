@@ -2,6 +2,7 @@
 
 // The one resolver of database names: those of sessions, of USE and of ROUTE, aliases, the home database and `system`.
 
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -14,7 +15,7 @@ struct StatementSetting;
 
 // The database in which a statement runs.
 struct DatabaseChoice {
-  graph::DatabaseRecord record;  // `system` is served by database 0, whether or not that still has a graph
+  graph::DatabaseRecord record;  // `system` commits in database 0, whether or not that still has a graph
   bool system = false;
   // The user's home database does not exist. Statements about the server run nevertheless, as in `system`.
   std::optional<Error> homeless;
@@ -23,6 +24,8 @@ struct DatabaseChoice {
   graph::Value moment;
 
   graph::DatabaseNo number() const { return record.number; }
+  // Where its graph is read. That of `system` is empty: no database has the highest number.
+  graph::DatabaseNo graph_root() const { return system ? std::numeric_limits<graph::DatabaseNo>::max() : number(); }
   std::string_view name() const { return system ? graph::kSystemDatabase : record.name; }  // as reported to clients
   bool is_past() const { return !moment.is_null(); }
   std::string full_name() const { return std::string(name()) + (is_past() ? "@" : "") + moment_text; }
@@ -41,9 +44,11 @@ std::string home_database_name(const StatementSetting& setting);
 // Whether a refusal of that name may be due to a version that lacks the latest commits.
 bool may_be_new(std::string_view name);
 
-// Bring the rights, or the record of the chosen database, up to `newest`. Errors: the user is gone, or may not use the
-// database at all; the database has been dropped.
+// Brings the rights up to `newest`. Errors: the user is gone, or may not use the database at all;
+// kAuthorizationExpired.
 Status renew_rights(const graph::GraphView& newest, StatementSetting* setting);
-Status renew_database(const graph::GraphView& newest, StatementSetting* setting);
+// Brings them, and the record of the chosen database, up to this member's newest version. Further errors: the database
+// has been dropped.
+Status renew_setting(StatementSetting* setting);
 
 }  // namespace graft::server

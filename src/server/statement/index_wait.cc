@@ -14,30 +14,33 @@ constexpr int64_t kMaxSeconds = 100LL * 365 * 24 * 3600;
 // A member that is cut off from the leader would wait for ever.
 constexpr env::Duration kMaxSearchWait = std::chrono::seconds(30);
 
-bool mentions(const Statement& statement, const std::string& name) {
-  return statement.text.find(name) != std::string::npos ||
-         std::ranges::any_of(statement.parameters, [&](const auto& parameter) {
-           return parameter.second.type() == graph::ValueType::kString && parameter.second.as_string() == name;
-         });
+using AwaitedTasks = Result<std::vector<graph::SchemaTask>>;
+
+AwaitedTasks task_of_named_index(const cypher::ServerCall& call, const graph::GraphView& view) {
+  const std::string name(call.arguments[0].as_string());
+  for (const graph::IndexDefinition& index : view.catalog().indexes()) {
+    if (index.name == name) return std::vector<graph::SchemaTask>{{.index = index.id, .database = view.database()}};
+  }
+  return Error{ErrorCode::kIndexNotFound, "No such index '" + name + "'"};
 }
 
-Result<std::vector<graph::SchemaTask>> tasks_of_call(const cypher::ServerCall& call, const graph::GraphView& view) {
-  try {
-    std::vector<graph::SchemaTask> tasks = cypher::awaited_tasks(call, view.catalog());
-    for (graph::SchemaTask& task : tasks) task.database = view.database();
-    return tasks;
-  } catch (const cypher::QueryError& error) {
-    return to_error(error);
+AwaitedTasks tasks_of_all_indexes(const cypher::ServerCall&, const graph::GraphView& view) {
+  std::vector<graph::SchemaTask> tasks;
+  for (const graph::IndexDefinition& index : view.catalog().indexes()) {
+    if (index.state != graph::IndexState::kOnline)
+      tasks.push_back({.index = index.id, .may_be_dropped = true, .database = view.database()});
   }
+  return tasks;
 }
 
 // On the applied version, also in a transaction: the state of the indexes that it creates is unknown until it commits.
+template <AwaitedTasks (*tasks_of)(const cypher::ServerCall&, const graph::GraphView&)>
 void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery&,
                     const ServerCallHandler::Done& done) {
   replication::Replica& replica = setting.services->replica;
   const replication::ReadVersion applied = replica.applied();
   if (!applied.version) return done(unavailable_error(replica));
-  auto tasks = tasks_of_call(call, graph::GraphView(setting.bound(applied.version)));
+  AwaitedTasks tasks = tasks_of(call, graph::GraphView(setting.bound(applied.version)));
   if (!tasks.ok()) return done(tasks.error());
   const std::chrono::seconds timeout(std::clamp<int64_t>(call.arguments.back().as_integer(), 0, kMaxSeconds));
   replica.await_schema(std::move(tasks).value(), timeout,
@@ -47,28 +50,30 @@ void run_index_wait(const StatementSetting& setting, const cypher::ServerCall& c
 }  // namespace
 
 void add_index_wait_handlers(cypher::ProcedureRegistry& registry) {
-  for (const char* name : {"db.awaitIndex", "db.awaitIndexes"}) {
+  const auto add = [&](const char* name, auto run) {
     const cypher::ProcedureInfo* built_in = registry.find(name);
     GRAFT_CHECK(built_in != nullptr);
     cypher::ProcedureInfo info = *built_in;
-    info.server_handler = ServerCallHandler{.run = run_index_wait, .in_transactions = true};
+    info.server_handler = ServerCallHandler{.run = run, .in_transactions = true};
     registry.add(std::move(info));
-  }
+  };
+  add("db.awaitIndex", run_index_wait<task_of_named_index>);
+  add("db.awaitIndexes", run_index_wait<tasks_of_all_indexes>);
 }
 
-bool may_search_text(const Statement& statement) { return statement.text.find("fulltext.query") != std::string::npos; }
-
-bool await_searched_indexes(RequestFlow& flow, const StatementServices& services, const storage::VersionRef& version,
-                            Statement* statement, std::function<void(Status)> done) {
-  if (!version) return false;
-  const graph::GraphView view(version);
+std::vector<graph::SchemaTask> unfinished_searched_indexes(const cypher::PreparedQuery& query,
+                                                           const Statement& statement, const graph::GraphView& view) {
   std::vector<graph::SchemaTask> tasks;
-  for (const graph::IndexDefinition& index : view.catalog().indexes()) {
-    if (index.kind == graph::IndexKind::kFulltext && index.state == graph::IndexState::kPopulating &&
-        mentions(*statement, index.name))
+  for (const graph::IndexDefinition& index : view.planning_catalog().indexes()) {
+    if (index.kind != graph::IndexKind::kFulltext || index.state != graph::IndexState::kPopulating) continue;
+    if (std::ranges::count(query.searched_indexes(statement.parameters), index.name) != 0)
       tasks.push_back({.index = index.id, .may_be_dropped = true, .database = view.database()});
   }
-  if (tasks.empty()) return false;
+  return tasks;
+}
+
+void await_indexes(RequestFlow& flow, const StatementServices& services, std::vector<graph::SchemaTask> tasks,
+                   Statement* statement, std::function<void(Status)> done) {
   const bool limited = statement->timeout > env::Duration(0);
   // Whatever has become of the index, the statement finds out by itself.
   auto waited = [statement, limited, &clock = services.clock, begun = services.clock.monotonic(),
@@ -82,7 +87,6 @@ bool await_searched_indexes(RequestFlow& flow, const StatementServices& services
   services.replica.await_schema(std::move(tasks),
                                 limited ? std::min(statement->timeout, kMaxSearchWait) : kMaxSearchWait,
                                 flow.callback<void>(RequestFlow::Wait::kVersion, std::move(waited)));
-  return true;
 }
 
 }  // namespace graft::server

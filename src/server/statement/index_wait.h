@@ -14,11 +14,13 @@ namespace graft::server {
 // Gives db.awaitIndex and db.awaitIndexes the handler with which they wait for this member.
 void add_index_wait_handlers(cypher::ProcedureRegistry& registry);
 
-// Holds a statement back while a full-text index that it seems to search is being built, and takes the time off its
-// limit. That only saves work: whenever the statement runs earlier, each search reads the entities instead of the
-// index. False: there is nothing to wait for, and `done` is not called. Io role; *statement must outlive the wait.
-bool await_searched_indexes(RequestFlow& flow, const StatementServices& services, const storage::VersionRef& version,
-                            Statement* statement, std::function<void(Status)> done);
-bool may_search_text(const Statement& statement);  // a cheap test before that
+// The full-text indexes that the statement searches, and that are being built in `view`.
+std::vector<graph::SchemaTask> unfinished_searched_indexes(const cypher::PreparedQuery& query,
+                                                           const Statement& statement, const graph::GraphView& view);
+// Holds a statement back until they are built, and takes the time off its limit. That only saves work: whenever the
+// statement runs earlier, each search reads the entities instead of the index. Io role; *statement must outlive the
+// wait.
+void await_indexes(RequestFlow& flow, const StatementServices& services, std::vector<graph::SchemaTask> tasks,
+                   Statement* statement, std::function<void(Status)> done);
 
 }  // namespace graft::server

@@ -1,17 +1,6 @@
 #include "server/statement/refusals.h"
 
-#include <algorithm>
-
-#include <absl/strings/match.h>
-
 namespace graft::server {
-namespace {
-
-bool same_word(std::string_view a, std::string_view b) {
-  return absl::EqualsIgnoreCase({a.data(), a.size()}, {b.data(), b.size()});
-}
-
-}  // namespace
 
 Error not_leader_error(const replication::Replica& replica) {
   const replication::ReplicaStatus status = replica.status();
@@ -35,21 +24,12 @@ Error password_expired_error() {
           "dbms.security.changePassword('...', '...')."};
 }
 
-bool is_server_command(std::string_view text) {
-  const size_t at = text.find_first_not_of(" \t\r\n");
-  if (at == std::string_view::npos) return false;
-  text.remove_prefix(at);
-  for (std::string_view word : {"show", "terminate"}) {
-    if (text.size() > word.size() && same_word(text.substr(0, word.size()), word)) return true;
-  }
-  constexpr std::string_view kClusterCall = "call db.bolt.";  // with nothing after its arguments
-  return same_word(text.substr(0, kClusterCall.size()), kClusterCall) &&
-         text.find(')') == text.find_last_not_of("; \t\r\n");
+Error login_expired_error() {
+  return {ErrorCode::kAuthorizationExpired,
+          "The user has got another password, or has been replaced, since this connection logged in: log in again."};
 }
 
-Status check_runs_on_system(const cypher::PreparedQuery& query, const std::string& text) {
-  if (query.asks_server() || query.administers() || query.is_server_call()) return {};
-  if (is_server_command(text) && !query.shows_beside_graph()) return {};
+Error not_on_system_error(const std::string& text) {
   return Error{
       ErrorCode::kSemantic,
       "Not a recognised system command or procedure. This Cypher command can only be executed in a user database: " +

@@ -3,10 +3,8 @@
 // The errors for refused statements.
 
 #include <string>
-#include <string_view>
 
 #include "base/result.h"
-#include "cypher/query.h"
 #include "replication/replica.h"
 
 namespace graft::server {
@@ -18,11 +16,8 @@ Error unavailable_error(const replication::Replica& replica);
 Error write_in_read_mode();
 // Uses Neo4j's wording: the user may do nothing but change the password.
 Error password_expired_error();
-
-// Detects SHOW, TERMINATE and a lone CALL db.bolt.* from the text. Use on a valid statement, or to guess where to run
-// one.
-bool is_server_command(std::string_view text);
-// kSemantic, in Neo4j's words: an ordinary statement, which `system` does not run.
-Status check_runs_on_system(const cypher::PreparedQuery& query, const std::string& text);
+Error login_expired_error();
+// In Neo4j's words: an ordinary statement, which `system` does not run.
+Error not_on_system_error(const std::string& text);
 
 }  // namespace graft::server

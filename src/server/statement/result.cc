@@ -10,6 +10,7 @@ namespace {
 constexpr size_t kRowsPerBatch = 1024;
 constexpr size_t kFirstRows = 128;
 constexpr size_t kFirstBytes = 64 * 1024;
+constexpr size_t kBytesOnControl = size_t{16} << 20;
 constexpr env::Duration kTimeOnIo = std::chrono::microseconds(500);
 constexpr env::Duration kTooLong = std::chrono::seconds(1);
 
@@ -49,22 +50,21 @@ Result<bool> StatementResult::read_first(const Statement& statement, std::shared
   const env::Duration begun = services.clock.monotonic();
   if (on_io && (!prepared_->running_time().is_short() || !services.io_backoff->may_run(begun))) return false;
   use_sources(statement);
-  cypher::ExecutionOptions options =
-      execution_options(setting_, statement, *view, nullptr, on_io ? kTimeOnIo : env::Duration(0));
+  const env::Duration time = on_io ? kTimeOnIo : role == RunOn::kControl ? kTimeOnControl : env::Duration(0);
+  cypher::ExecutionOptions options = execution_options(setting_, statement, *view, nullptr, time);
   options.brief = on_io;
   const IoStatement::Running running(on_io ? services.io_statement : nullptr, canceller_);
   execute(std::move(view), nullptr, std::move(options));
-  const Status status = produce(kFirstRows, kFirstBytes);
+  const Status status = role == RunOn::kControl ? produce(SIZE_MAX, kBytesOnControl) : produce(kFirstRows, kFirstBytes);
   const bool whole = status.ok() && done();
   const env::Duration ended = services.clock.monotonic();
   prepared_->running_time().note(whole ? ended - begun : kTooLong);
-  if (on_io) {
-    services.io_backoff->ran(begun, ended);
-    if (!whole) abandon();
-    return whole;
-  }
-  GRAFT_TRY(status);
-  return true;
+  if (on_io) services.io_backoff->ran(begun, ended);
+  if (!on_io && !status.ok() && (role == RunOn::kWorker || status.error().code != ErrorCode::kTimeout))
+    return status.error();
+  if (whole || role == RunOn::kWorker) return true;
+  abandon();
+  return false;
 }
 
 void StatementResult::start(const Statement& statement, std::shared_ptr<const graph::GraphView> view) {

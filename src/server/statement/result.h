@@ -29,8 +29,8 @@ class StatementResult {
         rows_(setting_.services->limits.memory_pool) {}
 
   // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
-  // io role runs only reads that have always been short, and runs them to completion. Returns null if a worker must run
-  // the read from the start.
+  // io role runs only reads that have always been short. It and the control role run them to completion, or return
+  // null: then a worker must run the read from the start.
   static Result<std::shared_ptr<StatementResult>> read(const StatementSetting& setting, const Statement& statement,
                                                        Prepared prepared, std::shared_ptr<const graph::GraphView> view,
                                                        RunOn role);

@@ -47,17 +47,17 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
                          RunOn role, env::Duration time) {
   cypher::QueryEngine& engine = setting.services->engine;
   cypher::MemoryPool* const pool = setting.services->limits.memory_pool;
-  if (Prepared known = engine.find_prepared(statement.text, view)) {
-    const bool runs_alone =
-        known->mode() != cypher::QueryMode::kExplain && !known->is_server_call() && !known->asks_server();
-    if (role == RunOn::kWorker || runs_alone) return charged(std::move(known), pool);
-  }
+  if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), pool);
   if (role == RunOn::kIo) return Prepared();
+  if (role == RunOn::kControl) time = kTimeOnControl;
   const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
   statement.canceller->attach(planning);
   const absl::Cleanup detach = [&] { statement.canceller->detach(); };
   auto prepared = engine.prepare(statement.text, view, planning.get());
-  if (auto* error = std::get_if<cypher::QueryError>(&prepared)) return to_error(*error);
+  if (auto* error = std::get_if<cypher::QueryError>(&prepared)) {
+    if (role == RunOn::kControl && error->code == ErrorCode::kTimeout) return Prepared();
+    return to_error(*error);
+  }
   return charged(std::get<Prepared>(std::move(prepared)), pool);
 }
 
@@ -90,11 +90,11 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
     options.clock = statement.sources.get();
     options.random = statement.sources.get();
   }
-  options.database = setting.database->record.name;
+  options.database = setting.database->name();
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
   options.copy = statement.copy;
-  options.procedure_context = {&view, transaction, setting.user, setting.rights.get()};
+  options.procedure_context = {&view, transaction, setting.user, setting.rights.get(), setting.database->number()};
   return options;
 }
 

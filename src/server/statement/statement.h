@@ -23,6 +23,7 @@
 #include "server/statement/disk_wait_backoff.h"
 #include "server/statement/io_statement.h"
 #include "server/statement/past_versions.h"
+#include "server/statement/start_action.h"
 #include "server/statement/statement_sources.h"
 #include "server/statement/transaction_registry.h"
 
@@ -86,12 +87,13 @@ struct StatementSetting {
   std::shared_ptr<const StatementServices> services;
   ValueFormat format;
   std::string user;
-  std::string client;                                 // address and port
-  bool password_expired = false;                      // the configuration forbids the default password
+  std::string client;             // address and port
+  uint64_t password_stamp = 0;    // of the password with which the client has logged in; 0: it is not compared
+  bool password_expired = false;  // the configuration forbids the default password
   std::shared_ptr<const graph::AccessRights> rights;  // null: there is no authentication
   std::weak_ptr<MemberClients> members;               // io role; valid while the client is logged in
   std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
-  storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->number()); }
+  storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->graph_root()); }
   std::shared_ptr<cypher::OtherMembers> other_members;
   uint64_t memory_budget_bytes() const;  // of one statement
   bool must_change_password() const {
@@ -138,12 +140,12 @@ inline constexpr env::Duration kLeaderWait = std::chrono::seconds(1);
 // Requests a version that includes everything the client must see.
 replication::ReadRequest read_request(const TransactionExtra& extra, bool linearizable);
 
-// An io role serves many clients, so it runs only what is known to be short. The lane counts as a worker.
-enum class RunOn : uint8_t { kIo, kWorker };
+// Of planning, and then of a whole read. What takes longer is repeated on a worker.
+inline constexpr env::Duration kTimeOnControl = std::chrono::milliseconds(500);
 
-// Plans the statement against `view`. On the io role, returns only a cached plan that needs nothing from the server, or
-// null if there is none. A large plan counts as query memory while it is held. time: a limit below the statement's own,
-// beyond which it fails with kTimeout; 0: none.
+// Plans the statement against `view`. Null: a worker has to do it; the io role only takes plans from the cache. A large
+// plan counts as query memory while it is held. time: a limit below the statement's own, beyond which it fails with
+// kTimeout; 0: none.
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role = RunOn::kWorker, env::Duration time = env::Duration(0));
 

@@ -2,6 +2,7 @@
 // then the statement resumes.
 
 #include "replication/commit/write_limits.h"
+#include "server/statement/admission.h"
 #include "server/transaction/autocommit_statement.h"
 #include "server/transaction/lane_statement.h"
 
@@ -13,31 +14,45 @@ constexpr size_t kFirstBatchBytes = 64 * 1024;
 
 class ReplicaBatch final : public cypher::BatchTransaction {
  public:
-  ReplicaBatch(std::unique_ptr<replication::ExplicitTransaction> transaction, std::string name)
-      : transaction_(std::move(transaction)), name_(std::move(name)) {}
+  ReplicaBatch(std::unique_ptr<replication::ExplicitTransaction> transaction, std::string name,
+               std::shared_ptr<const StatementSetting> setting)
+      : transaction_(std::move(transaction)), name_(std::move(name)), setting_(std::move(setting)) {
+    rights = setting_->rights.get();
+  }
   graph::GraphTransaction& graph() override { return transaction_->graph(); }
   std::string name() const override { return name_; }
+  const std::shared_ptr<const StatementSetting>& setting() const { return setting_; }
   std::unique_ptr<replication::ExplicitTransaction> take() { return std::move(transaction_); }
 
  private:
   std::unique_ptr<replication::ExplicitTransaction> transaction_;
   std::string name_;
+  std::shared_ptr<const StatementSetting> setting_;
 };
 
+// Each batch is admitted anew, and has the rights of its time.
 class ReplicaBatches final : public cypher::BatchTransactions {
  public:
-  explicit ReplicaBatches(StatementSetting setting) : setting_(std::move(setting)) {}
+  ReplicaBatches(StatementSetting setting, const Statement& statement, Prepared prepared)
+      : setting_(std::move(setting)), statement_{.entry = statement.entry}, prepared_(std::move(prepared)) {}
+
   Result<std::unique_ptr<cypher::BatchTransaction>> begin() override {
     const StatementServices& services = *setting_.services;
     GRAFT_TRY_ASSIGN(auto transaction, services.replica.begin_at_applied());
+    GRAFT_TRY(admit_again(&setting_, statement_, *prepared_));
+    if (rights_used_.empty() || rights_used_.back() != setting_.rights) rights_used_.push_back(setting_.rights);
     transaction->use(setting_.database->number());
     transaction->graph().act_for(setting_.limits());
     return std::unique_ptr<cypher::BatchTransaction>(std::make_unique<ReplicaBatch>(
-        std::move(transaction), services.transactions->next_name(setting_.database->record.name)));
+        std::move(transaction), services.transactions->next_name(setting_.database->record.name),
+        std::make_shared<const StatementSetting>(setting_)));
   }
 
  private:
-  const StatementSetting setting_;
+  StatementSetting setting_;
+  const Statement statement_;
+  const Prepared prepared_;
+  std::vector<std::shared_ptr<const graph::AccessRights>> rights_used_;  // procedures that still run may point to them
 };
 
 // A batch whose commit has conflicted. The replica runs it again like a long write of one statement: beside the lane,
@@ -75,7 +90,7 @@ void AutocommitStatement::run_batches() {
 void AutocommitStatement::start_batches(replication::ReadVersion version) {
   position_ = version.position;
   auto work = [self = shared_from_this(), version = std::move(version)]() -> Status {
-    auto batches = std::make_unique<ReplicaBatches>(self->setting_);
+    auto batches = std::make_unique<ReplicaBatches>(self->setting_, self->statement_, self->prepared_);
     if (auto begun = batches->begin(); !begun.ok()) return begun.error();  // not the leader: fail before running
     auto view = std::make_shared<graph::GraphView>(
         graph::GraphView(self->setting_.bound(version.version)).restricted(self->setting_.read_access()));
@@ -93,12 +108,12 @@ void AutocommitStatement::start_batches(replication::ReadVersion version) {
 }
 
 void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction> batch, std::function<void()> then) {
-  std::unique_ptr<replication::ExplicitTransaction> transaction = static_cast<ReplicaBatch&>(*batch).take();
+  auto& own = static_cast<ReplicaBatch&>(*batch);
+  std::unique_ptr<replication::ExplicitTransaction> transaction = own.take();
   transaction->author = author_of(setting_, statement_);
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !result_->done()) {
-    again = std::make_shared<RepeatedBatch>(std::shared_ptr<const StatementSetting>(shared_from_this(), &setting_),
-                                            StatementResult::share_execution(result_));
+    again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(result_));
   }
   auto committed = [self = shared_from_this(),
                     then = std::move(then)](const Result<replication::CommitOutcome>& outcome) {
@@ -111,9 +126,7 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
     }
     then();
   };
-  services_.replica.commit(std::move(transaction), std::move(again),
-                           flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(committed),
-                                                                      statement_.canceller));
+  services_.replica.commit(std::move(transaction), std::move(again), on_commit(std::move(committed)));
 }
 
 }  // namespace graft::server

@@ -1,5 +1,6 @@
 // Procedures that the server runs itself, because they have to wait for the cluster.
 
+#include "server/statement/admission.h"
 #include "server/statement/refusals.h"
 #include "server/statement/server_call.h"
 #include "server/transaction/autocommit_statement.h"
@@ -57,8 +58,7 @@ void AutocommitStatement::run_server_call() {
   if (Status given = check_no_null_argument(*call_); !given.ok()) return finish(std::move(given));
   if (const ServerCallHandler* handler = handler_of(*call_)) return run_handler(*handler);
   if (call_->bulk_change == nullptr) return finish(Error{ErrorCode::kInternal, call_->procedure + " has no handler."});
-  if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
-  leading_ ? run_bulk_change({}) : start_as_leader();
+  run_bulk_change({});
 }
 
 void AutocommitStatement::run_handler(const ServerCallHandler& handler) {
@@ -84,10 +84,14 @@ void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
   auto step = std::make_shared<BulkChangeStep>(call_->bulk_change, from, setting_, author_of(setting_, statement_));
   auto then = [self = shared_from_this(), step, from](Result<CommitOutcome> outcome) {
     const cypher::BulkPosition& at = step->reached();
+    const bool begun = outcome.ok() || from.phase > 0 || from.visiting;
     if (outcome.ok() && !at.done && self->statement_.canceller->cancelled())
       outcome = Error{ErrorCode::kCancelled, "The procedure was cancelled; what it has changed so far stays."};
+    if (outcome.ok() && !at.done) {
+      if (Status admitted = self->admit_next_step(); !admitted.ok()) outcome = admitted.error();
+    }
     if (!outcome.ok()) {
-      if (from.phase > 0 || from.visiting) {
+      if (begun) {
         self->services_.replica.autocommit(std::make_shared<BulkChangeCleanup>(self->call_->bulk_change, *step),
                                            [](const Result<CommitOutcome>&) {});
       }
@@ -99,8 +103,14 @@ void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
     rows.values.assign(rows.columns, Value::integer(at.affected));
     self->answer_call(rows, *outcome);
   };
-  services_.replica.autocommit(
-      step, flow_.callback<CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then), statement_.canceller));
+  services_.replica.autocommit(step, on_commit(std::move(then)));
+}
+
+// Each step has the rights of its time.
+Status AutocommitStatement::admit_next_step() {
+  GRAFT_TRY(admit_again(&setting_, statement_, *prepared_));
+  if (setting_.rights == nullptr || setting_.rights->allows_procedure(call_->procedure, false)) return {};
+  return Error{ErrorCode::kForbidden, "Executing procedure is not allowed for " + setting_.rights->description() + "."};
 }
 
 }  // namespace graft::server

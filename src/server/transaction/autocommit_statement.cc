@@ -2,8 +2,6 @@
 
 #include "server/cluster/member_wait.h"
 #include "server/statement/admission.h"
-#include "server/statement/change_wait.h"
-#include "server/statement/index_wait.h"
 #include "server/statement/refusals.h"
 #include "server/transaction/lane_statement.h"
 
@@ -21,125 +19,74 @@ Error error_after_batches(Error error) {
 
 AutocommitStatement::AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement,
                                          TransactionExtra extra)
-    : flow_(flow),
-      setting_(std::move(setting)),
-      services_(*setting_.services),
+    : StatementStart(flow, std::move(setting), statement_, extra_),
       statement_(std::move(statement)),
       extra_(std::move(extra)) {}
 
 void AutocommitStatement::run(Done done) {
   done_ = std::move(done);
-  start(services_.replica.applied());
+  version_ = services_.replica.applied();
+  start();
 }
 
-// ---- planning and reading ----
+// ---- starting ----
 
-// Runs on the io role if possible: handing a short statement to a worker and back costs more than running it.
-void AutocommitStatement::start(replication::ReadVersion version) {
-  const std::shared_ptr<AutocommitStatement> self = shared_from_this();  // the client's callback may release it
-  if (hold_for_indexes(version)) return;
-  const Result<bool> here = plan_and_try_read(version, RunOn::kIo);
-  if (!here.ok()) return refuse(here.error());
-  if (*here) return dispatch();
-  const bool brief = is_server_command(statement_.text) && (prepared_ == nullptr || !prepared_->shows_beside_graph());
-  env::TaskRunner& runner = services_.control != nullptr && brief ? *services_.control : services_.worker;
-  flow_.on_runner(
-      runner, statement_.canceller,
-      [self, version = std::move(version)] { return self->plan_and_try_read(version, RunOn::kWorker); },
-      [self](const Result<bool>& result) { result.ok() ? self->dispatch() : self->refuse(result.error()); });
-}
-
-// The database may have been created, started or opened to the user by a commit that this member has yet to apply.
-void AutocommitStatement::refuse(Error why) {
-  if (wants_commit(statement_)) {
-    return await_commit(flow_, setting_, statement_.change_wait, [self = shared_from_this()](const Status& status) {
-      status.ok() ? self->start(self->services_.replica.applied()) : self->finish(status);
-    });
+Result<StatementStart::Footing> AutocommitStatement::footing() {
+  if (!version_.version) return unavailable_error(services_.replica);
+  Footing footing{.freshness = awaited_, .may_restart = true, .may_write = version_.leading};
+  if (awaited_ == Freshness::kUnknown) {
+    GRAFT_TRY_ASSIGN(const raft::LogIndex newest, replication::newest_bookmark(extra_.bookmarks, version_.position));
+    if (newest <= version_.position.index) footing.freshness = Freshness::kBookmarks;
   }
-  const bool must_be_current = extra_.mode == AccessMode::kWrite || !extra_.bookmarks.empty();
-  if (may_be_behind_ && must_be_current && !awaited_) return await_version();
-  finish(std::move(why));
+  if (version_.doubtful) footing.cut_off = unavailable_error(services_.replica);
+  if (newest_ == nullptr) newest_ = std::make_shared<const graph::GraphView>(version_.version);
+  return footing;
 }
 
-// True: the statement starts again later.
-bool AutocommitStatement::hold_for_indexes(const replication::ReadVersion& version) {
-  if (held_ || !may_search_text(statement_) || !version.version) return false;
-  if (!choose_database(graph::GraphView(version.version), extra_.database, &setting_).ok()) return false;
-  auto then = [self = shared_from_this()](const Status& status) {
-    status.ok() ? self->start(self->services_.replica.applied()) : self->finish(status);
+Status AutocommitStatement::enter_database() { return choose_database(*newest_, extra_.database, &setting_); }
+
+Status AutocommitStatement::follow_use(const std::string& used, cypher::Effects) {
+  return used.empty() ? Status() : choose_database(*newest_, used, &setting_);
+}
+
+PastVersions::View AutocommitStatement::present() const {
+  if (database().graph_root() == newest_->database()) return newest_;
+  return std::make_shared<const graph::GraphView>(setting_.bound(version_.version));
+}
+
+void AutocommitStatement::release_version() {
+  version_ = {};
+  newest_ = nullptr;
+}
+
+// A member's applied version never goes back, so what one wait has established holds for all later ones.
+void AutocommitStatement::renew_version(Freshness needed, Done done) {
+  if (needed <= awaited_) {
+    version_ = services_.replica.applied();
+    return done({});
+  }
+  auto then = [self = shared_from_this(), needed, done = std::move(done)](Result<replication::ReadVersion> version) {
+    if (!version.ok()) return done(version.error());
+    self->version_ = std::move(version).value();
+    self->awaited_ = needed;
+    done({});
   };
-  held_ = await_searched_indexes(flow_, services_, setting_.bound(version.version), &statement_, std::move(then));
-  return held_;
+  services_.replica.read(read_request(extra_, needed == Freshness::kLinearizable),
+                         flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
 }
 
-// Plans the statement, and begins to read if `version` has all that the client must see. False: it needs a worker.
-Result<bool> AutocommitStatement::plan_and_try_read(const replication::ReadVersion& version, RunOn role) {
-  if (!version.version) return unavailable_error(services_.replica);
-  bool may_read = awaited_;
-  if (!awaited_) {
-    GRAFT_TRY_ASSIGN(const raft::LogIndex newest, replication::newest_bookmark(extra_.bookmarks, version.position));
-    may_read = extra_.mode == AccessMode::kRead && newest <= version.position.index;
+void AutocommitStatement::started(Status status) {
+  position_ = std::move(version_.position);
+  release_version();
+  if (!status.ok() || result_ != nullptr) return finish(std::move(status));
+  if (const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
+      event && is_change(*event)) {
+    audited_.emplace(services_.audit).add(audit_entry(*event, setting_, statement_, {}));
+    audited_->committing();
   }
-  auto view = std::make_shared<const graph::GraphView>(version.version);
-  const std::string& name = used_.empty() ? extra_.database : used_;
-  may_be_behind_ = may_be_new(name);
-  GRAFT_TRY(choose_database(*view, name, &setting_));
-  may_be_behind_ = false;
-  if (database().is_past() && awaited_) {
-    if (role == RunOn::kIo) return false;
-    GRAFT_TRY(graph::check_online(database().record));
-    GRAFT_TRY_ASSIGN(view, services_.past->at(setting_, statement_, setting_.bound(version.version)));
-  } else if (database().number() != 0) {
-    view = std::make_shared<const graph::GraphView>(setting_.bound(version.version));
-  }
-  view = visible_part(std::move(view), setting_);
-  if (const uint64_t now = view->catalog().version(); prepared_ == nullptr || catalog_version_ != now) {
-    GRAFT_TRY_ASSIGN(prepared_, prepare(setting_, statement_, *view, role));
-    if (prepared_ == nullptr) return false;
-    catalog_version_ = now;
-  }
-  const cypher::PreparedQuery& query = *prepared_;
-  if (used_.empty()) {
-    GRAFT_TRY_ASSIGN(used_, query.used_database(statement_.parameters));
-    if (!used_.empty()) {
-      prepared_ = nullptr;
-      return plan_and_try_read(version, role);
-    }
-  }
-  // Queries about the server never wait, so that an administrator can diagnose an outage.
-  if (version.doubtful && !query.asks_server()) return unavailable_error(services_.replica);
-  may_be_behind_ = database().record.stopped || database().record.read_only || database().homeless;
-  GRAFT_TRY(admit(setting_, statement_, query, *view, &call_));
-  may_be_behind_ = false;
-  position_ = version.position;
-  leading_ = version.leading;
-  if (query.mode() == cypher::QueryMode::kExplain) {
-    result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
-    result_->explain();
-    return true;
-  }
-  if (call_) return true;
-  if (query.reads_changes() && query.type() == cypher::QueryType::kRead && !database().is_past()) {
-    if (statement_.change_wait == nullptr) statement_.change_wait = std::make_shared<cypher::ChangeWait>();
-    statement_.change_wait->seen.reset();
-  }
-  if (!awaited_ && needs_linearizable()) may_read = false;
-  if (query.type() != cypher::QueryType::kRead || (!may_read && !query.asks_server())) return true;
-  if (query.shows_beside_graph() && !awaited_) return true;  // may take long, so it has to leave the control role
-  GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, statement_, prepared_, std::move(view), role));
-  if (result_ == nullptr) return false;
-  if (query.asks_server()) GRAFT_TRY(result_->produce_all());
-  return true;
-}
-
-void AutocommitStatement::dispatch() {
-  if (result_ != nullptr) return finish({});
   if (call_) return run_server_call();
-  if (prepared_->type() == cypher::QueryType::kRead) return await_version();
-  if (extra_.mode == AccessMode::kRead) return finish(write_in_read_mode());
   Result<std::string> source = prepared_->copied_database(statement_.parameters);
   if (!source.ok()) return finish(source.error());
-  if (!leading_) return start_as_leader();
   if (!source->empty()) return run_copy(std::move(source).value());
   prepared_->commits_in_batches() ? run_batches() : write();
 }
@@ -149,7 +96,8 @@ void AutocommitStatement::finish(Status status) {
   Done done = std::exchange(done_, nullptr);
   if (copied_ != nullptr) services_.worker.post([source = std::exchange(copied_, nullptr)] {});
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
-  const std::optional<AuditEvent> event = audited_as(setting_, prepared_.get(), call_);
+  if (audited_) audited_->discard();
+  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
   // Statements meant for the leader are audited there.
   if (!event || (!status.ok() && status.error().code == ErrorCode::kNotLeader)) return done(std::move(status));
   const AuditEntry entry = audit_entry(*event, setting_, statement_, status);
@@ -165,40 +113,16 @@ void AutocommitStatement::finish(Status status) {
                                                                  })] { recorded({}); });
 }
 
-// Members must agree on what a moment names. And successive polls of a change stream reach different members: one that
-// lags would move the client's cursor back, or take it for one from the future.
-bool AutocommitStatement::needs_linearizable() const {
-  return extra_.mode == AccessMode::kWrite || may_be_behind_ || database().is_past() ||
-         (prepared_ != nullptr && prepared_->reads_changes());
-}
-
-// Waits for a bookmark, or for ReadIndex.
-void AutocommitStatement::await_version() {
-  awaited_ = true;
-  auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
-    version.ok() ? self->start(std::move(version).value()) : self->finish(version.error());
-  };
-  services_.replica.read(read_request(extra_, needs_linearizable()),
-                         flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
-}
-
 // ---- writing ----
 
-// A write keeps the database and the rights that it was planned with, and only a leader's version is sure to have the
-// current ones. So the statement starts again if this member is or becomes the leader, once that has caught up. It
-// fails if another member leads, or after a second without a leader.
-void AutocommitStatement::start_as_leader() {
-  const std::shared_ptr<AutocommitStatement> self = shared_from_this();
-  if (services_.replica.leader_hint() == 0) {
-    auto known = [self](const Status& status) { status.ok() ? self->start_as_leader() : self->finish(status); };
-    return services_.replica.wait_for_leader(kLeaderWait,
-                                             flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
-  }
-  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
-  auto caught_up = [self](const Result<Writer>& unused) {
-    unused.ok() ? self->start(self->services_.replica.applied()) : self->finish(unused.error());
+replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCallback then) {
+  replication::CommitCallback resume =
+      flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then), statement_.canceller);
+  if (!audited_) return resume;
+  return [self = shared_from_this(), resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
+    self->audited_->note(outcome.ok() ? Status() : Status(outcome.error()));
+    resume(std::move(outcome));
   };
-  services_.replica.begin({}, flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(caught_up)));
 }
 
 void AutocommitStatement::write() {
@@ -214,8 +138,7 @@ void AutocommitStatement::write() {
     if (outcome.ok() && self->prepared_->waits_for_members()) return self->written(*outcome);
     self->committed(outcome, work->take_rows(), work->take_profile());
   };
-  services_.replica.autocommit(work, flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit,
-                                                                                std::move(then), statement_.canceller));
+  services_.replica.autocommit(work, on_commit(std::move(then)));
 }
 
 // Ends a command that has no rows of its own.

@@ -2,7 +2,7 @@
 
 // An autocommit statement, from its text to its last row. There are five kinds:
 //
-//   a read        starts on the newest version, or waits for a later one if its client must see more
+//   a read        begins as statement_start.h says
 //   a write       runs on the lane; its rows are available once it commits
 //   IN TRANSACTIONS   runs beside the lane and commits batch by batch, while its rows are fetched
 //   a server call     runs outside Cypher: membership, passwords, waiting for indexes, label-wide bulk changes
@@ -17,19 +17,17 @@
 
 #include "cypher/query.h"
 #include "graph/write/graph_copy.h"
+#include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
-#include "server/statement/request_flow.h"
-#include "server/statement/result.h"
+#include "server/statement/statement_start.h"
 
 namespace graft::server {
 
 class LaneStatement;
 struct ServerCallHandler;
 
-class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatement> {
+class AutocommitStatement final : public StatementStart, public std::enable_shared_from_this<AutocommitStatement> {
  public:
-  using Done = std::function<void(Status)>;
-
   // flow: the waiting client's; must outlive every wait.
   AutocommitStatement(RequestFlow& flow, StatementSetting setting, Statement statement, TransactionExtra extra);
 
@@ -54,15 +52,18 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   Error abort_error(Error why) const;
 
  private:
-  void start(replication::ReadVersion version);
-  bool hold_for_indexes(const replication::ReadVersion& version);
-  Result<bool> plan_and_try_read(const replication::ReadVersion& version, RunOn role);
-  void dispatch();
+  Result<Footing> footing() override;
+  Status enter_database() override;
+  Status follow_use(const std::string& used, cypher::Effects effects) override;
+  PastVersions::View present() const override;
+  std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
+  void release_version() override;
+  void renew_version(Freshness needed, Done done) override;
+  void started(Status status) override;
+
   void finish(Status status);
-  void refuse(Error why);
-  bool needs_linearizable() const;
-  void await_version();
-  void start_as_leader();
+  // For each commit of the statement. `then` follows on the io role, unless the client has left.
+  replication::CommitCallback on_commit(replication::CommitCallback then);
   void write();
   void written(const replication::CommitOutcome& outcome);
   void await_members(const replication::CommitOutcome& outcome, env::Duration time);
@@ -84,25 +85,20 @@ class AutocommitStatement : public std::enable_shared_from_this<AutocommitStatem
   void run_handler(const ServerCallHandler& handler);
   void answer_call(const cypher::RowBatch& rows, const replication::CommitOutcome& outcome);
   void run_bulk_change(const cypher::BulkPosition& from);
+  Status admit_next_step();
 
-  RequestFlow& flow_;
-  StatementSetting setting_;
-  const StatementServices& services_;
   Statement statement_;
   const TransactionExtra extra_;
   Done done_;
 
-  bool awaited_ = false;        // has already waited for its version
-  bool leading_ = false;        // was planned on a leader's version
-  bool may_be_behind_ = false;  // what was found out about its database may be out of date
-  std::string used_;            // the database that its USE names
-  bool held_ = false;           // has already waited for indexes
-  Prepared prepared_;
-  uint64_t catalog_version_ = 0;  // the catalog version it was prepared with
-  std::optional<cypher::ServerCall> call_;
-  PastVersions::View copied_;                // the source of a copy
-  std::shared_ptr<StatementResult> result_;  // null: there is nothing to fetch yet
-  replication::Position position_;           // of the version that was read, or of the commit
+  // While it starts.
+  replication::ReadVersion version_;
+  PastVersions::View newest_;                // of version_, in database 0
+  Freshness awaited_ = Freshness::kUnknown;  // what the version is known to contain from a wait
+
+  std::optional<TransactionEntries> audited_;  // of a change that has been admitted
+  PastVersions::View copied_;                  // the source of a copy
+  replication::Position position_;             // of the version that was read, or of the commit
   bool is_committed_ = false;
   std::optional<Error> over_;
 };

@@ -13,8 +13,7 @@
 
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
-#include "server/statement/request_flow.h"
-#include "server/statement/result.h"
+#include "server/statement/statement_start.h"
 #include "server/transaction/transaction_history.h"
 
 namespace graft::server {
@@ -64,41 +63,16 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
     const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 
-  // A statement's state until its first reply.
-  struct Step {
-    std::shared_ptr<Statement> statement;
-    std::function<void(Result<int64_t>)> done;
-    std::shared_ptr<StatementResult> result;
-    std::optional<cypher::ServerCall> call;  // for its handler
-    env::Duration took{0};
-    bool in_turn = true;  // false: other transactions are changing data that it used
-    bool behind = false;  // it has not run, since it needs a linearizable version
-    int renewals = 0;
-    uint64_t changes_before = 0;  // bytes
-  };
+  class Step;  // a statement until its first reply: transaction_step.h
 
-  Status renew_setting();
   void bind(const StatementSetting& setting);
-  Result<bool> follow_use(const Statement& statement, const cypher::PreparedQuery& query);
-  std::shared_ptr<const graph::GraphView> seen() const;
+  // A member without a leader cannot know that a database does not exist: it may have missed its creation.
+  Status choose_known_database(const graph::GraphView& newest, std::string_view name, StatementSetting* setting) const;
   void begin_write();
   void begin_read(bool linearizable);
   void begin_without_leader(const Error& reason);
   void begun(std::shared_ptr<Graph> graph, replication::Position position);
-
-  bool hold_for_indexes(const std::shared_ptr<Statement>& statement, const std::function<void(Result<int64_t>)>& done);
-  void begin_again(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done,
-                   const Status& waited);
-  Result<bool> run_step(Step& step, RunOn role);
-  Status run_call(Step& step, const cypher::ServerCall& call);
-  Status run_write(Step& step);
-  void ran(std::shared_ptr<Step> step, const Status& status);
-  bool can_renew(const Step& step) const;
-  void renew(std::shared_ptr<Step> step);
-  Result<bool> run_renewed(Step& step, std::unique_ptr<replication::ExplicitTransaction> writer);
-  void run_handler(const std::shared_ptr<Step>& step, const cypher::ServerCall& call);
-  void opened(const Step& step);
-  void record(const Step& step, const Status& status);
+  void begin_again(StatementStart::Done done);
   std::function<void(Result<replication::Position>)> recorded(std::function<void(Result<replication::Position>)> done);
 
   RequestFlow& flow_;
@@ -113,10 +87,9 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   replication::Position position_;
   std::map<int64_t, std::shared_ptr<StatementResult>> results_;
   int64_t next_result_ = 0;
-  bool linearizable_;  // whether its version is to be; see AutocommitStatement::needs_linearizable
+  bool linearizable_;                            // the transaction must read a linearizable version
   std::weak_ptr<RunningTransaction> entry_;      // in the registry
   bool used_ = false;                            // USE has chosen the database
-  bool held_ = false;                            // its first statement has already waited for indexes
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<Error> over_;

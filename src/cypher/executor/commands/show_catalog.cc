@@ -42,7 +42,7 @@ std::vector<Map> show_procedures(QueryContext& context) {
         {"name", as_text(p->name)},
         {"description", as_text(p->description)},
         {"mode", as_text(mode_name(p->mode))},
-        {"worksOnSystem", Value::boolean(p->mode == ProcedureMode::kDbms || p->name.starts_with("dbms.security."))},
+        {"worksOnSystem", Value::boolean(!p->effects.needs_graph())},
         {"signature", as_text(p->signature)},
         {"argumentDescription", Value::list(std::move(inputs))},
         {"returnDescription", Value::list(std::move(outputs))},

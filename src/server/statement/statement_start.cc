@@ -1,0 +1,207 @@
+#include "server/statement/statement_start.h"
+
+#include "server/statement/admission.h"
+#include "server/statement/change_wait.h"
+#include "server/statement/index_wait.h"
+
+namespace graft::server {
+
+using cypher::Effect;
+
+// Handing a short statement to a worker and back costs more than running it, so the first attempt is on the io role.
+void StatementStart::start() {
+  const std::shared_ptr<StatementStart> self = keep_alive();  // the client's callback may release it
+  proceed(attempt(RunOn::kIo));
+}
+
+Result<StartAction> StatementStart::attempt(RunOn role) {
+  result_ = nullptr;
+  call_.reset();
+  GRAFT_TRY_ASSIGN(const Footing now, footing());
+  StartFacts facts{.role = role,
+                   .freshness = now.freshness,
+                   .may_restart = now.may_restart,
+                   .wants_latest = request_.mode == AccessMode::kWrite || !request_.bookmarks.empty()};
+  PastVersions::View view;
+  const Status admitted = plan_and_admit(now, &facts, &view);
+  if (!admitted.ok()) {
+    if (facts.refusal == Refusal::kNone) facts.refusal = Refusal::kFinal;
+    // A member that is cut off cannot know that a database does not exist: it may have missed its creation.
+    if (now.cut_off && facts.refusal != Refusal::kFinal) return Error(*now.cut_off);
+  } else if (view != nullptr) {
+    describe(now, *view, &facts);
+  } else {
+    GRAFT_CHECK(role != RunOn::kWorker);
+    facts.fits_control = role == RunOn::kIo && services_.engine.begins_with_server_command(started_.text);
+  }
+  if (const StartAction action = next_action(facts); action != StartAction::kRun)
+    return action == StartAction::kRefuse ? Result<StartAction>(admitted.error()) : action;
+
+  const Result<bool> begun = run(std::move(view), facts);
+  if (wants_commit(started_)) return StartAction::kAwaitCommit;
+  if (!begun.ok()) return begun.error();
+  if (!*begun) {
+    (role == RunOn::kIo ? facts.fits_io : facts.fits_control) = false;
+    return next_action(facts);
+  }
+  if (started_.change_wait != nullptr) started_.change_wait->may_wait = false;  // its client is about to get rows
+  GRAFT_TRY(run_in_transaction());
+  return StartAction::kRun;
+}
+
+Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts, PastVersions::View* view) {
+  const auto refuse_if = [&](bool uncertain, Refusal how, Status status) {
+    if (!status.ok() && uncertain) facts->refusal = how;
+    return status;
+  };
+  GRAFT_TRY(refuse_if(may_be_new(request_.database), Refusal::kByRecords, enter_database()));
+  const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
+  PastVersions::View seen = visible_part(present(), setting_);
+  if (prepared_ == nullptr) {
+    GRAFT_TRY_ASSIGN(const bool planned, plan(*seen, facts->role));
+    if (!planned) return {};
+  }
+  const cypher::Effects effects = prepared_->effects();
+  GRAFT_TRY_ASSIGN(const std::string used, prepared_->used_database(started_.parameters));
+  GRAFT_TRY(refuse_if(may_be_new(used), Refusal::kByRecords, follow_use(used, effects)));
+  const DatabaseChoice& database = *setting_.database;
+  if (database.system && effects.needs_graph()) {  // a transaction that may write has a fork of another database
+    seen = std::make_shared<const graph::GraphView>(setting_.bound(seen->version()));
+  } else if (!database.same_as(*entered)) {
+    seen = visible_part(present(), setting_);
+  }
+  GRAFT_TRY_ASSIGN(const bool planned, plan(*seen, facts->role));
+  if (!planned) return {};
+  // Questions about this member are answered, so that an administrator can diagnose an outage.
+  if (footing.cut_off && !prepared_->asks_member_only()) return Error(*footing.cut_off);
+  if (effects.needs_graph()) GRAFT_TRY(refuse_if(footing.behind, Refusal::kByOwnVersion, check_own_version(used)));
+  const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
+  GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords,
+                      admit(setting_, started_, *prepared_, request_.mode)));
+  *view = std::move(seen);
+  return {};
+}
+
+// False: not on this role.
+Result<bool> StatementStart::plan(const graph::GraphView& view, RunOn role) {
+  const uint64_t version = view.catalog().version();
+  if (prepared_ != nullptr && catalog_version_ == version && planned_in_ == view.database()) return true;
+  GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting_, started_, view, role));
+  if (prepared == nullptr) return false;
+  prepared_ = std::move(prepared);
+  catalog_version_ = version;
+  planned_in_ = view.database();
+  return true;
+}
+
+void StatementStart::describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts) {
+  const cypher::PreparedQuery& query = *prepared_;
+  const cypher::Effects effects = query.effects();
+  const bool explains = query.mode() == cypher::QueryMode::kExplain;
+  const bool writes = !explains && query.type() != cypher::QueryType::kRead;
+  const bool in_past = setting_.database->is_past() && effects.needs_graph();
+  const bool plain = !explains && !query.is_server_call() && !query.asks_member_only();
+  if (in_past || (plain && !writes)) {
+    // Members must agree on what a moment names. And successive polls of a change stream reach different members: one
+    // that lags would move the client's cursor back, or take it for one from the future.
+    const bool latest = request_.mode == AccessMode::kWrite || in_past || effects.has(Effect::kFollowsChanges);
+    facts->needed = latest ? Freshness::kLinearizable : Freshness::kBookmarks;
+  }
+  facts->needs_leadership = writes && !footing.may_write;
+  if (effects.has(Effect::kSearchesText) && !explains && !in_past && !waited_for_indexes_) {
+    awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
+    facts->awaits_indexes = !awaited_indexes_.empty();
+  }
+  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place);
+  facts->fits_control =
+      !explains && !writes && !in_past &&
+      effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});
+}
+
+Result<PastVersions::View> StatementStart::past() {
+  return services_.past->at(setting_, started_, setting_.bound(present()->version()));
+}
+
+// False: it takes too long for this role, and has had no effect that a second run would repeat.
+Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& facts) {
+  if (started_.change_wait != nullptr) started_.change_wait->seen.reset();
+  if (setting_.database->is_past() && prepared_->effects().needs_graph()) {
+    GRAFT_CHECK(facts.role == RunOn::kWorker);
+    GRAFT_TRY_ASSIGN(view, past());
+    view = visible_part(std::move(view), setting_);
+    GRAFT_TRY_ASSIGN(const bool planned, plan(*view, facts.role));
+    GRAFT_CHECK(planned);
+  }
+  if (prepared_->mode() == cypher::QueryMode::kExplain) {
+    result_ = std::make_shared<StatementResult>(setting_, prepared_, started_.canceller);
+    result_->explain();
+    return true;
+  }
+  if (prepared_->is_server_call()) {
+    auto made = services_.engine.server_call(*prepared_, *view, execution_options(setting_, started_, *view, nullptr));
+    if (auto* error = std::get_if<cypher::QueryError>(&made)) return to_error(*error);
+    call_ = std::get<cypher::ServerCall>(std::move(made));
+    return true;
+  }
+  return prepared_->type() == cypher::QueryType::kRead ? read(std::move(view), facts) : true;
+}
+
+Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& facts) {
+  const bool may_wait = facts.may_restart && !setting_.database->is_past();
+  if (may_wait && started_.change_wait == nullptr && prepared_->effects().has(Effect::kFollowsChanges))
+    started_.change_wait = std::make_shared<cypher::ChangeWait>();
+  GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, started_, prepared_, std::move(view), facts.role));
+  return result_ != nullptr;
+}
+
+void StatementStart::proceed(const Result<StartAction>& action) {
+  if (!action.ok()) return started(action.error());
+  if (*action == StartAction::kRun) return started({});
+  if (auto cancelled = started_.canceller->error()) return started(*std::move(cancelled));
+  if (*action == StartAction::kMoveToControl && services_.control != nullptr)
+    return move_to(*services_.control, RunOn::kControl);
+  if (*action < StartAction::kAwaitBookmarks) return move_to(services_.worker, RunOn::kWorker);
+
+  result_ = nullptr;
+  release_version();
+  const std::shared_ptr<StatementStart> self = keep_alive();
+  const Done again = [self](const Status& status) { status.ok() ? self->start() : self->started(status); };
+  const Done renew = [self, again](const Status& status) {
+    status.ok() ? self->renew_version(Freshness::kUnknown, again) : self->started(status);
+  };
+  switch (*action) {
+    case StartAction::kAwaitBookmarks: return renew_version(Freshness::kBookmarks, again);
+    case StartAction::kAwaitLinearizable: return renew_version(Freshness::kLinearizable, again);
+    case StartAction::kAwaitLeadership: return await_leadership(renew);
+    case StartAction::kAwaitCommit: return await_commit(flow_, setting_, started_.change_wait, renew);
+    default:
+      GRAFT_CHECK(*action == StartAction::kAwaitIndexes);
+      waited_for_indexes_ = true;
+      return await_indexes(flow_, services_, std::move(awaited_indexes_), &started_, renew);
+  }
+}
+
+void StatementStart::move_to(env::TaskRunner& runner, RunOn role) {
+  const std::shared_ptr<StatementStart> self = keep_alive();
+  flow_.on_runner(
+      runner, started_.canceller, [self, role] { return self->attempt(role); },
+      [self](const Result<StartAction>& action) { self->proceed(action); });
+}
+
+// Until this member leads and has caught up. Fails if another member leads, or after a second without a leader.
+void StatementStart::await_leadership(Done done) {
+  if (services_.replica.leader_hint() == 0) {
+    auto known = [self = keep_alive(), done = std::move(done)](const Status& status) {
+      status.ok() ? self->await_leadership(done) : done(status);
+    };
+    return services_.replica.wait_for_leader(kLeaderWait,
+                                             flow_.callback<void>(RequestFlow::Wait::kVersion, std::move(known)));
+  }
+  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  auto caught_up = [done = std::move(done)](const Result<Writer>& unused) {
+    done(unused.ok() ? Status() : Status(unused.error()));
+  };
+  services_.replica.begin({}, flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(caught_up)));
+}
+
+}  // namespace graft::server

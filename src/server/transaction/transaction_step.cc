@@ -1,0 +1,242 @@
+#include "server/transaction/transaction_step.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "server/statement/admission.h"
+#include "server/statement/refusals.h"
+#include "server/statement/server_call.h"
+
+namespace graft::server {
+namespace {
+
+constexpr int kMaxRenewals = 3;  // of one statement
+constexpr size_t kUnchargedResults = 4;
+
+Error batches_in_transaction() {
+  return {ErrorCode::kTransactionStartFailed,
+          "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but tried to "
+          "execute in an explicit transaction."};
+}
+
+}  // namespace
+
+ClientTransaction::Step::Step(std::shared_ptr<ClientTransaction> transaction, std::shared_ptr<Statement> statement,
+                              std::function<void(Result<int64_t>)> done)
+    : StatementStart(transaction->flow_, transaction->setting_, *statement, transaction->extra_),
+      transaction_(std::move(transaction)),
+      statement_(std::move(statement)),
+      done_(std::move(done)),
+      changes_before_(transaction_->changes_.bytes()) {
+  take_time_and_sources();
+}
+
+void ClientTransaction::Step::take_time_and_sources() {
+  const ClientTransaction& tx = *transaction_;
+  if (tx.history_ != nullptr)
+    statement_->sources = std::make_shared<StatementSources>(services_.clock, services_.random);
+  if (tx.limit_.time == env::Duration(0)) return;
+  statement_->timeout =
+      std::max(env::Duration(std::chrono::milliseconds(1)), tx.deadline_ - services_.clock.monotonic());
+  statement_->timeout_code = tx.limit_.code;
+}
+
+// ---- starting ----
+
+Result<StatementStart::Footing> ClientTransaction::Step::footing() {
+  const ClientTransaction& tx = *transaction_;
+  attempted_at_ = services_.clock.monotonic();
+  // BEGIN has waited for the leadership, if there was any to wait for. Without it, run_write() names the leader.
+  return Footing{.freshness = tx.linearizable_ ? Freshness::kLinearizable : Freshness::kBookmarks,
+                 .may_restart = is_first(),
+                 .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
+                 .may_write = true,
+                 .writes_in_place = true,
+                 .cut_off = tx.leaderless_};
+}
+
+// The transaction keeps its version of the graph, but later changes of privileges and of its database take effect.
+Status ClientTransaction::Step::enter_database() {
+  const Status renewed = renew_setting(&transaction_->setting_);
+  setting_ = transaction_->setting_;
+  return renewed;
+}
+
+// The first statement may choose the transaction's database. One that needs no graph may name any.
+Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effects effects) {
+  ClientTransaction& tx = *transaction_;
+  if (used.empty() && (!tx.used_ || !effects.needs_graph())) return {};
+  StatementSetting wanted = setting_;
+  const replication::ReadVersion newest = services_.replica.applied();
+  if (!newest.version) return unavailable_error(services_.replica);
+  GRAFT_TRY(
+      tx.choose_known_database(graph::GraphView(newest.version), used.empty() ? tx.extra_.database : used, &wanted));
+  if (wanted.database->same_as(tx.database())) return {};
+  if (is_first() && (effects.needs_graph() || !wanted.database->system)) {
+    tx.bind(wanted);
+    tx.used_ = true;
+  } else if (effects.needs_graph()) {
+    GRAFT_TRY(renew_setting(&tx.setting_));  // the name may have gone to a database that replaced this one
+    return Error{ErrorCode::kSemantic,
+                 fmt::format("This transaction works in the database '{}', so it cannot use '{}': begin another one.",
+                             tx.database().full_name(), wanted.database->full_name())};
+  }
+  setting_ = std::move(wanted);
+  return {};
+}
+
+// The database's record comes from the newest version. In the transaction's own, older one the name in USE may have
+// stood for another database or for none, or the database may still have been being copied.
+Status ClientTransaction::Step::check_own_version(std::string_view used) const {
+  const DatabaseChoice& chosen = *setting_.database;
+  if (!is_first()) used = {};
+  if (chosen.system || (used.empty() && chosen.number() == 0)) return {};
+  const graph::GraphView& own = transaction_->graph_->present();
+  const std::optional<graph::DatabaseRecord> record =
+      used.empty() ? graph::database_of(own) : graph::find_database(own.unrecorded(), cypher::split_moment(used).name);
+  if (!used.empty() && (!record || record->number != chosen.number())) return graph::no_such_database(used);
+  return record && !chosen.record.copying ? graph::check_complete(*record) : Status();
+}
+
+PastVersions::View ClientTransaction::Step::present() const {
+  return {transaction_->graph_, &transaction_->graph_->present().everything()};
+}
+
+// All statements of the transaction read the same past.
+Result<PastVersions::View> ClientTransaction::Step::past() {
+  PastVersions::View& kept = transaction_->graph_->past;
+  if (kept == nullptr) {
+    GRAFT_TRY_ASSIGN(kept, StatementStart::past());
+  }
+  return kept;
+}
+
+void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
+  transaction_->linearizable_ |= needed == Freshness::kLinearizable;
+  transaction_->begin_again([self = shared_from_this(), done = std::move(done)](const Status& status) {
+    if (status.ok()) self->take_time_and_sources();
+    done(status);
+  });
+}
+
+// ---- running ----
+
+Status ClientTransaction::Step::run_in_transaction() {
+  ClientTransaction& tx = *transaction_;
+  if (prepared_->mode() == cypher::QueryMode::kExplain) return {};
+  if (result_ == nullptr) {
+    result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
+    if (call_ && call_->bulk_change == nullptr) {
+      const ServerCallHandler* handler = handler_of(*call_);
+      if (handler != nullptr && handler->in_transactions) return check_no_null_argument(*call_);
+      return Error{ErrorCode::kProcedureCallFailed,
+                   "This procedure cannot be called inside an explicit transaction: call it on its own."};
+    }
+    call_.reset();  // a bulk change runs as an ordinary write
+    GRAFT_TRY(run_write());
+  }
+  if (tx.results_.size() >= kUnchargedResults) GRAFT_TRY(result_->rows().charge_all());
+  took_ = services_.clock.monotonic() - attempted_at_;
+  in_turn_ = tx.graph_->writer == nullptr || tx.graph_->writer->take_turn(statement_->text, result_->had_rows());
+  return {};
+}
+
+Status ClientTransaction::Step::run_write() {
+  ClientTransaction& tx = *transaction_;
+  if (prepared_->effects().has(cypher::Effect::kCommitsBatches)) return batches_in_transaction();
+  if (tx.graph_->writer == nullptr) return not_leader_error(services_.replica);
+  // Open results must not see this write.
+  for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
+  return result_->run_write(*statement_, tx.graph_->writer->graph(), &tx.changes_);
+}
+
+void ClientTransaction::Step::started(Status status) {
+  ClientTransaction& tx = *transaction_;
+  if (auto why = tx.over()) status = *std::move(why);
+  if (!status.ok()) {
+    record(status);
+    if (result_ != nullptr) tx.results_[tx.next_result_++] = std::move(result_);  // ends with what it reads
+    return done_(status.error());
+  }
+  if (call_) return run_handler();
+  !in_turn_&& can_renew() ? renew() : opened();
+}
+
+void ClientTransaction::Step::run_handler() {
+  auto then = [self = shared_from_this()](const Result<cypher::RowBatch>& rows) {
+    std::optional<Error> why = self->transaction_->over();
+    if (!why && !rows.ok()) why = rows.error();
+    if (!why) return self->opened();
+    self->record(*why);
+    self->done_(*why);
+  };
+  const ServerCallHandler& handler = *handler_of(*call_);
+  handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
+}
+
+void ClientTransaction::Step::opened() {
+  ClientTransaction& tx = *transaction_;
+  const int64_t number = tx.next_result_++;
+  result_->keep_charge(std::move(statement_->memory));
+  record({});
+  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_)
+    tx.history_->add(statement_, *result_, took_);
+  tx.results_[number] = std::move(result_);
+  done_(number);
+}
+
+void ClientTransaction::Step::record(const Status& status) {
+  const std::optional<AuditEvent> event = audited_as(services_.audit, prepared_.get());
+  if (!event) return;
+  AuditEntry entry = audit_entry(*event, setting_, *statement_, status);
+  if (status.ok() && is_change(*event)) return transaction_->entries_.add(std::move(entry));
+  if (is_change(*event)) trace_change(entry);
+  if (services_.audit != nullptr) services_.audit->write(entry);
+}
+
+// ---- continuing on a newer version ----
+
+// No open result may be reading the transaction's current version.
+bool ClientTransaction::Step::can_renew() const {
+  return renewals_ < kMaxRenewals && transaction_->results_.empty() && transaction_->history_->complete();
+}
+
+// Other transactions are changing data that the statement used, and none of its output has been sent yet. The
+// transaction waits for them and continues on the newest version, provided its earlier replies still hold there.
+void ClientTransaction::Step::renew() {
+  using Writer = std::unique_ptr<replication::ExplicitTransaction>;
+  ++renewals_;
+  auto renewed = [self = shared_from_this()](Result<Writer> fresh) {
+    ClientTransaction& tx = *self->transaction_;
+    if (auto why = tx.over()) return self->done_(*why);
+    // A dropped database would read as empty in the new version.
+    const bool online = renew_setting(&tx.setting_).ok() && graph::check_online(tx.database().record).ok();
+    if (!fresh.ok() || !online) return self->opened();
+    self->flow_.on_worker(
+        self->statement_->canceller,
+        [self, writer = std::move(fresh).value()]() mutable { return self->run_renewed(std::move(writer)); },
+        [self](const Result<StartAction>& action) { self->proceed(action); });
+  };
+  services_.replica.renew(*transaction_->graph_->writer,
+                          flow_.callback<Writer>(RequestFlow::Wait::kVersion, std::move(renewed)));
+}
+
+// On a worker.
+Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer) {
+  ClientTransaction& tx = *transaction_;
+  in_turn_ = true;
+  writer->graph().repeat_ids(tx.graph_->writer->graph().given_ids());  // its client may know them
+  if (!tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker).ok())
+    return StartAction::kRun;  // continue as is; the commit decides
+  writer->take_turn({}, false);
+  auto graph = std::make_shared<Graph>();
+  graph->writer = std::move(writer);
+  tx.position_ = graph->writer->read_position();
+  result_ = nullptr;
+  tx.graph_ = std::move(graph);
+  tx.changes_.resize(changes_before_);
+  return attempt(RunOn::kWorker);
+}
+
+}  // namespace graft::server

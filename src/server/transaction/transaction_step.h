@@ -1,0 +1,50 @@
+#pragma once
+
+// A statement of an explicit transaction, until its first reply. Roles: as in statement_start.h.
+
+#include <functional>
+#include <memory>
+
+#include "server/transaction/client_transaction.h"
+
+namespace graft::server {
+
+class ClientTransaction::Step final : public StatementStart, public std::enable_shared_from_this<Step> {
+ public:
+  // done: gets the number of the result.
+  Step(std::shared_ptr<ClientTransaction> transaction, std::shared_ptr<Statement> statement,
+       std::function<void(Result<int64_t>)> done);
+
+ private:
+  Result<Footing> footing() override;
+  Status enter_database() override;
+  Status follow_use(const std::string& used, cypher::Effects effects) override;
+  Status check_own_version(std::string_view used) const override;
+  PastVersions::View present() const override;
+  Result<PastVersions::View> past() override;
+  Status run_in_transaction() override;
+  std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
+  void renew_version(Freshness needed, Done done) override;
+  void started(Status status) override;
+
+  bool is_first() const { return transaction_->next_result_ == 0; }
+  void take_time_and_sources();
+  Status run_write();
+  void run_handler();
+  void opened();
+  void record(const Status& status);
+
+  bool can_renew() const;
+  void renew();
+  Result<StartAction> run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer);
+
+  const std::shared_ptr<ClientTransaction> transaction_;
+  const std::shared_ptr<Statement> statement_;
+  const std::function<void(Result<int64_t>)> done_;
+  const uint64_t changes_before_;  // bytes
+  env::Duration attempted_at_{0}, took_{0};
+  bool in_turn_ = true;  // false: other transactions are changing data that it used
+  int renewals_ = 0;
+};
+
+}  // namespace graft::server
