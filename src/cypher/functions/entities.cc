@@ -5,6 +5,7 @@
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/temporal.h"
+#include "graph/catalog/catalog_data.h"
 
 namespace graft::cypher {
 
@@ -58,9 +59,15 @@ uint32_t LateToken::look_up(const QueryContext& context) {
 }
 
 uint32_t LateToken::make(QueryContext& context) {
-  if (id_ != graph::kNoToken) return id_;
-  context.tick();
   graph::GraphTransaction& writer = context.writer();
+  // db.dropDB or the rollback of a batch may have taken the name away since the last call.
+  const graph::CatalogData& catalog = writer.view().catalog_data();
+  if ((kind_ == kLabel  ? catalog.label_tokens()
+       : kind_ == kType ? catalog.type_tokens()
+                        : catalog.key_tokens())
+          .has(id_))
+    return id_;
+  context.tick();
   id_ = kind_ == kLabel ? writer.label(name_) : kind_ == kType ? writer.type(name_) : writer.property_key(name_);
   if (id_ == graph::kNoToken) throw_error(writer.name_error());
   return id_;
@@ -108,7 +115,8 @@ Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
   if (const graph::MadeEntity* made = find_made(context, id)) return made->type;
   graph::TypeId type = context.deleted_relationship_type(id);
   if (type == graph::kNoToken) type = context.view().relationship(id).type;
-  return type == graph::kNoToken ? Value() : Value::string(context.view().catalog().type_name(type));
+  const std::string& name = context.view().catalog().type_name(type);
+  return name.empty() ? Value() : Value::string(name);
 }
 
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id) {

@@ -78,7 +78,7 @@ class Catalog {
   virtual std::optional<LabelId> label(std::string_view name) const = 0;
   virtual std::optional<TypeId> type(std::string_view name) const = 0;
   virtual std::optional<PropertyKeyId> property_key(std::string_view name) const = 0;
-  virtual const std::string& label_name(LabelId id) const = 0;  // an unknown id is a CHECK
+  virtual const std::string& label_name(LabelId id) const = 0;  // empty for an unknown id
   virtual const std::string& type_name(TypeId id) const = 0;
   virtual const std::string& property_key_name(PropertyKeyId id) const = 0;
   virtual std::vector<std::string> labels() const = 0;  // sorted

@@ -21,8 +21,9 @@ std::optional<uint32_t> TokenTable::find(std::string_view name) const {
 }
 
 const std::string& TokenTable::name(uint32_t id) const {
-  GRAFT_CHECK(has(id));
-  return names_[id];
+  // A statement may hold a number across db.dropDB, and a damaged catalog reads as empty until the read is ended.
+  static const std::string kDropped;
+  return has(id) ? names_[id] : kDropped;
 }
 
 bool TokenTable::add(uint32_t id, std::string_view name) {

@@ -20,7 +20,7 @@ class TokenTable {
  public:
   std::optional<uint32_t> find(std::string_view name) const;
   bool has(uint32_t id) const { return id < names_.size() && present_[id]; }
-  const std::string& name(uint32_t id) const;    // an unknown id is a CHECK
+  const std::string& name(uint32_t id) const;    // empty for an unknown id
   bool add(uint32_t id, std::string_view name);  // false: name or number is taken
   void remove(uint32_t id);
   std::vector<std::string> sorted() const;

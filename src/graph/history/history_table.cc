@@ -57,6 +57,8 @@ HistoryCursor::HistoryCursor(const storage::PageReader& reader)
   if (!content_of(state_.tail_page).empty()) ++end_page_;
 }
 
+bool HistoryCursor::is_overtaken() const { return read_history_state(reader_).base_tx > state_.base_tx; }
+
 std::string_view HistoryCursor::content_of(uint64_t page) const {
   const storage::PageView all = history_page(reader_, state_, page);
   return page == state_.first_page ? all.substr(std::min<size_t>(state_.first_offset, all.size())) : all;
@@ -133,6 +135,14 @@ EventCursor::EventCursor(const storage::PageReader& reader, TxId tx, uint64_t se
   while (!damaged_ && next_seq_ < seq && read_event(&events_, &skipped)) ++next_seq_;
 }
 
+Status EventCursor::status() const {
+  if (damaged_) return damaged_history();
+  if (!overtaken_) return {};
+  return Error{ErrorCode::kArgument,
+               "The history ended while it was being read, since this transaction has dropped "
+               "all data. Read it in an earlier statement."};
+}
+
 bool EventCursor::open() {
   const std::optional<std::string_view> events = open_fragment(fragments_.fragment(), &summary_);
   events_ = ByteReader(events.value_or(""));
@@ -141,7 +151,8 @@ bool EventCursor::open() {
 }
 
 bool EventCursor::next(EncodedEvent* event) {
-  while (!ended_ && !damaged_) {
+  overtaken_ = overtaken_ || (!ended_ && fragments_.is_overtaken());
+  while (!ended_ && !damaged_ && !overtaken_) {
     if (read_event(&events_, event)) {
       ++next_seq_;
       return true;

@@ -6,7 +6,7 @@
 //  H1  The table is a function of the change sets that were applied, byte for byte. It does not depend on how they were
 //      batched, or on the member.
 //  H2  There is a whole record for each txId in (base_tx, last_tx], the window. Their times never fall.
-//  H3  A record is cut into fragments, which do not span pages. Fragments of base_tx may be left at the front.
+//  H3  A record is cut into fragments, which do not span pages. Fragments up to base_tx may be left at the front.
 //  H4  Pages are numbered in sequence, and no number is used twice. Only the last one, the tail, changes.
 
 #include <cstdint>
@@ -83,6 +83,7 @@ class HistoryCursor {
  public:
   explicit HistoryCursor(const storage::PageReader& reader);
   const HistoryState& state() const { return state_; }
+  bool is_overtaken() const;  // the reader's fork has ended the window since: see end_window
 
   // All return false if there is no such fragment, and then leave the position undefined.
   bool seek(TxId tx, uint64_t seq = 0);  // the one with that event of a commit in the window
@@ -114,7 +115,7 @@ class EventCursor {
 
   // False: there are no more, or status() is an error.
   bool next(EncodedEvent* event);
-  Status status() const { return damaged_ ? Status(damaged_history()) : Status(); }
+  Status status() const;
   // Of the last event.
   TxId tx() const { return fragments_.fragment().tx; }
   uint64_t time_us() const { return fragments_.fragment().time_us; }
@@ -128,7 +129,7 @@ class EventCursor {
   CommitSummary summary_;
   ByteReader events_{{}};
   uint64_t next_seq_ = 0;
-  bool ended_ = false, damaged_ = false;
+  bool ended_ = false, damaged_ = false, overtaken_ = false;
 };
 
 }  // namespace graft::graph

@@ -93,15 +93,15 @@ class HistoryWriter {
     state.fragments = {};
   }
 
-  HistoryState state;
-
- private:
-  static constexpr size_t kUsualRecordBytes = 240;
-
   void set_base(TxId tx, uint64_t time_us) {
     state.base_tx = tx;
     state.base_time_us = state.since_us = time_us;
   }
+
+  HistoryState state;
+
+ private:
+  static constexpr size_t kUsualRecordBytes = 240;
 
   void append_fragment(uint64_t first_seq, std::string_view content) {
     fragment_.clear();
@@ -187,6 +187,19 @@ void record_gap(storage::Fork& fork) {
   writer.clear();
   writer.state.since_us = kUnknownTime;
   write_history_state(fork, writer.state);
+}
+
+std::string end_window(storage::Fork& fork) {
+  std::string before(fork.reader().page(kMetaTable, kHistoryStatePage));
+  HistoryWriter writer(fork);
+  if (writer.state.base_tx == writer.state.last_tx) return {};
+  writer.set_base(writer.state.last_tx, writer.state.last_time_us);
+  write_history_state(fork, writer.state);
+  return before;
+}
+
+void reopen_window(storage::Fork& fork, std::string_view before) {
+  if (!before.empty()) fork.put(kMetaTable, kHistoryStatePage, before);
 }
 
 bool history_needs_trimming(const storage::PageReader& reader, const HistoryOptions& options, uint64_t time_us) {

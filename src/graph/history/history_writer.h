@@ -28,6 +28,11 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
 // For a change without a header, which has no record: nothing before it can be read any more.
 void record_gap(storage::Fork& fork);
 
+// For a transaction that drops all data: from now on it finds no record, since records refer to names and entities by
+// number. Its commit erases them. Returns what reopen_window needs for a rollback.
+std::string end_window(storage::Fork& fork);
+void reopen_window(storage::Fork& fork, std::string_view before);
+
 // Whether a commit with these options, at this time, would change more than its own record.
 bool history_needs_trimming(const storage::PageReader& reader, const HistoryOptions& options, uint64_t time_us);
 

@@ -236,7 +236,7 @@ void GraphTransaction::State::apply_drop_schema(EntityKind entity, uint32_t labe
 
 void GraphTransaction::State::drop_all() {
   auto dropped = std::make_shared<GraphWriter::Dropped>(writer.drop_all());
-  remember({.kind = UndoRecord::Kind::kDropAll, .object = std::move(dropped)});
+  remember({.kind = UndoRecord::Kind::kDropAll, .text = end_window(writer.fork()), .object = std::move(dropped)});
   if (recording) terms.write_everything();
   record(ChangeKind::kDropAll, [](ByteWriter&) {});
 }
@@ -246,7 +246,7 @@ void GraphTransaction::State::drop_entities() {
   auto catalog = writer.shared_catalog();
   auto dropped = std::make_shared<GraphWriter::Dropped>(writer.drop_all());
   writer.restore_catalog(std::move(catalog));
-  remember({.kind = UndoRecord::Kind::kDropAll, .object = std::move(dropped)});
+  remember({.kind = UndoRecord::Kind::kDropAll, .text = end_window(writer.fork()), .object = std::move(dropped)});
   if (recording) terms.write_everything();
   record(ChangeKind::kDropEntities, [](ByteWriter&) {});
 }

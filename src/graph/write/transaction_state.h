@@ -55,7 +55,7 @@ struct UndoRecord {
   uint32_t token = 0;  // token, property key, type, label set, index
   uint64_t id = 0, start = 0, end = 0;
   Value value;                         // the old one
-  std::string name, text;              // system record
+  std::string name, text;              // system record; text of kDropAll: see end_window
   std::shared_ptr<const void> object;  // the old catalog, or GraphWriter::Dropped
 };
 

@@ -69,7 +69,10 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
       break;
     }
     case Kind::kIndexProgress: writer.set_index_progress(r.token, r.id); break;
-    case Kind::kDropAll: writer.undo_drop_all(*static_cast<const GraphWriter::Dropped*>(r.object.get())); break;
+    case Kind::kDropAll:
+      writer.undo_drop_all(*static_cast<const GraphWriter::Dropped*>(r.object.get()));
+      reopen_window(writer.fork(), r.text);
+      break;
     case Kind::kSystemRecord: writer.set_system_record(r.name, r.text); break;
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
