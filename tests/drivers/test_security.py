@@ -6,6 +6,7 @@ import json
 import pathlib
 import re
 import shutil
+import socket
 import ssl
 import subprocess
 
@@ -49,6 +50,30 @@ def test_required_tls_refuses_plain_logins_and_strangers_without_a_certificate(t
         with pytest.raises(websocket.WebSocketBadStatusException):
             websocket.create_connection(f"ws://127.0.0.1:{server.config['bolt_port']}", timeout=PATIENCE)
         wait_for(lambda: "a plain connection was refused" in server.console(), "the warning")
+
+
+@pytest.mark.parametrize("port", ["bolt_port", "port"])
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+def test_the_log_says_why_a_certificate_was_refused(tmp_path, certificate, port, version):
+    def refused(own=None):
+        context = ssl.create_default_context(cafile=certificate["server_cert"])
+        context.maximum_version = version
+        if own:
+            context.load_cert_chain(own["server_cert"], own["server_key"])
+        with socket.create_connection((server.host, server.config[port]), PATIENCE) as plain:
+            address = f"{plain.getsockname()[0]}:{plain.getsockname()[1]}"
+            with pytest.raises(OSError), context.wrap_socket(plain, server_hostname=server.host) as encrypted:
+                encrypted.recv(1)
+        return f"{address}: a client was refused for its certificate (see client_ca): "
+
+    with Server.standalone(tmp_path / "server", **certificate, client_ca=certificate["server_cert"]) as server:
+        server.wait_serving()
+        for line in (refused() + "it has shown none", refused(tls_keys(tmp_path)) + "self-signed certificate"):
+            wait_for(lambda line=line: line in server.console(), line)
+        for _ in range(30):
+            refused()
+        assert server.stop() == 0
+        assert server.console().count("a client was refused for its certificate") <= 12
 
 
 def test_certificates_are_taken_anew_without_a_restart(tmp_path):

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/secret.h"
-#include "env/trace.h"
+#include "env/trace_limited.h"
 
 namespace graft::env {
 namespace {
@@ -209,6 +209,11 @@ void StreamConnection::refuse_plain(char first) {
 
 void StreamConnection::handshake() {
   const IoResult result = tls_->handshake();
+  const bool from_client = tls_context_ != nullptr && !tls_context_->for_members();
+  if (from_client && result.outcome == IoOutcome::kFailed && !tls_->certificate_fault().empty()) {
+    trace_limited(TraceLevel::kWarning, "tls", "{}: a client was refused for its certificate (see client_ca): {}",
+                  peer_, tls_->certificate_fault());
+  }
   switch (result.outcome) {
     case IoOutcome::kDone: return handshake_done();
     case IoOutcome::kWantRead: return wait_readable();

@@ -22,6 +22,16 @@ std::string openssl_text() {
   return reason != nullptr ? reason : "TLS error " + std::to_string(code);
 }
 
+// Leaves OpenSSL's errors in their queue.
+std::string fault_of_certificate(const SSL* ssl) {
+  if (const long verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK)
+    return X509_verify_cert_error_string(verdict);
+  const unsigned long code = ERR_peek_last_error();
+  if (ERR_GET_LIB(code) != ERR_LIB_SSL) return {};
+  if (ERR_GET_REASON(code) == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it has shown none";
+  return ERR_GET_REASON(code) == SSL_R_BAD_SIGNATURE ? "it does not have the certificate's key" : "";
+}
+
 Status check_readable(const char* what, const std::string& path) {
   if (::access(path.c_str(), R_OK) == 0) return {};
   return Error{ErrorCode::kInvalidArgument,
@@ -146,7 +156,9 @@ IoResult TlsSession::outcome_of(int r, size_t bytes) {
 IoResult TlsSession::handshake() {
   ERR_clear_error();
   errno = 0;
-  return outcome_of(SSL_do_handshake(ssl_), 0);
+  const int r = SSL_do_handshake(ssl_);
+  if (r <= 0) certificate_fault_ = fault_of_certificate(ssl_);
+  return outcome_of(r, 0);
 }
 
 IoResult TlsSession::read(char* out, size_t n) {

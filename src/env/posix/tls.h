@@ -64,11 +64,14 @@ class TlsSession {
   bool has_pending() const;  // bytes that have left the socket, but have not been read
   IoResult write(const char* bytes, size_t n);
   void shutdown();
+  // After handshake() has failed on a server's side: what was wrong with the client's certificate. Empty: nothing.
+  const std::string& certificate_fault() const { return certificate_fault_; }
   std::string peer_key() const;  // after the handshake: see MemberConnection::peer_key
 
  private:
   IoResult outcome_of(int r, size_t bytes);
   ssl_st* ssl_ = nullptr;
+  std::string certificate_fault_;
 };
 
 }  // namespace graft::env
