@@ -180,6 +180,19 @@ def test_refusals(standalone, request_of, status, wanted):
     assert ("WWW-Authenticate" in headers) == (status == 401) and ("Allow" in headers) == (status == 405)
 
 
+def test_the_name_in_the_path_is_decoded(standalone):
+    wait_for(lambda: standalone.raft_status()["format"] >= 3, "format 3")
+    standalone.write("CREATE ()")
+    count = {"statement": "MATCH (n) RETURN count(n)"}
+    for name, nodes in (("default%400", 0), ("default@0", 0), ("%64efault", 1), ("neo4j%402100%2d01", None)):
+        answer = ask(standalone, count, database=name)[2]
+        assert answer["data"]["values"] == [[nodes]] if nodes is not None else "2100-01" in str(answer["errors"])
+    begun = ask(standalone, path="/tx", database="%64efault")[2]["transaction"]["id"]
+    assert ask(standalone, count, f"/tx/{begun}/commit", database="default")[2]["data"]["values"] == [[1]]
+    for name in ("default%", "default%4", "default%zz", "default%2540", "a%2Fb", "a%00", "a%0D%0Ab"):
+        assert code(ask(standalone, count, database=name)[2]) == "ClientError.Database.DatabaseNotFound", name
+
+
 def test_transactions(standalone):
     status, headers, begun = ask(standalone, {"statement": "CREATE (:Tx) RETURN 1"}, "/tx")
     path = "/tx/" + begun["transaction"]["id"]

@@ -3,9 +3,11 @@
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
+#include <charconv>
 #include <optional>
 #include <vector>
 
+#include "base/user_text.h"
 #include "server/http/accept.h"
 
 namespace graft::server {
@@ -28,6 +30,20 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   return parts;
 }
 
+// RFC 3986. A % that begins no escape stands for itself. Nothing: the result is no text.
+std::optional<std::string> decoded_segment(std::string_view segment) {
+  std::string out;
+  for (size_t i = 0; i < segment.size(); ++i) {
+    const std::string_view digits = segment.substr(i + 1, 2);
+    uint8_t byte = 0;
+    const bool escape = segment[i] == '%' && digits.size() == 2 &&
+                        std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2;
+    out += escape ? static_cast<char>(byte) : segment[i];
+    if (escape) i += 2;
+  }
+  return valid_utf8_bytes(out) == out.size() ? std::optional(out) : std::nullopt;
+}
+
 struct ApiPath {
   QueryRoute route;
   std::string_view methods = "POST";
@@ -38,8 +54,10 @@ std::optional<ApiPath> read_path(std::string_view path) {
   const std::vector<std::string_view> parts = split(path, '/');
   const size_t size = parts.size();
   if (size < 5 || size > 8 || parts[1] != "db" || parts[3] != "query" || parts[4] != "v2") return std::nullopt;
+  std::optional<std::string> database = decoded_segment(parts[2]);
+  if (!database) return std::nullopt;
   ApiPath api;
-  api.route.database = parts[2];
+  api.route.database = *std::move(database);
   if (size == 5) return api;
   if (parts[5] != "tx" || (size == 8 && parts[7] != "commit")) return std::nullopt;
   using Kind = QueryRoute::Kind;
