@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/checkpoint.h"
+#include "storage/damage.h"
 
 namespace graft::storage {
 
@@ -18,6 +19,8 @@ Result<std::unique_ptr<Store>> Store::open(env::FileSystem& fs, const std::strin
   GRAFT_TRY_ASSIGN(std::unique_ptr<PageFile> file, PageFile::open(fs, directory, options));
   return std::unique_ptr<Store>(std::make_unique<StoreImpl>(std::move(file), options));
 }
+
+bool is_damaged(const VersionRef& version) { return StoreImpl::is_damaged(version); }
 
 StoreImpl::StoreImpl(std::unique_ptr<PageFile> file, const StoreOptions& options)
     : file_(std::move(file)), versions_(heap_, *file_, *file_, options.retained_budget_bytes) {

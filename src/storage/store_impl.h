@@ -33,6 +33,7 @@ class StoreImpl final : public Store {
                                           size_t max_bytes) override;
   Status verify() override;
   static void rebase(Fork& fork, VersionRef head);  // see rebase.h
+  static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }
 
  private:
   class Rebase;

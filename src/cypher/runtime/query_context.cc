@@ -9,6 +9,7 @@
 #include "base/mutex.h"
 #include "env/heap.h"
 #include "env/memory_shortage.h"
+#include "graph/read/lost_pin.h"
 
 namespace graft::cypher {
 namespace {
@@ -150,10 +151,7 @@ void QueryContext::check() {
   if (deadline_ != env::Duration{0} && options_.clock->monotonic() > deadline_) {
     throw_timeout();
   }
-  if (view_ != nullptr && view_->pin_cancelled()) {
-    throw_error(ErrorCode::kTransactionTerminated,
-                "The transaction was ended because the version of the graph it reads retained too much memory");
-  }
+  if (view_ != nullptr && view_->pin_cancelled()) throw_error(graph::lost_pin(*view_));
 }
 
 void QueryContext::throw_timeout() const {

@@ -1,5 +1,7 @@
 #include "server/auth/user_rights.h"
 
+#include "storage/damage.h"
+
 namespace graft::server {
 
 std::shared_ptr<const graph::AccessRights> UserRights::of(const std::string& user, const graph::GraphView& newest,
@@ -8,9 +10,11 @@ std::shared_ptr<const graph::AccessRights> UserRights::of(const std::string& use
   MutexLock lock(mutex_);
   if (known_.size() >= kMost && !known_.contains(key)) known_.erase(known_.begin());
   std::shared_ptr<const graph::AccessRights>& rights = known_[key];
-  if (rights == nullptr || !rights->hold_in(newest))
-    rights = std::make_shared<graph::AccessRights>(newest, user, database);
-  return rights;
+  if (rights != nullptr && rights->hold_in(newest)) return rights;
+  auto read = std::make_shared<graph::AccessRights>(newest, user, database);
+  // A denial on a damaged page reads as absent, and these rights would still hold after healing. So it gets nobody's.
+  if (storage::is_damaged(newest.version())) return std::make_shared<graph::AccessRights>(newest, "", database);
+  return rights = std::move(read);
 }
 
 }  // namespace graft::server

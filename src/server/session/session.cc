@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "env/trace_limited.h"
+#include "server/statement/failure_cause.h"
 
 namespace graft::server {
 namespace {
@@ -246,7 +247,8 @@ void Session::drop_work() {
     services_.worker.post([work = std::exchange(transaction_, nullptr)]() mutable { work.reset(); });
 }
 
-void Session::fail(const Error& error) {
+void Session::fail(const Error& symptom) {
+  const Error error = failure_cause(symptom, services_.replica, entry_.get());
   if (error.code == ErrorCode::kOverloaded)
     env::trace_limited(env::TraceLevel::kWarning, "server", "a queue is full, {} is refused: {}", channel_.peer(),
                        error.message);
@@ -265,7 +267,8 @@ void Session::refuse(const Error& error) {
   gone ? fail_and_close(error) : fail(error);
 }
 
-void Session::fail_and_close(const Error& error) {
+void Session::fail_and_close(const Error& symptom) {
+  const Error error = failure_cause(symptom, services_.replica, nullptr);
   env::trace(env::TraceLevel::kDebug, "bolt", "{}: closing: {}", channel_.peer(), error.message);
   services_.metrics->failed(error.code);
   channel_.fail(error);

@@ -5,6 +5,7 @@
 #include "graph/access/access_rights.h"
 #include "server/cluster/routing_table.h"
 #include "server/session/session.h"
+#include "server/statement/failure_cause.h"
 #include "server/statement/refusals.h"
 
 namespace graft::server {
@@ -160,7 +161,7 @@ void Session::handle_commit() {
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   auto committed = [this, entry = std::exchange(entry_, nullptr)](const Result<replication::Position>& position) {
-    if (!position.ok()) return refuse(position.error());
+    if (!position.ok()) return refuse(failure_cause(position.error(), services_.replica, entry.get()));
     if (gives_password_) gave_password();
     state_ = State::kReady;
     channel_.succeed({{"bookmark", graph::Value::string(position->bookmark())}});
@@ -244,8 +245,11 @@ void Session::check_database(const graph::GraphView& newest) {
   const std::optional<graph::DatabaseNo> used = entry_ == nullptr ? std::nullopt : entry_->used_graph();
   if (!used || *used > graph::database_counts(newest).last_number) return;
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(newest, *used);
-  const Status online = database ? graph::check_online(*database) : Status(graph::dropped_database());
-  if (!online.ok()) end_work({ErrorCode::kTransactionTerminated, online.error().message});
+  const Status online =
+      database ? graph::check_online(*database) : Status(lost_database_error(newest, entry_->database()));
+  if (online.ok() || newest.pin_cancelled()) return;  // damaged pages read as absent
+  const Error& why = online.error();
+  end_work(is_retryable(why.code) ? why : Error{ErrorCode::kTransactionTerminated, why.message});
 }
 
 void Session::end_work(const Error& why) {

@@ -22,7 +22,7 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
 Status renew_database(const graph::GraphView& newest, StatementSetting* setting) {
   if (setting->database->system) return {};
   std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
-  if (!record) return graph::dropped_database();
+  if (!record) return lost_database_error(newest, setting->database->record.name);
   if (*record == setting->database->record) return {};
   auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
   renewed->record = std::move(*record);
@@ -94,6 +94,13 @@ Status renew_setting(StatementSetting* setting) {
   const graph::GraphView view(newest.version);
   GRAFT_TRY(renew_database(view, setting));
   return renew_rights(view, setting);
+}
+
+Error lost_database_error(const graph::GraphView& newest, std::string_view name) {
+  if (!graph::find_database(newest, name)) return graph::dropped_database();
+  return {ErrorCode::kUnavailable, "The database '" + std::string(name) +
+                                       "' has been replaced. The transaction began in the one that has been dropped, "
+                                       "and was rolled back. Try again."};
 }
 
 }  // namespace graft::server

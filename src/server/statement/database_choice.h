@@ -50,5 +50,7 @@ Status renew_rights(const graph::GraphView& newest, StatementSetting* setting);
 // Brings them, and the record of the chosen database, up to this member's newest version. Further errors: the database
 // has been dropped.
 Status renew_setting(StatementSetting* setting);
+// For a transaction whose database of this name is gone. Transient if another one has the name now.
+Error lost_database_error(const graph::GraphView& newest, std::string_view name);
 
 }  // namespace graft::server

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "env/heap.h"
+#include "graph/read/lost_pin.h"
 
 namespace graft::server {
 namespace {
@@ -142,23 +143,16 @@ void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescrip
   counters_ = counters;
 }
 
-namespace {
-
-Error pin_lost() {
-  return {ErrorCode::kTransactionTerminated,
-          "The read was ended: it held on to an old version for too long, or met damage on this member's disk. Run it "
-          "again."};
-}
-
-}  // namespace
-
 Status StatementResult::produce_batch(size_t max_rows) {
   bool ended = false;
-  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution_->next(max_rows, &ended));
-  if (view_->pin_cancelled()) return pin_lost();
+  Result<cypher::RowBatch> next = execution_->next(max_rows, &ended);
+  if (view_->pin_cancelled())
+    return graph::lost_pin(*view_);  // damaged pages read as absent, which may cause any error
+  GRAFT_TRY_ASSIGN(cypher::RowBatch batch, std::move(next));
   batch_ = execution_->batch_to_commit();
   const graph::GraphView& view = execution_->view() != nullptr ? *execution_->view() : *view_;
   GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
+  if (view_->pin_cancelled()) return graph::lost_pin(*view_);  // the entities in the rows are read only now
   had_rows_ |= batch.rows() > 0;
   if (ended) {
     if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
@@ -174,7 +168,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
 
 Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
   while (!done() && batch_ == nullptr && rows_.rows() < max_rows && rows_.bytes() < max_bytes) {
-    if (view_->pin_cancelled()) return pin_lost();
+    if (view_->pin_cancelled()) return graph::lost_pin(*view_);
     GRAFT_TRY(produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows())));
   }
   return {};
