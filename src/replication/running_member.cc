@@ -72,6 +72,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
                   context.apply),
       format_upgrade_(self_, context.options.newest_format, lane_, context.board, context.transport, context.raft),
       analysis_watch_(self_, chain_, lane_, context.board, context.transport, context.raft),
+      history_watch_(chain_, lane_, context.clock, context.raft),
       cluster_watch_(cluster_options(context), chain_, lane_, context.board, membership_, context.random,
                      context.apply),
       room_watch_({self_, context.options.directory}, context.room, admission_, driver_, chain_, lane_, context.board,
@@ -240,6 +241,7 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   membership_.on_tick(status);
   format_upgrade_.on_tick(status);
   analysis_watch_.on_tick(status);
+  history_watch_.on_tick(status);
   if (status.role == raft::Role::kLeader) lead();
   else flow_.clear();
   room_watch_.on_tick(status);

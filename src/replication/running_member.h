@@ -13,6 +13,7 @@
 #include "replication/consensus/analysis_watch.h"
 #include "replication/consensus/cluster_watch.h"
 #include "replication/consensus/format_upgrade.h"
+#include "replication/consensus/history_watch.h"
 #include "replication/consensus/membership_changes.h"
 #include "replication/consensus/outcome_inquiry.h"
 #include "replication/consensus/room_watch.h"
@@ -138,6 +139,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   MembershipChanges membership_;
   FormatUpgrade format_upgrade_;
   AnalysisWatch analysis_watch_;
+  HistoryWatch history_watch_;
   ClusterWatch cluster_watch_;
   RoomWatch room_watch_;
   OutcomeInquiry outcomes_;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/history_time.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/history/change_stream.h"
 #include "graph/history/event_values.h"
@@ -40,7 +41,9 @@ class ChangeRows final : public ProcedureRows {
   ChangeRows(const ProcedureCall& call, std::string_view from)
       : view_(captured_graph(call)),
         database_(call.query.options().database),
-        stream_(view_, from.empty() ? graph::current_cursor(view_) : unwrap(graph::parse_cursor(from, view_)),
+        stream_(view_,
+                from.empty() ? graph::current_cursor(view_)
+                             : unwrap(graph::parse_cursor(from, view_, history_time_us(call))),
                 parse_selectors(call.arguments[1], view_)) {}
 
   bool has_next() {
@@ -130,7 +133,10 @@ void add_cdc_procedures(ProcedureRegistry& registry) {
   registry.add_reading(
       "db.cdc.earliest", {}, {{"id", "STRING"}},
       "The change identifier from which db.cdc.query returns all changes that are still kept.",
-      [](const ProcedureCall& call) { return cursor_row(graph::earliest_cursor(captured_graph(call))); }, kFollows);
+      [](const ProcedureCall& call) {
+        return cursor_row(graph::earliest_cursor(captured_graph(call), history_time_us(call)));
+      },
+      kFollows);
   ProcedureInfo query{
       .name = "db.cdc.query",
       .inputs = {{"from", "STRING", Value::string("")}, {"selectors", "LIST<MAP>", Value::list({})}},

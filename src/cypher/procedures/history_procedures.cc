@@ -4,10 +4,12 @@
 
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/history_time.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/event_values.h"
+#include "graph/history/time_limit.h"
 #include "graph/write/undo.h"
 
 namespace graft::cypher {
@@ -36,7 +38,11 @@ const graph::GraphView& whole_graph(const ProcedureCall& call) {
 class CommitRows final : public ProcedureRows {
  public:
   explicit CommitRows(const ProcedureCall& call)
-      : caller_(call.caller), view_(whole_graph(call)), history_(view_.reader()), next_(history_.state().last_tx) {
+      : caller_(call.caller),
+        view_(whole_graph(call)),
+        history_(view_.reader()),
+        base_(graph::readable_history(view_, history_time_us(call)).base_tx),
+        next_(history_.state().last_tx) {
     const Value& before = call.arguments[0];
     if (!before.is_null())
       next_ = std::min(next_, static_cast<uint64_t>(std::max<int64_t>(before.as_integer(), 1) - 1));
@@ -44,7 +50,7 @@ class CommitRows final : public ProcedureRows {
 
   bool next(Row* row) override {
     using enum EventType;
-    if (next_ <= history_.state().base_tx) return false;
+    if (next_ <= base_) return false;
     graph::CommitSummary summary;
     if (!history_.seek(next_--) || !graph::open_fragment(history_.fragment(), &summary))
       throw_error(graph::damaged_history());
@@ -65,11 +71,12 @@ class CommitRows final : public ProcedureRows {
   const ProcedureContext caller_;
   const graph::GraphView view_;  // a copy, since CALL { } IN TRANSACTIONS moves on to other versions
   graph::HistoryCursor history_;
+  const graph::TxId base_;
   graph::TxId next_;
 };
 
 std::unique_ptr<ProcedureRows> history_window(const ProcedureCall& call) {
-  const graph::HistoryState state = graph::read_history_state(call.query.view().reader());
+  const graph::HistoryState state = graph::readable_history(call.query.view(), history_time_us(call));
   const bool timed = state.since_us != graph::kUnknownTime && state.since_us != 0;
   return make_rows(
       {{history_number(state.base_tx), timed ? graph::time_value(state.since_us) : Value(),
@@ -84,7 +91,7 @@ std::unique_ptr<ProcedureRows> purge_history(const ProcedureCall& call) {
 graph::UndoPlan undo_plan(const ProcedureCall& call, const graph::GraphView& view) {
   const int64_t tx = call.arguments[0].as_integer();
   if (!graph::has_history(view.reader())) require_database_format(call.query, "The history");
-  return unwrap(graph::UndoPlan::make(view, static_cast<graph::TxId>(tx)));
+  return unwrap(graph::UndoPlan::make(view, static_cast<graph::TxId>(tx), history_time_us(call)));
 }
 
 std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {

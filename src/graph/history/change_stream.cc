@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
+#include "graph/history/time_limit.h"
 
 namespace graft::graph {
 namespace {
@@ -49,19 +50,19 @@ StreamCursor current_cursor(const GraphView& view) {
   return {view.database(), state.stream_generation, state.last_tx, StreamCursor::kEndOfCommit, state.last_time_us};
 }
 
-StreamCursor earliest_cursor(const GraphView& view) {
+StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us) {
   HistoryCursor history(view.reader());
-  const HistoryState& state = history.state();
+  const HistoryState state = readable_history(view, now_us);
   const TxId tx = std::max(state.base_tx, state.uncaptured_tx);
   return {view.database(), state.stream_generation, tx, StreamCursor::kEndOfCommit, commit_time_of(history, tx)};
 }
 
-Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view) {
+Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us) {
   const std::optional<StreamCursor> cursor = decode_cursor(text);
   if (!cursor) return invalid_cursor("is malformed: give an id from db.cdc.current(), earliest() or query()");
   if (cursor->database != view.database()) return invalid_cursor("belongs to another database");
   HistoryCursor history(view.reader());
-  const HistoryState& state = history.state();
+  const HistoryState state = readable_history(view, now_us);
   if (cursor->generation < state.stream_generation) return outdated_cursor("txLogEnrichment has been OFF since");
   if (cursor->generation > state.stream_generation || cursor->tx > state.last_tx) {
     return invalid_cursor(

@@ -27,9 +27,9 @@ struct StreamCursor {
 };
 
 StreamCursor current_cursor(const GraphView& view);
-StreamCursor earliest_cursor(const GraphView& view);
+StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
 // kInvalidChangeIdentifier: malformed, of another database, too old, or in the future.
-Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view);
+Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us);
 
 class ChangeStream {
  public:

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "graph/history/event_values.h"
+#include "graph/history/time_limit.h"
 #include "graph/value/calendar.h"
 
 namespace graft::graph {
@@ -37,7 +38,7 @@ Error before_the_window(const Value& moment, const HistoryState& state) {
 
 Result<TxId> commit_at(const GraphView& view, const Value& moment, uint64_t now_us) {
   HistoryCursor history(view.reader());
-  const HistoryState& state = history.state();
+  const HistoryState state = readable_history(view, now_us);
   if (moment.type() == ValueType::kInteger) {
     const auto tx = static_cast<TxId>(moment.as_integer());
     if (moment.as_integer() < 0 || tx < state.base_tx) return before_the_window(moment, state);

@@ -87,7 +87,12 @@ std::shared_ptr<const ReadAccess> ReadAccess::of(AccessRules rules) {
   return allows_everything(rules) ? nullptr : std::make_shared<const ReadAccess>(std::move(rules));
 }
 
-ReadAccess::ReadAccess(AccessRules rules) : rules_(std::move(rules)), id_(id_of(rules_)) {}
+ReadAccess::ReadAccess(AccessRules rules, std::shared_ptr<const LaterLabels> later)
+    : rules_(std::move(rules)), id_(id_of(rules_)), later_(std::move(later)) {}
+
+std::shared_ptr<const ReadAccess> ReadAccess::with(std::shared_ptr<const LaterLabels> later) const {
+  return std::make_shared<const ReadAccess>(rules_, std::move(later));
+}
 
 std::shared_ptr<const AccessFilter> ReadAccess::filter(const CatalogData& catalog) const {
   {

@@ -22,6 +22,8 @@
 
 namespace graft::graph {
 
+class LaterLabels;
+
 // One privilege: the labels or types for which it is granted or denied. A denial is stronger than any grant.
 class TokenPrivilege {
  public:
@@ -72,7 +74,10 @@ class AccessFilter {
 class ReadAccess {
  public:
   static std::shared_ptr<const ReadAccess> of(AccessRules rules);  // null if the rules leave nothing out
-  explicit ReadAccess(AccessRules rules);
+  explicit ReadAccess(AccessRules rules, std::shared_ptr<const LaterLabels> later = nullptr);
+  // The same rules for one version of the past, whose catalog must have all the labels of `later`.
+  std::shared_ptr<const ReadAccess> with(std::shared_ptr<const LaterLabels> later) const;
+  const LaterLabels* later_labels() const { return later_.get(); }  // null: none
 
   // Equal for equal rules, never 0: cached plans differ by it.
   uint64_t id() const { return id_; }
@@ -81,6 +86,7 @@ class ReadAccess {
  private:
   const AccessRules rules_;
   const uint64_t id_;
+  const std::shared_ptr<const LaterLabels> later_;
   mutable Mutex mutex_;
   mutable std::shared_ptr<const AccessFilter> latest_ ABSL_GUARDED_BY(mutex_);
 };

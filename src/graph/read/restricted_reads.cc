@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "graph/read/later_labels.h"
 
 namespace graft::graph {
 
@@ -13,9 +14,20 @@ RestrictedReads::RestrictedReads(GraphView everything, std::shared_ptr<const Rea
       catalog_(*this, false),
       planning_catalog_(*this, true) {}
 
+bool RestrictedReads::covers(const TokenPrivilege& privilege, NodeId id, const std::vector<LabelId>& labels) const {
+  if (!privilege.covers(labels)) return false;
+  const std::vector<LabelId>* later = access_->later_labels() == nullptr ? nullptr : access_->later_labels()->find(id);
+  return later == nullptr || privilege.covers(*later);
+}
+
+// In the past, a node may have lost that label since.
+bool RestrictedReads::covers_all_with(const TokenPrivilege& privilege, LabelId label) const {
+  return access_->later_labels() == nullptr ? privilege.covers_all_with(label) : privilege.covers_all();
+}
+
 const std::vector<LabelId>* RestrictedReads::label_set(NodeId id) const {
   const std::vector<LabelId>* labels = all_.label_set(id);
-  return labels != nullptr && filter().traverse(EntityKind::kNode).covers(*labels) ? labels : nullptr;
+  return labels != nullptr && covers(filter().traverse(EntityKind::kNode), id, *labels) ? labels : nullptr;
 }
 
 bool RestrictedReads::sees_node(NodeId id) const {
@@ -34,7 +46,7 @@ bool RestrictedReads::sees_property(EntityKind kind, uint64_t id, PropertyKeyId 
     return true;
   if (kind == EntityKind::kNode) {
     const std::vector<LabelId>* labels = label_set(id);
-    return labels != nullptr && read.covers(*labels);
+    return labels != nullptr && covers(read, id, *labels);
   }
   const RelationshipRecord record = all_.relationship(id);
   return sees(record) && read.covers(record.type);
@@ -43,14 +55,14 @@ bool RestrictedReads::sees_property(EntityKind kind, uint64_t id, PropertyKeyId 
 bool RestrictedReads::sees_all_of(const IndexDefinition& index) const {
   const bool nodes = index.entity == EntityKind::kNode;
   if (!nodes && !filter().traverse(EntityKind::kNode).covers_all()) return false;
-  auto covers = [&](const TokenPrivilege& privilege) {
+  auto covers_index = [&](const TokenPrivilege& privilege) {
     return std::all_of(index.labels_or_types.begin(), index.labels_or_types.end(), [&](uint32_t token) {
-      return nodes ? privilege.covers_all_with(token) : privilege.covers(token);
+      return nodes ? covers_all_with(privilege, token) : privilege.covers(token);
     });
   };
-  return covers(filter().traverse(index.entity)) &&
+  return covers_index(filter().traverse(index.entity)) &&
          std::all_of(index.keys.begin(), index.keys.end(),
-                     [&](PropertyKeyId key) { return covers(filter().read(index.entity, key)); });
+                     [&](PropertyKeyId key) { return covers_index(filter().read(index.entity, key)); });
 }
 
 Value RestrictedReads::property(EntityKind kind, uint64_t id, PropertyKeyId key) const {
@@ -118,7 +130,7 @@ uint64_t RestrictedReads::node_count() const {
 
 uint64_t RestrictedReads::node_count(LabelId label) const {
   const TokenPrivilege& traverse = filter().traverse(EntityKind::kNode);
-  if (traverse.covers_all_with(label)) return all_.node_count(label);
+  if (covers_all_with(traverse, label)) return all_.node_count(label);
   return traverse.denies(label) || traverse.covers_none() ? 0 : count<NodeId>(*visible_nodes(all_.scan_nodes(label)));
 }
 

@@ -4,6 +4,8 @@
 // that data deleted: hidden nodes, relationships that are hidden or lead to a hidden node, and hidden properties.
 // Counts are computed by scanning unless the stored ones are known to be right.
 //
+// In the past, a node and its properties must be visible by its later labels too (later_labels.h).
+//
 // Reads are recorded by the unrestricted view, and include the labels on which the visibility of a node depends.
 
 #include <memory>
@@ -61,6 +63,9 @@ class RestrictedReads {
   }
 
  private:
+  bool covers(const TokenPrivilege& privilege, NodeId id, const std::vector<LabelId>& labels) const;
+  bool covers_all_with(const TokenPrivilege& privilege, LabelId label) const;
+
   const GraphView all_;
   const std::shared_ptr<const ReadAccess> access_;
   mutable std::shared_ptr<const AccessFilter> filter_;

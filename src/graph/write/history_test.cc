@@ -65,7 +65,7 @@ struct Members {
   std::string undo(TxId tx) {
     std::string refusal;
     commit([&](GraphTransaction& t) {
-      const Result<UndoPlan> plan = UndoPlan::make(t.view(), tx);
+      const Result<UndoPlan> plan = UndoPlan::make(t.view(), tx, now_us);
       const Result<EventCounts> done = plan.ok() ? plan->apply(t, 0) : plan.error();
       if (!done.ok()) refusal = done.error().message;
     });
@@ -203,7 +203,7 @@ class Mirror {
   // Takes a few events at a time, so that it resumes within commits.
   void catch_up(const GraphView& view, std::string* cursor) {
     for (bool more = true; more;) {
-      ChangeStream stream(view, parse_cursor(*cursor, view).value(), {});
+      ChangeStream stream(view, parse_cursor(*cursor, view, 0).value(), {});
       for (int i = 0; i < 5 && (more = stream.next().value()); ++i) {
         apply(event_value(view, stream.event(), stream.mode()), stream.mode());
         ASSERT_LT(*cursor, stream.cursor().text());
@@ -353,7 +353,7 @@ TEST(History, CursorsFailLoudlyWhenChangesHaveNoEvents) {
   Members m;
   m.options.capture = Enrichment::kDiff;
   const auto refusal = [&](const std::string& cursor) {
-    const Result<StreamCursor> parsed = parse_cursor(cursor, m.follower.view());
+    const Result<StreamCursor> parsed = parse_cursor(cursor, m.follower.view(), m.now_us);
     return parsed.ok() ? std::string() : parsed.error().message;
   };
   const auto ends_stream = [&](auto what) {
@@ -362,7 +362,7 @@ TEST(History, CursorsFailLoudlyWhenChangesHaveNoEvents) {
     what();
     m.options.capture = Enrichment::kDiff;
     m.create();
-    EXPECT_EQ(refusal(earliest_cursor(m.leader.view()).text()), "");
+    EXPECT_EQ(refusal(earliest_cursor(m.leader.view(), m.now_us).text()), "");
     return refusal(cursor).find("is outdated") != std::string::npos;
   };
   EXPECT_FALSE(ends_stream([&] { m.commit([](GraphTransaction& t) { t.trim_history(true); }); }));

@@ -8,6 +8,7 @@
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/event_values.h"
+#include "graph/history/time_limit.h"
 #include "graph/read/pair_unique.h"
 
 namespace graft::graph {
@@ -52,8 +53,8 @@ Status check_in_window(const HistoryState& state, int64_t tx) {
                                              : fmt::format("There is no commit {}. {}", tx, window)};
 }
 
-Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx) {
-  GRAFT_TRY(check_in_window(read_history_state(view.reader()), static_cast<int64_t>(tx)));
+Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us) {
+  GRAFT_TRY(check_in_window(readable_history(view, now_us), static_cast<int64_t>(tx)));
   UndoPlan plan(view, tx);
   GRAFT_TRY(plan.read_history());
   if (!plan.own_.empty()) return plan;

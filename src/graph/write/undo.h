@@ -26,7 +26,7 @@ struct UndoConflict {
 class UndoPlan {
  public:
   // view: must outlive the plan, and hide nothing. kArgument: the commit is not in the window, or changed no entity.
-  static Result<UndoPlan> make(const GraphView& view, TxId tx);
+  static Result<UndoPlan> make(const GraphView& view, TxId tx, uint64_t now_us);
 
   EventCursor events() const { return {view_->reader(), tx_, 0}; }
   // The commit's next event, with what an undo needs. False: no more, or the cursor's status is an error.

@@ -4,7 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "graph/history/label_trail.h"
 #include "graph/history/moment.h"
+#include "graph/read/lost_pin.h"
+#include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
 #include "server/statement/statement.h"
 #include "storage/private_version.h"
@@ -12,35 +15,91 @@
 namespace graft::server {
 namespace {
 
-Result<PastVersions::View> make_past(const StatementSetting& setting, const Statement& statement,
-                                     const graph::GraphView& present, graph::TxId tx) {
-  struct Past {
-    explicit Past(cypher::MemoryPool* pool) : memory(pool) {}
-    cypher::MemoryShare memory;
-    std::optional<graph::GraphView> view;
-  };
-  const StatementServices& services = *setting.services;
-  const auto past = std::make_shared<Past>(services.limits.memory_pool);
-  const env::Duration begun = services.clock.monotonic();
-  const auto check = [&](uint64_t bytes) -> Status {
-    if (auto cancelled = statement.canceller->error()) return *std::move(cancelled);
-    if (statement.timeout > env::Duration(0) && services.clock.monotonic() - begun > statement.timeout)
-      return Error{statement.timeout_code, "The query has reached its time limit while the past was being rebuilt."};
-    if (bytes > setting.memory_budget_bytes()) {
+// The limits of a statement, for the work on a state of the past.
+class PastBudget {
+ public:
+  PastBudget(const StatementSetting& setting, const Statement& statement, graph::TxId tx)
+      : setting_(setting), statement_(statement), tx_(tx), begun_(setting.services->clock.monotonic()) {}
+
+  cypher::MemoryPool* pool() const { return setting_.services->limits.memory_pool; }
+  Status charge(uint64_t bytes, cypher::MemoryShare* memory) const {
+    if (auto cancelled = statement_.canceller->error()) return *std::move(cancelled);
+    if (statement_.timeout > env::Duration(0) && setting_.services->clock.monotonic() - begun_ > statement_.timeout)
+      return Error{statement_.timeout_code, "The query has reached its time limit while the past was being rebuilt."};
+    if (bytes > setting_.memory_budget_bytes()) {
       return Error{ErrorCode::kQueryMemory,
                    fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
                                "query (query_memory_mb). Choose a later moment, or raise the limit.",
-                               tx, setting.memory_budget_bytes() >> 20)};
+                               tx_, setting_.memory_budget_bytes() >> 20)};
     }
-    return past->memory.resize(bytes) ? Status() : past->memory.refusal("this state of the past");
-  };
-  graph::IdAllocator unused(present);
-  graph::GraphTransaction transaction(storage::PrivateVersion::fork(present.version()), unused, nullptr);
-  GRAFT_TRY(transaction.rewind(present, tx, check));
-  return PastVersions::View(past, &past->view.emplace(storage::PrivateVersion::seal(transaction.release_fork())));
-}
+    return memory->resize(bytes) ? Status() : memory->refusal("this state of the past");
+  }
+
+ private:
+  const StatementSetting& setting_;
+  const Statement& statement_;
+  const graph::TxId tx_;
+  const env::Duration begun_;
+};
+
+struct ChargedLabels {
+  explicit ChargedLabels(cypher::MemoryPool* pool) : memory(pool) {}
+  cypher::MemoryShare memory;
+  std::shared_ptr<const graph::LaterLabels> labels;
+};
+
+// Owns a view of the past. As the pointer's deleter it goes wherever the view goes, and visible_part finds it there.
+struct PastOwner {
+  std::shared_ptr<const PastVersion> past;
+  std::shared_ptr<const graph::LaterLabels> later;
+  void operator()(const graph::GraphView*) { *this = {}; }
+};
 
 }  // namespace
+
+// One state of the past, and what has become of its nodes' labels.
+class PastVersion {
+ public:
+  PastVersion(cypher::MemoryPool* pool, graph::TxId tx) : memory_(pool), trail_{tx} {}
+
+  static Result<std::shared_ptr<PastVersion>> make(const graph::GraphView& present, graph::TxId tx,
+                                                   const PastBudget& budget) {
+    auto past = std::make_shared<PastVersion>(budget.pool(), tx);
+    graph::IdAllocator unused(present);
+    graph::GraphTransaction transaction(storage::PrivateVersion::fork(present.version()), unused, nullptr);
+    GRAFT_TRY(transaction.rewind(present, tx, [&](uint64_t bytes) { return budget.charge(bytes, &past->memory_); }));
+    past->view_.emplace(storage::PrivateVersion::seal(transaction.release_fork()));
+    return past;
+  }
+
+  const graph::GraphView& view() const { return *view_; }
+
+  // As of `present`, or of a newer version that another statement has brought.
+  Result<std::shared_ptr<const graph::LaterLabels>> later_labels(const graph::GraphView& present,
+                                                                 const PastBudget& budget) {
+    const graph::LabelTrail known = [&] {
+      MutexLock lock(mutex_);
+      return trail_;
+    }();
+    const auto charged = std::make_shared<ChargedLabels>(budget.pool());
+    const auto charge = [&](uint64_t bytes) { return budget.charge(bytes, &charged->memory); };
+    GRAFT_TRY_ASSIGN(graph::LabelTrail trail, graph::follow_labels(known, view(), present, charge));
+    if (present.pin_cancelled()) return graph::lost_pin(present);  // damaged pages read as absent
+    if (trail.labels != known.labels) {
+      charged->labels = trail.labels;
+      trail.labels = {charged, charged->labels.get()};
+    }
+    MutexLock lock(mutex_);
+    if (trail.through > trail_.through) trail_ = trail;
+    return trail.labels;
+  }
+
+ private:
+  cypher::MemoryShare memory_;
+  std::optional<graph::GraphView> view_;
+  Mutex mutex_;
+  graph::LabelTrail trail_ ABSL_GUARDED_BY(mutex_);
+};
 
 Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, const Statement& statement,
                                             const storage::VersionRef& present) {
@@ -54,19 +113,23 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
   const auto now_us = static_cast<uint64_t>(clock.wall() / std::chrono::microseconds(1));
   GRAFT_TRY_ASSIGN(const graph::TxId tx, graph::commit_at(*view, setting.database->moment, now_us));
   if (tx == graph::read_history_state(view->reader()).last_tx) return View(view);
-  const Key key{view->database(), tx, view->system_sum()};
-  if (View kept = find(key, clock.monotonic())) return kept;
-  GRAFT_TRY_ASSIGN(View made, make_past(setting, statement, *view, tx));
-  keep({key, made, clock.monotonic()});
-  return made;
+  const Key key{view->database(), tx, view->system_sum(), view->catalog_data().label_tokens().by_name().size()};
+  const PastBudget budget(setting, statement, tx);
+  std::shared_ptr<PastVersion> past = find(key, clock.monotonic());
+  if (past == nullptr) {
+    GRAFT_TRY_ASSIGN(past, PastVersion::make(*view, tx, budget));
+    keep({key, past, clock.monotonic()});
+  }
+  GRAFT_TRY_ASSIGN(auto later, past->later_labels(*view, budget));
+  return View(&past->view(), PastOwner{past, std::move(later)});
 }
 
-PastVersions::View PastVersions::find(const Key& key, env::Duration now) {
+std::shared_ptr<PastVersion> PastVersions::find(const Key& key, env::Duration now) {
   MutexLock lock(mutex_);
   for (Kept& kept : kept_) {
-    if (kept.key != key || kept.view->pin_cancelled()) continue;
+    if (kept.key != key || kept.past->view().pin_cancelled()) continue;
     kept.used = now;
-    return kept.view;
+    return kept.past;
   }
   return nullptr;
 }
@@ -82,9 +145,10 @@ void PastVersions::keep(Kept made) {
 std::vector<PastVersions::View> PastVersions::take_unused(env::Duration now) {
   MutexLock lock(mutex_);
   std::vector<View> unused;
-  for (Kept& kept : kept_)
-    if (now - kKeptFor >= kept.used) unused.push_back(std::exchange(kept.view, nullptr));
-  std::erase_if(kept_, [](const Kept& kept) { return kept.view == nullptr; });
+  const auto is_unused = [&](const Kept& kept) { return now - kKeptFor >= kept.used; };
+  for (const Kept& kept : kept_)
+    if (is_unused(kept)) unused.emplace_back(kept.past, &kept.past->view());
+  std::erase_if(kept_, is_unused);
   return unused;
 }
 
@@ -97,8 +161,10 @@ std::vector<PastVersions::View> PastVersions::close() {
 }
 
 PastVersions::View visible_part(PastVersions::View all, const StatementSetting& setting) {
-  const std::shared_ptr<const graph::ReadAccess> access = setting.read_access();
+  std::shared_ptr<const graph::ReadAccess> access = setting.read_access();
   if (access == nullptr) return all;
+  if (const auto* owner = std::get_deleter<PastOwner>(all); owner != nullptr && !owner->later->empty())
+    access = access->with(owner->later);
   graph::GraphView part = all->restricted(access);
   const auto both = std::make_shared<std::pair<PastVersions::View, graph::GraphView>>(std::move(all), std::move(part));
   return {both, &both->second};

@@ -14,6 +14,7 @@ namespace graft::server {
 
 struct Statement;
 struct StatementSetting;
+class PastVersion;
 
 class PastVersions {
  public:
@@ -34,14 +35,15 @@ class PastVersions {
     graph::DatabaseNo database;
     uint64_t tx;
     Sum128 system;  // a version shows the users and databases of the one that it was made from
+    size_t labels;  // and knows its labels, by which rules may hide nodes
     bool operator==(const Key&) const = default;
   };
   struct Kept {
     Key key;
-    View view;
+    std::shared_ptr<PastVersion> past;
     env::Duration used;
   };
-  View find(const Key& key, env::Duration now);
+  std::shared_ptr<PastVersion> find(const Key& key, env::Duration now);
   void keep(Kept made);
 
   Mutex mutex_;
@@ -49,7 +51,8 @@ class PastVersions {
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-// What the setting's user may see of a view. Keeps it alive.
+// What the setting's user may see of a view. Keeps it alive. A view of the past must be a result of PastVersions::at,
+// or a copy of that pointer.
 PastVersions::View visible_part(PastVersions::View all, const StatementSetting& setting);
 
 }  // namespace graft::server
