@@ -5,8 +5,6 @@ import re
 import shutil
 import subprocess
 
-import neo4j
-import pytest
 from application import Application
 from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
 
@@ -111,13 +109,15 @@ def test_there_and_back_and_there_under_load(tmp_path, old):
                     application.wait_progress()
                     lead(cluster, server)  # so each version leads the other, and builds an index for it
                     name = f"built_{lap}_{server.node_id}"
-                    server.write(f"CREATE FULLTEXT INDEX {name} FOR (i:item|{name}) ON EACH [i.text]")
+                    create = f"CREATE FULLTEXT INDEX {name} FOR (i:item|{name}) ON EACH [i.text]"
+                    server.write(create)
+                    with server.driver() as driver, driver.session() as session, session.begin_transaction() as tx:
+                        tx.run(f"DROP INDEX {name}").consume()  # both versions must derive the same history
+                        tx.run(create + " OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}").consume()
                     application.wait_progress()
                     application.check_members()
                 assert cluster.formats() == {f"{before}, held"}
 
-            with pytest.raises(neo4j.exceptions.ClientError, match="needs format 3"):
-                cluster.leader().write("CREATE DATABASE early")
             first.shell("CALL db.bolt.releaseFormat()")
             after = first.raft_status()["newestFormat"]
             wait_for(lambda: cluster.formats() == {str(after)}, f"format {after}")
@@ -159,7 +159,7 @@ def test_members_of_both_versions_heal_one_another(tmp_path, old):
         lose_pages(third)
         healed(third.start())
 
-        # The older member offers its pages only as a leader, so the others have to elect it without theirs.
+        # The others take their pages from the older member.
         lead(cluster, third)
         for server in (first, second):
             lose_pages(server)

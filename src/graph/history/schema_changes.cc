@@ -1,6 +1,7 @@
 #include "graph/history/schema_changes.h"
 
 #include "graph/catalog/catalog_codec.h"
+#include "graph/search/search_options.h"
 
 namespace graft::graph {
 namespace {
@@ -25,22 +26,30 @@ bool has_object(const CatalogData& catalog, const LabelSchema& schema) {
          other->end_labels == schema.end_labels;
 }
 
+bool has_object_with_options(const CatalogData& catalog, const IndexDefinition& index) {
+  // Not their bytes: those of a full-text index are followed by its analysis version.
+  return has_object(catalog, index) && identical(options_of(*catalog.index(index.name)), options_of(index));
+}
+
 // Writes those of `objects` that `other` lacks, and returns their number.
 template <class T>
 size_t write_missing_objects(const std::vector<T>& objects, const CatalogData& other,
-                             void (*encode)(const T&, ByteWriter*), ByteWriter* out) {
+                             bool (*has)(const CatalogData&, const T&), void (*encode)(const T&, ByteWriter*),
+                             ByteWriter* out) {
   std::vector<const T*> missing;
   for (const T& object : objects)
-    if (!has_object(other, object)) missing.push_back(&object);
+    if (!has(other, object)) missing.push_back(&object);
   out->varint(missing.size());
   for (const T* object : missing) encode(*object, out);
   return missing.size();
 }
 
-size_t write_missing_objects(const CatalogData& catalog, const CatalogData& other, ByteWriter* out) {
-  size_t count = write_missing_objects(catalog.indexes(), other, encode_index, out);
-  count += write_missing_objects(catalog.constraints(), other, encode_constraint, out);
-  return count + write_missing_objects(catalog.schemas(), other, encode_schema, out);
+size_t write_missing_objects(const CatalogData& catalog, const CatalogData& other, bool by_options, ByteWriter* out) {
+  size_t count = by_options
+                     ? write_missing_objects(catalog.indexes(), other, has_object_with_options, encode_index, out)
+                     : write_missing_objects(catalog.indexes(), other, has_object, encode_index, out);
+  count += write_missing_objects(catalog.constraints(), other, has_object, encode_constraint, out);
+  return count + write_missing_objects(catalog.schemas(), other, has_object, encode_schema, out);
 }
 
 void read_schema_objects(ByteReader* in, SchemaObjects* out) {
@@ -51,11 +60,11 @@ void read_schema_objects(ByteReader* in, SchemaObjects* out) {
 
 }  // namespace
 
-std::string encode_schema_changes(const CatalogData& before, const CatalogData& after) {
+std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, bool by_options) {
   std::string bytes;
   ByteWriter out(&bytes);
-  const size_t added = write_missing_objects(after, before, &out);
-  const size_t removed = write_missing_objects(before, after, &out);
+  const size_t added = write_missing_objects(after, before, by_options, &out);
+  const size_t removed = write_missing_objects(before, after, by_options, &out);
   return added + removed == 0 ? std::string() : bytes;
 }
 

@@ -21,8 +21,9 @@ struct SchemaChanges {
   SchemaObjects added, removed;
 };
 
-// Empty if there are none. The progress of building or validating an object is no change.
-std::string encode_schema_changes(const CatalogData& before, const CatalogData& after);
+// Empty if there are none. The progress of building or validating an object is no change. by_options: indexes
+// that differ only in their options are different ones.
+std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, bool by_options);
 std::optional<SchemaChanges> decode_schema_changes(std::string_view bytes);
 
 }  // namespace graft::graph

@@ -6,6 +6,7 @@
 #include <absl/algorithm/container.h>
 
 #include "graph/history/schema_changes.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/transaction_state.h"
 
@@ -25,19 +26,32 @@ std::optional<EntityRef> entity_of(const UndoRecord& r) {
   }
 }
 
-CommitEffects effects_of(std::span<const UndoRecord> undo, const CatalogData& now) {
+// Null: the schema has not been changed.
+std::shared_ptr<const CatalogData> catalog_before(std::span<const UndoRecord> undo) {
+  const auto first = std::ranges::find(undo, UndoRecord::Kind::kCatalog, &UndoRecord::kind);
+  return first == undo.end() ? nullptr : std::static_pointer_cast<const CatalogData>(first->object);
+}
+
+// records: has the system records of the commit's place in the log.
+void note_schema_changes(const CatalogData& before, const CatalogData& now, const GraphView& records,
+                         CommitEffects* effects) {
+  // Under an older format some member may not compare options, and all must derive the same record.
+  const bool by_options = may_write_format(records, kFormatWithIndexOptionsInHistory);
+  effects->schema_changes = encode_schema_changes(before, now, by_options);
+  effects->changed = effects->changed || !effects->schema_changes.empty();
+}
+
+CommitEffects effects_of(std::span<const UndoRecord> undo, const GraphWriter& writer) {
   using Kind = UndoRecord::Kind;
   CommitEffects effects;
-  const CatalogData* before = nullptr;
   for (const UndoRecord& r : undo) {
     effects.changed = effects.changed || entity_of(r).has_value();
     effects.irreversible = effects.irreversible || r.kind == Kind::kDropAll;
     effects.trims = effects.trims || r.kind == Kind::kTrimHistory;
     effects.purges = effects.purges || (r.kind == Kind::kTrimHistory && r.token != 0);
-    if (r.kind == Kind::kCatalog && before == nullptr) before = static_cast<const CatalogData*>(r.object.get());
   }
-  if (before != nullptr) effects.schema_changes = encode_schema_changes(*before, now);
-  effects.changed = effects.changed || !effects.schema_changes.empty();
+  if (const auto before = catalog_before(undo))
+    note_schema_changes(*before, writer.catalog(), GraphView(writer.graph(), nullptr), &effects);
   return effects;
 }
 
@@ -142,7 +156,7 @@ void GraphTransaction::State::capture(std::span<const UndoRecord> records, const
 
 void GraphTransaction::State::capture_replayed(size_t from) {
   const std::span<const UndoRecord> records = std::span(undo).subspan(from);
-  capture(records, effects_of(records, writer.catalog()), replayed_header);
+  capture(records, effects_of(records, writer), replayed_header);
   undo.erase(undo.begin() + static_cast<ptrdiff_t>(from), undo.end());
 }
 
@@ -173,7 +187,7 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
   State& s = *state_;
   ChangeSetBytes out;
   if (!s.changes.empty()) {
-    const CommitEffects effects = effects_of(s.undo, s.writer.catalog());
+    const CommitEffects effects = effects_of(s.undo, s.writer);
     out.reserve(s.changes.size() + kUsualHeaderBytes);
     s.capture(s.undo, effects, begin_change_set(effects.concerns_history() ? header : nullptr, &s.header_bytes, &out));
     out += s.changes;
@@ -201,7 +215,8 @@ void GraphTransaction::State::HeldCommit::note(std::span<const UndoRecord> recor
 void GraphTransaction::hold_commit(Enrichment mode) {
   State& s = *state_;
   s.held = std::make_unique<State::HeldCommit>();
-  s.held->effects = effects_of(s.undo, s.writer.catalog());
+  s.held->effects = effects_of(s.undo, s.writer);
+  s.held->catalog_before = catalog_before(s.undo);
   draft_events(s.undo, mode, GraphView(s.writer.graph(), nullptr), &s.held->events);
   s.forget_changes();
   s.undo.shrink_to_fit();
@@ -246,7 +261,9 @@ ChangeSetBytes GraphTransaction::take_held_commit(std::string_view change_set, c
   State& s = *state_;
   GRAFT_CHECK(s.held != nullptr && !change_set.empty());
   CommitEffects& effects = s.held->effects;
-  effects.changed = effects.changed || effects_of(s.undo, s.writer.catalog()).changed;
+  effects.changed = effects.changed || effects_of(s.undo, s.writer).changed;
+  if (s.held->catalog_before != nullptr)  // the format may have risen since
+    note_schema_changes(*s.held->catalog_before, s.writer.catalog(), head, &effects);
   adopt_history(s.writer.fork(), head.reader());
   ChangeSetBytes out;
   if (const auto decoded = begin_change_set(effects.concerns_history() ? header : nullptr, &s.header_bytes, &out)) {

@@ -39,7 +39,12 @@ Status GraphTransaction::State::rewind_schema(std::string_view encoded) {
     if (index.kind == IndexKind::kFulltext) set_analysis(analysis_of(index), &index);
     GRAFT_TRY(apply_create_index(std::move(index)));
   }
-  for (ConstraintDefinition& c : reverted->removed.constraints) GRAFT_TRY(apply_create_constraint(std::move(c)));
+  for (ConstraintDefinition& c : reverted->removed.constraints) {
+    // An equal index that took the place of its own has another number.
+    if (const IndexDefinition* index = writer.catalog().index(c.name); index != nullptr && c.backing_index != kNoToken)
+      c.backing_index = index->id;
+    GRAFT_TRY(apply_create_constraint(std::move(c)));
+  }
   for (LabelSchema& schema : reverted->removed.schemas) GRAFT_TRY(apply_create_schema(std::move(schema)));
   return {};
 }

@@ -204,6 +204,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   // The history (transaction_capture.cc, transaction_rewind.cc).
   struct HeldCommit {
     CommitEffects effects;
+    std::shared_ptr<const CatalogData> catalog_before;  // null: it does not change the schema
     EventDraft events;
     absl::flat_hash_set<EntityRef> stale;    // entities of `events` that others have written since
     absl::flat_hash_set<NodeId> stale_ends;  // nodes whose labels or keys may have changed since

@@ -8,6 +8,7 @@
 //   2  entries carry a timestamp, and commits their user and graph; large change sets come in parts
 //   3  full-text indexes record the version of their analysis and are rebuilt in place; text indexes take long strings;
 //      there are several databases
+//   4  the history tells indexes apart by their options too
 
 #include <cstdint>
 
