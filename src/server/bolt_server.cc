@@ -94,6 +94,7 @@ void BoltServer::sweep_later(IoSessions& group) {
 void BoltServer::sweep_shared() {
   const SharedServices& shared = services();
   sweep_projections(shared);
+  shared.copies->sweep(shared);
   const cypher::MemoryPool* memory = shared.limits.memory_pool;
   const bool short_of_memory = memory != nullptr && memory->refusals() != refusals_;
   if (auto unused = shared.past->take_unused(short_of_memory ? env::Duration::max() : shared.clock.monotonic());

@@ -139,7 +139,6 @@ def test_a_copy_has_the_data_and_schema_of_its_moment(driver):
 
     run(driver, "system", f"CREATE DATABASE {old} IF NOT EXISTS AS COPY OF {name}")
     assert run(driver, old, COUNT) == [{"n": 2402}]
-    assert "copy of itself" in refusal(driver, "system", f"CREATE OR REPLACE DATABASE {old} AS COPY OF {old}").message
     too_small = f"CREATE DATABASE tight AS COPY OF {old} OPTIONS {{maxSize: '20KB'}}"
     assert refusal(driver, "system", too_small).code.endswith("DatabaseLimitReached")
     assert run(driver, "system", "SHOW DATABASE tight") == []

@@ -8,6 +8,7 @@
 
 #include "base/utf8.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/database_changes.h"
 
 namespace graft::cypher {
 
@@ -23,6 +24,11 @@ namespace {
 
 [[noreturn]] void refuse_taken_name(std::string_view name) {
   throw_error(ErrorCode::kDatabaseExists, fmt::format("A database or alias with the name '{}' already exists.", name));
+}
+
+void require_complete(const DatabaseRecord& database) {
+  if (const Status complete = graph::check_complete(database); !complete.ok())
+    throw_error(complete.error().code, complete.error().message);
 }
 
 bool is_ascii_alphanumeric(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)); }
@@ -74,34 +80,48 @@ uint64_t DatabaseEditor::now_ms() const {
   return static_cast<uint64_t>(context_.options().clock->wall() / std::chrono::milliseconds(1));
 }
 
-void DatabaseEditor::set_record(std::string_view key, std::string_view value) {
+graph::GraphTransaction& DatabaseEditor::writer() {
   require_database_format(context_, "Changing databases and aliases");
-  context_.writer().set_system_record(key, value);
+  return context_.writer();
 }
 
-void DatabaseEditor::put(const DatabaseRecord& database) {
-  set_record(graph::database_key(database.name), graph::encode_database(database));
-}
-
-void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
+// before: what has the name now. False: it stays, and the command has nothing to do.
+bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, const std::string& name,
+                                IfThere if_there) const {
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
-  DatabaseRecord database{.name = name, .created_ms = now_ms(), .options = std::move(options)};
-  if (const std::optional<DatabaseRecord> before = graph::find_database(view(), name)) {
-    if (if_there == IfThere::kKeep) return;
-    if (if_there == IfThere::kFail) refuse_taken_name(name);
-    erase(*before);
-    database.name = before->name;
-  }
+  if (!before || if_there == IfThere::kReplace) return true;
+  if (if_there == IfThere::kFail) refuse_taken_name(name);
+  require_complete(*before);  // its copy may yet fail
+  return false;
+}
+
+graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
   graph::DatabaseCounts counts = graph::database_counts(view());
   if (counts.last_number == std::numeric_limits<graph::DatabaseNo>::max() - 1)
     throw_error(ErrorCode::kDatabaseFull, "This cluster has used up its numbers for databases.");
   database.number = ++counts.last_number;
-  database.started_ms = database.created_ms;
+  database.created_ms = database.started_ms = now_ms();
   ++counts.databases;
-  put(database);
-  set_record(graph::database_number_key(database.number), database.name);
-  set_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
+  graph::put_database(writer(), database);
+  writer().set_system_record(graph::database_number_key(database.number), database.name);
+  writer().set_system_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
+  return database.number;
+}
+
+void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
+  const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
+  if (!may_create(before, name, if_there)) return;
+  if (before) erase(*before);
+  add({.name = before ? before->name : name, .options = std::move(options)});
+}
+
+graph::DatabaseNo DatabaseEditor::create_unfinished(const std::string& name, graph::DatabaseOptions options) {
+  if (const std::optional<DatabaseRecord> before = graph::find_database(view(), name)) {
+    require_complete(*before);
+    refuse_taken_name(name);
+  }
+  return add({.name = name, .copying = true, .options = std::move(options)});
 }
 
 void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
@@ -112,32 +132,14 @@ void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions
   }
   copy->target.reset();
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
-  if (before && before->number == copy->source && if_there == IfThere::kReplace) {
-    throw_error(
-        ErrorCode::kArgument,
-        "A database cannot be replaced by a copy of itself, since a failure would lose both. Copy it to another "
-        "name, and point an alias there.");
-  }
-  create(name, std::move(options), if_there);
-  if (before && if_there == IfThere::kKeep) return;
-  DatabaseRecord database = known(before ? before->name : name);
-  database.copying = true;
-  put(database);
-  copy->target = database.number;
+  if (!may_create(before, name, if_there)) return;
+  if (before) require_complete(*before);
+  copy->target =
+      create_unfinished(before ? before->name + std::string(graph::kCopyingSuffix) : name, std::move(options));
 }
 
-// Privileges go by name: the next database of that name must not inherit them.
 void DatabaseEditor::erase(const DatabaseRecord& database) {
-  set_record(graph::database_key(database.name), database.name == graph::kDefaultDatabase ? graph::kDroppedRecord : "");
-  set_record(graph::database_number_key(database.number), database.number == 0 ? graph::kDroppedRecord : "");
-  graph::DatabaseCounts counts = graph::database_counts(view());
-  --counts.databases;
-  set_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
-  for (auto& [name, role] : graph::all_roles(view())) {
-    context_.check();
-    if (std::erase_if(role.privileges, [&](const graph::Privilege& p) { return p.database == database.name; }) > 0)
-      AccessEditor(context_).put_role(name, role);
-  }
+  graph::erase_database(writer(), database, [this] { context_.check(); });
 }
 
 void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_aliases) {
@@ -152,7 +154,7 @@ void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_ali
                                                     database->name, alias));
     }
     require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
-    erase_alias(alias);
+    graph::erase_alias(writer(), alias);
   }
   erase(*database);
 }
@@ -166,7 +168,7 @@ void DatabaseEditor::set_stopped(const std::string& name, bool stopped) {
   DatabaseRecord database = known(name);
   if (std::exchange(database.stopped, stopped) == stopped) return;
   (stopped ? database.stopped_ms : database.started_ms) = now_ms();
-  put(database);
+  graph::put_database(writer(), database);
 }
 
 void DatabaseEditor::alter(const std::string& name, bool if_exists, std::optional<bool> read_only,
@@ -178,7 +180,7 @@ void DatabaseEditor::alter(const std::string& name, bool if_exists, std::optiona
   DatabaseRecord database = *before;
   database.read_only = read_only.value_or(database.read_only);
   if (change_options) change_options(&database.options);
-  if (database != *before) put(database);
+  if (database != *before) graph::put_database(writer(), database);
 }
 
 // ---- aliases
@@ -190,11 +192,6 @@ bool DatabaseEditor::has_alias(const std::string& alias, bool if_exists) const {
               fmt::format("There is no alias '{}': SHOW ALIASES FOR DATABASE lists those that exist.", alias));
 }
 
-void DatabaseEditor::erase_alias(const std::string& alias) {
-  const std::string key = graph::alias_key(alias);
-  set_record(key, key == graph::alias_key(graph::kDefaultAlias) ? graph::kDroppedRecord : "");
-}
-
 void DatabaseEditor::create_alias(const std::string& alias, const std::string& target, IfThere if_there) {
   require_privilege(context_, PrivilegeAction::kCreateAlias, "CREATE ALIAS");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
@@ -202,17 +199,17 @@ void DatabaseEditor::create_alias(const std::string& alias, const std::string& t
     if (if_there == IfThere::kKeep) return;
     if (if_there == IfThere::kFail || !has_alias(alias, true)) refuse_taken_name(alias);
   }
-  set_record(graph::alias_key(alias), known(target).name);
+  writer().set_system_record(graph::alias_key(alias), known(target).name);
 }
 
 void DatabaseEditor::alter_alias(const std::string& alias, const std::string& target, bool if_exists) {
   require_privilege(context_, PrivilegeAction::kAlterAlias, "ALTER ALIAS");
-  if (has_alias(alias, if_exists)) set_record(graph::alias_key(alias), known(target).name);
+  if (has_alias(alias, if_exists)) writer().set_system_record(graph::alias_key(alias), known(target).name);
 }
 
 void DatabaseEditor::drop_alias(const std::string& alias, bool if_exists) {
   require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
-  if (has_alias(alias, if_exists)) erase_alias(alias);
+  if (has_alias(alias, if_exists)) graph::erase_alias(writer(), alias);
 }
 
 }  // namespace graft::cypher

@@ -6,26 +6,18 @@
 #include <fmt/format.h>
 
 #include "cypher/access/database_editor.h"
-#include "graph/write/transaction.h"
+#include "graph/write/database_changes.h"
 
 namespace graft::cypher {
 namespace {
 
-constexpr std::string_view kRestoringSuffix = ".restoring";
+using graph::kRestoringSuffix;
 
-// The database that a restore under this name would replace.
-std::optional<graph::DatabaseRecord> replaced_by_restore(const graph::GraphView& view, const std::string& name,
-                                                         bool replace) {
-  std::optional<graph::DatabaseRecord> database = graph::find_database(view, name);
-  if (database && !replace) {
+void check_may_replace(const ProcedureCall& call, const std::string& name) {
+  if (!call.arguments[1].as_boolean()) {
     throw_error(ErrorCode::kDatabaseExists,
                 fmt::format("A database or alias with the name '{}' already exists.", name));
   }
-  return database;
-}
-
-void put_restore_record(const ProcedureCall& call, const graph::DatabaseRecord& database) {
-  call.query.writer().set_system_record(graph::database_key(database.name), graph::encode_database(database));
 }
 
 std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) {
@@ -33,24 +25,13 @@ std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) 
   require_database_format(call.query, "Restoring one database");
   const Result<std::string> name = stored_database_name(call.arguments[0].as_string());
   if (!name.ok()) throw_error(name.error().code, name.error().message);
-  replaced_by_restore(view, *name, call.arguments[1].as_boolean());
-  const std::string unfinished = *name + std::string(kRestoringSuffix);
-  DatabaseEditor editor(call.query);
-  if (const auto left = graph::find_database(view, unfinished); left && left->copying)
-    editor.drop(unfinished, false, true);
-  editor.create(unfinished, {});
-  const graph::DatabaseNo number = graph::database_counts(view).last_number;
-  put_restore_record(call, {.name = unfinished, .number = number, .copying = true});
-  return {{graph::Value::integer(number)}};
-}
-
-// Unlike DROP DATABASE it leaves the privileges and aliases, which go by name.
-void drop_replaced_database(const ProcedureCall& call, graph::DatabaseNo number) {
-  graph::GraphTransaction& writer = call.query.writer();
-  writer.set_system_record(graph::database_number_key(number), number == 0 ? graph::kDroppedRecord : "");
-  graph::DatabaseCounts counts = graph::database_counts(call.query.view());
-  --counts.databases;
-  writer.set_system_record(graph::kDatabaseCountsKey, graph::encode_database_counts(counts));
+  const std::optional<graph::DatabaseRecord> replaced = graph::find_database(view, *name);
+  if (replaced) check_may_replace(call, *name);
+  // Not by an alias, which may move before the end.
+  const std::string unfinished = (replaced ? replaced->name : *name) + std::string(kRestoringSuffix);
+  if (const auto left = graph::find_database(view, unfinished); left && restore_in_progress(view, left->number))
+    graph::erase_unfinished_database(call.query.writer(), *left);
+  return {{graph::Value::integer(DatabaseEditor(call.query).create_unfinished(unfinished, {}))}};
 }
 
 std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call) {
@@ -60,25 +41,24 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
     return {{graph::Value::string(done->name)}};  // the client has not learnt the outcome of its last call
   const std::optional<graph::DatabaseRecord> unfinished = restore_in_progress(view, number);
   if (!unfinished) throw_error(restore_is_gone().code, restore_is_gone().message);
-  graph::DatabaseRecord database{.name = unfinished->name.substr(0, unfinished->name.size() - kRestoringSuffix.size())};
+  graph::DatabaseRecord database = *unfinished;
+  database.name.resize(database.name.size() - kRestoringSuffix.size());
   for (const auto& [key, value] : call.arguments[2].as_map()) set_database_option(key, value, &database.options);
-  if (const auto before = replaced_by_restore(view, database.name, call.arguments[1].as_boolean())) {
-    drop_replaced_database(call, before->number);
-    database = *before;
+  const auto replaced = graph::database_to_replace(view, *unfinished, database.name);
+  if (!replaced.ok()) throw_error(replaced.error().code, replaced.error().message);
+  if (replaced->has_value()) {
+    check_may_replace(call, database.name);
+    database = **replaced;
   }
-  database.number = number;
-  database.copying = false;
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
-  call.query.writer().set_system_record(graph::database_key(unfinished->name), "");
-  put_restore_record(call, database);
-  call.query.writer().set_system_record(graph::database_number_key(number), database.name);
+  graph::swap_in(call.query.writer(), *unfinished, database);
   return {{graph::Value::string(database.name)}};
 }
 
 std::vector<std::vector<graph::Value>> cancel_restore(const ProcedureCall& call) {
   if (const auto unfinished = restore_in_progress(call.query.view(), restore_number(call.arguments[0])))
-    DatabaseEditor(call.query).drop(unfinished->name, false, true);
+    graph::erase_unfinished_database(call.query.writer(), *unfinished);
   return {};
 }
 

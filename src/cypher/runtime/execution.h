@@ -125,7 +125,6 @@ struct ChangeWait {
 
 // Connects CREATE DATABASE ... AS COPY OF with the server, which fills the new database.
 struct DatabaseCopy {
-  graph::DatabaseNo source = 0;
   std::optional<graph::DatabaseNo> target;  // set by the command, unless it creates nothing
 };
 

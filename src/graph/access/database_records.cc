@@ -137,8 +137,7 @@ Status check_online(const DatabaseRecord& database) {
 Status check_complete(const DatabaseRecord& database) {
   if (!database.copying) return {};
   return Error{ErrorCode::kUnavailable,
-               fmt::format("The database '{0}' is still being copied. If its CREATE DATABASE has ended with an error, "
-                           "DROP DATABASE `{0}` and copy again.",
+               fmt::format("The database '{}' is still being copied: try again when SHOW DATABASES lists it as online.",
                            database.name)};
 }
 

@@ -23,6 +23,7 @@
 #include "server/statement/disk_wait_backoff.h"
 #include "server/statement/io_statement.h"
 #include "server/statement/past_versions.h"
+#include "server/statement/running_copies.h"
 #include "server/statement/start_action.h"
 #include "server/statement/statement_sources.h"
 #include "server/statement/transaction_registry.h"
@@ -69,6 +70,7 @@ struct SharedServices {
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
   std::shared_ptr<PastVersions> past = std::make_shared<PastVersions>();
+  std::shared_ptr<RunningCopies> copies = std::make_shared<RunningCopies>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
   std::shared_ptr<const cypher::ProcedureRegistry> registry =

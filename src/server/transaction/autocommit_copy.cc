@@ -1,103 +1,137 @@
-// CREATE DATABASE ... AS COPY OF. The statement makes an empty database that refuses clients. Many short commits then
-// fill it from a pinned version of the source, and a last one opens it.
+// CREATE DATABASE ... AS COPY OF. The statement makes an unfinished database (graph/write/database_changes.h). Many
+// short commits then fill it from a pinned version of the source, and a last one opens it.
 
 #include <fmt/format.h>
 
+#include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
-#include "server/statement/refusals.h"
+#include "server/statement/admission.h"
 #include "server/transaction/autocommit_statement.h"
-#include "server/transaction/lane_statement.h"
 
 namespace graft::server {
 namespace {
 
+Status check_may_manage(const graph::AccessRights* rights, graph::PrivilegeAction action) {
+  if (rights == nullptr || rights->allows(action)) return {};
+  return Error{ErrorCode::kForbidden,
+               fmt::format("{} is not allowed for {}.", words_of(graph::info_of(action)), rights->description())};
+}
+
+// The copy has none of the source's rules for reading. rights: those in the source.
+Status check_may_copy(const graph::AccessRights* rights) {
+  GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kCreateDatabase));
+  if (rights == nullptr || (rights->read_access() == nullptr && rights->check_access().ok())) return {};
+  return Error{ErrorCode::kForbidden,
+               fmt::format("Copying the database '{}' needs the right to read all of it.", rights->database())};
+}
+
 class CopyStep final : public replication::ClientWrite {
  public:
-  CopyStep(PastVersions::View source, graph::CopyPosition from, graph::DatabaseNo target, replication::Author author)
-      : source_(std::move(source)), from_(from), target_(target), author_(std::move(author)) {}
+  CopyStep(std::shared_ptr<const RunningCopy> copy, graph::CopyPosition from, StatementSetting setting,
+           replication::Author author)
+      : copy_(std::move(copy)), from_(from), setting_(std::move(setting)), author_(std::move(author)) {}
   replication::Author author() const override { return author_; }
-  graph::DatabaseNo database() const override { return target_; }
+  graph::DatabaseNo database() const override { return copy_->target; }
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
-    if (!is_last()) {
-      GRAFT_TRY_ASSIGN(to_, graph::copy_step(*source_, from_, transaction));
-      return Outcome::kDone;
+    std::shared_ptr<const graph::AccessRights> rights;
+    if (setting_.rights != nullptr)
+      rights = setting_.services->rights->of(setting_.user, transaction.view().unrecorded(), copy_->source_name);
+    GRAFT_TRY(check_may_copy(rights.get()));
+    if (is_last()) {
+      GRAFT_TRY(open(transaction, rights.get()));
+    } else {
+      GRAFT_TRY_ASSIGN(to_, graph::copy_step(*copy_->source, from_, transaction));
     }
-    // By itself, so that no part of the copy gets into the new history.
-    std::optional<graph::DatabaseRecord> record = graph::database_by_number(transaction.view(), target_);
-    if (!record) return graph::dropped_database();
-    record->copying = false;
-    transaction.set_system_record(graph::database_key(record->name), graph::encode_database(*record));
     return Outcome::kDone;
   }
   bool is_last() const { return from_.phase == graph::CopyPosition::Phase::kDone; }
   const graph::CopyPosition& reached() const { return to_; }
 
  private:
-  const PastVersions::View source_;
+  // A commit by itself, so that no part of the copy gets into the new history.
+  Status open(graph::GraphTransaction& transaction, const graph::AccessRights* rights) const {
+    const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
+    if (!unfinished) return graph::dropped_database();
+    graph::DatabaseRecord opened = *unfinished;
+    opened.copying = false;
+    if (!opened.name.ends_with(graph::kCopyingSuffix)) {
+      graph::put_database(transaction, opened);
+      return {};
+    }
+    GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
+    opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
+    GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
+    if (!replaced) {  // and with it the denials that were to protect the copy
+      return Error{ErrorCode::kDatabaseNotFound,
+                   fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
+    }
+    graph::swap_in(transaction, *unfinished, std::move(opened));
+    return {};
+  }
+
+  const std::shared_ptr<const RunningCopy> copy_;
   const graph::CopyPosition from_;
   graph::CopyPosition to_;
-  const graph::DatabaseNo target_;
+  const StatementSetting setting_;
   const replication::Author author_;
 };
 
-// Drops an unfinished copy, whether or not its user may drop databases.
-class CopyCleanup final : public replication::ClientWrite {
- public:
-  CopyCleanup(const StatementSetting& setting, graph::DatabaseNo target)
-      : setting_(std::make_shared<const StatementSetting>(StatementSetting{.services = setting.services})),
-        target_(target) {}
-
-  Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-    const std::optional<graph::DatabaseRecord> record = graph::database_by_number(transaction.view(), target_);
-    if (!record || !record->copying) return Outcome::kDone;
-    const auto drop = std::make_shared<const Statement>(
-        Statement{.text = "DROP DATABASE $name", .parameters = {{"name", graph::Value::string(record->name)}}});
-    GRAFT_TRY_ASSIGN(Prepared prepared, prepare(*setting_, *drop, transaction.view()));
-    return LaneStatement(setting_, drop, std::move(prepared), transaction.view().catalog().version())
-        .run(transaction, budget);
-  }
-
- private:
-  const std::shared_ptr<const StatementSetting> setting_;
-  const graph::DatabaseNo target_;
-};
-
-// The copy has none of the source's rules for reading.
-Result<PastVersions::View> copy_source(StatementSetting setting, const Statement& statement, const std::string& name,
-                                       const storage::VersionRef& version) {
-  if (setting.rights != nullptr && !setting.rights->allows(graph::PrivilegeAction::kCreateDatabase))
-    return Error{ErrorCode::kForbidden, "CREATE DATABASE is not allowed for " + setting.rights->description() + "."};
+Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const Statement& statement,
+                                                const std::string& name, const storage::VersionRef& version) {
+  GRAFT_TRY(check_may_manage(setting.rights.get(), graph::PrivilegeAction::kCreateDatabase));
   GRAFT_TRY(choose_database(graph::GraphView(version), name, &setting));
   const DatabaseChoice& source = *setting.database;
   if (source.system) return Error{ErrorCode::kArgument, "The database 'system' has no graph to copy."};
-  if (setting.read_access() != nullptr) {
-    return Error{ErrorCode::kForbidden,
-                 fmt::format("Copying the database '{}' needs the right to read all of it.", source.name())};
-  }
+  GRAFT_TRY(check_may_copy(setting.rights.get()));
   GRAFT_TRY(graph::check_complete(source.record));
-  if (source.is_past()) return setting.services->past->at(setting, statement, setting.bound(version));
-  return PastVersions::View(std::make_shared<const graph::GraphView>(setting.bound(version)));
+  auto copy = std::make_shared<RunningCopy>();
+  if (source.is_past()) {
+    GRAFT_TRY_ASSIGN(copy->source, setting.services->past->at(setting, statement, setting.bound(version)));
+  } else {
+    copy->source = std::make_shared<const graph::GraphView>(setting.bound(version));
+  }
+  copy->source_name = source.record.name;
+  copy->first_possible_target = graph::database_counts(graph::GraphView(version)).last_number + 1;
+  setting.services->copies->add(copy);
+  return copy;
+}
+
+// cleaned: the unfinished database is known to be gone.
+Error failed_copy(Error why, bool cleaned) {
+  if (!cleaned || why.code == ErrorCode::kUnknownOutcome) {
+    return {ErrorCode::kUnknownOutcome,
+            "The copy was interrupted. Unless it was complete, it has changed nothing: copy again. The cause: " +
+                why.message};
+  }
+  if (why.code == ErrorCode::kDatabaseFull) why.message = "It is larger than the maxSize in its OPTIONS.";
+  return {why.code, "The copy has failed, and has changed nothing. " + why.message};
 }
 
 }  // namespace
 
 void AutocommitStatement::run_copy(std::string source) {
-  auto found = [self = shared_from_this()](Result<PastVersions::View> view) {
-    if (!view.ok()) return self->finish(view.error());
-    self->copied_ = std::move(view).value();
-    self->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{self->copied_->database(), {}});
-    self->write();
+  auto cleaned = [self = shared_from_this()](const Result<replication::CommitOutcome>& outcome) {
+    outcome.ok() ? self->write() : self->finish(outcome.error());
+  };
+  auto begun = [self = shared_from_this(), cleaned](Result<std::shared_ptr<RunningCopy>> copy) {
+    if (!copy.ok()) return self->finish(copy.error());
+    self->copied_ = std::move(copy).value();
+    self->statement_.copy = std::make_shared<cypher::DatabaseCopy>();
+    // An earlier attempt may have left its name taken.
+    self->services_.replica.autocommit(self->services_.copies->cleanup(),
+                                       self->flow_.callback<replication::CommitOutcome>(
+                                           RequestFlow::Wait::kCommit, cleaned, self->statement_.canceller));
   };
   auto then = [self = shared_from_this(), source = std::move(source),
-               found = std::move(found)](Result<replication::ReadVersion> read) {
+               begun = std::move(begun)](Result<replication::ReadVersion> read) {
     if (!read.ok()) return self->finish(read.error());
     self->flow_.on_worker(
         self->statement_.canceller,
         [self, source, version = read->version] {
-          return copy_source(self->setting_, self->statement_, source, version);
+          return begin_copy(self->setting_, self->statement_, source, version);
         },
-        found);
+        begun);
   };
   services_.replica.read(read_request(extra_, true),
                          flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(then)));
@@ -105,27 +139,30 @@ void AutocommitStatement::run_copy(std::string source) {
 
 void AutocommitStatement::fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from,
                                     const graph::WriteCounters& counters) {
-  const auto step = std::make_shared<CopyStep>(copied_, from, target, author_of(setting_, statement_));
-  auto then = [self = shared_from_this(), step, target, counters](Result<replication::CommitOutcome> outcome) {
-    if (outcome.ok() && step->is_last()) return self->written({outcome->position, counters});
-    if (auto cancelled = self->statement_.canceller->error(); cancelled && outcome.ok())
-      outcome = *std::move(cancelled);
-    if (outcome.ok()) return self->fill_copy(target, step->reached(), counters);
-    self->give_up_copy(target, outcome.error());
+  copied_->target = target;
+  if (const auto cancelled = statement_.canceller->error()) return give_up_copy(*cancelled);
+  if (const Status admitted = admit_again(&setting_, statement_, *prepared_); !admitted.ok())
+    return give_up_copy(admitted.error());
+  const auto step = std::make_shared<CopyStep>(copied_, from, setting_, author_of(setting_, statement_));
+  auto then = [self = shared_from_this(), step, target, counters](const Result<replication::CommitOutcome>& outcome) {
+    if (!outcome.ok()) return self->give_up_copy(outcome.error());
+    if (step->is_last()) return self->written({outcome->position, counters});
+    self->fill_copy(target, step->reached(), counters);
   };
-  services_.replica.autocommit(step, flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit,
-                                                                                std::move(then), statement_.canceller));
+  // For the audit log only the last commit counts: a client that leaves before it has changed nothing.
+  if (audited_) audited_->note(Error{step->is_last() ? ErrorCode::kUnknownOutcome : ErrorCode::kCancelled, ""});
+  services_.replica.autocommit(step, step->is_last()
+                                         ? on_commit(std::move(then))
+                                         : flow_.callback<replication::CommitOutcome>(
+                                               RequestFlow::Wait::kCommit, std::move(then), statement_.canceller));
 }
 
-void AutocommitStatement::give_up_copy(graph::DatabaseNo target, const Error& why) {
-  auto then = [self = shared_from_this(), why](const Result<replication::CommitOutcome>& dropped) {
-    if (dropped.ok() && why.code != ErrorCode::kUnknownOutcome) return self->finish(why);
-    self->finish(Error{ErrorCode::kUnknownOutcome,
-                       "The copy was interrupted. If SHOW DATABASES lists it as 'store copying', drop it and copy "
-                       "again. The cause: " +
-                           why.message});
+void AutocommitStatement::give_up_copy(const Error& why) {
+  copied_->given_up = true;
+  auto then = [self = shared_from_this(), why](const Result<replication::CommitOutcome>& cleaned) {
+    self->finish(failed_copy(why, cleaned.ok()));
   };
-  services_.replica.autocommit(std::make_shared<CopyCleanup>(setting_, target),
+  services_.replica.autocommit(services_.copies->cleanup(),
                                flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(then)));
 }
 

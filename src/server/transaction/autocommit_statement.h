@@ -78,7 +78,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   // autocommit_copy.cc
   void run_copy(std::string source);
   void fill_copy(graph::DatabaseNo target, const graph::CopyPosition& from, const graph::WriteCounters& counters);
-  void give_up_copy(graph::DatabaseNo target, const Error& why);
+  void give_up_copy(const Error& why);
 
   // autocommit_call.cc
   void run_server_call();
@@ -97,8 +97,8 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   Freshness awaited_ = Freshness::kUnknown;  // what the version is known to contain from a wait
 
   std::optional<TransactionEntries> audited_;  // of a change that has been admitted
-  PastVersions::View copied_;                  // the source of a copy
-  replication::Position position_;             // of the version that was read, or of the commit
+  std::shared_ptr<RunningCopy> copied_;
+  replication::Position position_;  // of the version that was read, or of the commit
   bool is_committed_ = false;
   std::optional<Error> over_;
 };

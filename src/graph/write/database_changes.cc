@@ -1,0 +1,81 @@
+#include "graph/write/database_changes.h"
+
+#include <fmt/format.h>
+
+#include "base/check.h"
+#include "graph/access/access_records.h"
+
+namespace graft::graph {
+namespace {
+
+// Its pages go with the commit.
+void erase_database_number(GraphTransaction& transaction, DatabaseNo number) {
+  transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
+  DatabaseCounts counts = database_counts(transaction.view());
+  --counts.databases;
+  transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
+}
+
+// Privileges go by name: the next database of that name must not inherit them.
+void erase_database_name(GraphTransaction& transaction, const std::string& name, absl::FunctionRef<void()> check) {
+  transaction.set_system_record(database_key(name), name == kDefaultDatabase ? kDroppedRecord : "");
+  for (auto& [role_name, role] : all_roles(transaction.view())) {
+    check();
+    if (std::erase_if(role.privileges, [&](const Privilege& p) { return p.database == name; }) > 0)
+      transaction.set_system_record(role_key(role_name), encode_role(role));
+  }
+}
+
+void erase_unfinished_name(GraphTransaction& transaction, const DatabaseRecord& unfinished) {
+  GRAFT_CHECK(unfinished.copying);
+  for (const auto& [alias, target] : all_aliases(transaction.view()))
+    if (target == unfinished.name) erase_alias(transaction, alias);
+  erase_database_name(transaction, unfinished.name, [] {});
+}
+
+}  // namespace
+
+void put_database(GraphTransaction& transaction, const DatabaseRecord& database) {
+  transaction.set_system_record(database_key(database.name), encode_database(database));
+}
+
+void erase_alias(GraphTransaction& transaction, std::string_view alias) {
+  const std::string key = alias_key(alias);
+  transaction.set_system_record(key, key == alias_key(kDefaultAlias) ? kDroppedRecord : "");
+}
+
+void erase_database(GraphTransaction& transaction, const DatabaseRecord& database, absl::FunctionRef<void()> check) {
+  erase_database_name(transaction, database.name, check);
+  erase_database_number(transaction, database.number);
+}
+
+void erase_unfinished_database(GraphTransaction& transaction, const DatabaseRecord& unfinished) {
+  erase_unfinished_name(transaction, unfinished);
+  erase_database_number(transaction, unfinished.number);
+}
+
+// Numbers only grow, so a higher one is of a database that was created later.
+Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view, const DatabaseRecord& unfinished,
+                                                          const std::string& name) {
+  std::optional<DatabaseRecord> database = find_database(view, name);
+  if (!database || (database->number < unfinished.number && !alias_target(view, name))) return database;
+  return Error{ErrorCode::kDatabaseExists,
+               fmt::format("The name '{}' has meanwhile been given to another database or alias, which stays as it is. "
+                           "Start again to replace that one.",
+                           name)};
+}
+
+void swap_in(GraphTransaction& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened) {
+  GRAFT_CHECK(database_key(opened.name) != database_key(unfinished.name));
+  if (const std::optional<DatabaseRecord> replaced = find_database(transaction.view(), opened.name)) {
+    GRAFT_CHECK(replaced->name == opened.name);
+    erase_database_number(transaction, replaced->number);
+  }
+  erase_unfinished_name(transaction, unfinished);
+  opened.number = unfinished.number;
+  opened.copying = false;
+  put_database(transaction, opened);
+  transaction.set_system_record(database_number_key(opened.number), opened.name);
+}
+
+}  // namespace graft::graph
