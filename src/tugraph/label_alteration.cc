@@ -122,12 +122,12 @@ class Alteration : public BulkChange {
 };
 
 // The fields are optional at first, so that concurrent writes need not set them. They become required when every entity
-// has them; a last pass checks entities written in between.
+// has them; a last pass checks entities written in between. If they are all there already, the call finishes an earlier
+// one, provided that there is anything left to do.
 class AddFields final : public Alteration {
  public:
   AddFields(const graph::Catalog& catalog, const std::vector<Value>& arguments) : Alteration(catalog, arguments) {
     std::set<std::string> names;
-    for (const SchemaField& field : before_.fields) names.insert(field.name);
     for (size_t i = 2; i < arguments.size(); ++i) {
       const graph::List& spec = list_in(arguments[i], 4, "[name, type, default value, optional]");
       SchemaField field{name_in(spec[0], "A field's name"), to_upper(name_in(spec[1], "A field's type")), false};
@@ -135,7 +135,7 @@ class AddFields final : public Alteration {
       Value value = spec[2].type() == ValueType::kString && spec[2].as_string().empty() && field.type != "STRING"
                         ? Value()
                         : spec[2];
-      if (!names.insert(field.name).second) refuse("'" + name_ + "' has a field '" + field.name + "' already");
+      if (!names.insert(field.name).second) refuse_existing(field);
       if (!graph::is_field_type(field.type)) refuse("Field '" + field.name + "': unknown type " + field.type);
       if (value.is_null() && !field.optional)
         refuse("The field '" + field.name + "' is not optional: it needs a default value");
@@ -144,26 +144,46 @@ class AddFields final : public Alteration {
       added_.push_back({std::move(field), std::move(value)});
     }
     if (added_.empty()) refuse("No field was given");
-  }
-
-  size_t phases() const override { return 2; }
-  bool begin(size_t phase, GraphTransaction& t) const override {
-    LabelSchema schema = current(t);
-    const FieldsByName fields = fields_by_name(schema);
+    const FieldsByName fields = fields_by_name(before_);
+    resumed_ = std::ranges::all_of(added_, [&](const auto& added) {
+      const auto there = fields.find(added.first.name);
+      return there != fields.end() && there->second->type == added.first.type &&
+             (there->second->optional || !added.first.optional);
+    });
     for (const auto& [field, value] : added_) {
       const auto there = fields.find(field.name);
-      if (phase == 0 && there != fields.end()) refuse("'" + name_ + "' has a field '" + field.name + "' already");
-      if (phase == 0) schema.fields.push_back({field.name, field.type, true});
-      else if (there != fields.end()) there->second->optional = field.optional;
+      if (there == fields.end()) continue;
+      if (!resumed_) refuse_existing(field);
+      work_left_ = work_left_ || *there->second != field;
+    }
+  }
+
+  enum Phase : uint8_t { kSearch, kFill, kRequire, kPhases };
+  size_t phases() const override { return kPhases; }
+  bool begin(size_t phase, GraphTransaction& t) const override {
+    const bool has_defaults = std::ranges::any_of(added_, [](const auto& a) { return !a.second.is_null(); });
+    if (phase == kSearch) return resumed_ && !work_left_ && has_defaults;
+    if (resumed_ && !work_left_) refuse_existing(added_.front().first);
+    LabelSchema schema = current(t);
+    for (const auto& [field, value] : added_) {
+      const auto there = std::ranges::find(schema.fields, field.name, &SchemaField::name);
+      if (phase == kFill && !resumed_) {
+        if (there != schema.fields.end()) refuse_existing(field);
+        schema.fields.push_back({field.name, field.type, true});
+      } else if (phase == kRequire && there != schema.fields.end()) {
+        there->optional = field.optional;
+      }
     }
     unwrap(t.alter_label_schema(std::move(schema)));
-    return std::any_of(added_.begin(), added_.end(), [](const auto& a) { return !a.second.is_null(); });
+    return has_defaults;
   }
-  bool visit(size_t, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
     bool changed = false;
     for (const auto& [field, value] : added_) {
       graph::PropertyKeyId key = t.property_key(field.name);
       if (value.is_null() || !get(t, id, key).is_null()) continue;
+      work_left_ = true;
+      if (phase == kSearch) break;
       set(t, id, key, value);
       changed = true;
     }
@@ -171,9 +191,17 @@ class AddFields final : public Alteration {
   }
 
  private:
+  [[noreturn]] void refuse_existing(const SchemaField& field) const {
+    refuse("'" + name_ + "' has a field '" + field.name + "' already");
+  }
+
   std::vector<std::pair<SchemaField, Value>> added_;
+  bool resumed_ = false;
+  mutable bool work_left_ = false;
 };
 
+// The fields stay in the schema, as optional ones, until their values are gone; a last pass removes those written in
+// between. A field that the schema no longer has is accepted if such a pass has left values behind.
 class DelFields final : public Alteration {
  public:
   DelFields(const graph::Catalog& catalog, const std::vector<Value>& arguments) : Alteration(catalog, arguments) {
@@ -182,27 +210,32 @@ class DelFields final : public Alteration {
     const FieldsByName fields = fields_by_name(after_);
     for (const Value& v : arguments[2].as_list()) {
       std::string field = name_in(v, "A field's name");
-      existing(fields, field);
+      if (!catalog.property_key(field)) existing(fields, field);
+      if (!fields.contains(field)) undeclared_.push_back(field);
       if (field == after_.primary) refuse("The primary field '" + field + "' cannot be deleted");
       fields_.insert(std::move(field));
     }
   }
 
-  size_t phases() const override { return 2; }
+  enum Phase : uint8_t { kSearch, kClear, kUndeclare, kPhases };
+  size_t phases() const override { return kPhases; }
   bool begin(size_t phase, GraphTransaction& t) const override {
-    if (phase == 0) return t.view().restriction() != nullptr;
+    if (phase == kSearch) return t.view().restriction() != nullptr || !undeclared_.empty();
+    if (!undeclared_.empty() && !values_left_) existing({}, undeclared_.front());
     LabelSchema schema = current(t);
-    std::erase_if(schema.fields, [&](const SchemaField& f) { return deleted(f.name); });
+    for (SchemaField& field : schema.fields) field.optional = field.optional || deleted(field.name);
+    if (phase == kUndeclare) std::erase_if(schema.fields, [&](const SchemaField& f) { return deleted(f.name); });
     unwrap(t.alter_label_schema(std::move(schema)));
     drop_indexes(t);
     return true;
   }
   bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+    for (const std::string& field : undeclared_) values_left_ = values_left_ || is_left_behind(t, id, field);
     bool changed = false;
     for (const std::string& field : fields_) {
       graph::PropertyKeyId key = t.property_key(field);
       require_visible_property(t.view(), entity, id, key);
-      if (phase == 0 || get(t, id, key).is_null()) continue;
+      if (phase == kSearch || get(t, id, key).is_null()) continue;
       set(t, id, key, Value());
       changed = true;
     }
@@ -211,6 +244,15 @@ class DelFields final : public Alteration {
 
  private:
   bool deleted(const std::string& name) const { return fields_.contains(name); }
+  // A value that belongs to another of the node's labels is not.
+  bool is_left_behind(GraphTransaction& t, uint64_t id, const std::string& field) const {
+    if (get(t, id, t.property_key(field)).is_null()) return false;
+    return entity != EntityKind::kNode || std::ranges::none_of(everything(t).labels(id), [&](graph::LabelId label) {
+             const LabelSchema* schema = everything(t).catalog().schema(entity, label);
+             return schema == nullptr ||
+                    std::ranges::find(schema->fields, field, &SchemaField::name) != schema->fields.end();
+           });
+  }
   void drop_indexes(GraphTransaction& t) const {
     std::vector<std::string> constraints, indexes;
     const graph::Catalog& catalog = everything(t).catalog();
@@ -231,6 +273,8 @@ class DelFields final : public Alteration {
   }
 
   std::set<std::string> fields_;
+  std::vector<std::string> undeclared_;
+  mutable bool values_left_ = false;
 };
 
 // The new types apply to writes at once; then existing values are converted. If one cannot be converted, the old schema
@@ -278,7 +322,16 @@ class ModFields final : public Alteration {
     }
     return changed;
   }
-  void give_up(GraphTransaction& t) const override { unwrap(t.alter_label_schema(before_)); }
+  // Only its own fields: others may have been added or deleted meanwhile.
+  void give_up(GraphTransaction& t) const override {
+    LabelSchema schema = current(t);
+    const std::vector<SchemaField> changed = schema.fields;
+    for (SchemaField& field : schema.fields) {
+      if (std::ranges::find(modified_, field) != modified_.end())
+        field = *std::ranges::find(before_.fields, field.name, &SchemaField::name);
+    }
+    if (schema.fields != changed) unwrap(t.alter_label_schema(std::move(schema)));
+  }
 
  private:
   std::vector<SchemaField> modified_;

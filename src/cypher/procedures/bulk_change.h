@@ -1,7 +1,8 @@
 #pragma once
 
 // A change of a label or relationship type that affects every entity with it. A server runs it as a series of short
-// transactions, so that others do not have to wait. In an explicit transaction it is part of that.
+// transactions, so that others do not have to wait. In an explicit transaction it is part of that. The series may end
+// after any of them, so the same call must be able to finish the work from every state in between.
 
 #include <cstdint>
 #include <memory>

@@ -6,6 +6,7 @@
 #include "graph/history/event.h"
 #include "graph/read/block_sequence.h"
 #include "graph/read/read_set.h"
+#include "graph/write/copied_rules.h"
 
 namespace graft::graph {
 namespace {
@@ -23,50 +24,51 @@ uint64_t copy_names(const TokenTable& tokens, NameKind kind, uint64_t from, Grap
   return end == tokens.end() ? kNoId : end;
 }
 
-// The target is still empty, so everything is online at once, and is kept up to date from then on.
-Result<uint64_t> copy_schema(const CatalogData& catalog, GraphTransaction& target) {
-  for (LabelSchema schema : catalog.schemas()) {
-    schema.validating = false;
-    GRAFT_TRY(target.create_label_schema(std::move(schema)));
-  }
-  for (ConstraintDefinition constraint : catalog.constraints()) {
-    if (target.view().catalog_data().constraint(constraint.name) != nullptr) continue;  // a schema's primary key
-    constraint.backing_index = kNoToken;
-    constraint.validating = false;
-    GRAFT_TRY(target.create_constraint(std::move(constraint)));
-  }
-  for (IndexDefinition index : catalog.indexes()) {
-    if (index.state == IndexState::kFailed || target.view().catalog_data().index(index.name) != nullptr) continue;
-    index.state = IndexState::kOnline;
-    GRAFT_TRY(target.create_index(std::move(index)));
-  }
-  return kNoId;
-}
-
 Result<uint64_t> copy_entities(const GraphView& source, EntityKind kind, uint64_t from, GraphTransaction& target) {
   const ReplayCost max_cost = target.replay_cost() + kCostOfCopyStep;
+  UnprovenRules unproven(source.catalog_data(), target);
   uint64_t left_at = kNoId;
   const auto copy = [&](uint64_t id) -> Status {
     if (left_at == kNoId && target.replay_cost() >= max_cost) left_at = id;
     if (left_at != kNoId) return {};
     const PropertyList properties = properties_of(source, {kind, id});
-    return kind == EntityKind::kNode ? target.restore_node(id, source.labels(id), properties)
-                                     : target.restore_relationship(id, source.relationship(id), properties);
+    return unproven.admit([&] {
+      return kind == EntityKind::kNode ? target.restore_node(id, source.labels(id), properties)
+                                       : target.restore_relationship(id, source.relationship(id), properties);
+    });
   };
   GRAFT_TRY(walk_entities(source, kind, kNoToken, kCopiedPerStep, &from, copy));
   return left_at != kNoId ? left_at : from;
 }
 
-Result<uint64_t> copy_phase(const GraphView& source, const CopyPosition& at, GraphTransaction& target) {
+Result<uint64_t> copy_finished_schemas(const CatalogData& source, GraphTransaction& target) {
+  for (const LabelSchema& schema : source.schemas())
+    if (!schema.validating) GRAFT_TRY(copy_schema(source, schema, target));
+  return kNoId;
+}
+
+Result<uint64_t> copy_unfinished_schemas(const CatalogData& source, CopyPosition* at, GraphTransaction& target) {
+  for (; at->schema < source.schemas().size(); ++at->schema, at->next = 0) {
+    const LabelSchema& schema = source.schemas()[at->schema];
+    if (!schema.validating) continue;
+    GRAFT_TRY_ASSIGN(const uint64_t next, copy_schema_if_it_fits(source, schema, at->next, kCopiedPerStep, target));
+    if (next != kNoId) return next;
+  }
+  return kNoId;
+}
+
+Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTransaction& target) {
   using enum CopyPosition::Phase;
   const CatalogData& catalog = source.catalog_data();
-  switch (at.phase) {
-    case kLabels: return copy_names(catalog.label_tokens(), NameKind::kLabel, at.next, target);
-    case kTypes: return copy_names(catalog.type_tokens(), NameKind::kType, at.next, target);
-    case kKeys: return copy_names(catalog.key_tokens(), NameKind::kPropertyKey, at.next, target);
-    case kSchema: return copy_schema(catalog, target);
-    case kNodes: return copy_entities(source, EntityKind::kNode, at.next, target);
-    default: return copy_entities(source, EntityKind::kRelationship, at.next, target);
+  switch (at->phase) {
+    case kLabels: return copy_names(catalog.label_tokens(), NameKind::kLabel, at->next, target);
+    case kTypes: return copy_names(catalog.type_tokens(), NameKind::kType, at->next, target);
+    case kKeys: return copy_names(catalog.key_tokens(), NameKind::kPropertyKey, at->next, target);
+    case kIndexes: GRAFT_TRY(copy_indexes(catalog, target)); return kNoId;
+    case kNodes: return copy_entities(source, EntityKind::kNode, at->next, target);
+    case kRelationships: return copy_entities(source, EntityKind::kRelationship, at->next, target);
+    case kSchemas: return copy_finished_schemas(catalog, target);
+    default: return copy_unfinished_schemas(catalog, at, target);
   }
 }
 
@@ -74,9 +76,11 @@ Result<uint64_t> copy_phase(const GraphView& source, const CopyPosition& at, Gra
 
 Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target) {
   while (from.phase != CopyPosition::Phase::kDone) {
-    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, from, target));
+    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target));
     if (from.next != kNoId) break;
     from = {static_cast<CopyPosition::Phase>(static_cast<uint8_t>(from.phase) + 1), 0};
+    // A commit checks its new entities against the schemas that it ends with.
+    if (from.phase == CopyPosition::Phase::kSchemas && !source.catalog_data().schemas().empty()) break;
   }
   if (from.phase == CopyPosition::Phase::kDone) target.reserve_ids();
   if (source.pin_cancelled())

@@ -86,7 +86,8 @@ void AutocommitStatement::run_bulk_change(const cypher::BulkPosition& from) {
     const cypher::BulkPosition& at = step->reached();
     const bool begun = outcome.ok() || from.phase > 0 || from.visiting;
     if (outcome.ok() && !at.done && self->statement_.canceller->cancelled())
-      outcome = Error{ErrorCode::kCancelled, "The procedure was cancelled; what it has changed so far stays."};
+      outcome = Error{ErrorCode::kCancelled,
+                      "The procedure was cancelled; what it has changed so far stays. Call it again to finish."};
     if (outcome.ok() && !at.done) {
       if (Status admitted = self->admit_next_step(); !admitted.ok()) outcome = admitted.error();
     }
