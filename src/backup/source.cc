@@ -69,8 +69,9 @@ class PinnedVersion::Selection {
     for (const storage::TableId table : reader(0).tables()) {
       if (includes({table, 0, 0})) header->bytes += reader(0).table_bytes(table);
     }
-    if (only_->options != graph::DatabaseOptions())
-      header->database_record = graph::encode_database({.options = only_->options});
+    const graph::DatabaseRecord record{
+        .stopped = only_->stopped, .read_only = only_->read_only, .options = only_->options};
+    if (record != graph::DatabaseRecord()) header->database_record = graph::encode_database(record);
   }
 
  private:

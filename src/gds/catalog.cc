@@ -163,7 +163,7 @@ void refuse_unknown(const QueryContext& query, const std::string& name, const st
 Projections::Projections(QueryContext& query, std::string user)
     : query_(query), catalog_(catalog_of(query)), user_(std::move(user)) {
   const graph::AccessRights* rights = query.options().procedure_context.rights;
-  if (user_ != user_of(query) && rights != nullptr && !rights->unlimited())
+  if (user_ != user_of(query) && rights != nullptr && !rights->is_administrator())
     throw_error(ErrorCode::kForbidden, "Only an administrator may drop the projections of other users.");
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include "cypher/access/database_editor.h"
@@ -116,9 +117,10 @@ void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   if (settings.change_required) user->password_change_required = *settings.change_required;
   if (settings.suspended) user->suspended = *settings.suspended;
   if (!settings.home_database) return;
-  user->home_database = settings.home_database->empty()
-                            ? std::string()
-                            : checked_database(view(), *settings.home_database, "Failed to set the home database");
+  const std::string& home = *settings.home_database;
+  user->home_database = home.empty() ? home : checked_database(view(), home, "Failed to set the home database");
+  // An alias is resolved at each use.
+  if (graph::alias_target(view(), home)) user->home_database = absl::AsciiStrToLower(home);
 }
 
 void AccessEditor::create_user(const std::string& name, const UserSettings& settings, IfThere if_there) {

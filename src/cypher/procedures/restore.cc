@@ -18,6 +18,15 @@ void check_may_replace(const ProcedureCall& call, const std::string& name) {
     throw_error(ErrorCode::kDatabaseExists,
                 fmt::format("A database or alias with the name '{}' already exists.", name));
   }
+  require_privilege(call.query, graph::PrivilegeAction::kDropDatabase, "DROP DATABASE");
+}
+
+void check_may_fill(const ProcedureCall& call, const std::string& name) {
+  require_privilege(call.query, graph::PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
+  if (call.caller.rights != nullptr && call.caller.rights->is_denied_writes_in(name)) {
+    throw_error(ErrorCode::kForbidden,
+                fmt::format("A restore needs a user who is denied no write in the database '{}'.", name));
+  }
 }
 
 std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) {
@@ -27,8 +36,9 @@ std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) 
   if (!name.ok()) throw_error(name.error().code, name.error().message);
   const std::optional<graph::DatabaseRecord> replaced = graph::find_database(view, *name);
   if (replaced) check_may_replace(call, *name);
-  // Not by an alias, which may move before the end.
-  const std::string unfinished = (replaced ? replaced->name : *name) + std::string(kRestoringSuffix);
+  const std::string& own_name = replaced ? replaced->name : *name;  // an alias may move before the end
+  check_may_fill(call, own_name);
+  const std::string unfinished = own_name + std::string(kRestoringSuffix);
   if (const auto left = graph::find_database(view, unfinished); left && restore_in_progress(view, left->number))
     graph::erase_unfinished_database(call.query.writer(), *left);
   return {{graph::Value::integer(DatabaseEditor(call.query).create_unfinished(unfinished, {}))}};
@@ -50,6 +60,7 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
     check_may_replace(call, database.name);
     database = **replaced;
   }
+  check_may_fill(call, database.name);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
   graph::swap_in(call.query.writer(), *unfinished, database);
@@ -103,7 +114,7 @@ void add_restore_procedures(ProcedureRegistry& registry) {
                   .admin = true,
                   .description = std::move(description),
                   .call = [change](const ProcedureCall& call) {
-                    if (call.caller.rights != nullptr && !call.caller.rights->unlimited())
+                    if (call.caller.rights != nullptr && !call.caller.rights->may_read_everything())
                       throw_error(ErrorCode::kForbidden, kRestoreForbidden);
                     if (std::ranges::any_of(call.arguments, &graph::Value::is_null))
                       throw_error(ErrorCode::kArgument, "The arguments of a restore must not be null.");

@@ -19,7 +19,8 @@ void add_restore_procedures(ProcedureRegistry& registry);
 graph::DatabaseNo restore_number(const graph::Value& id);  // of no database, if the id is not valid
 std::optional<graph::DatabaseRecord> restore_in_progress(const graph::GraphView& view, graph::DatabaseNo number);
 Error restore_is_gone();
-inline constexpr const char* kRestoreForbidden = "A restore needs a user with the role admin who is denied nothing.";
+inline constexpr const char* kRestoreForbidden =
+    "A restore needs a user with the role admin from whom no DENY hides data, users or roles.";
 
 // A new name as it is stored, by TuGraph's rules or else by Neo4j's. kArgument.
 Result<std::string> stored_database_name(std::string_view name);

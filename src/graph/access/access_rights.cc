@@ -57,18 +57,60 @@ constexpr PrivilegeAction kAllActions[] = {
     kLoad,
 };
 
+bool grants_everything(std::span<const Privilege> grants) {
+  const auto has = [&](PrivilegeAction action, std::optional<EntityKind> kind) {
+    return std::ranges::any_of(grants, [&](const Privilege& p) {
+      return covers(p.action, action) &&
+             (kind ? p.kind == *kind && p.element.empty() && p.detail.empty() : is_named(p, {}));
+    });
+  };
+  return std::ranges::all_of(
+             kElementWrites,
+             [&](PrivilegeAction a) { return has(a, EntityKind::kNode) && has(a, EntityKind::kRelationship); }) &&
+         has(kSetLabel, EntityKind::kNode) && has(kRemoveLabel, EntityKind::kNode) &&
+         std::ranges::all_of(kAllActions, [&](PrivilegeAction a) { return has(a, std::nullopt); });
+}
+
+bool covers_any(const Privilege& privilege, std::initializer_list<PrivilegeAction> actions) {
+  return std::ranges::any_of(actions, [&](PrivilegeAction action) { return covers(privilege.action, action); });
+}
+
+// Changes with every change of a database or an alias, which access_version leaves out.
+uint64_t database_version(const GraphView& view) { return view.system_sum().high; }
+
+std::string own_database_name(const GraphView& view, const std::string& name) {
+  const std::optional<DatabaseRecord> database = find_database(view.unrecorded(), name);
+  return database ? database->name : name;
+}
+
 }  // namespace
 
 AccessRights::AccessRights(const GraphView& view, std::string user, std::string_view database)
-    : user_(std::move(user)), database_(database), version_(access_version(view)) {
-  if (const std::optional<UserRecord> record = find_user(view, user_)) {
+    : user_(std::move(user)),
+      database_(database),
+      version_(access_version(view)),
+      home_version_(database_version(view)) {
+  const std::optional<UserRecord> record = find_user(view, user_);
+  if (record && !record->home_database.empty() && !is_system_database(record->home_database))
+    given_home_ = record->home_database;
+  home_ = own_database_name(view, given_home_);
+  if (record) {
     password_change_required_ = record->password_change_required;
     active_ = !record->suspended;
-    if (!record->home_database.empty() && !is_system_database(record->home_database)) home_ = record->home_database;
     if (active_) read_roles(view, *record);
   }
   read_access_ = ReadAccess::of(read_rules(privileges_));
-  unlimited_ = read_access_ == nullptr && allows_everything();
+  unlimited_ =
+      read_access_ == nullptr && !has_denial([](const Privilege&) { return true; }) && grants_everything(privileges_);
+}
+
+bool AccessRights::hold_in(const GraphView& view) const {
+  if (access_version(view) != version_) return false;
+  const uint64_t databases = database_version(view);
+  if (databases == home_version_) return true;
+  if (own_database_name(view, given_home_) != home_) return false;
+  home_version_ = databases;
+  return true;
 }
 
 void AccessRights::read_roles(const GraphView& view, const UserRecord& user) {
@@ -93,19 +135,30 @@ std::string AccessRights::on_graph(std::string_view what, std::string_view verdi
   return fmt::format("{} on database '{}' is {} for {}.", what, database_, verdict, description());
 }
 
-bool AccessRights::allows_everything() const {
-  if (std::ranges::any_of(privileges_, &Privilege::deny) || std::ranges::any_of(elsewhere_, &Privilege::deny))
-    return false;
-  const auto writes = [&](PrivilegeAction action, EntityKind kind) {
-    return std::any_of(privileges_.begin(), privileges_.end(), [&](const Privilege& p) {
-      return p.kind == kind && covers(p.action, action) && p.element.empty() && p.detail.empty();
-    });
-  };
-  return std::all_of(
-             std::begin(kElementWrites), std::end(kElementWrites),
-             [&](PrivilegeAction a) { return writes(a, EntityKind::kNode) && writes(a, EntityKind::kRelationship); }) &&
-         writes(kSetLabel, EntityKind::kNode) && writes(kRemoveLabel, EntityKind::kNode) &&
-         std::all_of(std::begin(kAllActions), std::end(kAllActions), [&](PrivilegeAction a) { return allows(a); });
+bool AccessRights::has_denial(absl::FunctionRef<bool(const Privilege&)> is_meant) const {
+  const auto denies = [&](const Privilege& p) { return p.deny && is_meant(p); };
+  return std::ranges::any_of(privileges_, denies) || std::ranges::any_of(elsewhere_, denies);
+}
+
+// One who is denied nothing can assign any privilege, and so needs none for the other databases.
+bool AccessRights::is_administrator() const {
+  if (unlimited_) return true;
+  std::vector<Privilege> grants = privileges_;
+  std::erase_if(grants, [](const Privilege& p) { return p.deny || (!p.database.empty() && p.database != "*"); });
+  return grants_everything(grants) && ReadAccess::of(read_rules(grants)) == nullptr;
+}
+
+bool AccessRights::may_read_everything() const {
+  return is_administrator() && !has_denial([](const Privilege& p) {
+           return covers_any(p, {kAccess, kTraverse, kRead, kShowUser, kShowRole, kShowPrivilege});
+         });
+}
+
+bool AccessRights::is_denied_writes_in(std::string_view database) const {
+  return has_denial([&](const Privilege& p) {
+    return concerns(p, database) &&
+           covers_any(p, {kCreateElement, kDeleteElement, kSetLabel, kRemoveLabel, kSetProperty});
+  });
 }
 
 // ---- reading

@@ -3,11 +3,14 @@
 // One user's rights in one database, compiled from the privileges of the user's roles in one version. Immutable. An
 // action is allowed if a privilege grants it and none denies it.
 
+#include <atomic>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <absl/functional/function_ref.h>
 
 #include "base/checksum.h"
 #include "base/result.h"
@@ -25,18 +28,23 @@ class AccessRights {
   AccessRights(const GraphView& view, std::string user, std::string_view database = kDefaultDatabase);
 
   // Whether they still hold in `view`.
-  bool hold_in(const GraphView& view) const { return access_version(view) == version_; }
+  bool hold_in(const GraphView& view) const;
 
   const std::string& user() const { return user_; }
   const std::vector<std::string>& roles() const { return roles_; }  // sorted
   const std::string& database() const { return database_; }
-  const std::string& home_database() const { return home_; }
+  const std::string& home_database() const { return home_; }  // its own name, if it exists
   // Neither missing nor suspended.
   bool is_active() const { return active_; }
   bool password_change_required() const { return password_change_required_; }
 
   // Everything is allowed: no checks are needed.
   bool unlimited() const { return unlimited_; }
+  // Is granted what the role admin is, whatever is denied.
+  bool is_administrator() const;
+  // An administrator from whom no denial hides data, users or roles, in any database.
+  bool may_read_everything() const;
+  bool is_denied_writes_in(std::string_view database) const;  // any change of nodes or relationships
   // The part of the graph visible to the user; null: all of it.
   const std::shared_ptr<const ReadAccess>& read_access() const { return read_access_; }
 
@@ -67,13 +75,15 @@ class AccessRights {
   void read_roles(const GraphView& view, const UserRecord& user);
   bool concerns(const Privilege& privilege, std::string_view database) const;
   std::string on_graph(std::string_view what, std::string_view verdict) const;
-  bool allows_everything() const;
+  bool has_denial(absl::FunctionRef<bool(const Privilege&)> is_meant) const;  // in any database
   bool allows_element(PrivilegeAction action, EntityKind kind, Names names) const;
   bool is_denied(PrivilegeAction action, std::string_view name) const;
 
   const std::string user_, database_;
-  std::string home_ = std::string(kDefaultDatabase);
+  std::string given_home_ = std::string(kDefaultDatabase);  // may be an alias
+  std::string home_;
   const Sum128 version_;
+  mutable std::atomic<uint64_t> home_version_;  // the last database_version in which given_home_ stood for home_
   std::vector<std::string> roles_;
   std::vector<Privilege> privileges_;  // those that concern the database or the DBMS
   std::vector<Privilege> elsewhere_;   // those that concern only other databases

@@ -32,8 +32,9 @@ ServerCallHandler backup_handler(BackupStep step, bool may_confirm) {
   return {[step, may_confirm](const StatementSetting& setting, const cypher::ServerCall& call,
                               const cypher::PreparedQuery& query, const ServerCallHandler::Done& done) {
     // EXECUTE ADMIN PROCEDURES is not enough: pages show what privileges hide, and the hashes of passwords.
-    if (setting.limits() != nullptr)
-      return done(Error{ErrorCode::kForbidden, "A backup needs a user with the role admin who is denied nothing."});
+    if (setting.rights != nullptr && !setting.rights->may_read_everything())
+      return done(Error{ErrorCode::kForbidden,
+                        "A backup needs a user with the role admin from whom no DENY hides data, users or roles."});
     const auto work = [step, sessions = setting.services->backups, arguments = call.arguments,
                        columns = query.columns().size()]() -> Result<cypher::RowBatch> {
       GRAFT_TRY_ASSIGN(const graph::Value answer, step(*sessions, arguments));

@@ -14,7 +14,7 @@ Status check_only_creates(std::string_view change_set) {
   graph::ChangeReader reader(change_set);
   for (graph::Change c; reader.next(&c);) {
     if (!graph::is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::CreateIndex,
-                          change::CreateConstraint, change::PutSchema>(c))
+                          change::CreateConstraint, change::PutSchema, change::DropIndex, change::DropConstraint>(c))
       return Error{ErrorCode::kArgument, "A restore only creates names, schema, nodes and relationships."};
   }
   return reader.status();
@@ -49,7 +49,8 @@ class RestoreStep final : public replication::ClientWrite {
 
 void continue_restore(const StatementSetting& setting, const cypher::ServerCall& call, const cypher::PreparedQuery&,
                       const ServerCallHandler::Done& done) {
-  if (setting.limits() != nullptr) return done(Error{ErrorCode::kForbidden, cypher::kRestoreForbidden});
+  if (setting.rights != nullptr && !setting.rights->may_read_everything())
+    return done(Error{ErrorCode::kForbidden, cypher::kRestoreForbidden});
   if (call.arguments[1].type() != graph::ValueType::kBytes)
     return done(Error{ErrorCode::kArgument, "changes must be a byte array."});
   setting.services->replica.autocommit(std::make_shared<RestoreStep>(call.arguments, author_of(setting, Statement())),

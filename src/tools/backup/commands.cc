@@ -98,6 +98,15 @@ Result<graph::DatabaseRecord> database_in_backup(const backup::Manifest& base, c
   return not_in_backup(name, names);
 }
 
+// A name that is an alias, in the backup or in the cluster, may have moved in between.
+Status check_same_database(const std::string& given, const std::string& in_backup, const std::string& in_cluster) {
+  if (in_cluster.empty() || graph::database_key(in_backup) == graph::database_key(in_cluster)) return {};
+  return Error{ErrorCode::kInvalidArgument,
+               fmt::format("'{0}' is the database '{1}' in the backup, but '{2}' in the cluster. Say which to replace: "
+                           "--as {1} or --as {2}",
+                           given, in_backup, in_cluster)};
+}
+
 Error needs_running_cluster() {
   return {
       ErrorCode::kInvalidArgument,
@@ -385,11 +394,19 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
   storage::Store& store = builder.seed().store();
   GRAFT_TRY_ASSIGN(const graph::DatabaseRecord source, database_in_backup(restored.base, store.applied(), database));
+  if (options.name.empty()) {
+    const std::string& own_name = restored.base.one_database != 0 ? restored.base.databases.front().name : source.name;
+    GRAFT_TRY(check_same_database(database, own_name, restore.replaced()));
+  }
   const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
   GRAFT_TRY(restore.send(builder.seed(), source.number));
-  GRAFT_TRY_ASSIGN(const std::string name, restore.finish(source.options));
+  GRAFT_TRY_ASSIGN(const std::string name, restore.finish(source));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
+  if (restore.replaced().empty() && (source.read_only || source.stopped))
+    fmt::print("As in the backup, it is {}.\n", !source.stopped    ? "read-only"
+                                                : source.read_only ? "stopped and read-only"
+                                                                   : "stopped");
   return {};
 }
 

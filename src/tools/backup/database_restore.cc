@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cypher/procedures/restore.h"
+#include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/members/member_records.h"
@@ -31,8 +32,8 @@ Status raise_scratch_format(replication::SeedWriter& scratch) {
 
 DatabaseRestore::~DatabaseRestore() {
   if (id_.is_null() || client_.run("CALL dbms.graph.cancelRestore($id)", {{"id", id_}}).ok()) return;
-  const std::string warning = "lgraph_backup: warning: the unfinished database " + name_ +
-                              ".restoring may be left: restore again, or drop it\n";
+  const std::string warning =
+      "lgraph_backup: warning: the unfinished database " + unfinished_ + " may be left: restore again, or drop it\n";
   std::fputs(warning.c_str(), stderr);
 }
 
@@ -42,13 +43,30 @@ Status DatabaseRestore::begin(const std::string& name) {
                                 {{"name", graph::Value::string(name)}, {"replace", graph::Value::boolean(replace_)}}),
       graph::ValueType::kInteger);
   if (id.ok()) {
-    name_ = name;
     id_ = *id;
-    return {};
+    return learn_names(name);
   }
   if (id.error().code != ErrorCode::kDatabaseExists || replace_) return id.error();
   return Error{id.error().code,
                id.error().message + " Restore beside it with --as NAME, or in its place with --replace."};
+}
+
+Status DatabaseRestore::learn_names(const std::string& given) {
+  unfinished_ = given + std::string(graph::kRestoringSuffix);
+  const auto name_of = [&](std::string_view statement, const graph::Value& key) -> Result<std::string> {
+    const auto rows = client_.rows_with_retries(statement, {{"key", key}});
+    if (rows.ok() && rows->empty()) return std::string();
+    GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
+    return std::string(name.as_string());
+  };
+  GRAFT_TRY_ASSIGN(const std::string name,
+                   name_of("SHOW DATABASES YIELD name, databaseID WHERE databaseID = toString($key) RETURN name", id_));
+  if (!name.ends_with(graph::kRestoringSuffix)) return cypher::restore_is_gone();
+  unfinished_ = name;
+  GRAFT_TRY_ASSIGN(replaced_,
+                   name_of("SHOW DATABASE $key YIELD name",
+                           graph::Value::string(name.substr(0, name.size() - graph::kRestoringSuffix.size()))));
+  return {};
 }
 
 Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo source) {
@@ -72,9 +90,14 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   return scratch.store().health();  // damaged pages read as absent
 }
 
-Result<std::string> DatabaseRestore::finish(const graph::DatabaseOptions& options) {
-  const graph::Map parameters{
-      {"id", id_}, {"options", cypher::shown_database_options(options)}, {"replace", graph::Value::boolean(replace_)}};
+Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source) {
+  const graph::Map unfinished{{"name", graph::Value::string(unfinished_)}};
+  if (replaced_.empty() && source.read_only)
+    GRAFT_TRY(client_.rows_with_retries("ALTER DATABASE $name SET ACCESS READ ONLY", unfinished));
+  if (replaced_.empty() && source.stopped) GRAFT_TRY(client_.rows_with_retries("STOP DATABASE $name", unfinished));
+  const graph::Map parameters{{"id", id_},
+                              {"options", cypher::shown_database_options(source.options)},
+                              {"replace", graph::Value::boolean(replace_)}};
   const auto rows = client_.rows_with_retries("CALL dbms.graph.finishRestore($id, $replace, $options)", parameters);
   GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
   id_ = {};

@@ -19,16 +19,20 @@ class DatabaseRestore {
   DatabaseRestore& operator=(const DatabaseRestore&) = delete;
 
   Status begin(const std::string& name);
+  // The own name of the database that will be replaced; empty: there is none.
+  const std::string& replaced() const { return replaced_; }
   // scratch: holds the source, and gets a copy of it, whose change sets are sent.
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
-  // options: for a database that replaces none. Returns its name as stored.
-  Result<std::string> finish(const graph::DatabaseOptions& options);
+  // A database that replaces none gets the options and states of `source`. Returns its name as stored.
+  Result<std::string> finish(const graph::DatabaseRecord& source);
 
  private:
+  Status learn_names(const std::string& given);
+
   Client client_;
   const bool replace_;
-  std::string name_;
-  graph::Value id_;  // null: nothing is unfinished
+  std::string unfinished_, replaced_;  // names
+  graph::Value id_;                    // null: nothing is unfinished
 };
 
 }  // namespace graft::tools
