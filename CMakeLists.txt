@@ -48,17 +48,17 @@ add_compile_options(-Wall -Wextra -Wno-missing-field-initializers -fno-omit-fram
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")  # members on different processors must compute the same results
   add_compile_options(-fsigned-char -ffp-contract=off)
 endif()
-if(GRAFT_WERROR)
+if(GRAFT_WERROR AND NOT GRAFT_SANITIZER)  # instrumented code draws false warnings
   add_compile_options(-Werror)
 endif()
-if(GRAFT_SANITIZER)
-  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # compiling takes a third of a sanitizer run
-  set(CMAKE_C_FLAGS_RELEASE "-O1 -g1")
-endif()
 if(GRAFT_SANITIZER STREQUAL "address")
+  set(CMAKE_CXX_FLAGS_RELEASE "-Og -g1")  # compiles a third faster than -O1, and runs a quarter slower
+  set(CMAKE_C_FLAGS_RELEASE "-Og -g1")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
 elseif(GRAFT_SANITIZER STREQUAL "thread")
+  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # -Og would compile hardly faster, and run half as fast
+  set(CMAKE_C_FLAGS_RELEASE "-O1 -g1")
   add_compile_options(-fsanitize=thread -Wno-tsan)  # Asio's fences, which TSan does not support, come with mutexes
   add_link_options(-fsanitize=thread)
 endif()
