@@ -148,7 +148,7 @@ class ReplicaHandle final : public Replica {
     if (!running) return running.error();
     return running->clients().begin_at_applied();
   }
-  void renew(const ExplicitTransaction& transaction,
+  void renew(ExplicitTransaction& transaction,
              std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) override {
     const Running running(*life_);
     if (!running) return done(running.error());
@@ -159,6 +159,10 @@ class ReplicaHandle final : public Replica {
     const Running running(*life_);
     if (!running) return done(running.error());
     running->clients().commit(std::move(transaction), std::move(again), std::move(done));
+  }
+  std::vector<WriteWait> write_waits() const override {
+    const Running running(*life_);
+    return running ? running->clients().write_waits() : std::vector<WriteWait>();
   }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout,
                     std::function<void(Status)> done) override {

@@ -37,6 +37,7 @@ struct ReplicaOptions {
   uint32_t election_ticks = 10;
   uint64_t max_transaction_bytes = 64 << 20;
   uint64_t large_bytes = 2 << 20;  // larger change sets are committed in parts: see large_commit.h
+  env::Duration reservation_timeout = std::chrono::seconds(2);  // of a silent client; 0: reservations hold up nobody
   uint64_t checkpoint_log_bytes = 64 << 20;
   uint64_t log_segment_bytes = 64 << 20;
   uint64_t kept_log_bytes = 0;  // retained after checkpoints, for archiving
@@ -112,14 +113,15 @@ class Replica {
   // Like begin, but immediate and without proof that this member still leads: the commit verifies that. For a client
   // that has just begun or committed another transaction.
   virtual Result<std::unique_ptr<ExplicitTransaction>> begin_at_applied() = 0;
-  // After take_turn has refused: a new transaction on the newest version, in place of `transaction`. Calls back when
-  // the others are done, or after a second.
-  virtual void renew(const ExplicitTransaction& transaction,
+  // After a claim that is not firm, or reserve_as_remembered(): calls back when nobody is in the transaction's way,
+  // with another one on the newest version, which shares its reservation and may take its place.
+  virtual void renew(ExplicitTransaction& transaction,
                      std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)> done) = 0;
   // again: the whole transaction, to be repeated when others have changed what it read; or null. It must fail if its
   // client would get a different result this time.
   virtual void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
                       CommitCallback done) = 0;
+  virtual std::vector<WriteWait> write_waits() const = 0;  // any thread
 
   // Calls back when this member has applied the end of background work that schema changes began (graph::schema_tasks).
   // kConstraintCreationFailed, kProcedureCallFailed: the work failed. kProcedureTimedOut. Not needed after a commit

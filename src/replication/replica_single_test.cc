@@ -203,6 +203,41 @@ TEST_F(SingleReplicaTest, ATransactionThatMetAConflictIsRepeated) {
   EXPECT_EQ(node(0).nodes(), 5u);
 }
 
+// Each run reads one node more than the one before, and just that one is changed meanwhile.
+TEST_F(SingleReplicaTest, ALongWriteCommitsAlthoughItsRunsReadMoreAndMore) {
+  constexpr size_t kNodes = 8;
+  for (size_t i = 0; i < kNodes; ++i) ASSERT_TRUE(node(0).write(create_node("counter", 0)).ok());
+  std::vector<graph::NodeId> ids(kNodes);
+  const graph::GraphView before(node(0).replica().applied().version);
+  ASSERT_EQ(before.scan_nodes(*before.catalog().label("counter"))->next(ids), kNodes);
+  const graph::PropertyKeyId key = *before.catalog().property_key("number");
+  size_t runs = 0;
+  std::atomic<size_t> others_done = 0;
+  const auto someone_waits = [&] {
+    return std::ranges::any_of(node(0).replica().write_waits(),
+                               [](const WriteWait& w) { return w.blocked_by.has_value(); });
+  };
+  const auto long_write = [&](graph::GraphTransaction& t, bool on_lane) -> Result<ClientWrite::Outcome> {
+    if (on_lane) return ClientWrite::Outcome::kOverBudget;
+    const graph::NodeId id = ids.at(runs++);
+    const int64_t read = t.view().node_property(id, key).as_integer();
+    const auto other = [id, key](graph::GraphTransaction& on_head, bool) -> Result<ClientWrite::Outcome> {
+      const int64_t now = on_head.view().node_property(id, key).as_integer();
+      GRAFT_TRY(on_head.set_node_property(id, key, graph::Value::integer(now + 1)));
+      return ClientWrite::Outcome::kDone;
+    };
+    node(0).replica().autocommit(std::make_shared<TestWork>(other),
+                                 [&](const Result<CommitOutcome>& outcome) { others_done += outcome.ok() ? 1 : 0; });
+    EXPECT_TRUE(eventually([&] { return others_done == runs || someone_waits(); }));
+    GRAFT_TRY(t.set_node_property(id, key, graph::Value::integer(read + 100)));
+    return ClientWrite::Outcome::kDone;
+  };
+  ASSERT_TRUE(node(0).write(std::make_shared<TestWork>(long_write)).ok());
+  ASSERT_EQ(runs, 3u) << "optimistic; with the first node reserved; with the key reserved";
+  ASSERT_TRUE(eventually([&] { return others_done == runs; }));
+  EXPECT_EQ(graph::GraphView(node(0).replica().applied().version).node_property(ids[2], key).as_integer(), 101);
+}
+
 TEST_F(SingleReplicaTest, ForeignBookmarksAreRefused) {
   auto foreign = node(0).read(false, {"graft:00000000000000000000000000000000:1:1"});
   ASSERT_FALSE(foreign.ok());

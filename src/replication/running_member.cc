@@ -52,7 +52,10 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       applier_(chain_, *this, context.apply, context.options.newest_format),
       driver_(driver_options(context), context.files.log(), context.files.vote(), context.room, chain_, applier_,
               context.transport, *this, context.raft, context.log, context.clock, context.random),
-      lane_(chain_, driver_, context.board, context.lane, context.clock, context.options.max_transaction_bytes),
+      lane_(chain_, driver_, context.board,
+            std::make_shared<Reservations>(context.options.reservation_timeout, context.lane, context.clock,
+                                           context.options.metrics->registry),
+            context.lane, context.clock, context.options.max_transaction_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,

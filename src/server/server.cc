@@ -57,6 +57,7 @@ replication::ReplicaOptions replica_options(const Config& config) {
   options.election_ticks = config.bolt_raft_election_tick;
   options.kept_log_bytes = uint64_t{config.backup_log_keep_mb} << 20;
   if (options.kept_log_bytes == 0 && config.backup_archive) options.kept_log_bytes = kLogKeptForArchive;
+  options.reservation_timeout = std::chrono::milliseconds(config.reservation_timeout_ms);
   options.cluster_secret = config.cluster_secret;
   return options;
 }
@@ -119,7 +120,7 @@ Status Server::start(replication::ReplicaOptions options) {
                                                         platform_.login_threads, audit_log());
   SharedServices services = shared_services();
   services.registry = registry;
-  services.information = &information_.emplace(config_, doors_.clock, services.transactions);
+  services.information = &information_.emplace(config_, doors_.clock, *replica_, services.transactions);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   GRAFT_TRY(start_backups(options.metrics->registry));
   services.backups = backup_sessions_.get();

@@ -7,6 +7,7 @@ import threading
 
 import neo4j
 import pytest
+from harness import Server
 
 WORKERS = 8
 ROUNDS = 40
@@ -232,6 +233,13 @@ def test_otv_and_fr_observed_transactions_do_not_vanish(database):
     clients(work)
 
 
+@pytest.fixture
+def unreserved(tmp_path):
+    """A driver of a server on which no write waits for another, as if all clients were silent."""
+    with Server.standalone(tmp_path, reservation_timeout_ms=0) as server, server.wait_serving().driver() as driver:
+        yield driver
+
+
 def overlapping(driver, text, clients=6):
     """Runs the statement in that many transactions, none of which commits before all have run it. Returns each one's
     result."""
@@ -248,33 +256,33 @@ def overlapping(driver, text, clients=6):
     return rows
 
 
-def test_conflicts_that_a_client_cannot_notice_are_settled(database):
-    run(database, "CREATE (:Hub {n: 0}) WITH 1 AS _ UNWIND range(0, 5) AS i CREATE (:Spoke {i: i})")
+def test_conflicts_that_a_client_cannot_notice_are_settled(unreserved):
+    run(unreserved, "CREATE (:Hub {n: 0}) WITH 1 AS _ UNWIND range(0, 5) AS i CREATE (:Spoke {i: i})")
     for text in [
         "CREATE (:FirstOfItsName {i: $i})",
         "MATCH (h:Hub), (s:Spoke {i: $i}) MERGE (h)-[:HAS]->(s)",
         "MATCH (h:Hub) SET h.n = h.n + 1",
         "MATCH (h:Hub) SET h.n = h.n + 1 CREATE (:Made {i: $i, at: datetime(), random: rand(), uuid: randomUUID()})",
     ]:
-        overlapping(database, text)
-    assert run(database, "MATCH (h:Hub) RETURN h.n AS n, COUNT { (h)-[:HAS]->(:Spoke) } AS spokes") == [
+        overlapping(unreserved, text)
+    assert run(unreserved, "MATCH (h:Hub) RETURN h.n AS n, COUNT { (h)-[:HAS]->(:Spoke) } AS spokes") == [
         {"n": 12, "spokes": 6}
     ]
 
 
-def test_what_a_client_was_told_stays_true_when_its_transaction_is_run_again(database):
-    run(database, "CREATE (:Hub {n: 0})")
+def test_what_a_client_was_told_stays_true_when_its_transaction_is_run_again(unreserved):
+    run(unreserved, "CREATE (:Hub {n: 0})")
     told = overlapping(
-        database,
+        unreserved,
         "MATCH (h:Hub) SET h.n = h.n + 1 CREATE (m:Made {i: $i, at: datetime(), random: rand()}) "
         "RETURN elementId(m) AS id, m.i AS i, m.at AS at, m.random AS random",
         clients=3,
     )
     found = run(
-        database, "MATCH (m:Made) RETURN elementId(m) AS id, m.i AS i, m.at AS at, m.random AS random ORDER BY i"
+        unreserved, "MATCH (m:Made) RETURN elementId(m) AS id, m.i AS i, m.at AS at, m.random AS random ORDER BY i"
     )
     assert found == [rows[0] for rows in told]
-    assert run(database, "MATCH (h:Hub) RETURN h.n AS n") == [{"n": 3}]
+    assert run(unreserved, "MATCH (h:Hub) RETURN h.n AS n") == [{"n": 3}]
 
 
 def test_a_counter_gives_each_client_another_number(database):

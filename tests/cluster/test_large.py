@@ -1,4 +1,4 @@
-"""Transactions of up to 60 MB alongside small writes: nobody else waits for them, and no leader is deposed because of
+"""Transactions of up to 60 MB alongside small writes: writers of other data do not wait, and no leader is deposed because of
 them. bench/pauses.py measures the waits, and counts elections with the default timeout."""
 
 import itertools

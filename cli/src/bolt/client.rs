@@ -53,7 +53,7 @@ pub struct Client {
 enum Mode {
     /// Its own explicit transaction: if the connection is lost before COMMIT is sent, nothing has happened.
     Managed,
-    /// Autocommit, for the few statements that cannot run in an explicit transaction, and after a conflict.
+    /// Autocommit, for the few statements that cannot run in an explicit transaction.
     Autocommit,
     /// Its own read-only transaction, on any member: needs no leader, and may miss the newest writes.
     Read,
@@ -214,10 +214,6 @@ impl Client {
                 if result.is_ok() {
                     (client.remark)("no leader: this was read from a member that may lack the newest writes");
                 }
-            }
-            // The server can complete an autocommit update for the nodes that others create meanwhile.
-            if matches!(&result, Err(Failure::Server(f)) if f.code.ends_with(".DeadlockDetected")) {
-                mode = Mode::Autocommit;
             }
             (result, !handed_out)
         })

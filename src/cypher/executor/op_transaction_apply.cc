@@ -85,11 +85,6 @@ class TransactionApply final : public Operator {
       error = run_and_commit();
     }
     if (!error) return set_status(true, true, "");
-    if (error->code == ErrorCode::kConflict) {
-      error->message =
-          "A batch ran several times, and each time others changed data that it had read. It is too large to run while "
-          "other writes wait: put fewer rows into each batch, with IN TRANSACTIONS OF n ROWS";
-    }
     if (apply_.options->on_error == InTransactions::kFail || ends_statement(error->code)) {
       error->message += " (Transactions committed: " + std::to_string(executor_.batches().commits()) + ")";
       throw *error;

@@ -3,6 +3,7 @@
 // Serializable explicit transactions: the terms a transaction read are compared with those that others have written
 // since. (Optimistic backward validation, as in Kung & Robinson 1981; terms for gaps prevent phantoms. See ADR 0002.)
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include "graph/catalog/catalog.h"
 #include "graph/value/ids.h"
@@ -33,12 +35,33 @@ class TermSet {
   void add_everything();
   bool empty() const { return !everything_ && words_.empty(); }
   bool crowded() const { return words_.size() >= kCrowdedWords; }
+  size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
   bool meets(const TermSet& other) const;
   size_t heap_bytes() const;
 
  private:
   absl::flat_hash_map<uint64_t, uint64_t> words_;  // bitmaps, by the term without its last bits
+  std::array<uint64_t, 8> filter_{};  // a bit for each term: most small sets are told apart without a lookup
+  size_t size_ = 0;
+  bool everything_ = false;
+};
+
+// The terms of a set without their entities and values: which property keys, labels, types and indexes they concern.
+// It also covers what another run of the same statement may touch.
+class Outline {
+ public:
+  static constexpr size_t kMaxKinds = 64;  // a larger outline meets every other
+
+  void add(uint64_t kind);
+  void add(const Outline& other);
+  void add_everything() { everything_ = true; }
+  bool meets(const Outline& other) const;
+
+ private:
+  bool empty() const { return !everything_ && kinds_.empty(); }
+
+  absl::InlinedVector<uint64_t, 12> kinds_;
   bool everything_ = false;
 };
 
@@ -49,19 +72,8 @@ struct IndexRangeRead {
 
 enum class NameKind : uint8_t { kLabel, kType, kPropertyKey };
 
-// One read of a statement, for transactions that wait for each other (replication/commit/turns.h).
-struct Use {
-  uint64_t term;    // the term in WriteSet when it is written
-  uint64_t change;  // for an entity's values: the term that a change of any of them leaves; else 0
-  uint64_t kind;    // without the entity or value: the same for all runs of a statement
-  uint64_t place;   // the same for all readers and writers of an item
-  bool exact;       // looked up by value, like MERGE, whose client learns whether it existed
-};
-
 class ReadSet {
  public:
-  static constexpr size_t kMaxUses = 256;
-
   // Called by GraphView's reads.
   void read_entity(uint64_t id, bool relationship);
   void read_property(uint64_t id, bool relationship, PropertyKeyId key_or_none);  // none: all
@@ -81,17 +93,18 @@ class ReadSet {
   void read_system_records();
   bool has_read_system_records() const { return system_records_read_; }
 
-  // The reads since the last call; empty if there were more than kMaxUses.
-  std::vector<Use> take_uses();
+  size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
+  size_t heap_bytes() const;
+  const Outline& outline() const { return outline_; }
 
  private:
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);
-  bool notes_uses() const { return uses_.size() <= kMaxUses; }
   void read_index(IndexId index);
+  void read_whole(uint64_t term);
 
   TermSet terms_;
   std::vector<IndexRangeRead> ranges_;
-  std::vector<Use> uses_;
+  Outline outline_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
   bool system_records_read_ = false;
   bool rules_read_ = false;
@@ -100,6 +113,8 @@ class ReadSet {
 // The terms that a change set wrote: old and new values.
 class WriteSet {
  public:
+  // Call before an entity's first write. Nobody has read it, so its own values stay out of the outline.
+  void note_created(uint64_t id, bool relationship) { created_[relationship] = id; }
   void write_entity(uint64_t id, bool relationship);  // created or deleted
   void write_property(uint64_t id, bool relationship, PropertyKeyId key);
   void write_labels(NodeId id);
@@ -115,17 +130,22 @@ class WriteSet {
   void write_rules();
   void write_system_records();
   bool has_written_system_records() const { return system_records_written_; }
-  void write_everything() { terms_.add_everything(); }
+  void write_everything();
   bool empty() const { return terms_.empty(); }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
+  size_t size() const { return terms_.size(); }
   size_t heap_bytes() const;
+  const Outline& outline() const { return outline_; }
 
  private:
   friend bool conflicts(const ReadSet& read, const WriteSet& written);
+  void write_whole(uint64_t term);
   void write_adjacency(NodeId id, Direction direction, TypeId type);
 
   TermSet terms_;
   std::vector<std::pair<IndexId, std::string>> index_keys_;
+  Outline outline_;
+  std::array<uint64_t, 2> created_{kNoId, kNoId};  // the last node and relationship
   bool system_records_written_ = false;
   bool index_keys_lost_ = false;
 };

@@ -48,6 +48,7 @@ Status GraphTransaction::State::create_node(NodeId id, std::vector<LabelId> labe
   Mark mark = here();
   LabelSetId set = writer.label_set_id(labels);
   writer.insert_node(id, set);
+  terms.note_created(id, false);
   remember({.kind = UndoRecord::Kind::kCreatedNode, .id = id});
   PropertyList written;
   if (Status s = write_properties(EntityKind::kNode, id, properties, &written); !s.ok()) {
@@ -85,6 +86,7 @@ Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId ty
   Mark mark = here();
   if (!writer.insert_relationship(id, type, start, end))
     return Error{ErrorCode::kConflict, "relationship id " + std::to_string(id) + " is in a block of another type"};
+  terms.note_created(id, true);
   remember({.kind = UndoRecord::Kind::kCreatedRelationship, .token = type, .id = id, .start = start, .end = end});
   PropertyList written;
   if (Status s = write_properties(EntityKind::kRelationship, id, properties, &written); !s.ok()) {

@@ -358,7 +358,7 @@ bool Chain::try_open() {
   if (leadership_ || leader_term_ == 0 || applied_.term != leader_term_ || replaying_) return false;
   // Entries of this term with an unknown outcome would land on top of what is read now.
   if (!watched_.empty() && watched_.back().mark.term == leader_term_) return false;
-  auto leadership = std::make_shared<Leadership>();
+  auto leadership = std::make_shared<Leadership>(applied_.version.number());
   leadership->term = leader_term_;
   leadership_ = std::move(leadership);
   predecessor_ = applied_.mark.term == leader_term_ ? applied_.mark.number : 0;

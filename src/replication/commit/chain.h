@@ -34,6 +34,7 @@
 #include "replication/commit/envelope.h"
 #include "replication/commit/id_allocators.h"
 #include "replication/commit/open_forks.h"
+#include "replication/commit/recent_writes.h"
 #include "storage/store.h"
 
 namespace graft::replication {
@@ -48,9 +49,13 @@ struct AppliedPoint {
 
 // One period in which the lane runs. It ends when the chain closes, and with it every transaction that began in it.
 struct Leadership {
+  // since: the head when it begins.
+  explicit Leadership(storage::VersionNo since) : recent_writes(since, forks) {}
+
   raft::Term term = 0;
   IdAllocators ids;
   OpenForks forks;
+  RecentWrites recent_writes;
   std::atomic<bool> alive{true};
 };
 

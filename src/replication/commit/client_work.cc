@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "replication/commit/commit_errors.h"
+
 namespace graft::replication {
 namespace {
 
@@ -54,7 +56,7 @@ ClientWork::ClientWork(Limits limits, const StatusBoard& board, const DiskRoom& 
       clock_(clock),
       worker_(std::move(worker)),
       routes_(metrics),
-      turns_(std::make_shared<Turns>(clock)) {}
+      reservations_(lane.reservations()) {}
 
 // ---- reads
 
@@ -108,13 +110,13 @@ void ClientWork::await_schema(std::vector<graph::SchemaTask> tasks, env::Duratio
 }
 
 Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(graph::DatabaseNo database,
-                                                                      std::shared_ptr<Turn> turn) {
-  const uint64_t began = turns_->ended();
+                                                                      std::shared_ptr<Reservation> reservation) {
   Chain::Standing now = chain_.standing();
   if (!now.leadership) return board_.not_leader_error();
+  if (reservation != nullptr && reservation->leadership() != now.leadership) return leadership_lost_in_transaction();
   now.applied.version = now.applied.version.in(database);
   return std::make_unique<ForkTransaction>(std::move(now.store), std::move(now.leadership), now.applied,
-                                           position_at(now.applied.index), std::move(turn), began);
+                                           position_at(now.applied.index), reservations_, std::move(reservation));
 }
 
 void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback done) {
@@ -122,7 +124,7 @@ void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback d
   if (!leads()) return done(board_.not_leader_error());
   auto version = std::make_shared<LeadersVersion>([this, done = std::move(done)](Result<ReadVersion> read) {
     if (!read.ok()) return done(read.error());
-    auto transaction = fork_transaction(0, std::make_shared<Turn>(turns_));
+    auto transaction = fork_transaction(0);
     if (!transaction.ok()) return done(transaction.error());
     done(std::unique_ptr<ExplicitTransaction>(std::move(*transaction)));
   });
@@ -140,23 +142,36 @@ Result<std::unique_ptr<ExplicitTransaction>> ClientWork::begin_at_applied() {
   return std::unique_ptr<ExplicitTransaction>(std::move(transaction));
 }
 
-void ClientWork::renew(const ExplicitTransaction& transaction, TransactionCallback done) {
-  std::shared_ptr<Turn> turn = static_cast<const ForkTransaction&>(transaction).turn();
-  GRAFT_CHECK(turn != nullptr);
-  routes_.add(WriteRoute::kRenewed);
-  const uint64_t number = turn->number();
-  const graph::DatabaseNo database = static_cast<const ForkTransaction&>(transaction).database();
-  const uint64_t wait =
-      turns_->wait(number, [this, database, worker = worker_, weak = std::weak_ptr(turn), done = std::move(done)] {
-        worker.post([this, database, weak, done] {
-          std::shared_ptr<Turn> turn = weak.lock();
-          if (!turn) return done(Error{ErrorCode::kTransactionTerminated, "the transaction ended while it waited"});
-          auto renewed = fork_transaction(database, std::move(turn));
-          if (!renewed.ok()) return done(renewed.error());
-          done(std::unique_ptr<ExplicitTransaction>(std::move(*renewed)));
-        });
-      });
-  if (wait != 0) worker_.post_after(Turns::kLongest, [this, wait] { turns_->stop_waiting(wait); });
+// Calls back when nobody is in the reservation's way, and `applied` has the commits that were in flight until then: an
+// empty job ends after all before it.
+void ClientWork::await_turn(Reservation& reservation, std::function<void(Status)> done) {
+  reservation.wait([this, done = std::move(done)](const Status& status) {
+    if (!status.ok()) return done(status);
+    lane_.submit(std::make_shared<SystemJob>(
+        [](graph::GraphTransaction&) { return Status(); }, std::nullopt,
+        [done](const Result<raft::LogIndex>& index) {
+          if (index.ok()) return done({});
+          // It has shared a batch with commits whose outcome is unknown, but has written nothing itself.
+          done(index.error().code == ErrorCode::kUnknownOutcome ? leadership_lost_in_transaction() : index.error());
+        }));
+  });
+}
+
+void ClientWork::renew(ExplicitTransaction& transaction, TransactionCallback done) {
+  auto& fork = static_cast<ForkTransaction&>(transaction);
+  // Weak: a transaction that ends meanwhile ends its wait.
+  auto go_on = [this, weak = std::weak_ptr(fork.reservation()), database = fork.database(), done] {
+    std::shared_ptr<Reservation> reservation = weak.lock();
+    if (reservation == nullptr)
+      return done(Error{ErrorCode::kTransactionTerminated, "the transaction ended while it waited"});
+    routes_.add(WriteRoute::kRenewed);
+    auto renewed = fork_transaction(database, std::move(reservation));
+    if (!renewed.ok()) return done(renewed.error());
+    done(std::unique_ptr<ExplicitTransaction>(std::move(*renewed)));
+  };
+  await_turn(*fork.reservation(), [this, go_on = std::move(go_on), done](const Status& status) {
+    status.ok() ? worker_.post(go_on) : done(status.error());
+  });
 }
 
 }  // namespace graft::replication

@@ -37,9 +37,10 @@ class ClientWork {
   void autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done);
   void begin(std::vector<std::string> bookmarks, TransactionCallback done);
   Result<std::unique_ptr<ExplicitTransaction>> begin_at_applied();
-  void renew(const ExplicitTransaction& transaction, TransactionCallback done);
+  void renew(ExplicitTransaction& transaction, TransactionCallback done);
   void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
               CommitCallback done);
+  std::vector<WriteWait> write_waits() const { return reservations_->waits(); }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 
   // Called on becoming leader: drops the parts of large transactions left unfinished in earlier terms.
@@ -52,7 +53,8 @@ class ClientWork {
   void wait_applied(raft::LogIndex index, env::Duration deadline, bool for_bookmark,
                     std::function<void(Result<ReadVersion>)> done);
   Result<std::unique_ptr<ForkTransaction>> fork_transaction(graph::DatabaseNo database,
-                                                            std::shared_ptr<Turn> turn = nullptr);
+                                                            std::shared_ptr<Reservation> reservation = nullptr);
+  void await_turn(Reservation& reservation, std::function<void(Status)> done);
   Status check_room(size_t bytes = 0) const;
 
   const Limits limits_;
@@ -68,7 +70,7 @@ class ClientWork {
   const env::Clock& clock_;
   env::RoleHandle worker_;
   RouteCounters routes_;
-  const std::shared_ptr<Turns> turns_;
+  const std::shared_ptr<Reservations> reservations_;
   std::atomic<uint64_t> large_commits_{0};
 };
 

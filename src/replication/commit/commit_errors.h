@@ -11,6 +11,11 @@
 
 namespace graft::replication {
 
+inline Error conflict_error() {
+  return {ErrorCode::kConflict,
+          "the transaction read what another one has changed since; it was rolled back and may be run again"};
+}
+
 inline Error leadership_lost_in_statement() {
   return {ErrorCode::kLeadershipLost, "leadership moved while the statement ran; it had no effect"};
 }

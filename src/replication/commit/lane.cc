@@ -44,14 +44,17 @@ class Lane::TrimJob final : public LaneJob {
   Lane& lane_;
 };
 
-Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
-           uint64_t max_transaction_bytes)
+Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
+           env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes)
     : chain_(chain),
       consensus_(consensus),
       board_(board),
+      reservations_(std::move(reservations)),
       role_(std::move(role)),
       clock_(clock),
       max_transaction_bytes_(max_transaction_bytes) {}
+
+Lane::~Lane() { reservations_->forget_waiters(); }
 
 void Lane::submit(std::shared_ptr<LaneJob> job, bool first) {
   bool full = false, alone = false;
@@ -91,6 +94,7 @@ void Lane::abandon(const Error& error) {
     std::swap(queue, queue_);
   }
   while (queue.size() > 0) queue.pop()->finish(error);
+  reservations_->fail_waiters(error);
 }
 
 std::shared_ptr<LaneJob> Lane::take(bool batch_is_empty) {
@@ -158,7 +162,6 @@ void Lane::run_batch(bool dispatched) {
   }
   if (leadership_ != batch.leadership) {
     leadership_ = batch.leadership;
-    recent_writes_ = std::make_unique<RecentWrites>(batch.head.number(), leadership_->forks);
     guard_ = {};
   }
   if (sums_wanted_.exchange(false)) propose_sums(batch);
@@ -175,12 +178,12 @@ void Lane::run_batch(bool dispatched) {
   if (Status health = batch.store->health(); !health.ok()) {
     // Damaged pages read as absent, so nothing computed from them may leave this member. It stops serving.
     chain_.end_batch(batch);
-    recent_writes_->drop_batch();
+    batch.leadership->recent_writes.drop_batch();
     for (Ran& ran : made.ran)
       ran.job->finish(Error{ErrorCode::kUnavailable, "the statement had no effect: " + health.error().message});
   } else if (made.spoilt) {
     chain_.end_batch(batch);
-    recent_writes_->drop_batch();
+    batch.leadership->recent_writes.drop_batch();
     run_again(std::move(made.ran));
   } else if (made.change_sets.empty()) {
     chain_.end_batch(batch);
@@ -195,14 +198,16 @@ void Lane::run_batch(bool dispatched) {
 std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
                                                 Made* made) {
   const auto header = [&] { return header_for(batch, *job, graph::GraphView(batch.head)); };
-  std::optional<LaneJob::Ready> ready = job->ready(batch, *recent_writes_, queued() > 0, header);
+  std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
   guard_.note_growth(job->database, ready->fork->bytes_made());
   if (Status admitted = guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters); !admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
   }
-  for (graph::WriteSet& written : ready->write_sets) recent_writes_->add(std::move(written), job->database);
+  for (graph::WriteSet& written : ready->write_sets)
+    batch.leadership->recent_writes.add(std::move(written), job->database);
+  if (job->reservation != nullptr) job->reservation->release(true);
   made->change_sets.push_back(std::move(ready->change_set));
   made->origins.push_back(origin_of(*job));
   made->ran.push_back(Ran{job, std::nullopt});
@@ -232,11 +237,12 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   graph::GraphTransaction& transaction = writer.in(job->database);
   const uint64_t made_before = writer.fork().bytes_made();
   graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
-  Result<LaneJob::Next> next = job->run(transaction, batch, *recent_writes_);
-  if (next.ok() && *next == LaneJob::Next::kHandedOn) {
+  Result<LaneJob::Next> next = job->run(transaction, batch, batch.leadership->recent_writes);
+  const auto undo = [&] {
     transaction.rollback_to(savepoint);
-    return;
-  }
+    transaction.take_write_set();  // or the next job would wait in its place
+  };
+  if (next.ok() && *next == LaneJob::Next::kHandedOn) return undo();
   Status done = next.ok() ? transaction.check_constraints() : Status(std::move(next).error());
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
@@ -245,8 +251,10 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
                                           kCopiesOfAChange * transaction.change_bytes());
     if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
   }
+  if (done.ok() && transaction.has_changes() && !admit(batch, job, transaction.take_write_set())) return undo();
+  if (job->reservation != nullptr) job->reservation->release(done.ok());
   if (!done.ok()) {
-    transaction.rollback_to(savepoint);
+    undo();
     made->ran.push_back(Ran{std::move(job), std::move(done).error()});
     return;
   }
@@ -259,7 +267,6 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
       job->finish(change_too_large("statement", change_set.size(), max_transaction_bytes_));
       return;
     }
-    recent_writes_->add(transaction.take_write_set(), job->database);
     if (job->counters.contains_system_updates()) altered = altered_databases(change_set, transaction.view());
     made->bytes += change_set.size();
     made->change_sets.push_back(std::move(change_set));
@@ -272,6 +279,21 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     if (graph::has_history(writer.fork().reader_of(database)))
       run_job(batch, writer, std::make_shared<TrimJob>(*this, database), made);
   }
+}
+
+// Adds the job's writes to the recent ones. False: they meet a reservation, and the job comes back when that has ended.
+bool Lane::admit(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written) {
+  if (!job->yields) {
+    batch.leadership->recent_writes.add(std::move(written), job->database);
+    return true;
+  }
+  if (reservations_->admit(*batch.leadership, job->database, job->reservation.get(), &written)) return true;
+  if (job->reservation == nullptr)
+    job->reservation = std::make_shared<Reservation>(reservations_, batch.leadership, job->database, job->requester());
+  job->reservation->queue(std::move(written));
+  job->reservation->wait(
+      [this, job](const Status& status) { status.ok() ? submit(job) : job->finish(status.error()); });
+  return false;
 }
 
 void Lane::seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made) {
@@ -297,14 +319,14 @@ void Lane::seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, 
   auto version =
       chain_.append(batch, std::move(fork), std::make_shared<const std::string>(proposal.bytes), std::move(waiters));
   if (!version) {
-    recent_writes_->drop_batch();
+    batch.leadership->recent_writes.drop_batch();
     for (Ran& ran : made.ran) {
       ran.job->finish(
           Error{ErrorCode::kLeadershipLost, "leadership moved before the commit was proposed; it had no effect"});
     }
     return;
   }
-  recent_writes_->seal_batch(*version, clock_.monotonic());
+  batch.leadership->recent_writes.seal_batch(*version, clock_.monotonic());
   consensus_.propose(std::move(proposal));
 }
 

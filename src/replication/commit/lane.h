@@ -26,6 +26,7 @@
 #include "replication/commit/lane_queue.h"
 #include "replication/commit/recent_writes.h"
 #include "replication/commit/requests.h"
+#include "replication/commit/reservations.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -55,6 +56,7 @@ class LaneJob {
   // Whether the job needs its own batch, as every configuration change does.
   virtual bool stands_alone() const { return configuration_change().has_value(); }
   virtual std::optional<ConfigurationChange> configuration_change() const { return std::nullopt; }
+  virtual Requester requester() const { return {}; }
   // Called once, on any role, with the log index of the job's entry or of the version it read.
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
@@ -62,14 +64,17 @@ class LaneJob {
   Author author;                   // set by the end of `run`
   graph::DatabaseNo database = 0;  // the one that `run` gets
   bool for_client = false;         // refused by a database that is stopped, read-only or full
+  bool yields = false;  // if its changes meet a reservation, they are undone, and it runs again when that has ended
+  std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
 };
 
 class Lane {
  public:
   static constexpr size_t kMaxQueued = 20'000;  // for each database
 
-  Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, env::RoleHandle role, const env::Clock& clock,
-       uint64_t max_transaction_bytes);
+  Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
+       env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes);
+  ~Lane();
 
   // Any role. first: jump the queue; for internal cluster jobs.
   void submit(std::shared_ptr<LaneJob> job, bool first = false);
@@ -78,6 +83,7 @@ class Lane {
   void request_sums();
   void abandon(const Error& error);
   size_t queued() const;
+  const std::shared_ptr<Reservations>& reservations() const { return reservations_; }
 
  private:
   struct Ran {  // a job of the current batch
@@ -103,12 +109,14 @@ class Lane {
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
   void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
   void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
+  bool admit(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written);
   void seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made);
   void withhold(const Chain::Batch& batch, std::vector<Ran> ran);
 
   Chain& chain_;
   Consensus& consensus_;
   const StatusBoard& board_;
+  const std::shared_ptr<Reservations> reservations_;
   env::RoleHandle role_;
   const env::Clock& clock_;
   const uint64_t max_transaction_bytes_;
@@ -122,8 +130,7 @@ class Lane {
   bool dispatched_ = false;                 // the batch may be running on a thread that has other work
   uint64_t last_time_us_ = 0;               // of the newest batch or entry; never decreases
   storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
-  std::shared_ptr<Leadership> leadership_;  // that recent_writes_ and guard_ belong to
-  std::unique_ptr<RecentWrites> recent_writes_;
+  std::shared_ptr<Leadership> leadership_;  // that guard_ belongs to
   DatabaseGuard guard_;
   HistoryOptionsCache history_options_;
   graph::CommitHeader header_;  // of the current job

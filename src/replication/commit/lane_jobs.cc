@@ -1,14 +1,17 @@
 #include "replication/commit/lane_jobs.h"
 
+#include <bit>
+
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {
 
 ForkTransaction::ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership,
-                                 AppliedPoint base, Position position, std::shared_ptr<Turn> turn, uint64_t began)
-    : turn_(std::move(turn)),
-      began_(began),
+                                 AppliedPoint base, Position position, std::shared_ptr<Reservations> reservations,
+                                 std::shared_ptr<Reservation> reservation)
+    : reservations_(std::move(reservations)),
+      reservation_(std::move(reservation)),
       store_(std::move(store)),
       leadership_(std::move(leadership)),
       base_(std::move(base)),
@@ -27,38 +30,58 @@ void ForkTransaction::use(graph::DatabaseNo database) {
   read_set_ = std::make_shared<graph::ReadSet>();
   transaction_ = std::make_unique<graph::GraphTransaction>(store_->fork(base_.version),
                                                            leadership_->ids.of(base_.version), read_set_);
-  if (turn_ != nullptr) turn_->use(database);
+  reservation_ = nullptr;
 }
 
-bool ForkTransaction::take_turn(std::string_view statement, bool shown) {
-  std::vector<graph::Use> uses = read_set_->take_uses();
-  return turn_ == nullptr ||
-         turn_->take(statement, shown, std::move(uses), transaction_->write_set(), began_) == Turns::Answer::kFree;
+const std::shared_ptr<Reservation>& ForkTransaction::reservation() {
+  if (reservation_ == nullptr)
+    reservation_ = std::make_shared<Reservation>(reservations_, leadership_, database(), requester);
+  return reservation_;
 }
 
-Status ForkTransaction::run(std::shared_ptr<ClientWrite> write) {
-  write_ = std::move(write);
-  GRAFT_TRY(write_->run(*transaction_, ClientWrite::Budget::kWorker));
-  author = write_->author();
+bool ForkTransaction::reserve_as_remembered() {
+  return reservations_->may_remember() && reservation()->reserve_as_remembered();
+}
+
+Claim ForkTransaction::claim() {
+  if (withdrawn_) return Claim::kFirm;
+  if (!transaction_->has_changes()) {
+    if (reservation_ != nullptr && !reservation_->covers_later_statements()) reservation_->release();
+    return Claim::kFirm;
+  }
+  const uint64_t number = claims_ + 1;
+  const Claim claim = number <= kClaimedStatements || std::has_single_bit(number) ? claim_for_commit() : Claim::kFirm;
+  if (claim == Claim::kFirm) claims_ = number;
+  return claim;
+}
+
+Claim ForkTransaction::claim_for_commit() {
+  const graph::WriteSet& written = transaction_->write_set();
+  if (footprint_ == nullptr || footprint_->size() != read_set_->size() + written.size())
+    footprint_ = std::make_shared<const Footprint>(Footprint{*read_set_, written});
+  return reservation()->claim(footprint_, base());
+}
+
+void ForkTransaction::withdraw() {
+  withdrawn_ = true;
+  if (reservation_ != nullptr) reservation_->release();
+}
+
+void ForkTransaction::set_idle(bool idle) {
+  if (reservation_ != nullptr) reservation_->set_idle(idle);
+}
+
+Status ForkTransaction::run(ClientWrite& write) {
+  GRAFT_TRY(write.run(*transaction_, ClientWrite::Budget::kWorker));
+  author = write.author();
   return transaction_->check_constraints();
 }
 
-Status ForkTransaction::repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters,
-                               RouteCounters& routes) const {
-  if (write_ == nullptr) return {};
-  const graph::WriteCounters before = on_head.counters();
-  if (Status repaired = write_->repair(on_head, base_.version); !repaired.ok())
-    return Error{ErrorCode::kConflict, std::move(repaired).error().message};
-  if (on_head.counters() != before) routes.add(WriteRoute::kRepaired);
-  *counters += on_head.counters() - before;
-  return {};
-}
-
 Result<LaneJob::Next> RunJob::run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) {
-  GRAFT_TRY_ASSIGN(const ClientWrite::Outcome outcome, write_->run(transaction, budget_));
+  GRAFT_TRY_ASSIGN(const ClientWrite::Outcome outcome, write_->run(transaction, ClientWrite::Budget::kLane));
   author = write_->author();
   if (outcome == ClientWrite::Outcome::kDone && transaction.change_bytes() <= max_bytes_) return Next::kFinish;
-  GRAFT_TRY(reroute_({ErrorCode::kConflict, "it takes too long to run while other writes wait"}));
+  hand_on_();
   return Next::kHandedOn;
 }
 
@@ -72,13 +95,13 @@ CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string c
     : transaction_(std::move(transaction)),
       change_set_(std::move(change_set)),
       written_(transaction_->graph().counters()),
-      short_(change_set_.size() <= kInlineBytes && transaction_->graph().replay_cost() <= kLaneCost &&
-             !transaction_->may_need_repair()),
+      short_(change_set_.size() <= kInlineBytes && transaction_->graph().replay_cost() <= kLaneCost),
       routes_(routes),
       reroute_(std::move(reroute)),
       done_(std::move(done)) {
   author = transaction_->author;
   database = transaction_->database();
+  reservation = transaction_->reservation();
   for_client = true;
 }
 
@@ -99,7 +122,7 @@ Status CommitJob::replay(graph::GraphTransaction& transaction, const RecentWrite
   const graph::AccessScope scope(transaction, transaction_->graph().view().access());  // for error messages
   Status replayed = transaction.replay(change_set_, true);
   if (!replayed.ok()) return commit_error(std::move(replayed).error());
-  return transaction_->repair(transaction, &written_, routes_);
+  return {};
 }
 
 // There is nothing to validate: nobody has written since, and no head was dropped, as the leadership is still the same.

@@ -10,7 +10,6 @@
 #include "graph/read/read_set.h"
 #include "replication/commit/lane.h"
 #include "replication/commit/requests.h"
-#include "replication/commit/turns.h"
 #include "replication/commit/write_route.h"
 
 namespace graft::replication {
@@ -21,10 +20,11 @@ using JobCallback = std::function<void(const Result<raft::LogIndex>&, const grap
 // Works on a fork of `applied` and records a read set. Ends with the leadership in which it began.
 class ForkTransaction final : public ExplicitTransaction {
  public:
-  // turn: null when the transaction does not take turns. began: Turns::ended() before the base was chosen. It works in
-  // the database that the base is bound to.
+  // It works in the database that the base is bound to. reservation: of an earlier run; else it makes its own, when it
+  // needs one.
   ForkTransaction(std::shared_ptr<storage::Store> store, std::shared_ptr<Leadership> leadership, AppliedPoint base,
-                  Position position, std::shared_ptr<Turn> turn, uint64_t began);
+                  Position position, std::shared_ptr<Reservations> reservations,
+                  std::shared_ptr<Reservation> reservation = nullptr);
   ~ForkTransaction() override;
 
   graph::GraphTransaction& graph() override { return *transaction_; }
@@ -32,30 +32,34 @@ class ForkTransaction final : public ExplicitTransaction {
   graph::DatabaseNo database() const { return base_.version.root(); }
   Position read_position() const override { return position_; }
   bool outlived_term() const override { return !leadership_->alive; }
-  bool take_turn(std::string_view statement, bool shown) override;
+  bool reserve_as_remembered() override;
+  Claim claim() override;
+  void withdraw() override;
+  void set_idle(bool idle) override;
 
   const std::shared_ptr<Leadership>& leadership() const { return leadership_; }
   storage::VersionNo base() const { return base_.version.number(); }
   const AppliedPoint& base_point() const { return base_; }
   const graph::ReadSet& read_set() const { return *read_set_; }
-  const std::shared_ptr<Turn>& turn() const { return turn_; }
+  const std::shared_ptr<Reservation>& reservation();
+  // Like claim(), but none is left out.
+  Claim claim_for_commit();
 
   // Runs a write as the whole transaction.
-  Status run(std::shared_ptr<ClientWrite> write);
-  bool may_need_repair() const { return write_ != nullptr; }
-  // See ClientWrite::repair. Adds to the counters. kConflict.
-  Status repair(graph::GraphTransaction& on_head, graph::WriteCounters* counters, RouteCounters& routes) const;
+  Status run(ClientWrite& write);
 
  private:
-  const std::shared_ptr<Turn> turn_;  // destroyed last: others resume once the commit is visible
-  const uint64_t began_;
+  const std::shared_ptr<Reservations> reservations_;
+  std::shared_ptr<Reservation> reservation_;
+  std::shared_ptr<const Footprint> footprint_;  // of the last claim
+  uint64_t claims_ = 0;
+  bool withdrawn_ = false;
   std::shared_ptr<storage::Store> store_;  // destroyed after everything that lives in it
   std::shared_ptr<Leadership> leadership_;
   AppliedPoint base_;
   Position position_;
   std::shared_ptr<graph::ReadSet> read_set_;
   std::unique_ptr<graph::GraphTransaction> transaction_;
-  std::shared_ptr<ClientWrite> write_;  // null: an explicit transaction
 };
 
 // The client's error when its change set does not fit the head.
@@ -64,34 +68,30 @@ Error commit_error(Error error);
 // Called on the lane when a job cannot go on. Ok: the write has taken another route. Otherwise the job fails.
 using Reroute = std::function<Status(Error why)>;
 
-// Runs a client's write on the head. It is rerouted when it exceeds its budget or writes more than max_bytes.
+// Runs a client's write on the head. It is handed on when it exceeds its budget or writes more than max_bytes.
 class RunJob final : public LaneJob {
  public:
-  RunJob(std::shared_ptr<ClientWrite> write, ClientWrite::Budget budget, size_t max_bytes, Reroute reroute,
-         JobCallback done)
-      : write_(std::move(write)),
-        budget_(budget),
-        max_bytes_(max_bytes),
-        reroute_(std::move(reroute)),
-        done_(std::move(done)) {
+  RunJob(std::shared_ptr<ClientWrite> write, size_t max_bytes, std::function<void()> hand_on, JobCallback done)
+      : write_(std::move(write)), max_bytes_(max_bytes), hand_on_(std::move(hand_on)), done_(std::move(done)) {
     database = write_->database();
     for_client = true;
+    yields = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override;
-  bool is_short() const override { return budget_ == ClientWrite::Budget::kLane && write_->is_short(); }
+  bool is_short() const override { return write_->is_short(); }
+  Requester requester() const override { return write_->requester(); }
   void finish(const Result<raft::LogIndex>& result) override { done_(result, counters); }
 
  private:
   const std::shared_ptr<ClientWrite> write_;
-  const ClientWrite::Budget budget_;
   const size_t max_bytes_;
-  const Reroute reroute_;
+  const std::function<void()> hand_on_;
   const JobCallback done_;
 };
 
-// Commits a fork. If nobody has written since it began, it is sealed as it stands; otherwise it is validated and
-// replayed. It is rerouted on a conflict.
+// Commits a fork whose claim is over. If nobody has written since it began, it is sealed as it stands; otherwise it is
+// validated and replayed. It is rerouted on a conflict.
 class CommitJob final : public LaneJob {
  public:
   CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string change_set, RouteCounters& routes,
@@ -108,7 +108,7 @@ class CommitJob final : public LaneJob {
 
   const std::unique_ptr<ForkTransaction> transaction_;
   const std::string change_set_;
-  graph::WriteCounters written_;
+  const graph::WriteCounters written_;
   const bool short_;
   RouteCounters& routes_;
   const Reroute reroute_;

@@ -78,7 +78,9 @@ class Side final : public Consensus, public ApplierHost {
   std::shared_ptr<storage::Store> store = storage::Store::open(fs_, "db", store_options()).value();
   Chain chain{store, AppliedPoint{store->applied(), 1, 1, {}}, clock_};
   StatusBoard board{1, clock_};
-  Lane lane{chain, *this, board, env::RoleHandle(runner_, life_), clock_, 100'000};
+  std::shared_ptr<Reservations> reservations =
+      std::make_shared<Reservations>(std::chrono::seconds(2), env::RoleHandle(runner_, life_), clock_, metrics);
+  Lane lane{chain, *this, board, reservations, env::RoleHandle(runner_, life_), clock_, 100'000};
   Applier applier{chain, *this, env::RoleHandle(runner_, life_)};
   std::vector<Proposal> proposals;
   std::vector<std::function<void(Status)>> confirmations;
@@ -246,24 +248,6 @@ TEST_F(LaneTest, AReaderOfADroppedHeadHasToRunAgain) {
 
 Status no_other_route(Error why) { return why; }
 
-TEST_F(LaneTest, AWriteThatComesBackAfterConflictsHasABudgetToo) {
-  struct Endless final : ClientWrite {
-    Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
-      EXPECT_EQ(budget, Budget::kLastResort);
-      GRAFT_TRY(create(1)(transaction));
-      return Outcome::kOverBudget;
-    }
-  };
-  ErrorCode told{};
-  leader.lane.submit(std::make_shared<RunJob>(
-      std::make_shared<Endless>(), ClientWrite::Budget::kLastResort, SIZE_MAX, no_other_route,
-      [&](const Result<raft::LogIndex>& result, const graph::WriteCounters&) { told = result.error().code; }));
-  runner.run();
-  EXPECT_TRUE(leader.proposals.empty());
-  leader.confirmations.at(0)(Status());
-  EXPECT_EQ(told, ErrorCode::kConflict);
-}
-
 TEST_F(LaneTest, AConfigurationChangeHasAnEntryOfItsOwn) {
   submit(create(1));
   auto change = submit(create(2), ConfigurationChange{raft::ChangeKind::kAddLearner, 7});
@@ -327,11 +311,14 @@ TEST_F(LaneTest, HandedOnLeavesNothingBehind) {
 struct Beside {
   std::optional<Result<raft::LogIndex>> result;
   std::shared_ptr<CommitJob> job;
-  Beside(Side& side, const TestJob::Body& body) {
+  Beside(Side& side, const TestJob::Body& body, bool claims = false) {
     Chain::Standing now = side.chain.standing();
     auto transaction =
-        std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, nullptr, 0);
+        std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, side.reservations);
     EXPECT_TRUE(body(transaction->graph()).ok());
+    if (claims) {
+      EXPECT_EQ(transaction->claim(), Claim::kFirm);
+    }
     std::string change_set = transaction->graph().change_set();
     job = std::make_shared<CommitJob>(
         std::move(transaction), std::move(change_set), side.routes, no_other_route,
@@ -339,45 +326,39 @@ struct Beside {
   }
 };
 
-TEST_F(LaneTest, AReplayedWriteIsRepairedInTheSameChangeSetOrNotCommitted) {
-  struct Repaired final : ClientWrite {
-    Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
-      GRAFT_TRY(create(1)(transaction));
-      return Outcome::kDone;
-    }
-    Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override {
-      EXPECT_EQ(transaction.view().node_count(), graph::GraphView(before).node_count() + 2)
-          << "the other's and its own";
-      GRAFT_TRY(create(2)(transaction));
-      return fails ? Status(Error{ErrorCode::kType, "no"}) : Status();
-    }
-    bool fails = false;
-  };
+TEST_F(LaneTest, AJobThatMeetsAReservationRunsAgainAfterItsCommitAndOthersPass) {
   make_tokens();
-  for (const bool fails : {false, true}) {
-    const uint64_t nodes = leader.view().node_count();
-    const Chain::Standing now = leader.chain.standing();
-    auto fork = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, Position{}, nullptr, 0);
-    const auto write = std::make_shared<Repaired>();
-    write->fails = fails;
-    ASSERT_TRUE(fork->run(write).ok());
-    std::string change_set = fork->graph().change_set();
-    int told = 0;
-    const auto done = [&](const Result<raft::LogIndex>& index, const graph::WriteCounters& counters) {
-      ++told;
-      EXPECT_TRUE(fails ? index.error().code == ErrorCode::kConflict : index.ok() && counters.nodes_created == 2);
-    };
-    submit(create(3));
-    leader.lane.submit(
-        std::make_shared<CommitJob>(std::move(fork), std::move(change_set), leader.routes, no_other_route, done));
-    runner.run();
-    append_proposals();
-    commit_all();
-    commit_all(follower);
-    EXPECT_EQ(told, 1);
-    EXPECT_EQ(follower.view().node_count(), nodes + (fails ? 1 : 3));
-    EXPECT_EQ(follower.sums(), leader.sums());
+  const auto scan = [](graph::GraphTransaction& t) {
+    static_cast<void>(t.view().scan_nodes(t.label("N")));
+    return create(9)(t);
+  };
+  Beside holder(leader, scan, true);
+  const auto blocked = std::make_shared<TestJob>(create(1));
+  const auto other = std::make_shared<TestJob>([](graph::GraphTransaction& t) -> Result<LaneJob::Next> {
+    GRAFT_TRY(t.create_node(std::vector{t.label("Other")}, {}));
+    return LaneJob::Next::kFinish;
+  });
+  for (const auto& job : {blocked, other}) {
+    job->yields = true;
+    leader.lane.submit(job);
   }
+  runner.run();
+  append_proposals();
+  commit_all();
+  EXPECT_FALSE(blocked->result.has_value());
+  EXPECT_TRUE(other->result && other->result->ok());
+  EXPECT_EQ(leader.view().node_count(), 2u);
+
+  leader.lane.submit(holder.job);
+  runner.run();
+  append_proposals();
+  commit_all();
+  commit_all(follower);
+  EXPECT_TRUE(holder.result && holder.result->ok());
+  EXPECT_TRUE(blocked->result && blocked->result->ok());
+  EXPECT_EQ(blocked->runs, 2);
+  EXPECT_EQ(follower.view().node_count(), 4u);
+  EXPECT_EQ(follower.sums(), leader.sums());
 }
 
 TEST_F(LaneTest, ATransactionOnTheVeryHeadIsSealedAsItStandsAndOthersAreReplayed) {

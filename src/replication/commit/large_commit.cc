@@ -35,6 +35,7 @@ class LargeCommit::LastJob final : public LaneJob {
  public:
   explicit LastJob(std::shared_ptr<LargeCommit> commit) : commit_(std::move(commit)) {
     author = commit_->transaction_->author;
+    reservation = commit_->transaction_->reservation();
     database = commit_->transaction_->database();
     for_client = true;
   }
@@ -48,7 +49,6 @@ class LargeCommit::LastJob final : public LaneJob {
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,
                    const RecentWrites& recent_writes) override {
     LargeCommit& c = *commit_;
-    GRAFT_TRY(c.repaired_);
     GRAFT_TRY(c.check(batch, recent_writes));
     if (c.on_fork_) {  // others write faster than this catches up
       c.around_.worker.post([commit = commit_] { commit->catch_up(); });
@@ -64,7 +64,6 @@ class LargeCommit::LastJob final : public LaneJob {
     const graph::AccessScope scope(transaction, c.transaction_->graph().view().access());  // for error messages
     Status replayed = transaction.replay(graph::apply_staged(c.staged_), true);
     if (!replayed.ok()) return commit_error(std::move(replayed).error());
-    GRAFT_TRY(c.transaction_->repair(transaction, &c.counters_, c.around_.routes));
     return Next::kFinish;
   }
   void finish(const Result<raft::LogIndex>& result) override { commit_->finish(result); }
@@ -164,7 +163,7 @@ void LargeCommit::replay_on_new_fork() {
   now.applied.version = now.applied.version.in(transaction_->database());
   if (now.leadership == transaction_->leadership()) {
     new_fork_ = std::make_unique<ForkTransaction>(now.store, now.leadership, now.applied, transaction_->read_position(),
-                                                  nullptr, 0);
+                                                  around_.lane.reservations());
     later_.emplace(around_.log, around_.chain, now.applied);
     on_fork_ = fork().replay(graph::apply_staged(staged_), true).ok();
     hold_fork();
@@ -181,7 +180,7 @@ bool LargeCommit::add_to_fork(const std::vector<std::string>& change_sets) {
   return true;
 }
 
-// Lane role. Returns nullopt when too much is left to do for that, the parts have to be replayed, or the repair fails.
+// Lane role. Returns nullopt when too much is left to do for that, or the parts have to be replayed.
 std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch, LaneJob::Header header) {
   size_t bytes = 0;
   for (bool more = true; more;) {
@@ -198,8 +197,6 @@ std::optional<LaneJob::Ready> LargeCommit::take_fork(const Chain::Batch& batch, 
   // Commits in other databases may have changed the system records, which share the root of database 0.
   on_fork_ = transaction_->database() != 0 || fork().view().system_sum() == graph::GraphView(batch.head).system_sum();
   if (!on_fork_) return std::nullopt;
-  repaired_ = transaction_->repair(fork(), &counters_, around_.routes);
-  if (!repaired_.ok()) return std::nullopt;
   LaneJob::Ready ready;
   ready.counters = counters_;
   const graph::GraphView head(batch.head.in(transaction_->database()));

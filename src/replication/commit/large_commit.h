@@ -7,7 +7,7 @@
 //
 // The fork already has the transaction's effects, so they are not replayed on the lane: its fork becomes the next
 // version. If a concurrent write cannot be added (a schema change, a compacted log), a worker replays the parts on a
-// newer fork. The lane replays them only as a last resort.
+// newer fork. The lane replays them only if that fails too.
 
 #include <memory>
 #include <optional>
@@ -60,7 +60,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   graph::StagedChanges staged_;
   std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;  // until all parts are in the log
-  graph::WriteCounters counters_;
+  const graph::WriteCounters counters_;
   JobCallback done_;
 
   // One role at a time, in the order of the calls above.
@@ -73,8 +73,7 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   int new_forks_left_;
   uint64_t parts_sent_ = 0;
   int rounds_ = 0;
-  bool on_fork_;     // false: the parts have to be replayed
-  Status repaired_;  // an error: the fork is spoilt
+  bool on_fork_;  // false: the parts have to be replayed
 };
 
 }  // namespace graft::replication

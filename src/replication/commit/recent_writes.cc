@@ -2,17 +2,12 @@
 
 #include <algorithm>
 
+#include "replication/commit/commit_errors.h"
+
 namespace graft::replication {
-namespace {
-
-Error conflict_error() {
-  return Error{ErrorCode::kConflict,
-               "the transaction read what another one has changed since; it was rolled back and may be run again"};
-}
-
-}  // namespace
 
 void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
+  MutexLock lock(mutex_);
   GRAFT_CHECK(sealed_.empty() || sealed_.back().version < version);
   for (Commit& commit : batch_) {
     sealed_bytes_ += commit.write_set.heap_bytes();
@@ -34,6 +29,7 @@ void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
 
 Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base,
                               graph::DatabaseNo database) const {
+  MutexLock lock(mutex_);
   const auto floor = floors_.find(database);
   const bool read_records = read_set.has_read_system_records();
   const auto is_in_the_way = [&](const Commit& commit) {

@@ -4,6 +4,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
 #include "graph/read/read_set.h"
@@ -12,8 +13,8 @@
 
 namespace graft::replication {
 
-// Recent write sets, against which the read sets of committing transactions are validated. Lane role; one per
-// leadership.
+// Recent write sets, against which the read sets of committing transactions are validated. One per leadership.
+// Only the lane changes it; any thread may validate.
 class RecentWrites {
  public:
   static constexpr env::Duration kAlwaysKept = std::chrono::seconds(5);  // for forks that are about to begin
@@ -25,9 +26,13 @@ class RecentWrites {
 
   // Adds a commit of the current batch.
   void add(graph::WriteSet write_set, graph::DatabaseNo database = 0) {
+    MutexLock lock(mutex_);
     batch_.push_back({database, std::move(write_set)});
   }
-  void drop_batch() { batch_.clear(); }
+  void drop_batch() {
+    MutexLock lock(mutex_);
+    batch_.clear();
+  }
   void seal_batch(storage::VersionNo version, env::Duration now);
 
   // kConflict: something in the read set, read from version `base`, has been written since. Databases share
@@ -47,11 +52,12 @@ class RecentWrites {
   const OpenForks& forks_;
   // All writes after these versions are here: to a database (absent: since_), and to the system records.
   const storage::VersionNo since_;
-  std::unordered_map<graph::DatabaseNo, storage::VersionNo> floors_;
-  storage::VersionNo records_floor_ = 0;
-  std::deque<Sealed> sealed_;
-  size_t sealed_bytes_ = 0;
-  std::vector<Commit> batch_;
+  mutable Mutex mutex_;
+  std::unordered_map<graph::DatabaseNo, storage::VersionNo> floors_ ABSL_GUARDED_BY(mutex_);
+  storage::VersionNo records_floor_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::deque<Sealed> sealed_ ABSL_GUARDED_BY(mutex_);
+  size_t sealed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<Commit> batch_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::replication

@@ -4,8 +4,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -31,6 +31,28 @@ struct ReadVersion {
   bool leading = false;   // this member leads, and the version has the commits of all leaders before it
 };
 
+// Whom a write is for, as far as reservations (reservations.h) need to know.
+struct Requester {
+  uint64_t transaction = 0;  // the number that SHOW TRANSACTIONS knows it by; 0: none
+  uint64_t statement = 0;  // a hash of the user, the database and the first statement's text; 0: nothing is remembered
+  // Polled while it waits, on any thread and under a lock. An error ends the wait. May be null.
+  std::function<std::optional<Error>()> interruption;
+};
+
+// A write that holds a reservation or waits for one.
+struct WriteWait {
+  uint64_t transaction = 0;
+  std::optional<uint64_t> blocked_by;  // the transaction at the head of its queue; null: it does not wait now
+  env::Duration current{0}, total{0};  // of this wait, and of all its waits
+};
+
+// What is found when a run's reads and writes are claimed.
+enum class Claim : uint8_t {
+  kFirm,     // its commit will pass
+  kBlocked,  // it is valid so far, but another reservation is in its way
+  kStale,    // others have changed what it read
+};
+
 // A client's write: a statement, or a whole transaction that is repeated. It runs on the lane against `head`, or beside
 // it on a fork, and may run several times; the effects of an earlier run are rolled back first. It keeps its rows until
 // the commit is known.
@@ -38,15 +60,11 @@ class ClientWrite {
  public:
   virtual ~ClientWrite() = default;
   // By its route (write_route.h). On a worker it has no limits but its own.
-  enum class Budget { kLane, kLastResort, kWorker };
+  enum class Budget { kLane, kWorker };
   // kOverBudget: it takes too long, and is rolled back.
   enum class Outcome { kDone, kOverBudget };
   // An error: the statement failed; the caller rolls back its effects.
   virtual Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) = 0;
-  // Lane role. Completes a run beside the lane for the phantoms that its read set has left out (ADR 0017). transaction:
-  // the head with the changes of that run. before: the version that it ran on. After an error it is run again.
-  // Called a second time if the lane drops the batch.
-  virtual Status repair(graph::GraphTransaction& /*transaction*/, const storage::VersionRef& /*before*/) { return {}; }
   // Polled while existing data is checked against a constraint that this write created. True: the client has given up,
   // and the constraint is dropped. Any thread.
   virtual bool cancelled() const { return false; }
@@ -55,6 +73,7 @@ class ClientWrite {
   // Asked after each run, which may have set the metadata.
   virtual Author author() const { return nullptr; }
   virtual graph::DatabaseNo database() const { return 0; }
+  virtual Requester requester() const { return {}; }
 };
 
 struct CommitOutcome {
@@ -73,10 +92,18 @@ class ExplicitTransaction {
   virtual Position read_position() const = 0;
   Author author;                           // set before the commit
   virtual bool outlived_term() const = 0;  // true: leadership changed; every further call should fail kLeadershipLost
-  // Call after each statement, before responding to the client. shown: the statement returned rows. Returns false if
-  // other transactions are changing data it used, so the commit would conflict; see Replica::renew. An empty statement
-  // marks all earlier work as done.
-  virtual bool take_turn(std::string_view statement, bool shown) = 0;
+
+  // ---- reservations
+  Requester requester;  // set before the first of these calls
+  // Call before the first statement. True: transactions like this one have lost lately, so it has reserved what they
+  // needed, and goes on after Replica::renew.
+  virtual bool reserve_as_remembered() = 0;
+  // Call after each statement, before its answer leaves. Unless it is firm, Replica::renew or withdraw() follows.
+  virtual Claim claim() = 0;
+  // Ends its reservation and a wait in Replica::renew, and takes no other before the commit.
+  virtual void withdraw() = 0;
+  // True: the server has just answered, and it is the client's turn.
+  virtual void set_idle(bool idle) = 0;
 };
 
 }  // namespace graft::replication

@@ -15,8 +15,7 @@ constexpr uint32_t kLargeCountBits = 20;
 
 Error kept_conflicting(const std::string& last_reason) {
   return Error{ErrorCode::kConflict,
-               "the statement ran several times, and each time others changed data that it had read; match less, or "
-               "split it with CALL { ... } IN TRANSACTIONS (" +
+               "the statement ran several times, and each time others changed data that it had read; try again (" +
                    last_reason + ")"};
 }
 
@@ -29,7 +28,7 @@ class Repetition final : public ClientWrite {
         ids_(first.graph().given_ids()),
         author_(first.author),
         leadership_(first.leadership()),
-        turn_(first.turn()) {}
+        requester_(first.requester) {}
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (!leadership_->alive) return leadership_lost_in_transaction();
@@ -41,13 +40,14 @@ class Repetition final : public ClientWrite {
   bool cancelled() const override { return write_->cancelled(); }
   Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return write_->database(); }
+  Requester requester() const override { return requester_; }
 
  private:
   const std::shared_ptr<ClientWrite> write_;
   const std::shared_ptr<const graph::GivenIds> ids_;
   const Author author_;
   const std::shared_ptr<Leadership> leadership_;
-  const std::shared_ptr<Turn> turn_;  // those who wait for the transaction wait for its repetition too
+  const Requester requester_;
 };
 
 }  // namespace
@@ -65,26 +65,24 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   void run(WriteRoute route) {
     enter(route);
     if (route == WriteRoute::kWorker) return run_on_worker();
-    const auto budget = route == WriteRoute::kLane ? ClientWrite::Budget::kLane : ClientWrite::Budget::kLastResort;
-    work_.lane_.submit(std::make_shared<RunJob>(
-        write_, budget, work_.limits_.large_bytes,
-        [self = shared_from_this()](Error why) { return self->reroute(why); }, on_end()));
+    auto job = std::make_shared<RunJob>(
+        write_, work_.limits_.large_bytes, [self = shared_from_this()] { self->run(WriteRoute::kWorker); }, on_end());
+    job->reservation = reservation_;
+    work_.lane_.submit(std::move(job));
   }
 
   void commit(std::unique_ptr<ForkTransaction> fork) {
+    reservation_ = fork->reservation();
+    reservation_->set_idle(false);
     Result<std::string> change_set = change_set_of(*fork);
-    if (!change_set.ok()) return done_(change_set.error());
+    if (!change_set.ok()) return finish(change_set.error());
     progress_.route = WriteRoute::kWorker;
     progress_.change_bytes = change_set->size();
     progress_.replay_cost = fork->graph().replay_cost();
-    if (next() == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set).value());
-    enter(WriteRoute::kFork);
-    // The head holds the write that was in the way, so a run there need not wait until that is committed.
-    auto on_conflict = [self = shared_from_this()](Error why) {
-      return self->next() == WriteRoute::kLane ? self->reroute(why) : Status(std::move(why));
-    };
-    work_.lane_.submit(std::make_shared<CommitJob>(std::move(fork), std::move(change_set).value(), work_.routes_,
-                                                   std::move(on_conflict), on_end()));
+    enter(*next());
+    fork_ = std::move(fork);
+    change_set_ = std::move(change_set).value();
+    claim();
   }
 
  private:
@@ -97,7 +95,47 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     work_.routes_.add(route);
   }
 
-  // Takes the next route, or returns the client's error.
+  void finish(Result<CommitOutcome> outcome) {
+    if (reservation_ != nullptr) {
+      if (!outcome.ok() && outcome.error().code == ErrorCode::kConflict) reservation_->remember_failure();
+      reservation_->release();
+    }
+    done_(std::move(outcome));
+  }
+
+  // A fork goes to the lane only under a firm reservation, so it is not checked against others' there.
+  void claim() {
+    const Claim claim = fork_->claim_for_commit();
+    if (claim == Claim::kBlocked) {
+      return reservation_->wait([self = shared_from_this()](const Status& status) {
+        if (!status.ok()) return self->finish(status.error());
+        self->work_.worker_.post([self] { self->claim(); });
+      });
+    }
+    std::unique_ptr<ForkTransaction> fork = std::move(fork_);
+    std::string change_set = std::move(change_set_);
+    if (claim == Claim::kStale) {
+      if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
+      return;
+    }
+    if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
+    // The head holds the write that was in the way, so a run there need not wait until that is committed.
+    auto on_conflict = [self = shared_from_this()](Error why) {
+      if (self->next() != WriteRoute::kLane) return Status(std::move(why));
+      self->reservation_->lose();
+      return self->reroute(why);
+    };
+    work_.lane_.submit(std::make_shared<CommitJob>(std::move(fork), std::move(change_set), work_.routes_,
+                                                   std::move(on_conflict), on_end()));
+  }
+
+  // The client's next attempt shall see the write that was in the way, which may still be in flight.
+  void fail_when_visible(const Error& error) {
+    reservation_->release();
+    work_.await_turn(*reservation_, [self = shared_from_this(), error](const Status&) { self->finish(error); });
+  }
+
+  // Takes the next route after a conflict, or returns the client's error.
   Status reroute(const Error& why) {
     const std::optional<WriteRoute> route = next();
     if (!route) return progress_.repeatable ? kept_conflicting(why.message) : why;
@@ -110,25 +148,39 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   // one, and a statement that writes nothing must not read stale data.
   void run_on_worker() {
     ++progress_.worker_runs;
-    work_.read({.linearizable = true}, [self = shared_from_this()](const Result<ReadVersion>& version) {
-      if (!version.ok()) return self->done_(version.error());
+    auto ready = [self = shared_from_this()](const Status& status) {
+      if (!status.ok()) return self->finish(status.error());
       self->work_.worker_.post([self] { self->run_on_fork(); });
+    };
+    if (reservation_ != nullptr || reserve_as_remembered()) return work_.await_turn(*reservation_, std::move(ready));
+    work_.read({.linearizable = true}, [ready = std::move(ready)](const Result<ReadVersion>& version) {
+      ready(version.ok() ? Status() : Status(version.error()));
     });
   }
 
+  bool reserve_as_remembered() {
+    std::shared_ptr<Leadership> leadership = work_.chain_.leadership();
+    if (leadership == nullptr || !work_.reservations_->may_remember()) return false;
+    auto made =
+        std::make_shared<Reservation>(work_.reservations_, std::move(leadership), database_, write_->requester());
+    if (made->reserve_as_remembered()) reservation_ = std::move(made);
+    return reservation_ != nullptr;
+  }
+
   void run_on_fork() {
-    Result<std::unique_ptr<ForkTransaction>> forked = work_.fork_transaction(database_);
-    if (!forked.ok()) return done_(forked.error());
+    Result<std::unique_ptr<ForkTransaction>> forked = work_.fork_transaction(database_, reservation_);
+    if (!forked.ok()) return finish(forked.error());
     ForkTransaction& fork = **forked;
-    const env::Duration begun = work_.clock_.monotonic();
-    const Status ran = fork.run(write_);
-    progress_.run_time = work_.clock_.monotonic() - begun;
+    fork.requester = write_->requester();
+    const Status ran = fork.run(*write_);
     if (ran.ok() && fork.graph().has_changes()) return commit(std::move(forked).value());
     Result<CommitOutcome> outcome = CommitOutcome{fork.read_position(), {}};
     if (!ran.ok()) outcome = ran.error();
-    work_.consensus_.confirm_leadership(fork.leadership()->term, [done = done_, outcome](const Status& confirmed) {
-      confirmed.ok() ? done(outcome) : done(confirmed.error());
-    });
+    fork.withdraw();
+    work_.consensus_.confirm_leadership(fork.leadership()->term,
+                                        [self = shared_from_this(), outcome](const Status& confirmed) {
+                                          confirmed.ok() ? self->finish(outcome) : self->finish(confirmed.error());
+                                        });
   }
 
   Result<std::string> change_set_of(ForkTransaction& fork) const {
@@ -142,7 +194,6 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   }
 
   void commit_in_parts(std::unique_ptr<ForkTransaction> fork, std::string change_set) {
-    enter(WriteRoute::kParts);
     const graph::StagedId id =
         fork->leadership()->term << kLargeCountBits | (work_.large_commits_++ & ((1u << kLargeCountBits) - 1));
     LargeCommit::Dependencies dependencies{work_.lane_,   work_.chain_,  work_.log_,
@@ -158,11 +209,11 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   }
 
   void failed(const Error& error) {
-    if (error.code != ErrorCode::kConflict) return done_(error);
+    if (error.code != ErrorCode::kConflict) return finish(error);
     // A repetition that gave other results cannot say who was in the way.
-    if (progress_.route == WriteRoute::kLane) return done_(first_conflict_.value_or(error));
-    if (progress_.route == WriteRoute::kLastResort) return done_(error);
-    if (const Status rerouted = reroute(error); !rerouted.ok()) done_(rerouted.error());
+    if (progress_.route == WriteRoute::kLane) return finish(first_conflict_.value_or(error));
+    reservation_->lose();
+    if (const Status rerouted = reroute(error); !rerouted.ok()) finish(rerouted.error());
   }
 
   void committed(raft::LogIndex index, const graph::WriteCounters& counters) {
@@ -190,6 +241,9 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   const CommitCallback done_;
   WriteProgress progress_;
   std::optional<Error> first_conflict_;
+  std::shared_ptr<Reservation> reservation_;  // null until it has run beside the lane, or is known to need one
+  std::unique_ptr<ForkTransaction> fork_;     // with its change set, during its claim
+  std::string change_set_;
 };
 
 // bytes: the size of a change set.
@@ -214,10 +268,15 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
 void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
                         CommitCallback done) {
   std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
-  if (!fork->graph().has_changes()) return done(CommitOutcome{fork->read_position(), fork->graph().counters()});
+  if (!fork->graph().has_changes()) {
+    fork->withdraw();
+    return done(CommitOutcome{fork->read_position(), fork->graph().counters()});
+  }
+  fork->set_idle(false);
   if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
   auto write = std::make_shared<RoutedWrite>(*this, fork->database(), std::move(again), std::move(done));
-  if (fork->graph().change_bytes() <= kInlineBytes) return write->commit(std::move(fork));
+  if (fork->graph().change_bytes() <= kInlineBytes && fork->read_set().size() <= kInlineReads)
+    return write->commit(std::move(fork));
   worker_.post([write, fork = std::move(fork)]() mutable { write->commit(std::move(fork)); });
 }
 

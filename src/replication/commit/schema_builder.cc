@@ -47,6 +47,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
       : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {
     database = task_.database;
+    yields = true;
   }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
@@ -207,7 +208,9 @@ void SchemaBuilder::submit_verdict(const SchemaTask& task, bool kept) {
   auto done = [this, life](const Result<raft::LogIndex>& result) {
     life.post([this, ok = result.ok()] { go_on(ok ? env::Duration(0) : kRetryPause); });
   };
-  lane_.submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database));
+  auto job = std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database);
+  job->yields = true;  // every writer has read the rules
+  lane_.submit(std::move(job));
 }
 
 void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {

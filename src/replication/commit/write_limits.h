@@ -30,20 +30,18 @@ inline constexpr size_t kMaxBatchJobs = 256, kMaxBatchBytes = 1 << 20;
 
 // ---- on a worker
 
-// If others have changed what a write read this often, they will go on doing so.
-inline constexpr int kMaxWorkerRuns = 3;
-// Then one that took less than this returns to the lane, where it cannot conflict, and may take half as long again.
-inline constexpr env::Duration kWorkerTimeForLastResort = std::chrono::seconds(1);
-inline constexpr env::Duration kLastResortTime = kWorkerTimeForLastResort * 3 / 2;
-// A repair (ADR 0017) holds up other writes once, and saves a run of seconds.
-inline constexpr env::Duration kRepairTime = std::chrono::milliseconds(250);
-inline constexpr graph::ReplayCost kRepairCost = 8 * kRepairTime;
-inline constexpr size_t kRepairBytes = 2 << 20;
+// The fourth run has the whole database reserved. Only commits that never wait, or a silent client, can cause more.
+inline constexpr int kMaxWorkerRuns = 8;
+
+// A claim copies all that the transaction has read and written. After so many statements, only those whose number is a
+// power of two make one, and the commit.
+inline constexpr uint64_t kClaimedStatements = 16;
 
 // ---- the commit of a fork
 
 // A change set up to this size is checked and replayed by the thread at hand, which may have clients to serve.
 inline constexpr size_t kInlineBytes = 4 << 10;
+inline constexpr size_t kInlineReads = 4096;  // terms
 // From this size on, a replay costs more than a batch of its own for the fork as it is.
 inline constexpr size_t kSealBytes = 64 << 10;
 // A transaction that costs more, or exceeds ReplicaOptions::large_bytes, goes in parts and is not replayed on the lane.

@@ -19,7 +19,6 @@ std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_
       if (!write.repeatable) return std::nullopt;
       if (write.worker_runs == 0 && write.route == WriteRoute::kFork) return WriteRoute::kLane;
       if (write.worker_runs < kMaxWorkerRuns) return WriteRoute::kWorker;
-      if (fits_an_entry && write.run_time < kWorkerTimeForLastResort) return WriteRoute::kLastResort;
       return std::nullopt;
     default: return std::nullopt;
   }
@@ -32,6 +31,7 @@ RouteCounters::RouteCounters(prometheus::Registry& registry) {
                      .Register(registry);
   for (size_t i = 0; i < counters_.size(); ++i)
     counters_[i] = &family.Add({{"route", std::string(kWriteRouteNames[i])}});
+  for (const char* former : {"last_resort", "repaired"}) family.Add({{"route", former}});  // dashboards may name them
 }
 
 void RouteCounters::add(WriteRoute route) {

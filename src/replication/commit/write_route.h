@@ -8,12 +8,11 @@
 //       kLane ─────────────────────────────────────► kWorker ──────────────────► kFork ──┐
 //         ▲                                            ▲ │            large              │ conflict
 //         │                                            │ └─────────────────────► kParts ─┤
-//         │                                            └───── up to three runs ──────────┤
-//         └───────────────── a small transaction's first conflict ───────────────────────┤
-//                                                  kLastResort ◄──── if it was quick ────┘
+//         │                                            └──── under a reservation ────────┤
+//         └───────────────── a small transaction's first conflict ───────────────────────┘
 //
 // Every state but kWorker can end in the commit. On the lane a write works on the head and cannot conflict. On a worker
-// it works on a fork, holds up nobody, and is validated afterwards.
+// it works on a fork and is validated afterwards. In each state it may wait for a reservation (reservations.h).
 
 #include <array>
 #include <cstdint>
@@ -33,19 +32,16 @@ enum class WriteRoute : uint8_t {
   kWorker,
   kFork,
   kParts,
-  kLastResort,
   // What may happen within those states. These are only counted.
-  kRenewed,                // kWorker: a transaction has waited for its turn, and goes on in a newer version
+  kRenewed,                // kWorker: a transaction goes on in a newer version, under a reservation
   kSealed,                 // kFork: nobody has written since, so the fork becomes the next version without a replay
-  kRepaired,               // kFork, kParts: the statement ran for entities that others had created meanwhile
   kPartsReplayedOnWorker,  // kParts: others' commits could not be added to the fork
   kPartsReplayedOnLane,
 };
 
 // The values of the metric's label `route`.
-inline constexpr auto kWriteRouteNames =
-    std::to_array<std::string_view>({"lane", "worker", "fork", "parts", "last_resort", "renewed", "sealed", "repaired",
-                                     "parts_replayed_on_worker", "parts_replayed_on_lane"});
+inline constexpr auto kWriteRouteNames = std::to_array<std::string_view>(
+    {"lane", "worker", "fork", "parts", "renewed", "sealed", "parts_replayed_on_worker", "parts_replayed_on_lane"});
 static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsReplayedOnLane) + 1);
 
 struct WriteProgress {
@@ -53,7 +49,6 @@ struct WriteProgress {
   bool repeatable = true;  // false: a transaction whose statements were not kept
   int worker_runs = 0;     // without the one that a client drove itself
   // Of the last run on a worker:
-  env::Duration run_time{0};
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};
 };

@@ -23,20 +23,18 @@ Routes all_routes(WriteProgress write, bool has_parts = true) {
   return routes;
 }
 
-TEST(WriteRoute, AQuickStatementThatKeepsConflictingEndsOnTheLane) {
-  EXPECT_EQ(all_routes({.change_bytes = kLarge}),
-            (Routes{kWorker, kFork, kWorker, kFork, kWorker, kFork, kLastResort}));
+Routes runs_on_workers(Routes before, WriteRoute commit) {
+  for (int run = 0; run < kMaxWorkerRuns; ++run) before.insert(before.end(), {kWorker, commit});
+  return before;
 }
 
-TEST(WriteRoute, ASlowOrLargeStatementNeverReturnsToTheLane) {
-  EXPECT_EQ(all_routes({.run_time = kWorkerTimeForLastResort}),
-            (Routes{kWorker, kFork, kWorker, kFork, kWorker, kFork}));
-  EXPECT_EQ(all_routes({.change_bytes = kLarge + 1}), (Routes{kWorker, kParts, kWorker, kParts, kWorker, kParts}));
+TEST(WriteRoute, AStatementThatKeepsConflictingNeverReturnsToTheLane) {
+  EXPECT_EQ(all_routes({.change_bytes = kLarge}), runs_on_workers({}, kFork));
+  EXPECT_EQ(all_routes({.change_bytes = kLarge + 1}), runs_on_workers({}, kParts));
 }
 
 TEST(WriteRoute, OnlyASmallTransactionIsRepeatedOnTheLaneFirst) {
-  EXPECT_EQ(all_routes({.route = kWorker}),
-            (Routes{kFork, kLane, kWorker, kFork, kWorker, kFork, kWorker, kFork, kLastResort}));
+  EXPECT_EQ(all_routes({.route = kWorker}), runs_on_workers({kFork, kLane}, kFork));
   EXPECT_EQ(all_routes({.route = kParts}).at(0), kWorker);
 }
 

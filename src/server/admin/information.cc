@@ -1,6 +1,7 @@
 #include "server/admin/information.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include <fmt/format.h>
 
@@ -44,11 +45,22 @@ std::string valid_values(const ConfigKey& key) {
 
 }  // namespace
 
-Map Information::describe(const RunningTransaction& transaction) const {
+Map Information::describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const {
   const TransactionOrigin& origin = transaction.origin();
   const RunningTransaction::Query query = transaction.query();
   const env::Duration now = clock_.monotonic();
-  const bool terminated = transaction.terminated();
+  std::string status = "Running";
+  Map resource;
+  if (wait.blocked_by) {
+    // Without a number it is the server's own work, such as building an index.
+    const std::string blocker =
+        *wait.blocked_by == 0 ? "" : TransactionRegistry::name(transaction.database(), *wait.blocked_by);
+    status = fmt::format("Blocked by: [{}]", blocker);
+    resource = {{"resourceType", shown_text("RESERVATION")},
+                {"blockedBy", shown_text(blocker)},
+                {"waitTimeMillis", Value::integer(wait.current / std::chrono::milliseconds(1))}};
+  }
+  if (transaction.terminated()) status = "Terminated with reason: Explicitly terminated by the user.";
   Map row = {
       {"database", shown_text(transaction.database())},
       {"transactionId", shown_text(transaction.name())},
@@ -66,17 +78,18 @@ Map Information::describe(const RunningTransaction& transaction) const {
       {"startTime", instant(origin.wall)},
       {"protocol", shown_text("bolt")},
       {"requestUri", shown_text(origin.request_address)},
-      {"status", shown_text(terminated ? "Terminated with reason: Explicitly terminated by the user." : "Running")},
+      {"status", shown_text(status)},
       {"statusDetails", shown_text("")},
-      {"resourceInformation", Value::map({})},
+      {"resourceInformation", Value::map(std::move(resource))},
       {"activeLockCount", Value::integer(0)},
       {"elapsedTime", length(now - origin.monotonic)},
+      {"waitTime", length(wait.total)},
       {"estimatedUsedHeapMemory", Value::integer(static_cast<int64_t>(transaction.held_bytes() + query.bytes))},
       {"initializationStackTrace", shown_text("")},
   };
   if (query.number == 0) return row;
   row.emplace_back("currentQueryStartTime", instant(query.wall));
-  row.emplace_back("currentQueryStatus", shown_text(query.running ? "running" : "idle"));
+  row.emplace_back("currentQueryStatus", shown_text(wait.blocked_by ? "waiting" : query.running ? "running" : "idle"));
   row.emplace_back("currentQueryActiveLockCount", Value::integer(0));
   row.emplace_back("currentQueryAllocatedBytes", Value::integer(static_cast<int64_t>(query.bytes)));
   row.emplace_back("currentQueryElapsedTime", length(now - query.monotonic));
@@ -84,9 +97,12 @@ Map Information::describe(const RunningTransaction& transaction) const {
 }
 
 std::vector<Map> Information::transactions(const cypher::ProcedureContext& caller) {
+  std::unordered_map<uint64_t, replication::WriteWait> waits;
+  for (const replication::WriteWait& wait : replica_.write_waits()) waits[wait.transaction] = wait;
   std::vector<Map> rows;
   for (const auto& transaction : transactions_->all()) {
-    if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction)) rows.push_back(describe(*transaction));
+    if (may(caller, graph::PrivilegeAction::kShowTransaction, *transaction))
+      rows.push_back(describe(*transaction, waits[transaction->number()]));
   }
   return rows;
 }

@@ -6,6 +6,7 @@
 
 #include "cypher/query.h"
 #include "env/clock.h"
+#include "replication/replica.h"
 #include "server/config/config.h"
 #include "server/statement/transaction_registry.h"
 
@@ -13,8 +14,9 @@ namespace graft::server {
 
 class Information final : public cypher::ServerInformation {
  public:
-  Information(const Config& config, const env::Clock& clock, std::shared_ptr<TransactionRegistry> transactions)
-      : config_(config), clock_(clock), transactions_(std::move(transactions)) {}
+  Information(const Config& config, const env::Clock& clock, const replication::Replica& replica,
+              std::shared_ptr<TransactionRegistry> transactions)
+      : config_(config), clock_(clock), replica_(replica), transactions_(std::move(transactions)) {}
 
   // Other users' transactions require the SHOW or TERMINATE TRANSACTION privilege on those users.
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
@@ -23,10 +25,11 @@ class Information final : public cypher::ServerInformation {
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
 
  private:
-  graph::Map describe(const RunningTransaction& transaction) const;
+  graph::Map describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const;
 
   const Config& config_;
   const env::Clock& clock_;
+  const replication::Replica& replica_;
   const std::shared_ptr<TransactionRegistry> transactions_;
 };
 

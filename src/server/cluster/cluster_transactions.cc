@@ -20,9 +20,10 @@ constexpr std::string_view kTerminateTransaction = "db.bolt.terminateTransaction
 // The query sent to each member. The answer is bounded, as the io role decodes it.
 constexpr std::string_view kListOnMember =
     "SHOW TRANSACTIONS YIELD transactionId, username, clientAddress, currentQuery, currentQueryStatus, elapsedTime, "
-    "estimatedUsedHeapMemory WHERE currentQuery <> $own "
+    "estimatedUsedHeapMemory, status AS state WHERE currentQuery <> $own "
     "RETURN transactionId AS transaction_id, username AS user, clientAddress AS client, "
-    "left(currentQuery, 2000) AS statement, coalesce(currentQueryStatus, 'idle') AS status, "
+    "left(currentQuery, 2000) AS statement, "
+    "CASE WHEN state STARTS WITH 'Blocked' THEN state ELSE coalesce(currentQueryStatus, 'idle') END AS status, "
     "elapsedTime.milliseconds AS elapsed_ms, estimatedUsedHeapMemory AS memory_bytes "
     "ORDER BY elapsed_ms DESC LIMIT 200";
 constexpr std::string_view kTerminateOnMember =

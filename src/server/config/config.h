@@ -56,6 +56,7 @@ struct Config {
   uint32_t total_query_memory_mb = 0;
   uint32_t transaction_timeout_ms = 0;
   uint32_t idle_transaction_timeout_ms = 600'000;
+  uint32_t reservation_timeout_ms = 2000;
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
   std::string import_directory;

@@ -329,6 +329,14 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "Milliseconds without a request after which a transaction, or a result that is not read to its end, is "
                "given up. 0: never.",
        .medium = &Config::idle_transaction_timeout_ms},
+      {.name = "reservation_timeout_ms",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = UINT32_MAX,
+       .fallback = "2000",
+       .help = "Milliseconds without a request after which other writes no longer wait for an open transaction, whose "
+               "commit may then fail. 0: no write waits for another, and a long one may never commit.",
+       .medium = &Config::reservation_timeout_ms},
       {.name = "receive_timeout_s",
        .type = KeyType::kInteger,
        .low = 3,

@@ -243,8 +243,9 @@ void Session::drop_work() {
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   if (statement_ != nullptr)
     services_.worker.post([work = std::exchange(statement_, nullptr)]() mutable { work.reset(); });
-  if (transaction_ != nullptr)
-    services_.worker.post([work = std::exchange(transaction_, nullptr)]() mutable { work.reset(); });
+  if (transaction_ == nullptr) return;
+  transaction_->stop_waiting();
+  services_.worker.post([work = std::exchange(transaction_, nullptr)]() mutable { work.reset(); });
 }
 
 void Session::fail(const Error& symptom) {

@@ -67,6 +67,7 @@ void Session::handle_fetch(const FetchRequest& request) {
 }
 
 void Session::fetch_more() {
+  if (transaction_ != nullptr) transaction_->note_fetch();
   while (true) {
     StatementResult& result = *fetch_->result;
     const size_t wanted = fetch_->left == -1 ? SIZE_MAX : static_cast<size_t>(fetch_->left);

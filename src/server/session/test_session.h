@@ -138,7 +138,8 @@ class FakeReplica final : public replication::Replica {
   Result<std::unique_ptr<replication::ExplicitTransaction>> begin_at_applied() override {
     return Error{ErrorCode::kNotLeader, "This fake does not begin transactions by itself."};
   }
-  void renew(const replication::ExplicitTransaction&,
+  std::vector<replication::WriteWait> write_waits() const override { return {}; }
+  void renew(replication::ExplicitTransaction&,
              std::function<void(Result<std::unique_ptr<replication::ExplicitTransaction>>)>) override {}
   void commit(std::unique_ptr<replication::ExplicitTransaction>, std::shared_ptr<replication::ClientWrite>,
               replication::CommitCallback) override {}

@@ -112,7 +112,7 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
-  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place);
+  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place) && !footing.has_written;
   facts->fits_control =
       !explains && !writes && !in_past &&
       effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});

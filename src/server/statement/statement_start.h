@@ -49,6 +49,7 @@ class StatementStart {
     bool behind = false;           // this member has applied a newer one
     bool may_write = false;        // false: only a leader's version is sure to have the current database and rights
     bool writes_in_place = false;  // a write runs within attempt(), not on the lane
+    bool has_written = false;      // a read is validated too, which may take long
     std::optional<Error> cut_off;  // why this member answers only questions about itself
   };
   virtual Result<Footing> footing() = 0;

@@ -1,10 +1,9 @@
 // CALL { } IN TRANSACTIONS: the statement runs on a worker until a batch has ended. The replica commits the batch, and
 // then the statement resumes.
 
-#include "replication/commit/write_limits.h"
 #include "server/statement/admission.h"
+#include "server/statement/requester.h"
 #include "server/transaction/autocommit_statement.h"
-#include "server/transaction/lane_statement.h"
 
 namespace graft::server {
 namespace {
@@ -55,8 +54,7 @@ class ReplicaBatches final : public cypher::BatchTransactions {
   std::vector<std::shared_ptr<const graph::AccessRights>> rights_used_;  // procedures that still run may point to them
 };
 
-// A batch whose commit has conflicted. The replica runs it again like a long write of one statement: beside the lane,
-// and in the end on it, where it cannot conflict.
+// A batch whose commit has conflicted. The replica runs it again like a long write of one statement.
 class RepeatedBatch final : public replication::ClientWrite {
  public:
   RepeatedBatch(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<cypher::Execution> execution)
@@ -65,10 +63,8 @@ class RepeatedBatch final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (budget == Budget::kLane) return Outcome::kOverBudget;
     const graph::ActingFor acting(transaction, setting_->limits());
-    const env::Duration limit = budget == Budget::kLastResort ? replication::kLastResortTime : env::Duration(0);
-    Status status = execution_->repeat_batch(transaction, limit);
-    if (status.ok()) return Outcome::kDone;
-    return over_budget_or(std::move(status).error(), limit);
+    GRAFT_TRY(execution_->repeat_batch(transaction, env::Duration(0)));
+    return Outcome::kDone;
   }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
 
@@ -111,6 +107,8 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
   auto& own = static_cast<ReplicaBatch&>(*batch);
   std::unique_ptr<replication::ExplicitTransaction> transaction = own.take();
   transaction->author = author_of(setting_, statement_);
+  transaction->requester = requester_of(setting_, statement_);
+  transaction->requester.statement = 0;  // a batch begins without waiting, so nothing is remembered for it
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !result_->done()) {
     again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(result_));

@@ -18,14 +18,6 @@ Error leadership_lost() {
           "The leader has changed since the transaction began, and it was rolled back. Try again."};
 }
 
-Error with_advice_for_long(Error error) {
-  if (error.code != ErrorCode::kConflict) return error;
-  error.message +=
-      ". If that keeps happening, run its long statements in auto-commit transactions, or split them with CALL { ... } "
-      "IN TRANSACTIONS.";
-  return error;
-}
-
 Error too_many_results() {
   return {ErrorCode::kQueryMemory, "The transaction has " + std::to_string(kMaxOpenResults) +
                                        " open results, which is the limit: consume them before the next query."};
@@ -111,6 +103,7 @@ void ClientTransaction::bind(const StatementSetting& setting) {
   if (graph_->writer != nullptr) {
     graph_->writer->use(database().number());
     history_ = std::make_shared<TransactionHistory>(setting_);
+    commit_canceller_ = nullptr;
   } else if (graph_->reader->database() != database().graph_root()) {
     graph_->reader = std::make_shared<graph::GraphView>(setting_.bound(graph_->reader->version()));
   }
@@ -139,8 +132,17 @@ void ClientTransaction::begin_again(StatementStart::Done done) {
 
 void ClientTransaction::run(std::shared_ptr<Statement> statement, std::function<void(Result<int64_t>)> done) {
   entry_ = statement->entry;
+  set_idle(false);
   if (results_.size() >= kMaxOpenResults) return done(too_many_results());
   std::make_shared<Step>(shared_from_this(), std::move(statement), std::move(done))->start();
+}
+
+void ClientTransaction::set_idle(bool idle) {
+  if (graph_ != nullptr && graph_->writer != nullptr) graph_->writer->set_idle(idle);
+}
+
+void ClientTransaction::stop_waiting() {
+  if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 
 // ---- results ----
@@ -152,6 +154,7 @@ std::shared_ptr<StatementResult> ClientTransaction::result(int64_t number) const
 
 void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes,
                                 std::function<void(Status)> done) {
+  set_idle(false);
   flow_.on_worker(
       result->canceller(), [self = shared_from_this(), result, rows, bytes] { return result->produce(rows, bytes); },
       [self = shared_from_this(), done = std::move(done)](Status status) {
@@ -177,6 +180,7 @@ std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
   if (graph_->writer == nullptr) return done(position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
+  set_idle(false);
   done = recorded(std::move(done));
   graph_->writer->author = author_of(setting_, {.entry = entry_});
   // The checks read the graph; ending the results frees what they hold.
@@ -187,11 +191,10 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   flow_.on_worker(nullptr, std::move(check), [self = shared_from_this(), done = std::move(done)](const Status& status) {
     if (!status.ok()) return done(status.error());
     auto committed = [self, done](const Result<replication::CommitOutcome>& outcome) {
-      if (outcome.ok()) return done(outcome->position);
-      done(self->history_->complete() ? outcome.error() : with_advice_for_long(outcome.error()));
+      outcome.ok() ? done(outcome->position) : done(outcome.error());
     };
-    replication::CommitCallback resume =
-        self->flow_.callback<replication::CommitOutcome>(RequestFlow::Wait::kCommit, std::move(committed));
+    replication::CommitCallback resume = self->flow_.callback<replication::CommitOutcome>(
+        RequestFlow::Wait::kCommit, std::move(committed), self->commit_canceller_);
     if (!self->entries_.empty()) {
       self->entries_.committing();
       resume = [self, resume = std::move(resume)](Result<replication::CommitOutcome> outcome) {
@@ -210,6 +213,7 @@ void ClientTransaction::end(Error why) {
   over_ = std::move(why);
   if (flow_.waits_for() == RequestFlow::Wait::kWorker) return;
   changes_.resize(0);
+  if (graph_->writer != nullptr) graph_->writer->withdraw();
   services_.worker.post([graph = std::exchange(graph_, nullptr), results = std::exchange(results_, {}),
                          history = std::exchange(history_, nullptr)]() mutable { results.clear(); });
 }

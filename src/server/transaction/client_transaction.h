@@ -42,6 +42,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool has_results() const { return over_ || !results_.empty(); }
   // Calls back when roughly the given number of further rows or bytes is buffered, or the result ends.
   void produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes, std::function<void(Status)> done);
+  // The client is being sent rows. It is not silent as long as it keeps fetching.
+  void note_fetch() { set_idle(true); }
   void close_result(int64_t number) { results_.erase(number); }
 
   // The last call. Calls back with the bookmark's position.
@@ -49,6 +51,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
 
   // Aborts the transaction and frees its resources, now or when the worker finishes. over() then returns the reason.
   void end(Error why);
+  // The client drops the transaction. A statement that waits for other writers would keep it alive.
+  void stop_waiting();
   // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
   uint64_t changes_bytes() const { return changes_.bytes(); }
@@ -72,6 +76,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void begin_read(bool linearizable);
   void begin_without_leader(const Error& reason);
   void begun(std::shared_ptr<Graph> graph, replication::Position position);
+  void set_idle(bool idle);
   void begin_again(StatementStart::Done done);
   std::function<void(Result<replication::Position>)> recorded(std::function<void(Result<replication::Position>)> done);
 
@@ -92,6 +97,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool used_ = false;                            // USE has chosen the database
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
+  std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester
+  bool awaits_renewal_ = false;
   std::optional<Error> over_;
   TransactionEntries entries_;
   std::optional<Error> leaderless_;  // no leader was known: only queries about this server are served

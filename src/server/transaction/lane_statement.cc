@@ -30,13 +30,14 @@ class ClockWithoutWrites final : public env::Clock {
   mutable env::Duration last_{0};
 };
 
-}  // namespace
-
+// The outcome of a run that has failed. budget: its time limit on the lane; 0: none.
 Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget) {
   if (budget != env::Duration(0) && error.code == ErrorCode::kTimeout)
     return replication::ClientWrite::Outcome::kOverBudget;
   return error;
 }
+
+}  // namespace
 
 LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
                              std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version)
@@ -53,15 +54,12 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransac
 Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction, Budget budget) {
   rows_.clear();
   profile_.reset();
-  repair_ = {};
-  repaired_ = false;
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
   const bool on_lane = budget == Budget::kLane;
   Limits limits;
   if (on_lane)
     limits = {.time = replication::kLaneTime, .cost = replication::kLaneCost, .rows = replication::kLaneRows};
-  if (budget == Budget::kLastResort) limits.time = replication::kLastResortTime;
   // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
     Result<Prepared> prepared = prepare(*setting_, *statement_, transaction.view(), RunOn::kWorker, limits.time);
@@ -77,38 +75,19 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   const env::Clock& clock = gets_credit ? static_cast<const env::Clock&>(credited) : setting_->services->clock;
   if (on_lane && gets_credit) limits.clock = &clock;
   const env::Duration begun = clock.monotonic();
-  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits, budget == Budget::kWorker ? &repair_ : nullptr));
+  GRAFT_TRY_ASSIGN(const Outcome outcome, execute(transaction, limits));
   prepared_->running_time().note_write(outcome == Outcome::kOverBudget ||
                                        clock.monotonic() - begun > replication::kLaneTime ||
                                        transaction.replay_cost() > cost_before + replication::kLaneCost);
   return outcome;
 }
 
-Status LaneStatement::repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) {
-  if (!repair_.needed) return {};
-  // The lane runs a job again when it drops a batch. The rows of the dropped repair cannot be taken back.
-  if (std::exchange(repaired_, true)) return Error{ErrorCode::kConflict, "its batch was dropped"};
-  const graph::GraphView earlier(before);
-  repair_.before = &earlier;
-  if (!repair_.counts.empty()) rows_.clear();
-  const graph::ActingFor acting(transaction, setting_->limits());
-  const Limits limits{
-      .time = replication::kRepairTime, .cost = replication::kRepairCost, .change_bytes = replication::kRepairBytes};
-  const Result<Outcome> outcome = with_memory_errors([&] { return execute(transaction, limits, &repair_); });
-  repair_.before = nullptr;
-  if (outcome.ok() && *outcome == Outcome::kDone) return {};
-  if (!outcome.ok() && outcome.error().code != ErrorCode::kTransactionTooLarge) return outcome.error();
-  return Error{ErrorCode::kConflict, "others have added too much of what it matches"};
-}
-
 Result<replication::ClientWrite::Outcome> LaneStatement::execute(graph::GraphTransaction& transaction,
-                                                                 const Limits& limits, cypher::Repair* repair) {
+                                                                 const Limits& limits) {
   cypher::ExecutionOptions options =
       execution_options(*setting_, *statement_, transaction.view(), &transaction, limits.time);
-  if (limits.change_bytes != 0) options.change_bytes = transaction.change_bytes() + limits.change_bytes;
   if (limits.clock != nullptr) options.clock = limits.clock;
   options.brief = limits.cost.has_value();
-  options.repair = repair;
   const std::shared_ptr<cypher::Execution> execution =
       setting_->services->engine.start(prepared_, transaction.view(), &transaction, std::move(options));
   statement_->canceller->attach(execution);

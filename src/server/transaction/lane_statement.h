@@ -5,12 +5,10 @@
 #include <string>
 
 #include "server/statement/record_buffer.h"
+#include "server/statement/requester.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
-
-// The outcome of a run that has failed. budget: its time limit on the lane; 0: none.
-Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Duration budget);
 
 // An autocommit write, to be run on the lane. run() never overlaps with reading the rows afterwards.
 class LaneStatement final : public replication::ClientWrite {
@@ -20,11 +18,11 @@ class LaneStatement final : public replication::ClientWrite {
                 Prepared prepared, uint64_t catalog_version);
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
-  Status repair(graph::GraphTransaction& transaction, const storage::VersionRef& before) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
   bool is_short() const override { return statement_->memory == nullptr; }
   replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
+  replication::Requester requester() const override { return requester_of(*setting_, *statement_); }
 
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer take_rows() { return std::move(rows_); }
@@ -36,19 +34,16 @@ class LaneStatement final : public replication::ClientWrite {
     std::optional<graph::ReplayCost> cost;  // set: no long library calls either
     const env::Clock* clock = nullptr;      // that measures `time`; null: the statement's
     size_t rows = SIZE_MAX;                 // returned
-    size_t change_bytes = 0;                // added to the transaction; 0: only the server's limit
   };
 
   Result<Outcome> run_now(graph::GraphTransaction& transaction, Budget budget);
-  Result<Outcome> execute(graph::GraphTransaction& transaction, const Limits& limits, cypher::Repair* repair);
+  Result<Outcome> execute(graph::GraphTransaction& transaction, const Limits& limits);
   Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, size_t max_rows);
 
   std::shared_ptr<const StatementSetting> setting_;
   std::shared_ptr<const Statement> statement_;
   Prepared prepared_;
   uint64_t catalog_version_;
-  cypher::Repair repair_;  // of the last run
-  bool repaired_ = false;
   RecordBuffer rows_;
   std::optional<cypher::PlanDescription> profile_;
 };

@@ -1,7 +1,6 @@
 #include "server/transaction/lane_statement.h"
 
 #include "env/posix/clock.h"
-#include "graph/read/read_set.h"
 #include "libraries/libraries.h"
 #include "server/session/test_session.h"
 #include "testing/test_graph.h"
@@ -25,31 +24,10 @@ class LaneStatementTest : public SessionTest {
     const graph::GraphView view = graph_.view();
     return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version());
   }
-  void commit(const char* text) {
-    auto transaction = graph_.begin();
-    ASSERT_TRUE(statement(text, clock_).run(*transaction, Budget::kWorker).ok());
-    graph_.commit(std::move(transaction));
-  }
 
   graph::TestGraph graph_;
   const std::unique_ptr<cypher::QueryEngine> cypher_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
 };
-
-TEST_F(LaneStatementTest, IsRepairedOnceOnly) {
-  commit("CREATE (:A)");
-  const storage::VersionRef before = graph_.store().applied();
-  LaneStatement update = statement("MATCH (n:A) SET n.x = 1 RETURN n.x", clock_);
-  const auto fork = graph_.begin(std::make_shared<graph::ReadSet>());
-  ASSERT_TRUE(update.run(*fork, Budget::kWorker).ok());
-  const graph::ChangeSetBytes changes = fork->take_change_set();
-  commit("CREATE (:A)");
-  for (const bool first : {true, false}) {
-    const auto on_head = graph_.begin();
-    ASSERT_TRUE(on_head->replay(changes, true).ok());
-    EXPECT_EQ(update.repair(*on_head, before).ok(), first);
-  }
-  EXPECT_EQ(update.take_rows().rows(), 2u);
-}
 
 // Its time is a share of what the transaction has written.
 struct WritingClock final : env::Clock {
@@ -77,11 +55,9 @@ TEST_F(LaneStatementTest, ABatchStaysOnTheLaneUnlessItCostsTooMuch) {
 
 TEST_F(LaneStatementTest, CannotKeepTheLane) {
   env::PosixClock real_clock;
-  for (const Budget budget : {Budget::kLane, Budget::kLastResort}) {
-    LaneStatement endless =
-        statement("CREATE (n) WITH n UNWIND range(1, 1000000000000) AS i WITH i WHERE i < 0 FINISH", real_clock);
-    EXPECT_EQ(endless.run(*graph_.begin(), budget).value(), Outcome::kOverBudget);
-  }
+  LaneStatement endless =
+      statement("CREATE (n) WITH n UNWIND range(1, 1000000000000) AS i WITH i WHERE i < 0 FINISH", real_clock);
+  EXPECT_EQ(endless.run(*graph_.begin(), Budget::kLane).value(), Outcome::kOverBudget);
 }
 
 }  // namespace

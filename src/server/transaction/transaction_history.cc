@@ -37,6 +37,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
 }
 
 Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
+  if (entries_.empty()) return Outcome::kDone;
   const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
   if (with_budget && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
   const env::Duration begun = setting_.services->clock.monotonic(),

@@ -4,14 +4,17 @@
 
 #include <fmt/format.h>
 
+#include "replication/commit/write_limits.h"
 #include "server/statement/admission.h"
 #include "server/statement/refusals.h"
+#include "server/statement/requester.h"
 #include "server/statement/server_call.h"
 
 namespace graft::server {
 namespace {
 
-constexpr int kMaxRenewals = 3;  // of one statement
+using replication::Claim;
+
 constexpr size_t kUnchargedResults = 4;
 
 Error batches_in_transaction() {
@@ -53,6 +56,7 @@ Result<StatementStart::Footing> ClientTransaction::Step::footing() {
                  .behind = is_first() && tx.position_.index < services_.replica.applied().position.index,
                  .may_write = true,
                  .writes_in_place = true,
+                 .has_written = tx.graph_->writer != nullptr && tx.graph_->writer->graph().has_changes(),
                  .cut_off = tx.leaderless_};
 }
 
@@ -125,6 +129,12 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
 Status ClientTransaction::Step::run_in_transaction() {
   ClientTransaction& tx = *transaction_;
   if (prepared_->mode() == cypher::QueryMode::kExplain) return {};
+  if ((!call_ || call_->bulk_change != nullptr) && reserve_as_remembered()) {
+    result_ = nullptr;
+    call_.reset();
+    claim_ = Claim::kStale;
+    return {};
+  }
   if (result_ == nullptr) {
     result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
     if (call_ && call_->bulk_change == nullptr) {
@@ -138,7 +148,7 @@ Status ClientTransaction::Step::run_in_transaction() {
   }
   if (tx.results_.size() >= kUnchargedResults) GRAFT_TRY(result_->rows().charge_all());
   took_ = services_.clock.monotonic() - attempted_at_;
-  in_turn_ = tx.graph_->writer == nullptr || tx.graph_->writer->take_turn(statement_->text, result_->had_rows());
+  claim_ = tx.graph_->writer == nullptr ? Claim::kFirm : tx.graph_->writer->claim();
   return {};
 }
 
@@ -160,7 +170,9 @@ void ClientTransaction::Step::started(Status status) {
     return done_(status.error());
   }
   if (call_) return run_handler();
-  !in_turn_&& can_renew() ? renew() : opened();
+  if (claim_ == Claim::kBlocked || (claim_ == Claim::kStale && can_run_again())) return renew();
+  if (claim_ == Claim::kStale) tx.graph_->writer->withdraw();  // the commit decides
+  opened();
 }
 
 void ClientTransaction::Step::run_handler() {
@@ -171,6 +183,7 @@ void ClientTransaction::Step::run_handler() {
     self->record(*why);
     self->done_(*why);
   };
+  transaction_->set_idle(true);  // it may wait for an index whose build waits for this transaction
   const ServerCallHandler& handler = *handler_of(*call_);
   handler.run(setting_, *call_, *prepared_, flow_.callback<cypher::RowBatch>(handler.wait, std::move(then)));
 }
@@ -183,6 +196,7 @@ void ClientTransaction::Step::opened() {
   if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_)
     tx.history_->add(statement_, *result_, took_);
   tx.results_[number] = std::move(result_);
+  tx.set_idle(true);
   done_(number);
 }
 
@@ -195,24 +209,34 @@ void ClientTransaction::Step::record(const Status& status) {
   if (services_.audit != nullptr) services_.audit->write(entry);
 }
 
-// ---- continuing on a newer version ----
+// ---- reservations ----
 
-// No open result may be reading the transaction's current version.
-bool ClientTransaction::Step::can_renew() const {
-  return renewals_ < kMaxRenewals && transaction_->results_.empty() && transaction_->history_->complete();
+// At the transaction's first statement on the graph, this tells the writer whose it is. True: it has to be renewed.
+bool ClientTransaction::Step::reserve_as_remembered() {
+  ClientTransaction& tx = *transaction_;
+  if (tx.graph_->writer == nullptr || tx.commit_canceller_ != nullptr) return false;
+  tx.commit_canceller_ = std::make_shared<Canceller>();
+  tx.graph_->writer->requester = requester_of(tx.setting_, *statement_, tx.commit_canceller_, tx.limit_);
+  return can_run_again() && tx.graph_->writer->reserve_as_remembered();
 }
 
-// Other transactions are changing data that the statement used, and none of its output has been sent yet. The
-// transaction waits for them and continues on the newest version, provided its earlier replies still hold there.
+// No open result may be reading the transaction's current version.
+bool ClientTransaction::Step::can_run_again() const {
+  return reruns_ < replication::kMaxWorkerRuns && transaction_->results_.empty() && transaction_->history_->complete();
+}
+
+// Others are changing data that the statement used, and none of its output has been sent yet. The transaction waits for
+// them under a reservation, and continues on the newest version, provided its earlier replies still hold there.
 void ClientTransaction::Step::renew() {
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
-  ++renewals_;
+  transaction_->awaits_renewal_ = true;
   auto renewed = [self = shared_from_this()](Result<Writer> fresh) {
     ClientTransaction& tx = *self->transaction_;
-    if (auto why = tx.over()) return self->done_(*why);
+    tx.awaits_renewal_ = false;
+    Status status = fresh.ok() ? renew_setting(&tx.setting_) : Status(fresh.error());
     // A dropped database would read as empty in the new version.
-    const bool online = renew_setting(&tx.setting_).ok() && graph::check_online(tx.database().record).ok();
-    if (!fresh.ok() || !online) return self->opened();
+    if (status.ok()) status = graph::check_online(tx.database().record);
+    if (!status.ok() || tx.over()) return self->started(status);
     self->flow_.on_worker(
         self->statement_->canceller,
         [self, writer = std::move(fresh).value()]() mutable { return self->run_renewed(std::move(writer)); },
@@ -225,11 +249,20 @@ void ClientTransaction::Step::renew() {
 // On a worker.
 Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer) {
   ClientTransaction& tx = *transaction_;
-  in_turn_ = true;
+  if (claim_ == Claim::kBlocked) {
+    claim_ = tx.graph_->writer->claim();
+    // The run may have stayed valid. And a second loss widens the reservation, which takes another wait.
+    if (claim_ != Claim::kStale || reruns_ > 0 || !can_run_again()) return StartAction::kRun;
+  }
+  if (result_ != nullptr) ++reruns_;
+  writer->requester = tx.graph_->writer->requester;
   writer->graph().repeat_ids(tx.graph_->writer->graph().given_ids());  // its client may know them
-  if (!tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker).ok())
-    return StartAction::kRun;  // continue as is; the commit decides
-  writer->take_turn({}, false);
+  if (const auto repeated = tx.history_->run(writer->graph(), TransactionHistory::Budget::kWorker); !repeated.ok()) {
+    GRAFT_CHECK(result_ != nullptr);        // nothing was told before the first statement
+    reruns_ = replication::kMaxWorkerRuns;  // it continues as it is
+    return StartAction::kRun;
+  }
+  claim_ = Claim::kFirm;
   auto graph = std::make_shared<Graph>();
   graph->writer = std::move(writer);
   tx.position_ = graph->writer->read_position();

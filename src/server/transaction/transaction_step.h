@@ -34,7 +34,8 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   void opened();
   void record(const Status& status);
 
-  bool can_renew() const;
+  bool reserve_as_remembered();
+  bool can_run_again() const;
   void renew();
   Result<StartAction> run_renewed(std::unique_ptr<replication::ExplicitTransaction> writer);
 
@@ -43,8 +44,8 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   const std::function<void(Result<int64_t>)> done_;
   const uint64_t changes_before_;  // bytes
   env::Duration attempted_at_{0}, took_{0};
-  bool in_turn_ = true;  // false: other transactions are changing data that it used
-  int renewals_ = 0;
+  replication::Claim claim_ = replication::Claim::kFirm;  // kStale without a result: it has yet to run
+  int reruns_ = 0;
 };
 
 }  // namespace graft::server

@@ -17,6 +17,7 @@ interface Running {
   ms: number;
   text: string;
   idle: boolean;
+  blocker?: string; // the transaction that it waits for
 }
 const running = signal<Running[] | null>(null);
 const gaps = signal<string[]>([]); // omissions from the list, with reasons
@@ -37,7 +38,8 @@ const refresh = async () => {
         user: String(row.user),
         ms: Number(row.elapsed_ms),
         text: oneLine(String(row.statement)),
-        idle: row.status !== 'running',
+        idle: row.status === 'idle',
+        blocker: /^Blocked by: \[(.*)\]$/.exec(String(row.status))?.[1],
       }))
       .sort((a, b) => b.ms - a.ms);
   } catch (error) {
@@ -64,7 +66,9 @@ const Item = ({ statement }: { statement: Running }) => (
     <code title={statement.text}>{statement.text ? <Cypher text={statement.text} /> : 'An open transaction'}</code>
     <small>
       {duration(statement.ms)}
+      {statement.blocker !== undefined && `, blocked by ${statement.blocker || 'the server'}`}
       {statement.idle && ', waits for its client'} · {statement.user} · node {statement.node}
+      {running.value?.some((other) => other.blocker === statement.id && other.node === statement.node) && ` · ${statement.id} blocks others`}
     </small>
     <Button class="quiet" aria-label={`End ${statement.id} of ${statement.user}`} onClick={() => end(statement)}>
       End
