@@ -24,6 +24,7 @@ namespace graft::sim {
 
 inline constexpr uint16_t kBoltPort = 7687;
 inline constexpr std::string_view kUser = "admin", kPassword = "simulated";
+inline constexpr auto kReservationTimeout = std::chrono::milliseconds(250);  // some pauses of clients are longer
 inline constexpr int kClientNode = 100;  // in the network; no partition separates it from a server
 
 struct Machine {
@@ -67,6 +68,9 @@ class SimCluster {
   SimNetwork& network() { return network_; }
   SimRandom& random() { return random_; }
   Report& report() { return report_; }
+  // Before the first start: no write will wait for another.
+  void ignore_reservations() { ignores_reservations_ = true; }
+  bool ignores_reservations() const { return ignores_reservations_; }
   env::Transport& client_transport() { return client_transport_; }
   // Clients work in bursts, and most faults strike during one: few operations then meet many conflicts and faults.
   Duration until_next_burst() const { return burst_interval_ - scheduler_.now() % burst_interval_; }
@@ -137,6 +141,7 @@ class SimCluster {
   const uint64_t seed_;
   const Duration burst_interval_;
   const double stall_chance_;  // see SimProcess
+  bool ignores_reservations_ = false;
   bool tiny_parts_ = false;
   const std::shared_ptr<SimProcess> clients_;
   SimTransport client_transport_;

@@ -54,6 +54,7 @@ server::Config SimCluster::config(const Machine& own) const {
   config.bolt_port = kBoltPort;
   config.bolt_raft_port = kRaftPort;
   config.bolt_raft_node_id = own.id;
+  config.reservation_timeout_ms = ignores_reservations_ ? 0 : static_cast<uint32_t>(kReservationTimeout.count());
   std::vector<replication::Member>& peers = config.bolt_raft_init_peers;
   // A newcomer that lists only itself would found a cluster, so it lists the members when all founders are gone.
   const bool has_founders = std::ranges::any_of(machines_, [](const auto& m) { return m->founder; });

@@ -94,6 +94,7 @@ class Run {
   }
 
   bool come_up() {
+    if (options_.ignore_reservations) cluster_.ignore_reservations();
     for (int i = 0; i < cluster_.size(); i++) cluster_.machine(i).faults.lying = options_.lying_disks;
     if (!workload_->has_large_set_up()) cluster_.allow_tiny_parts();
     if (!start_founders(workload_->set_up())) return false;

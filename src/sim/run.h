@@ -11,9 +11,10 @@ struct RunOptions {
   uint64_t seed = 1;
   std::string workload = "bank";  // one of workload_names()
   bool faults = true;
-  int servers = 5;           // founders; with more than one, two machines wait to be added
-  bool lying_disks = false;  // syncs do nothing: the run must find violations
-  bool verbose = false;      // the servers' trace on standard error
+  int servers = 5;                   // founders; with more than one, two machines wait to be added
+  bool lying_disks = false;          // syncs do nothing: the run must find violations
+  bool ignore_reservations = false;  // writes may starve, but the rest must hold
+  bool verbose = false;              // the servers' trace on standard error
 };
 
 struct RunResult {

@@ -10,6 +10,7 @@
 
 #include "replication/commit/write_route.h"
 #include "sim/run.h"
+#include "sim/workloads/busy.h"
 
 namespace graft::sim {
 namespace {
@@ -74,6 +75,19 @@ TEST(Checkers, NoticeDisksThatLie) {
   bool found = false;
   for (options.seed = 1; options.seed <= 20 && !found; options.seed++) found = !run_simulation(options).ok();
   EXPECT_TRUE(found);
+}
+
+TEST(Checkers, WithoutReservationsWritesStarveAndStaySerializable) {
+  RunOptions options;
+  options.workload = "busy";
+  options.ignore_reservations = true;
+  uint64_t starved = 0;
+  for (options.seed = 1; options.seed <= 2; options.seed++) {
+    const RunResult result = run_simulation(options);
+    EXPECT_EQ(result.report.violations(), std::vector<std::string>()) << "seed " << options.seed;
+    starved += result.report.counted(BusyWorkload::kStarved);
+  }
+  EXPECT_GT(starved, 0u);
 }
 
 INSTANTIATE_TEST_SUITE_P(Workloads, Seeds, ::testing::ValuesIn(workload_names()),

@@ -4,6 +4,7 @@
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
 #include "sim/workloads/bulk.h"
+#include "sim/workloads/busy.h"
 #include "sim/workloads/databases.h"
 #include "sim/workloads/history.h"
 #include "sim/workloads/schema.h"
@@ -70,7 +71,8 @@ std::vector<std::string> Workload::member_hosts() {
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank", "append", "unique", "schema", "bulk", "databases", "history"};
+  static const std::vector<std::string> kNames = {"bank", "append",    "unique",  "schema",
+                                                  "bulk", "databases", "history", "busy"};
   return kNames;
 }
 
@@ -82,6 +84,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "bulk") return std::make_unique<BulkWorkload>(cluster, seed);
   if (name == "databases") return std::make_unique<DatabasesWorkload>(cluster, seed);
   if (name == "history") return std::make_unique<HistoryWorkload>(cluster, seed);
+  if (name == "busy") return std::make_unique<BusyWorkload>(cluster, seed);
   return nullptr;
 }
 

@@ -56,7 +56,8 @@ std::string Driver::describe() const {
 
 void Driver::attempt() {
   ++attempts_;
-  completion_ = {};
+  attempt_began_ = cluster_.scheduler().now();
+  completion_ = {.conflicts = std::move(completion_.conflicts)};
   commit_sent_ = false;
   fetch_size_ = random_.chance(0.15) ? static_cast<int64_t>(random_.between(1, 3)) : -1;
   if (!transaction_.host.empty()) return connect(transaction_.host, [this] { begin(); });
@@ -176,6 +177,14 @@ void Driver::pulled(Response response) {
 }
 
 void Driver::end_explicit() {
+  if (transaction_.dies_after) {
+    cluster_.report().count("clients that died in a transaction");
+    cluster_.scheduler().after(*transaction_.dies_after, [this] {
+      connection_->abort();
+      finish(Outcome::kFailed);
+    });
+    return;
+  }
   if (transaction_.rolls_back)
     return ask({request::rollback()}, [this](const Responses&) { finish(Outcome::kFailed); });
   commit_sent_ = !connection_->is_lost();
@@ -229,6 +238,8 @@ void Driver::refused(const server::BoltReply& failure) {
   if (status.empty() || is_never_right(status))
     cluster_.report().violation(
         fmt::format("{} answered '{}': {}", completion_.server, status, failure.text("message")));
+  if (status == neo4j_status(ErrorCode::kConflict))
+    completion_.conflicts.push_back(cluster_.scheduler().now() - attempt_began_);
   if (status == neo4j_status(ErrorCode::kUnavailable)) forget_host();
   if (status == neo4j_status(ErrorCode::kNotLeader))
     std::erase(tables_[transaction_.database].writers, completion_.server);

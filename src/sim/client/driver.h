@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct Transaction {
   std::string database = {};  // empty: the default one
   graph::Map metadata = {};
   std::string host = {};  // empty: the driver chooses
+  // An explicit one: in place of its commit, the client is silent for so long, and then its connection breaks.
+  std::optional<Duration> dies_after = {};
 };
 
 enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect
@@ -43,8 +46,9 @@ struct Completion {
   // While it ran. A write's bookmark may then name a later entry than its commit: a former leader that learns the
   // outcome from its successor, or from a snapshot, does not learn the index.
   bool leader_changed = false;
-  std::string server;  // host of the last attempt
-  std::string status;  // of the last attempt's FAILURE, if it had one
+  std::string server;               // host of the last attempt
+  std::string status;               // of the last attempt's FAILURE, if it had one
+  std::vector<Duration> conflicts;  // for each attempt that ended in one, how long it took
 };
 
 class Driver {
@@ -102,6 +106,7 @@ class Driver {
   std::function<void(const Completion&)> done_;
   raft::Term first_term_ = 0;  // of the leader when it was handed in
   int attempts_ = 0;
+  Duration attempt_began_{0};
   Completion completion_;
   std::shared_ptr<ClientConnection> connection_;
   bool logged_in_ = false;
