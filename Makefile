@@ -74,7 +74,7 @@ test-full: test
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
 	GRAFT_RESPELLINGS=8 build/bin/cypher_test --gtest_brief=1 --gtest_filter='Respelling.*'
-	@for w in bank append unique schema bulk databases history; do \
+	@for w in bank append unique schema bulk databases history busy; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-upgrade
 	$(MAKE) test-packaging
@@ -112,6 +112,7 @@ bench: programs
 	cmake --build build -j $(JOBS) --target bench_load bench_algorithms
 	build/bench-venv/bin/python bench/peers/algorithms.py $(ALGORITHMS)
 	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
+	build/bench-venv/bin/python bench/peers/service.py $(SERVICE)
 
 # Against loops over plain arrays.
 bench-loops: build
@@ -119,7 +120,7 @@ bench-loops: build
 	build/bin/bench_queries
 
 soak: build
-	@for w in bank append unique schema bulk databases history; do \
+	@for w in bank append unique schema bulk databases history busy; do \
 	  build/bin/graft_sim --workload $$w --seed 1 --seeds 2000; done
 
 clean:
