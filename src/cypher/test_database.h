@@ -114,27 +114,6 @@ class InProcessDatabase {
     return own_.run(text, parameters);
   }
 
-  // A statement as the server runs it beside the lane: others commit `meanwhile`, and then it is validated and
-  // repaired. kConflict: it would be run again.
-  Result<QueryAnswer> run_beside(std::string_view text, const std::function<void()>& meanwhile) {
-    const graph::GraphView before = view();
-    const std::unique_ptr<Transaction> first = make_transaction(true);
-    GRAFT_TRY_ASSIGN(const auto query, prepare(text, before));
-    Repair repair;
-    GRAFT_TRY_ASSIGN(QueryAnswer answer, run_repairable(*first->work, query, &repair));
-    meanwhile();
-    GRAFT_TRY_ASSIGN(const std::unique_ptr<Transaction> second, replay(*first, first->work->take_change_set()));
-    if (repair.needed) {
-      if (!repair.counts.empty()) answer.rows.clear();
-      repair.before = &before;
-      GRAFT_TRY_ASSIGN(const QueryAnswer rest, run_repairable(*second->work, query, &repair));
-      answer.rows.insert(answer.rows.end(), rest.rows.begin(), rest.rows.end());
-      answer.counters += rest.counters;
-    }
-    append(*second->work, second->work->take_change_set());
-    return answer;
-  }
-
   // The value of a Cypher literal.
   graph::Value value(std::string_view literal) {
     return run("RETURN " + std::string(literal) + " AS v").value().rows.at(0).at(0);
@@ -224,20 +203,6 @@ class InProcessDatabase {
     auto prepared = engine_->prepare(text, view, &planning);
     if (auto* error = std::get_if<QueryError>(&prepared)) return Error{error->code, error->message};
     return std::get<std::shared_ptr<const PreparedQuery>>(std::move(prepared));
-  }
-
-  Result<QueryAnswer> run_repairable(graph::GraphTransaction& work, std::shared_ptr<const PreparedQuery> query,
-                                     Repair* repair) {
-    ExecutionOptions options = options_;
-    options.clock = &clock_;
-    options.random = &random_;
-    options.repair = repair;
-    const graph::WriteCounters before = work.counters();
-    QueryAnswer answer;
-    GRAFT_TRY(drain(*engine_->start(std::move(query), work.view(), &work, options), &answer));
-    GRAFT_TRY(work.check_constraints());
-    answer.counters = work.counters() - before;
-    return answer;
   }
 
   Result<QueryAnswer> run_in(Transaction& tx, std::string_view text, const Parameters& parameters, bool alone,

@@ -74,24 +74,6 @@ class RandomStatements {
     }
   }
 
-  // Another client's write. Most add to what a scan finds.
-  std::string other_write() {
-    const std::string u = std::to_string(next_unique_++), old = "{u: " + number(50) + "}";
-    const std::string made = "(m:" + pick({"A", "B", "A:B", "C"}) + " {u: " + u + ", k: " + number(7) + ", v: 1})";
-    const std::string to = "-[:" + pick({"R", "S"}) + " {i: " + u + ", w: " + number(5) + "}]->";
-    switch (below(12)) {
-      case 0: return "MATCH (n " + old + ") SET n:" + label();
-      case 1: return "MATCH (n " + old + ") REMOVE n:" + label();
-      case 2: return "MATCH (n " + old + ") SET n." + pick({"k", "v", "x"}) + " = " + number(7);
-      case 3: return "MATCH (n " + pick({old, "{u: " + std::to_string(next_unique_ - 2) + "}"}) + ") DETACH DELETE n";
-      case 4: return "MATCH (n " + old + ") CREATE " + made + to + "(n)";
-      case 5: return "MATCH (n " + old + ") CREATE (n)" + to + made;
-      case 6:
-      case 7: return "CREATE " + made + to + "(:B {u: -" + u + ", k: 1, v: 2})";
-      default: return "CREATE " + made;
-    }
-  }
-
  private:
   int below(int n) { return std::uniform_int_distribution<int>(0, n - 1)(random_); }
   std::string pick(const std::vector<std::string>& from) {

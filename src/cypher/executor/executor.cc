@@ -51,11 +51,6 @@ void Executor::add_counters(const std::vector<OperatorCounters>& more) {
   }
 }
 
-Repair* Executor::repair_of(const PlanNode* scan) const {
-  if (!has_own_context()) return nullptr;
-  return scan != nullptr && scan == plan_->repairable_scan && !profiling_ ? context_.options().repair : nullptr;
-}
-
 Operator& Executor::root() {
   if (root_ == nullptr) {
     root_ = make_operator(*this, *plan_->root);

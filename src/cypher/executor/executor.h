@@ -42,8 +42,6 @@ class Executor final : public SubqueryFactory {
   graph::Value* locals() { return locals_.data(); }
   size_t slot_count() const { return plan_->slots.size(); }
   Operator& root();
-  // Null unless this run is repaired, or repairs, and the operator is its leading scan.
-  Repair* repair_of(const PlanNode* scan) const;
   EvaluatorPtr make_subquery(Compiler& compiler, const Expr& expression) override;  // eval_subquery.cc
 
  private:

@@ -80,7 +80,6 @@ class NodeScan final : public Operator {
 
   std::unique_ptr<graph::NodeCursor> open_cursor(graph::LabelId label) {
     const graph::GraphView& view = context().view();
-    if (const Repair* repair = executor_.repair_of(&scan_)) return view.repairable_node_scan(label, repair->before);
     const graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
     return label == graph::kNoToken ? view.scan_nodes(ids) : view.scan_nodes(label, ids);
   }

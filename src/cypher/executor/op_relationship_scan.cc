@@ -94,8 +94,6 @@ class RelationshipScan final : public Operator {
 
   std::unique_ptr<graph::RelationshipCursor> open_cursor(graph::TypeId type) {
     const graph::GraphView& view = context().view();
-    if (const Repair* repair = executor_.repair_of(&scan_))
-      return view.repairable_relationship_scan(type, repair->before);
     const graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
     return type == graph::kNoToken ? view.scan_relationships(ids) : view.scan_relationships(type, ids);
   }

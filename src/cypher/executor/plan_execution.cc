@@ -19,9 +19,7 @@ class PlanExecution final : public Execution {
                 graph::GraphTransaction* transaction, ExecutionOptions options)
       : text_(text),
         explain_(mode == QueryMode::kExplain),
-        executor_(std::move(plan), mode, &view, transaction, std::move(options)),
-        repair_(executor_.repair_of(executor_.plan().repairable_scan)) {
-    if (repair_ != nullptr) repair_->needed = true;
+        executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
     if (executor_.plan().root->op == PlanOp::kProduceResults) {
       columns_ = &static_cast<const PlanResults*>(executor_.plan().root)->columns;
     }
@@ -49,10 +47,9 @@ class PlanExecution final : public Execution {
 
   const graph::GraphView* view() const override { return const_cast<Executor&>(executor_).context().ground().view; }
   std::unique_ptr<BatchTransaction> batch_to_commit() override { return executor_.batches().take(); }
-  Status repeat_batch(graph::GraphTransaction& transaction, env::Duration time_limit) override {
-    const auto repeat = [&] { executor_.batches().repeat(transaction); };
+  Status repeat_batch(graph::GraphTransaction& transaction) override {
     return run_within([&] {
-      time_limit == env::Duration{0} ? repeat() : executor_.context().run_limited(time_limit, repeat);
+      executor_.batches().repeat(transaction);
       return Status();
     });
   }
@@ -132,7 +129,6 @@ class PlanExecution final : public Execution {
       }
       take(wanted - out.rows(), &out, &bytes);
       out.made_entities = executor_.context().made_entities().get();
-      if (repair_ != nullptr && executor_.plan().returns_counts) add_earlier_counts(&out.values);
     }
     return out;
   }
@@ -159,15 +155,9 @@ class PlanExecution final : public Execution {
     if (position_ == rows.size()) batch_ = nullptr;
   }
 
-  void add_earlier_counts(std::vector<Value>* row) {
-    repair_->counts.resize(row->size());
-    for (size_t i = 0; i < row->size(); ++i) (*row)[i] = Value::integer(repair_->counts[i] += (*row)[i].as_integer());
-  }
-
   const std::string_view text_;
   bool explain_;
   Executor executor_;
-  Repair* const repair_;
   const std::vector<std::pair<std::string, Slot>>* columns_ = nullptr;  // null: no rows are returned
   Batch* batch_ = nullptr;
   uint32_t position_ = 0;

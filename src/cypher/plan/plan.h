@@ -375,9 +375,6 @@ struct Plan {
   PlanNode* root = nullptr;      // kProduceResults or kEmptyResult
   std::vector<SlotInfo> slots;
   int node_count = 0;  // PlanNode::id < node_count
-  // See planner/repair_analysis.h.
-  const PlanNode* repairable_scan = nullptr;
-  bool returns_counts = false;  // with repairable_scan: one row, whose columns add up over runs
 };
 
 }  // namespace graft::cypher

@@ -2,7 +2,6 @@
 
 #include "cypher/planner/eager_analysis.h"
 #include "cypher/planner/plan_builder.h"
-#include "cypher/planner/repair_analysis.h"
 #include "cypher/planner/rewrite/key_lookups.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
@@ -19,7 +18,6 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
     PlanRewriter(&draft, estimates).run();
   }
   EagerAnalysis(&draft.plan(), options.entity_parameters).run();
-  find_repairable_scan(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();
   out.samples_used = estimates.take_samples_used();

@@ -114,31 +114,6 @@ TEST(RandomWrites, LookupsByKeyDoAsThePlainPlan) {
   EXPECT_GT(ran, wanted * 9 / 10);
 }
 
-TEST(RandomWrites, ARepairedStatementDoesAsOneThatRanAfterTheOthers) {
-  const int wanted = test_setting("GRAFT_BARRIER_STATEMENTS", 3000) / 2;
-  int committed = 0;
-  for (int n = 0, seed = test_setting("GRAFT_BARRIER_SEED", 1); n < wanted; ++n, ++seed) {
-    const auto database = filled_database(seed);
-    RandomStatements random(static_cast<uint32_t>(seed));
-    std::string text = random.next(true).plain, others, error;
-    Outcome serial;
-    const auto answer = database->run_beside(text, [&] {
-      for (int i = 0; i < 3; ++i) {
-        const std::string other = random.other_write();
-        others += other + "\n";
-        EXPECT_TRUE(database->run(other).ok()) << other;
-      }
-      serial = outcome(*database, text, &error);
-    });
-    if (!answer.ok()) continue;  // it would run again
-    ++committed;
-    const Outcome repaired = outcome_of(*database, answer);
-    ASSERT_TRUE(repaired == serial) << "seed " << seed << ": " << text << "\n"
-                                    << others << error << difference(repaired, serial) << difference(serial, repaired);
-  }
-  EXPECT_GT(committed, wanted / 10);  // about a sixth are
-}
-
 void replace_all(std::string* text, std::string_view from, std::string_view to) {
   for (size_t at = text->find(from); at != std::string::npos; at = text->find(from, at + to.size()))
     text->replace(at, from.size(), to);

@@ -100,16 +100,6 @@ struct ImportDirectory {
   std::string path;
 };
 
-// Connects the two runs of a write that is repaired at its commit (ADR 0017). The first run records its reads. The
-// second one follows its changes on the newest version, and handles the phantoms of its leading scan.
-struct Repair {
-  const graph::GraphView* before = nullptr;  // set by the caller for the second run: the version of the first one
-  // Set by the first run.
-  bool needed = false;          // there has to be a second run
-  std::vector<int64_t> counts;  // if there are any, the second run's row of totals replaces the first one's
-  env::Duration statement_time{0};
-};
-
 // What a statement has done to the state of libraries, which no rollback undoes, in the libraries' own types. The runs
 // of one statement share it, so that a repeated run does nothing twice.
 using LibraryEffects = std::vector<std::any>;
@@ -155,7 +145,6 @@ struct ExecutionServices {
 
 // What outlasts one run of a statement that the server runs again, or completes.
 struct StateBetweenRuns {
-  Repair* repair = nullptr;                 // null: the statement is not repaired; outlives the execution
   std::shared_ptr<LibraryEffects> effects;  // null: the statement is not run again
   mutable size_t effects_passed = 0;        // by this run
   std::shared_ptr<ChangeWait> change_wait;  // null where the statement cannot be restarted
@@ -206,8 +195,8 @@ class Execution : public Cancellable {
   // The batch for which next() returned early, or null. Requires batch_committed() before the next call.
   virtual std::unique_ptr<BatchTransaction> batch_to_commit() { return nullptr; }
   // Runs a repeatable batch again in another transaction, on any thread, before batch_committed(). The rows of the last
-  // run are the batch's. time_limit: 0, or kTimeout beyond it. After an error the caller undoes the run.
-  virtual Status repeat_batch(graph::GraphTransaction&, env::Duration /*time_limit*/) { return {}; }
+  // run are the batch's. After an error the caller undoes the run.
+  virtual Status repeat_batch(graph::GraphTransaction&) { return {}; }
   virtual void batch_committed(BatchOutcome) {}
   virtual PlanDescription profile() const = 0;  // with real rows, after done
 };

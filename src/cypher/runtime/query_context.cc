@@ -123,9 +123,8 @@ env::Duration QueryContext::monotonic() const {
 }
 
 env::Duration QueryContext::statement_time() {
-  env::Duration& time = options_.repair != nullptr ? options_.repair->statement_time : statement_time_;
-  if (time == env::Duration{0}) time = now();
-  return time;
+  if (statement_time_ == env::Duration{0}) statement_time_ = now();
+  return statement_time_;
 }
 
 void QueryContext::tick() { WorkMeter::steps(kStepsPerTick); }
@@ -166,18 +165,6 @@ void QueryContext::request_cancel(ErrorCode why) {
 void QueryContext::read_long(size_t bytes) {
   if (bytes > kMaxReadBriefly) refuse_briefly();
   WorkMeter::steps(bytes / kBytesPerStep);
-}
-
-void QueryContext::run_limited(env::Duration limit, const std::function<void()>& work) {
-  const absl::Cleanup restore = [this, deadline = deadline_, code = options_.timeout_code] {
-    deadline_ = deadline;
-    options_.timeout_code = code;
-  };
-  if (const env::Duration end = monotonic() + limit; deadline_ == env::Duration{0} || end < deadline_) {
-    deadline_ = end;
-    options_.timeout_code = ErrorCode::kTimeout;
-  }
-  work();
 }
 
 void QueryContext::run_stoppable(const std::function<void()>& call, std::function<void()> stop) {

@@ -90,8 +90,6 @@ class QueryContext {
   void refuse_briefly() const {
     if (options_.brief) throw_timeout();
   }
-  // Runs work that others wait for: it fails with kTimeout after `limit`, unless the statement has to end sooner.
-  void run_limited(env::Duration limit, const std::function<void()>& work);
   // Runs a library call that cannot check limits. `stop` must make it return soon; another thread calls it at the time
   // limit or in request_cancel(). Throws like check() if the call was stopped.
   void run_stoppable(const std::function<void()>& call, std::function<void()> stop);

@@ -13,7 +13,6 @@ enum TermKind : uint64_t {
   kEntity = 1,
   kProperty,
   kAllProperties,
-  kLabel,
   kLabels,
   kAdjacency,
   kBetween,
@@ -24,7 +23,6 @@ enum TermKind : uint64_t {
   kIndexWhole,   // read: any value; written: some value
   kIndexExists,  // read: some value; written: any value, or the index itself
   kIndexes,
-  kIndexesKept,
   kName,
   kNames,
   kRules,
@@ -135,8 +133,6 @@ void ReadSet::read_labels(NodeId id) {
   outline_.add(kind_of(kLabels));
 }
 
-void ReadSet::read_label(NodeId id, LabelId label) { terms_.add(entity_term(kLabel, id, label)); }
-
 void ReadSet::read_adjacency(NodeId id, Direction direction, TypeId type) {
   if (direction == Direction::kBoth) {
     read_adjacency(id, Direction::kOutgoing, type);
@@ -178,7 +174,6 @@ void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_
 void ReadSet::read_missing_name(NameKind kind, std::string_view name) { read_whole(name_term(kind, name)); }
 void ReadSet::read_names() { read_whole(term(kNames, 0)); }
 void ReadSet::read_indexes() { read_whole(term(kIndexes, 0)); }
-void ReadSet::keep_indexes() { terms_.add(term(kIndexesKept, 0)); }
 void ReadSet::read_system_records() {
   system_records_read_ = true;
   read_whole(term(kSystemRecords, 0));
@@ -223,7 +218,6 @@ void WriteSet::write_labels(NodeId id) {
 }
 
 void WriteSet::write_label(NodeId id, LabelId label) {
-  terms_.add(entity_term(kLabel, id, label));
   write_labels(id);
   write_label_membership(label);
 }
@@ -268,7 +262,6 @@ void WriteSet::write_indexes() { write_whole(term(kIndexes, 0)); }
 void WriteSet::write_dropped_index(IndexId index) {
   terms_.add(term(kIndexExists, index));
   outline_.add(kind_of(kIndexWhole, index));
-  terms_.add(term(kIndexesKept, 0));
   write_indexes();
 }
 

@@ -19,9 +19,9 @@
 namespace graft::graph {
 
 // Terms are 64-bit hashes of (kind, ...): a collision costs a needless retry, never a missed conflict.
-//   (entity, existence | property key | all properties), (node, one label | all labels), (node, direction, type | all
+//   (entity, existence | property key | all properties), (node, labels), (node, direction, type | all
 //   types), (start, end, type), (label | all nodes), (type | all relationships), (index, exact value, misses too),
-//   (index, range), (name that is not there yet), all names, the list of indexes, (existence of an index | of all),
+//   (index, range), (name that is not there yet), all names, the list of indexes, (existence of an index),
 //   rules: constraints and schemas, system records
 // The terms of 64 consecutive entities differ only in their last six bits, and share a word of the set. Terms of index
 // values and of pairs of nodes take a word each: a set that is crowded names the whole index or the start node instead.
@@ -78,7 +78,6 @@ class ReadSet {
   void read_entity(uint64_t id, bool relationship);
   void read_property(uint64_t id, bool relationship, PropertyKeyId key_or_none);  // none: all
   void read_labels(NodeId id);
-  void read_label(NodeId id, LabelId label);  // of a node whose existence is read too
   void read_adjacency(NodeId id, Direction direction, TypeId type_or_none);
   void read_between(NodeId start, NodeId end, TypeId type);  // relationships of that type from start to end
   void read_label_scan(LabelId label_or_none);
@@ -88,7 +87,6 @@ class ReadSet {
   void read_missing_name(NameKind kind, std::string_view name);
   void read_names();    // all names
   void read_indexes();  // the list of indexes
-  void keep_indexes();  // conflicts with the removal of any index
   void read_rules();    // constraints and typed schemas
   void read_system_records();
   bool has_read_system_records() const { return system_records_read_; }

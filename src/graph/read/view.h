@@ -188,11 +188,6 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   std::vector<uint64_t> sample(EntityKind entity, uint32_t label_or_type, size_t wanted) const;
   std::unique_ptr<RelationshipCursor> scan_relationships(IdRange ids = {}) const;
   std::unique_ptr<RelationshipCursor> scan_relationships(TypeId type, IdRange ids = {}) const;
-  // The leading scan of a statement that is repaired at its commit (ADR 0017); kNoToken: all. The read set gets each
-  // entity instead of the label or type, so that new ones are no conflict. With `before`, an earlier version without a
-  // restriction, only the phantoms are returned: entities that the scan does not find there.
-  std::unique_ptr<NodeCursor> repairable_node_scan(LabelId label, const GraphView* before) const;
-  std::unique_ptr<RelationshipCursor> repairable_relationship_scan(TypeId type, const GraphView* before) const;
 
   // Positions the cursor on the runs of `id`; types empty: all. A self-loop appears once per direction.
   void expand(NodeId id, Direction direction, std::span<const TypeId> types, NeighbourCursor* cursor) const;

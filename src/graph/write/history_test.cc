@@ -276,7 +276,7 @@ TEST(History, AHeldCommitGetsTheRecordOfTheLogsOrder) {
       }
       if (!fits) continue;
       ++taken;
-      if (random.below(3) == 0) random.write(*ours, 3);  // a repair
+      if (random.below(3) == 0) random.write(*ours, 3);
       if (random.below(8) == 0) m.options.capture = Enrichment::kFull;
       const CommitHeader header = m.header();
       const ChangeSetBytes bytes = ours->take_held_commit(our_changes, m.leader.view(), &header);

@@ -63,7 +63,7 @@ class RepeatedBatch final : public replication::ClientWrite {
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override {
     if (budget == Budget::kLane) return Outcome::kOverBudget;
     const graph::ActingFor acting(transaction, setting_->limits());
-    GRAFT_TRY(execution_->repeat_batch(transaction, env::Duration(0)));
+    GRAFT_TRY(execution_->repeat_batch(transaction));
     return Outcome::kDone;
   }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
