@@ -10,7 +10,7 @@ import urllib.request
 
 import neo4j
 import pytest
-from bolt import ROUTE, Bolt
+from bolt import ROUTE, RUN, Bolt, Failure
 from harness import AUTH, ROOT, SHELL, Cluster, Server, wait_for
 
 # While a file "closed-HOST:PORT" lies beside a server's configuration, the server's connections to that address are
@@ -281,3 +281,19 @@ def test_the_charts_pod_does_not_stop_while_the_majority_needs_it(cluster, tmp_p
         down.start()
         assert leave.wait(60) == 0
     assert health(down, "ready")[0] == 200
+
+
+def test_a_wait_for_changes_fails_on_a_member_that_is_cut_off(cluster):
+    leader = cluster.leader()
+    wait_for(lambda: leader.write("ALTER DATABASE `default` SET OPTION txLogEnrichment 'DIFF'") == [], "streams")
+    cut = cluster.followers()[0]
+    with Bolt(cut.address, (5, 8), AUTH) as bolt:
+        bolt.run("CALL db.cdc.current()", extra={"mode": "r"})
+        bolt.send(RUN, "CALL db.cdc.wait('', [], 86400)", {}, {"mode": "r"})
+        wait_for(lambda: cut.query("SHOW TRANSACTIONS WHERE currentQuery STARTS WITH 'CALL db.cdc.wait'"), "the wait")
+        for other in cluster.servers.values():
+            if other is not cut:
+                close(other, cut)
+                close(cut, other)
+        with pytest.raises(Failure, match="TransientError"):
+            bolt.answer()
