@@ -1,4 +1,5 @@
 """page.py WEB OUT: builds the browser page in WEB and writes it as C++ to OUT.
+page.py WEB --dist: copies it to WEB/dist instead, for the page's tests.
 
 A page already built from the same files is taken from the cache ($XDG_CACHE_HOME/graft/page), so that a second build
 directory costs nothing. If npm is missing or fails, the program is built without a page, and OUT.failed is created.
@@ -31,7 +32,7 @@ def build(folder):
     npm = shutil.which("npm")
     if npm is None:
         raise OSError("npm is not installed (Node 20)")
-    subprocess.run([npm, "ci", "--prefer-offline", "--no-audit", "--no-fund", "--silent"], cwd=WEB, check=True)
+    subprocess.run([pathlib.Path(__file__).resolve().parents[1] / "scripts/npm-install", WEB], check=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as temporary:
         made = pathlib.Path(temporary) / "dist"
         options = ["--outDir", made, "--emptyOutDir", "--logLevel", "warn"]
@@ -39,19 +40,30 @@ def build(folder):
         made.rename(folder)
 
 
+def built_page():
+    folder = CACHE / key()
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with open(CACHE / "lock", "w") as lock:  # two builds may start at the same time
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            build(folder)
+    return folder
+
+
 def literal(data):
     return '"' + "".join(f"\\{byte:03o}" for byte in data) + '"'
 
 
-def main():
-    folder, files = CACHE / key(), []
+def write_dist():
+    shutil.rmtree(WEB / "dist", ignore_errors=True)
+    shutil.copytree(built_page(), WEB / "dist")
+
+
+def write_source():
+    files = []
     failed = OUT.with_name(OUT.name + ".failed")
     try:
-        CACHE.mkdir(parents=True, exist_ok=True)
-        with open(CACHE / "lock", "w") as lock:  # two builds may start at the same time
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            if not folder.exists():
-                build(folder)
+        folder = built_page()
         files = sorted(p for p in folder.rglob("*") if p.is_file())
         failed.unlink(missing_ok=True)
     except (OSError, subprocess.CalledProcessError) as error:
@@ -69,4 +81,7 @@ def main():
         out.write("}  // namespace graft::server\n")
 
 
-main()
+if sys.argv[2] == "--dist":
+    write_dist()
+else:
+    write_source()

@@ -1,5 +1,6 @@
 """scripts/lint finds the files that are not exempt, and each of its tools fails on a bad one."""
 
+import os
 import shutil
 import subprocess
 
@@ -14,12 +15,13 @@ BAD_SHELL = "#!/bin/sh\nrm $1\n"
 
 
 @pytest.fixture
-def tree(tmp_path):
+def tree(tmp_path, monkeypatch):
     """A source tree without git, with the project's lint settings and tools."""
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / ".cache"))
     (tmp_path / "scripts").mkdir()
     for name in ("scripts/lint", ".clang-tidy", ".ruff.toml"):
         shutil.copy(ROOT / name, tmp_path / name)
-    for name in (".venv", "scripts/eslint"):
+    for name in (".venv", "scripts/eslint", "scripts/npm-install"):
         (tmp_path / name).symlink_to(ROOT / name)
     return tmp_path
 
@@ -28,7 +30,7 @@ def lint(tree, files, exempt=(), arguments=()):
     for name, text in files.items():
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
         (tree / name).write_text(text)
-    (tree / "scripts/lint-exempt.txt").write_text("\n".join(["scripts/lint", *exempt]))
+    (tree / "scripts/lint-exempt.txt").write_text("\n".join(["scripts/lint", "scripts/npm-install", *exempt]))
     done = subprocess.run([tree / "scripts/lint", *arguments], cwd=tree, capture_output=True, text=True, check=False)
     return done.returncode, done.stdout + done.stderr
 
@@ -69,6 +71,22 @@ def test_files_may_have_the_same_local_names(tree):
     helper = "namespace {\nint helper = 0;\n}\n"
     code, output = lint(tree, {"src/base/a_test.cc": helper, "src/base/b_test.cc": helper + BAD_CPP})
     assert code == 1 and "bugprone-integer-division" in output and "redefinition" not in output
+
+
+def test_a_file_is_checked_again_when_a_header_behind_it_changes(tree):
+    headers = {"src/base/a.h": '#include "base/b.h"\n', "src/base/b.h": "using Number = double;\n"}
+    source = {"src/base/a.cc": '#include "base/a.h"\ndouble half(Number n) { return 1.0 * (n / 2); }\n'}
+    assert lint(tree, headers | source, headers) == (0, "")
+    for _ in range(2):  # a failure is not remembered
+        code, output = lint(tree, {"src/base/b.h": "using Number = int;\n"}, headers)
+        assert code == 1 and "bugprone-integer-division" in output
+
+
+def test_a_file_that_has_passed_is_not_checked_again(tree):
+    assert lint(tree, {"scripts/good": "#!/bin/sh\ntrue\n"}) == (0, "")
+    (stamp,) = (tree / ".cache/graft/lint").iterdir()
+    os.utime(stamp, (0, 0))
+    assert lint(tree, {}) == (0, "") and stamp.stat().st_mtime == 0
 
 
 def test_the_list_of_exempt_files_only_shrinks():
