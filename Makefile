@@ -92,10 +92,11 @@ test-packaging: programs
 
 # Only the unit tests.
 unit: build
-	ctest --test-dir build --output-on-failure
+	ctest --test-dir build --output-on-failure -j $(JOBS)
 
+# LAYERS="cypher server" chooses layers, and SANITIZER=asan or tsan one half.
 test-sanitizers: setup
-	@scripts/run-sanitizers
+	@JOBS=$(JOBS) scripts/run-sanitizers $(SANITIZER) $(LAYERS)
 
 # Random queries on Graft and Neo4j: tests/differential/README.md
 differential: build

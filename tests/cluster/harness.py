@@ -3,6 +3,7 @@
 Waits are for conditions with deadlines, never fixed sleeps. Only processes started here are ever signalled.
 """
 
+import functools
 import itertools
 import json
 import os
@@ -46,12 +47,33 @@ def wait_for(condition, what, seconds=30.0, interval=0.02):
 
 
 # Below the range from which the kernel takes the ports of outgoing connections: such a connection could take the port
-# between our check that it is free and the server's listen.
-candidates = itertools.cycle(random.sample(range(10000, 30000), 20000))
+# between our check that it is free and the server's listen. Unit tests and the page's tests use ports above these.
+PORTS = range(10000, 20000)
+PORTS_PER_PROCESS = 500
+
+
+@functools.cache
+def own_ports():
+    """A block of ports that no other test process uses, as an endless sequence, and the socket that reserves it.
+
+    A port that looks free may belong to a server that is stopped, not yet started, or on another loopback address.
+    """
+    blocks = PORTS[::PORTS_PER_PROCESS]
+    for first in random.sample(blocks, len(blocks)):
+        reservation = socket.socket()
+        try:
+            reservation.bind(("127.0.0.1", first))
+        except OSError:
+            reservation.close()
+            continue
+        others = range(first + 1, first + PORTS_PER_PROCESS)
+        return itertools.cycle(random.sample(others, len(others))), reservation
+    raise AssertionError(f"{len(blocks)} test processes have reserved all ports: run fewer at once")
 
 
 def free_ports(host, count):
     """Free ports that this process has not returned recently."""
+    candidates, _ = own_ports()
     ports = []
     while len(ports) < count:
         port = next(candidates)
@@ -215,11 +237,11 @@ class Server:
     def write(self, text, parameters=None):
         return self.query(text, parameters, access=neo4j.WRITE_ACCESS)
 
-    def raft_nodes(self):
-        return self.query("CALL db.bolt.listRaftNodes()")
+    def raft_nodes(self, **keys):
+        return self.query("CALL db.bolt.listRaftNodes()", **keys)
 
-    def raft_status(self):
-        return json.loads(self.query("CALL db.bolt.getRaftStatus()")[0]["status"])
+    def raft_status(self, **keys):
+        return json.loads(self.query("CALL db.bolt.getRaftStatus()", **keys)[0]["status"])
 
     def wait_listening(self):
         """Waits for the Bolt port, which may open after the first lines of the trace."""
@@ -298,16 +320,18 @@ class Cluster:
 
     def leader(self, seconds=20):
         """The server that a majority names as leader."""
+        # A frozen member's kernel still accepts connections, and the driver would wait a minute for the handshake.
+        impatient = {"connection_acquisition_timeout": 3.0}
 
         def find():
             for server in self.alive():
                 try:
-                    rows = server.raft_nodes()
+                    rows = server.raft_nodes(**impatient)
                 except (neo4j.exceptions.DriverError, neo4j.exceptions.Neo4jError, OSError):
                     continue
                 for row in rows:
                     if row["is_leader"] and self.servers[row["node_id"]].running():
-                        status = self.servers[row["node_id"]].raft_status()
+                        status = self.servers[row["node_id"]].raft_status(**impatient)
                         if status["raftState"].lower().endswith("leader"):
                             return self.servers[row["node_id"]]
             return None

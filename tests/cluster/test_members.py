@@ -75,7 +75,6 @@ def test_leadership_does_not_go_to_a_member_that_sleeps(cluster, state):
     finally:
         ended.set()
         client.join()
-    # Not cluster.leader(): it may ask the frozen member, for which the driver waits a minute.
     assert leader.raft_status()["raftState"].lower().endswith("leader")
 
 

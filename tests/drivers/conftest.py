@@ -1,10 +1,5 @@
-import pathlib
-import sys
-
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from harness import PROGRAM, Cluster, Server, tls_keys  # noqa: E402
+from harness import PROGRAM, Cluster, Server, tls_keys
 
 
 @pytest.fixture(scope="session", autouse=True)

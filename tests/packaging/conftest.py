@@ -1,14 +1,10 @@
 import os
-import pathlib
 import shutil
-import sys
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from containers import Network, require_containers, run  # noqa: E402
-from harness import BUILD  # noqa: E402
-from image import Image  # noqa: E402
+from containers import Network, require_containers, run
+from harness import BUILD
+from image import Image
 
 
 @pytest.fixture(scope="session")

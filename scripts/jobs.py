@@ -1,0 +1,200 @@
+"""Runs commands side by side, prints each one's output when it ends, and then a summary.
+
+A job belongs to a pool, which limits how many run at once and sets their priority. Within a pool, jobs start in the
+order given. Nothing that a job has started outlives the run.
+"""
+
+import contextlib
+import ctypes
+import os
+import re
+import signal
+import subprocess
+import time
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+
+POLL_S = 0.1
+GRACE_S = 20  # for an interrupted job to stop its servers and to say where it was
+PR_SET_CHILD_SUBREAPER = 36
+
+# The line in which ctest, pytest, vitest or the TCK's runner count their tests.
+COUNTS = re.compile(r"^.*\b\d+(?:% tests)? (?:passed|failed)\b.*$", re.MULTILINE)
+
+
+@dataclass(eq=False)
+class Pool:
+    size: int
+    niceness: int = 0
+
+
+@dataclass(eq=False)
+class Job:
+    name: str
+    command: list[str]
+    pool: Pool
+    needs: "Job | None" = None  # has to pass first
+    env: dict[str, str] = field(default_factory=dict)
+    alone: bool = False  # starts when all jobs before it have ended
+    quiet: bool = False  # its output is shown only if it fails
+    limit_s: float = 3600
+
+
+@dataclass
+class Outcome:
+    verdict: str
+    seconds: float = 0
+    cpu_seconds: float = 0
+    counts: str = ""
+
+    @property
+    def passed(self) -> bool:
+        return self.verdict == "passed"
+
+
+NOT_RUN = Outcome("not run")
+
+
+def lower_priority(niceness: int) -> None:
+    """For the first process of a session. Linux may share processors between sessions first, and servers have their own."""
+    os.nice(niceness)
+    for _ in range(10):
+        try:
+            Path("/proc/self/autogroup").write_text(str(niceness))
+        except BlockingIOError:  # only root may do this more than ten times a second
+            time.sleep(0.1)
+            continue
+        except OSError:  # this kernel does not group by session
+            pass
+        return
+
+
+class RunningJob:
+    def __init__(self, job: Job, log: Path) -> None:
+        self.job, self.log, self.started = job, log, time.monotonic()
+        self.stopped_because = ""
+        self.deadline = self.started + job.limit_s
+        with log.open("wb") as output:
+            self.process = subprocess.Popen(
+                ["env", *(f"{name}={value}" for name, value in job.env.items()), *job.command],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+                preexec_fn=partial(lower_priority, job.pool.niceness),  # noqa: PLW1509 (there is one thread)
+            )
+
+    def stop(self, reason: str) -> None:
+        if not self.stopped_because:
+            self.stopped_because, self.deadline = reason, time.monotonic() + GRACE_S
+            os.killpg(self.process.pid, signal.SIGINT)
+
+    def enforce_deadline(self) -> None:
+        if time.monotonic() < self.deadline:
+            return
+        if self.stopped_because:
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.stop("TIMED OUT")
+
+    def finish(self, status: int, cpu_seconds: float) -> Outcome:
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        verdict = self.stopped_because or ("FAILED" if status else "passed")
+        output = self.log.read_text(errors="replace")
+        counts = ["", *COUNTS.findall(output)][-1].strip("= ")
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, counts)
+        print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
+        if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.passed):
+            print(output.rstrip(), flush=True)
+        return outcome
+
+
+def children() -> list[int]:
+    found = []
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError, IndexError):  # it has ended meanwhile
+            if int(stat.read_bytes().rpartition(b")")[2].split()[1]) == os.getpid():
+                found.append(int(stat.parent.name))
+    return found
+
+
+def kill_descendants() -> None:
+    """A subreaper inherits the children of each child that it kills."""
+    while left := children():
+        for pid in left:
+            os.kill(pid, signal.SIGKILL)
+        os.waitpid(-1, 0)
+
+
+class Scheduler:
+    def __init__(self, jobs: list[Job], logs: Path) -> None:
+        self.jobs, self.logs = jobs, logs
+        self.waiting = list(jobs)
+        self.running: dict[int, RunningJob] = {}
+        self.outcomes: dict[Job, Outcome] = {}
+        self.interrupted = False
+
+    def may_start(self, job: Job) -> bool:
+        if job.alone and (self.running or job is not self.waiting[0]):
+            return False
+        if job.needs and job.needs not in self.outcomes:
+            return False
+        return sum(other.job.pool is job.pool for other in self.running.values()) < job.pool.size
+
+    def start_jobs(self) -> None:
+        for job in filter(self.may_start, list(self.waiting)):
+            self.waiting.remove(job)
+            if job.needs and not self.outcomes[job.needs].passed:
+                self.outcomes[job] = NOT_RUN
+                continue
+            started = RunningJob(job, self.logs / (re.sub(r"\W+", "-", job.name) + ".log"))
+            self.running[started.process.pid] = started
+
+    def reap(self) -> None:
+        """Inherited processes too: a test may wait for a daemon to be gone."""
+        while self.running:
+            pid, status, usage = os.wait4(-1, os.WNOHANG)
+            if pid == 0:
+                return
+            if ended := self.running.pop(pid, None):
+                self.outcomes[ended.job] = ended.finish(status, usage.ru_utime + usage.ru_stime)
+
+    def run(self) -> None:
+        while self.waiting or self.running:
+            if self.interrupted:
+                self.waiting.clear()
+            self.start_jobs()
+            for running in self.running.values():
+                if self.interrupted:
+                    running.stop("interrupted")
+                running.enforce_deadline()
+            time.sleep(POLL_S)
+            self.reap()
+
+    def summarize(self, seconds: float) -> bool:
+        """Returns whether all jobs have passed."""
+        rows = [(job.name, self.outcomes.get(job, NOT_RUN)) for job in self.jobs]
+        failures = sum(not outcome.passed for _, outcome in rows)
+        cpu_seconds = sum(outcome.cpu_seconds for _, outcome in rows)
+        rows.append(("all", Outcome("FAILED" if failures else "passed", seconds, cpu_seconds)))
+        width = max(len(name) for name, _ in rows)
+        print(f"\n{'':{width}}  {'result':11} seconds  CPU s")
+        for name, o in rows:
+            print(f"{name:{width}}  {o.verdict:11} {o.seconds:7.0f} {o.cpu_seconds:6.0f}  {o.counts}".rstrip())
+        return not failures
+
+
+def run(jobs: list[Job], logs: Path) -> int:
+    """Returns the exit code: 0 if all jobs have passed. A job is listed after the one that it needs."""
+    logs.mkdir(parents=True, exist_ok=True)
+    print(f"{len(jobs)} jobs; {logs} has their output while they run", flush=True)
+    scheduler, started = Scheduler(jobs, logs), time.monotonic()
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: setattr(scheduler, "interrupted", True))
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    try:
+        scheduler.run()
+    finally:
+        kill_descendants()
+    passed = scheduler.summarize(time.monotonic() - started)
+    return 130 if scheduler.interrupted else int(not passed)

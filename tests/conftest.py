@@ -1,0 +1,29 @@
+"""What all pytest suites share: their helper modules, the order of a parallel run, and GRAFT_NO_SKIPS."""
+
+import os
+import pathlib
+import sys
+
+import pytest
+
+TESTS = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = sorted({str(module.parent) for module in TESTS.glob("*/test_*.py")})
+
+# The modules that take longest. They start first, so that no worker begins one when the others are nearly done.
+LONGEST = ["cluster/test_failover.py", "cluster/test_manual.py", "cluster/test_tutorial.py"]
+
+
+def pytest_collection_modifyitems(items):
+    if "PYTEST_XDIST_WORKER" in os.environ:
+        rank = {TESTS / module: position for position, module in enumerate(LONGEST)}
+        items.sort(key=lambda item: rank.get(item.path, len(rank)))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    """On machines that are meant to run everything, such as CI's, a skipped test fails."""
+    report = yield
+    if os.environ.get("GRAFT_NO_SKIPS") and report.skipped and not hasattr(report, "wasxfail"):
+        report.outcome = "failed"
+        report.longrepr = f"GRAFT_NO_SKIPS is set. {report.longrepr[2]}"
+    return report

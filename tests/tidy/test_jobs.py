@@ -1,0 +1,69 @@
+"""scripts/jobs.py, which runs the suites: no failure is lost, and nothing outlives it."""
+
+import pathlib
+import signal
+import subprocess
+import sys
+
+import pytest
+from harness import ROOT, wait_for
+
+PROGRAM = """
+import pathlib, sys
+import jobs
+jobs.GRACE_S = 0.2
+one, two = jobs.Pool(1), jobs.Pool(2, niceness=1)
+def job(name, script, pool=two, **options):
+    return jobs.Job(name, ["sh", "-c", script], pool, **options)
+sys.exit(jobs.run([{}], pathlib.Path("logs")))
+"""
+# Ignores Ctrl-C, and has a child in a session of its own, like a server.
+STUBBORN = "trap '' INT; setsid sleep 600 & echo $! >new; mv new child; sleep 600"
+
+
+def start(folder, jobs):
+    command = [sys.executable, "-c", PROGRAM.format(jobs)]
+    environment = {"PYTHONPATH": str(ROOT / "scripts"), "PATH": "/usr/bin:/bin"}
+    return subprocess.Popen(command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True)
+
+
+def finish(runner):
+    """The exit code, the output, and the summary's results by job."""
+    output = runner.communicate()[0]
+    rows = output.rpartition("CPU s\n")[2].splitlines()
+    return runner.returncode, output, {row.split()[0]: row.split(maxsplit=1)[1][:11].strip() for row in rows}
+
+
+def test_jobs_run_side_by_side_within_their_pools(tmp_path):
+    jobs = """
+        job("a", "touch a; until [ -e b ]; do sleep 0.01; done"), job("b", "touch b; echo 7 passed in 1s"),
+        job("first", "mkdir turn && sleep 0.3 && rmdir turn", one), job("second", "mkdir turn", one),
+        job("last", "test -e turn -a -e a -a $WORD = yes", alone=True, env={"WORD": "yes"})"""
+    code, output, results = finish(start(tmp_path, jobs))
+    assert code == 0 and set(results.values()) == {"passed"}, output
+    assert "7 passed in 1s" in output.rpartition("CPU s")[2]
+
+
+def test_a_failure_stops_only_what_needs_it(tmp_path):
+    jobs = """
+        build := job("build", "echo the reason; false", quiet=True), job("test", "true", needs=build),
+        job("other", "echo chatter", quiet=True), jobs.Job("missing", ["./missing"], one)"""
+    code, output, results = finish(start(tmp_path, jobs))
+    assert code == 1 and "the reason" in output and "chatter" not in output
+    assert results == {"build": "FAILED", "test": "not run", "other": "passed", "missing": "FAILED", "all": "FAILED"}
+
+
+def test_a_hanging_job_is_ended(tmp_path):
+    code, _, results = finish(start(tmp_path, f'job("hangs", "{STUBBORN}", one, limit_s=1), job("next", "true", one)'))
+    assert code == 1 and results == {"hangs": "TIMED OUT", "next": "passed", "all": "FAILED"}
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_ends_everything(tmp_path, number):
+    runner = start(tmp_path, f'job("hangs", "{STUBBORN}", one), job("next", "true", one)')
+    child = pathlib.Path("/proc", wait_for(lambda: (tmp_path / "child").read_text().strip(), "it has a child", 300))
+    assert child.exists()
+    runner.send_signal(number)
+    code, _, results = finish(runner)
+    assert code == 130 and results == {"hangs": "interrupted", "next": "not run", "all": "FAILED"}
+    assert not child.exists()
