@@ -47,6 +47,11 @@ class TermSet {
   bool everything_ = false;
 };
 
+// Moving an InlinedVector copies its unused room too, which GCC takes for a fault.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 // The terms of a set without their entities and values: which property keys, labels, types and indexes they concern.
 // It also covers what another run of the same statement may touch.
 class Outline {
@@ -64,6 +69,7 @@ class Outline {
   absl::InlinedVector<uint64_t, 12> kinds_;
   bool everything_ = false;
 };
+#pragma GCC diagnostic pop
 
 struct IndexRangeRead {
   IndexId index;
