@@ -10,7 +10,24 @@ TESTS = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = sorted({str(module.parent) for module in TESTS.glob("*/test_*.py")})
 
 # The modules that take longest. They start first, so that no worker begins one when the others are nearly done.
-LONGEST = ["cluster/test_failover.py", "cluster/test_manual.py", "cluster/test_tutorial.py"]
+LONGEST = [
+    "cluster/test_tutorial.py",
+    "cluster/test_failover.py",
+    "drivers/test_statements.py",
+    "cluster/test_acid.py",
+    "tools/test_backup.py",
+    "tools/test_backup_cluster.py",
+    "cluster/test_upgrade.py",
+    "cluster/test_story.py",
+    "cluster/test_large.py",
+    "cluster/test_manual.py",
+    "cluster/test_disks.py",
+    "cluster/test_cut_off.py",
+    "drivers/test_one_client.py",
+    "tools/test_backup_databases.py",
+    "tools/test_backup_moments.py",
+    "tools/test_backup_s3.py",
+]
 
 
 def pytest_collection_modifyitems(items):

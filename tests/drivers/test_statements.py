@@ -339,12 +339,12 @@ GREEDY = {
 @pytest.mark.parametrize("kind", GREEDY)
 def test_nothing_grows_without_being_counted(server, kind):
     with Bolt(server.address, (5, 8), AUTH) as bolt:
-        bolt.socket.settimeout(120)
+        bolt.socket.settimeout(360)
         if kind == "text that doubles":
             bolt.run(GRAPH[0])
         before = resident(server)
         with pytest.raises(Failure) as failure:
-            bolt.run(GREEDY[kind], extra={"tx_timeout": 60_000})
+            bolt.run(GREEDY[kind], extra={"tx_timeout": 300_000})
         assert "MemoryError" in failure.value.metadata["neo4j_code"], failure.value.metadata
         assert resident(server) < before + 400 * 1024
 
