@@ -104,6 +104,7 @@ std::unique_ptr<ProcedureRows> wait_for_changes(const ProcedureCall& call) {
   if (rows->has_next()) return rows;
   const env::Duration now = call.query.monotonic(), limit = call.query.options().timeout;
   if (!wait.deadline) {
+    call.query.refuse_briefly();  // the time limit of a brief run is not the statement's
     using Seconds = std::chrono::duration<double>;
     const auto time = std::chrono::duration_cast<env::Duration>(Seconds(std::min(seconds, kLongestSeconds)));
     wait.deadline = now + (limit > env::Duration(0) ? std::min(time, limit) : time);
