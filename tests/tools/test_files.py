@@ -50,6 +50,19 @@ def nodes(text, clean=PEOPLE, said="", arguments=N, **others):
     return arguments, files_of(text, **others), N, files_of(clean), said
 
 
+def rated(text, labels="User:Film"):
+    """User 2 has rated film 1."""
+    files = {"u.csv": "userId,name\n1,u1\n2,u2\n", "f.csv": "no,name\n1,f1\n2,f2\n"}
+    arguments = f"--nodes User=u.csv --nodes Film=f.csv --relationships R:{labels}=r.csv"
+    return arguments, {**files, "r.csv": text}, arguments, {**files, "r.csv": "from,to\n2,1\n"}, ""
+
+
+def with_id(header):
+    """The second column is the id."""
+    files = files_of(header + "\n2,1\n1,2\n", r="from,to\n1,2\n")
+    return R, files, R, files, header.split(",")[1] + ":ID(P)"
+
+
 SAME = {  # arguments and files; those of a clean import; what the output says
     "own id first": ends("id,start,end\n1,2,3\n2,3,1\n", "from,to,id\n2,3,1\n3,1,2\n", "start:START_ID, end:END_ID"),
     "gremlin": ends("~id,~from,~to\n1,2,3\n", "from,to,~id\n2,3,1\n"),
@@ -63,6 +76,17 @@ SAME = {  # arguments and files; those of a clean import; what the output says
     "only later ids": ends("x,y,start,end\nu,v,2,3\n", "from,to,x,y\n2,3,u,v\n"),
     "id is the start": ends("id,friend,since\n1,2,1990\n", "from,to,since\n1,2,1990\n"),
     "named ends": ends("id,a_id,b_id\n1,2,3\n", "from,to,id\n3,2,1\n", arguments=R + " --ends b_id,a_id"),
+    "ends named after labels": rated("filmId,userId\n1,2\n"),
+    "dotted ends": rated("Film.no,User.userId\n1,2\n"),
+    "plural ends": rated("FILMS,users\n1,2\n"),
+    "one end named": rated("movie,user_id\n1,2\n"),
+    "end named after the id": rated("no,viewer\n1,2\n"),
+    "a measure": ends("a,b,stars\n1,2,3\n", "from,to,stars\n1,2,3\n"),
+    "a pair of names": ends("user1,user2,x\n1,2,3\n", "from,to,x\n1,2,3\n"),
+    "later ends of one label": ends("x,P.id,P.id\n3,1,2\n", "from,to,x\n1,2,3\n"),
+    "dotted id": with_id("a.rank,a.id"),
+    "own id after another": with_id("team_id,pId"),
+    "id after an index": with_id("index,p_id"),
     "float ends": ends("from,to\n1,2.0\n2,3.0\n", "from,to\n1,2\n2,3\n"),
     "padded type": ends(":START_ID,:END_ID,:TYPE\n1,2,A \n2, 1, A\n", ":START_ID,:END_ID,:TYPE\n1,2,A\n2,1,A\n"),
     "capitals in a part": nodes(HEAD, arguments=TWO, q="\ufeffID,Name,Age\n" + TAIL),
@@ -156,6 +180,9 @@ def test_a_clean_file_brings_no_warning(tmp_path):
 REFUSED = [
     (R, files_of(r="id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
     (R, files_of(r="knows_id,person_id,friend_id\n1,2,3\n2,3,1\n"), "--ends START,END"),
+    (R, files_of(r="employee_id,level,manager_id\n1,3,2\n"), "since 'manager_id' has ids"),
+    (R, files_of(r="h,r,t\n1,3,2\n"), "since 't' has ids"),
+    (R, files_of("rank,member_id\n2,1\n1,2\n", r="from,to\n1,2\n"), "TYPE:P.member_id:P.member_id=r.csv"),
     (R, files_of(r="a,b,start,end\n1,2,2,3\n"), "--ends START,END"),
     (R, files_of("id\nada\nbob\ncy\n", r="ada,bob\nbob,cy\n"), "are ids of nodes: add a header, or give --no-header"),
     (R, files_of(r="# Directed graph\n# From\tTo\n1\t2\n"), "comment: give --skip-lines"),

@@ -132,7 +132,18 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
   if (source.doubts_header()) GRAFT_TRY(with_place(path, check_header(source)));
   if (csv && !source.trust_header)
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
+  source.start_nodes = end_nodes(source.start);
+  source.end_nodes = end_nodes(source.end);
   return with_place(path, columns_from_header(&source, needs_ids));
+}
+
+// where: LABEL, LABEL.PROPERTY or empty.
+EndNodes Importer::end_nodes(const std::string& where) const {
+  const size_t dot = where.find('.');
+  if (dot != std::string::npos) return {where.substr(0, dot), where.substr(dot + 1)};
+  const auto space = where.empty() && spaces_.size() == 1 ? spaces_.begin() : spaces_.find(where);
+  if (space == spaces_.end() || space->second.stored_as.empty()) return {where, ""};
+  return {space->second.stored_as.begin()->first, space->second.stored_as.begin()->second};
 }
 
 Status Importer::take_sample(ImportSource& source) {
@@ -166,6 +177,7 @@ Status Importer::prepare_ids(const ImportSource& source) {
   const SourceColumn* id = source.column(SourceColumn::Role::kId);
   if (id == nullptr) return {};
   ImportedIds& space = spaces_[id->space];
+  if (!source.rival_id.empty()) space.rival = source.rival_id;
   if (!id->stored() || source.names.empty()) return {};
   const std::string& label = source.names.front();
   if (!space.stored_as.emplace(label, id->name).second) return {};
@@ -183,6 +195,10 @@ Result<const IdSpace*> Importer::imported_space(const ImportSource& source, cons
     const bool alike =
         end.space.empty() ? spaces_.size() == 1 : source.start.empty() && absl::EqualsIgnoreCase(name, end.space);
     if (spaces_.contains(end.space) ? name != end.space : !alike) continue;
+    if (end.name.empty() && !space.rival.empty())
+      return bad_input(
+          "{0} may refer to the nodes' first column or to '{1}': say which, as in TYPE:{2}.{1}:{2}.{1}={0}",
+          source.paths.front(), space.rival, name.empty() ? "LABEL" : name);
     const auto by_name = [&](const auto& stored) { return stored.second == end.name; };
     if (end.name.empty() || space.stored_as.empty() || std::ranges::any_of(space.stored_as, by_name)) return &space.ids;
     if (!sink_.online())

@@ -32,6 +32,7 @@ class Importer {
   struct ImportedIds {
     IdSpace ids;
     std::set<LabelAndKey> stored_as;
+    std::string rival;  // see ImportSource::rival_id
   };
 
   Status run_steps(ImportPlan& plan);
@@ -40,6 +41,7 @@ class Importer {
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);
   Status find_columns(ImportSource& source, bool needs_ids);
+  EndNodes end_nodes(const std::string& where) const;
   Status take_sample(ImportSource& source);
   Status infer_types(ImportSource& source);
   Status prepare_ids(const ImportSource& source);

@@ -32,6 +32,13 @@ constexpr std::string_view kRowWords[] = {"id",    "key",          "uuid", "inde
 constexpr std::string_view kPropertyWords[] = {"weight", "type",   "label", "relation", "predicate", "since",
                                                "date",   "time",   "year",  "at",       "timestamp", "count",
                                                "score",  "rating", "value", "amount",   "cost",      "distance"};
+// Small whole numbers in these say nothing against the ends, though they may equal ids.
+constexpr std::string_view kMeasureWords[] = {
+    "strength", "stars", "km",   "miles",  "length",  "duration", "minutes",   "hours",     "days",
+    "years",    "age",   "rank", "price",  "qty",     "quantity", "capacity",  "frequency", "priority",
+    "position", "order", "size", "sign",   "percent", "month",    "day",       "stops",     "times",
+    "votes",    "grade", "dist", "degree", "share",   "total",    "confidence"};
+constexpr std::string_view kRowNumberWords[] = {"index", "idx", "row", "unnamed"};
 
 bool is_listed(std::string_view word, WordList words) { return std::ranges::find(words, word) != words.end(); }
 
@@ -56,6 +63,30 @@ std::vector<std::string> words_of_name(std::string_view name) {
     words.emplace_back(suffix);
   }
   return words;
+}
+
+// What is left of a name without words such as "id" and "from", digits and the plural: "user" for "fromUser_id2".
+std::string stem_of_name(std::string name) {
+  std::erase_if(name, [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); });
+  std::string stem;
+  for (const std::string& word : words_of_name(name))
+    if (!is_listed(word, kIdWords) && !is_listed(word, kStartWords) && !is_listed(word, kEndWords)) stem += word;
+  for (const std::string_view suffix : {"id", "s", "e"})
+    if (stem.size() > suffix.size() && stem.ends_with(suffix)) stem.resize(stem.size() - suffix.size());
+  if (stem.ends_with('y')) stem.back() = 'i';
+  return stem;
+}
+
+// After their label, their id, or both: User, userId, User.email.
+bool is_named_after(const std::string& name, const EndNodes& nodes) {
+  const std::string stem = stem_of_name(name), label = stem_of_name(nodes.label);
+  if (!label.empty() && stem_of_name(name.substr(0, name.find('.'))) == label) return true;
+  return !stem.empty() &&
+         (stem == label || stem == stem_of_name(nodes.key) || stem == stem_of_name(nodes.label + ' ' + nodes.key));
+}
+
+bool has_word_of(const std::string& name, WordList list) {
+  return std::ranges::any_of(words_of_name(name), [&](const std::string& word) { return is_listed(word, list); });
 }
 
 // What a column's name says about it.
@@ -131,6 +162,35 @@ bool doubts_first_columns(const ImportSource& source, const std::vector<NameHint
          std::ranges::adjacent_find(keys) == keys.end();
 }
 
+// The columns that are named after these nodes, and not after the others; of several, those that also say "id".
+std::vector<NameHint> columns_of_nodes(const ImportSource& source, std::vector<NameHint> hints, const EndNodes& nodes,
+                                       const EndNodes& others) {
+  std::erase_if(hints, [&](const NameHint& hint) {
+    const std::string& name = source.columns[hint.column].name;
+    return !is_named_after(name, nodes) || (others != nodes && is_named_after(name, others));
+  });
+  if (std::ranges::any_of(hints, &NameHint::id)) std::erase_if(hints, std::not_fn(&NameHint::id));
+  return hints;
+}
+
+// The columns after the first two that nothing in the names sets apart from ends.
+std::vector<size_t> later_candidates(const ImportSource& source, const std::vector<NameHint>& hints) {
+  const auto name = [&](size_t i) -> const std::string& { return source.columns[hints[i].column].name; };
+  const auto akin = [&](size_t i) {
+    constexpr size_t kSharedLetters = 4;  // follower and followed
+    return stem_of_name(name(0)).substr(0, kSharedLetters) == stem_of_name(name(i)).substr(0, kSharedLetters);
+  };
+  const bool paired = akin(1) || (name(0).starts_with("a.") && name(1).starts_with("b."));  // Kuzu's names
+  std::vector<size_t> later;
+  for (size_t i = 2; i < hints.size(); ++i) {
+    const bool of_nodes = is_named_after(name(i), source.start_nodes) || is_named_after(name(i), source.end_nodes);
+    const bool measure = hints[i].property || (!hints[i].id && has_word_of(name(i), kMeasureWords));
+    if (of_nodes || (!measure && !hints[i].own_id && (!paired || hints[i].id || akin(i))))
+      later.push_back(hints[i].column);
+  }
+  return later;
+}
+
 ColumnPair choose_ends(ImportSource* source) {
   if (const auto& given = source->end_columns; given.size() == 2)
     if (const ColumnPair pair = properties_called(*source, given[0], given[1])) return pair;
@@ -147,6 +207,15 @@ ColumnPair choose_ends(ImportSource* source) {
   }
   const bool doubted = doubts_first_columns(*source, hints);
   EndGuess& guess = source->guess;
+  const auto starts = columns_of_nodes(*source, hints, source->start_nodes, source->end_nodes);
+  const auto ends = columns_of_nodes(*source, hints, source->end_nodes, source->start_nodes);
+  const bool alike = source->start_nodes == source->end_nodes;
+  if (alike && !named && starts.size() == 2 && starts[0].id) return std::pair(starts[0].column, starts[1].column);
+  if (!alike && starts.size() == 1 && ends.size() == 1) {
+    if (!named || !certain) return std::pair(starts[0].column, ends[0].column);
+    if (named != ColumnPair({starts[0].column, ends[0].column})) guess.rivals = {starts[0].column, ends[0].column};
+    return named;
+  }
   if (named) {
     // person_id, company_id, from, to: the last two may be years.
     const bool bare = !hint_of_name(source->columns[named->first].name, 0).id;
@@ -159,6 +228,12 @@ ColumnPair choose_ends(ImportSource* source) {
   }
   if (!source->end_columns.empty() && hints.size() > 2) return std::nullopt;  // the names given may be misspelt
   guess.by_position = true;
+  guess.later = later_candidates(*source, hints);
+  for (const size_t rival : guess.rivals) std::erase(guess.later, rival);  // their values may settle it
+  const auto is_only = [](const std::vector<NameHint>& found, size_t column) {
+    return found.size() == 1 && found[0].column == column;
+  };
+  if (!alike && (is_only(starts, second) || is_only(ends, first))) return std::pair(second, first);
   return std::pair(first, second);
 }
 
@@ -176,14 +251,28 @@ SourceColumn* guess_id_column(ImportSource* source, bool needs_ids) {
   if (const auto id = property_called(*source, "id")) return &source->columns[*id];
   const std::vector<NameHint> hints = hints_of_properties(*source);
   if (!needs_ids || hints.empty()) return nullptr;
+  SourceColumn* const first = &source->columns[hints[0].column];
   // Numbers in another first column, such as a rank, could pass for the ids that relationships have.
-  if (!hints[0].id && holds_whole_numbers(source->sample.columns[hints[0].column])) {
-    const std::string label = source->names.empty() ? "node" : source->names.front();
-    for (const std::string& name : {label + "_id", label + "id", label + " id", std::string("_id"), std::string("~id"),
-                                    std::string("node_id"), std::string("nodeid"), std::string("_key")})
-      if (const auto id = property_called(*source, name)) return &source->columns[*id];
+  const EndNodes own{source->names.empty() ? "" : source->names.front(), ""};
+  const auto is_own_id = [&](const NameHint& hint) {
+    const std::string& name = source->columns[hint.column].name;
+    const std::string last = name.substr(name.rfind('.') + 1);  // a.id
+    if (has_word_of(last, kRowNumberWords)) return false;
+    if (stem_of_name(last).empty()) return hint.id || absl::EqualsIgnoreCase(last, "nodeid");
+    return is_named_after(last, own) && (hint.id || absl::EndsWithIgnoreCase(last, "id"));
+  };
+  if (is_own_id(hints[0]) || !holds_whole_numbers(source->sample.columns[hints[0].column])) return first;
+  if (const auto id = std::ranges::find_if(hints, is_own_id); id != hints.end()) return &source->columns[id->column];
+  const bool says_id = hints[0].id || hints[0].own_id || is_named_after(first->name, own);
+  if (says_id && !has_word_of(first->name, kRowNumberWords)) return first;
+  for (const NameHint& hint : std::span(hints).subspan(1)) {
+    std::vector<std::string> values = source->sample.columns[hint.column];
+    std::ranges::sort(values);
+    const bool unique = values.size() == source->sample.rows && std::ranges::adjacent_find(values) == values.end();
+    if (hint.id && unique && holds_whole_numbers(values) && source->rival_id.empty())
+      source->rival_id = source->columns[hint.column].name;
   }
-  return &source->columns[hints[0].column];
+  return first;
 }
 
 void guess_end_columns(ImportSource* source) {
@@ -203,10 +292,15 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
   const auto is_id = [](const std::string& text, const IdSpace& space) {
     return space.find_end(id_key(graph::Value::string(text))) != graph::kNoId;
   };
+  const auto count_ids = [&](size_t column, const IdSpace& space) {
+    const auto found = [&](const std::string& value) { return is_id(value, space); };
+    return static_cast<size_t>(std::ranges::count_if(source->sample.columns[column], found));
+  };
   const auto holds_ids = [&](size_t column, const IdSpace& space) {
-    const std::vector<std::string>& values = source->sample.columns[column];
-    const auto found = std::ranges::count_if(values, [&](const std::string& value) { return is_id(value, space); });
-    return 2 * static_cast<size_t>(found) > source->sample.rows;
+    return 2 * count_ids(column, space) > source->sample.rows;
+  };
+  const auto fits_as_well = [&](size_t column, size_t chosen, const IdSpace& space) {
+    return holds_ids(column, space) && count_ids(column, space) >= count_ids(chosen, space);
   };
   const auto ambiguous = [&](size_t other) {
     return bad_input(
@@ -222,6 +316,8 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
         header[start], header[end]);
   for (const size_t other : guess.others)
     if (holds_ids(other, starts) || holds_ids(other, ends)) return ambiguous(other);
+  for (const size_t other : guess.later)
+    if (fits_as_well(other, start, starts) || fits_as_well(other, end, ends)) return ambiguous(other);
   if (guess.rivals.empty() || !holds_ids(guess.rivals[0], starts) || !holds_ids(guess.rivals[1], ends)) return false;
   if (holds_ids(start, starts) && holds_ids(end, ends)) return ambiguous(guess.rivals[0]);
   source->end_columns = {source->columns[guess.rivals[0]].name, source->columns[guess.rivals[1]].name};

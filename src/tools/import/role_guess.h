@@ -10,7 +10,7 @@ namespace graft::tools {
 // Names a first column that has no name, unless it only numbers the rows.
 void keep_unnamed_column(ImportSource* source);
 
-// Null: the nodes get none. needs_ids: relationships will refer to them.
+// Null: the nodes get none. needs_ids: relationships will refer to them. Sets ImportSource::rival_id.
 SourceColumn* guess_id_column(ImportSource* source, bool needs_ids);
 
 // By the names alone. Sets ImportSource::guess.

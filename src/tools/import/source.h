@@ -38,6 +38,13 @@ struct EndGuess {
   bool by_position = false;
   std::vector<size_t> rivals;  // none, or another start and end that the names suggest
   std::vector<size_t> others;  // if the names speak against the ends and suggest no better: the remaining columns
+  std::vector<size_t> later;   // if position alone decides: the columns whose names could as well be those of ends
+};
+
+// The nodes at one end of relationships, as far as they are known.
+struct EndNodes {
+  std::string label, key;
+  bool operator==(const EndNodes&) const = default;
 };
 
 // Files with the same columns.
@@ -64,7 +71,9 @@ struct ImportSource {
   // Determined before the rows are read.
   std::vector<std::string> header;
   RowSample sample;
+  EndNodes start_nodes, end_nodes;
   EndGuess guess;
+  std::string rival_id;  // of nodes whose id is the first column for want of a better: another that may be it
   std::vector<SourceColumn> columns;
   bool plain = false;  // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
 
