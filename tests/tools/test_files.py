@@ -131,6 +131,34 @@ SAME = {  # arguments and files; those of a clean import; what the output says
         ),
         "s:duration,ms:duration,us:duration,ns:duration,back:duration[],n\n" + "PT90M," * 4 + "PT-1.5S,7\n",
     ),
+    "APOC's bulkImport": nodes(
+        '":ID","note","tags","v",":LABEL"\n"1","","[""a"",""b""]","[1.5,2.0]","D"\n"2","x","[]","","D"\n',
+        ":ID,note,tags:string[],v:float[],:LABEL\n" + '1,,a;b,1.5;2,D\n2,x,"",,D\n',
+    ),
+    "JSON in declared lists": nodes('s:string[],n:int[]\n"[""a"",""b""]","[1,2]"\n', "s:string[],n:int[]\na;b,1;2\n"),
+    "Python's lists": nodes(
+        'id,s,n,b\n1,"[\'a\', ""it\'s"", \'\\xe9\']","[1, 2]",[True]\n2,[],[0.5],[]\n',
+        'id,s:string[],n:float[],b:boolean[]\n1,a;it\'s;é,1;2,true\n2,"",0.5,""\n',
+    ),
+    "NumPy's lists": nodes("id,v,s\n1,[1.  2.5],['a' 'b']\n", "id,v:float[],s:string[]\n1,1;2.5,a;b\n"),
+    "PostgreSQL's lists": nodes(
+        'id,s,n\n1,"{a,""b c""}","{1,2}"\n2,{d},{}\n', 'id,s:string[],n:int[]\n1,a;b c,1;2\n2,d,""\n'
+    ),
+    "declared list": nodes('id,s:list\n1,"[a b, c]"\n', "id,s:string[]\n1,a b;c\n"),
+    "no lists": nodes(
+        *(x + '\n[deleted],{},"{""a"": 1}","{x:1,y:2}"\n' for x in ("a,b,c,d", "a:string,b:string,c:string,d:string"))
+    ),
+    "MySQL's null": nodes("id,alias,n\n1,\\N,\\N\n2,x,5\n", "id,alias,n\n1,,\n2,x,5\n"),
+    "versions": nodes("id,v\n1,3.10\n2,3.1\n", "id,v:string\n1,3.10\n2,3.1\n", "'3.10' keeps its zero"),
+    "prices": nodes("id,v\n1,3.10\n2,3.25\n", "id,v:float\n1,3.1\n2,3.25\n"),
+    "float ids": nodes("id,name\n1.0,a\n2.0,b\n", "id,name\n1,a\n2,b\n"),
+    "time zones": nodes(
+        parquet(
+            named=pa.array([1719891000], pa.timestamp("s", "America/New_York")),
+            offset=pa.array([[1719891000]], pa.list_(pa.timestamp("s", "+05:30"))),
+        ),
+        "named:datetime,offset:datetime[]\n2024-07-01T23:30[America/New_York],2024-07-02T09:00+05:30\n",
+    ),
     "partitions": (
         "--nodes P=all",
         {
@@ -162,6 +190,11 @@ WARNED = [
     ("id,born\n1,31.01.1990\n", "'31.01.1990'. For dates"),
     ("id,born\n1,1990-01-31\n2,3 Feb 1991\n", "'3 Feb 1991'. For dates"),
     ("id;people\n1;1.234\n2;980\n", "'1.234' in column 'people' is read as a fraction"),
+    ("id,alias\n1,x\n2,NULL\n", "'NULL' in column 'alias' is kept as text. If that means no value"),
+    ("id,v\n1,3.9\n2,3.10\n", "'3.10' in column 'v' is read as a number"),
+    ('id,s\n1,"[a, b]"\n', "because of '[a, b]'. For lists"),
+    ('id,s\n1,"[1, null]"\n', "because of '[1, null]'. For lists"),
+    ('id:ID,s\n1,"[""a""]"\n', "column 's' has no type, and is read as strings"),
     ('{"x": 12345678901234567.89}', "12345678901234567.89 is rounded"),
     (parquet(x=[decimal.Decimal("-12345678901234567.89")]), "-12345678901234567.89 in column 'x' is rounded"),
 ]

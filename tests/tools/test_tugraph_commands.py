@@ -43,11 +43,18 @@ def test_import_and_export(tmp_path):
     with serving(tmp_path) as server:
         assert rows(server, "MATCH (n) RETURN n.age, size(n.name), n.home.y ORDER BY n.id") == [
             (40, 20000, 2.0),
-            (None, 3, None),
+            (None, None, None),
         ]
         run("lgraph_export", tmp_path, f"--uri {server.bolt_uri} --to out")
     assert "addEdgeIndex" in (tmp_path / "out/export.json").read_text()
     assert "state sums equal" in load(tmp_path, "--from out --to copy")
+
+
+def test_a_line_break_of_its_csv_is_restored(tmp_path):
+    for kind, row in [("CSV", '1,,"a\\nb",\n'), ("JSON", '["1","NUL","a\\nb","NUL"]\n')]:
+        configuration = json.dumps({"schema": SCHEMA, "files": [{**SOURCES[0], "path": "p", "format": kind}]})
+        load(tmp_path, f"-c c.json --dir {kind}", {"c.json": configuration, "p": row})
+    assert (tmp_path / "CSV/seed").read_text() == (tmp_path / "JSON/seed").read_text()
 
 
 def test_import_enforces_pair_unique(tmp_path):

@@ -81,9 +81,44 @@ FieldShape other_spelling_shape(std::string_view text) {
   return RE2::FullMatch(piece, kNumber) ? FieldShape::kOtherNumber : FieldShape::kText;
 }
 
+// kText: it is not in brackets, or is a remark in them.
+FieldShape list_shape(std::string_view text) {
+  using enum FieldShape;
+  if (text[0] != '[' && text[0] != '{') return kText;
+  const auto items = split_bracketed_list(text);
+  if (!items) return text.starts_with("[[") && text.ends_with("]]") && text.find(',') != text.npos ? kOtherList : kText;
+  if (items->empty()) return text[0] == '[' ? kEmptyList : kEmptyBraces;
+  switch (element_type(*items)) {
+    case ValueType::kInteger: return kIntegerList;
+    case ValueType::kFloat: return kFloatList;
+    case ValueType::kBoolean: return kBooleanList;
+    default: break;
+  }
+  if (std::ranges::all_of(*items, &ListItem::quoted)) return kStringList;
+  if (text[0] == '[') return items->size() > 1 ? kOtherList : kText;
+  // PostgreSQL quotes what has blanks. A colon suggests a map or a point.
+  for (const ListItem& item : *items) {
+    if (item.quoted) continue;
+    if (item.text.find(':') != std::string::npos && item.text.find("://") == std::string::npos) return kText;
+    if (item.text.find(' ') != std::string::npos) return kText;
+    if (item.text == "NULL") return kOtherList;
+  }
+  if (items->size() > 1) return kStringList;
+  return graph::parse_uuid(items->front().text).is_null() ? kBraced : kText;
+}
+
 // The types that can hold a field of a shape, as bits in the order of kSurveyedTypes.
-constexpr ValueType kSurveyedTypes[] = {ValueType::kInteger, ValueType::kFloat,         ValueType::kBoolean,
-                                        ValueType::kDate,    ValueType::kLocalDateTime, ValueType::kDateTime};
+constexpr ColumnType kSurveyedTypes[] = {{ValueType::kInteger},
+                                         {ValueType::kFloat},
+                                         {ValueType::kBoolean},
+                                         {ValueType::kDate},
+                                         {ValueType::kLocalDateTime},
+                                         {ValueType::kDateTime},
+                                         {ValueType::kInteger, ColumnType::Form::kBracketed},
+                                         {ValueType::kFloat, ColumnType::Form::kBracketed},
+                                         {ValueType::kBoolean, ColumnType::Form::kBracketed},
+                                         {ValueType::kString, ColumnType::Form::kBracketed}};
+constexpr uint32_t kListTypes = 0b1111'000000;
 uint32_t types_for_shape(FieldShape shape) {
   switch (shape) {
     case FieldShape::kInteger: return 0b11;
@@ -94,6 +129,13 @@ uint32_t types_for_shape(FieldShape shape) {
     case FieldShape::kDate: return 0b11000;
     case FieldShape::kLocalDateTime: return 0b10000;
     case FieldShape::kDateTime: return 0b100000;
+    case FieldShape::kEmptyBraces:
+    case FieldShape::kEmptyList: return kListTypes;
+    case FieldShape::kIntegerList: return 0b0011'000000;
+    case FieldShape::kFloatList: return 0b0010'000000;
+    case FieldShape::kBooleanList: return 0b0100'000000;
+    case FieldShape::kStringList:
+    case FieldShape::kBraced: return 0b1000'000000;
     default: return 0;
   }
 }
@@ -107,9 +149,11 @@ FieldShape shape_of(std::string_view field) {
     constexpr int64_t kExactInFloat = int64_t{1} << 53;
     return *integer >= -kExactInFloat && *integer <= kExactInFloat ? FieldShape::kInteger : FieldShape::kLongInteger;
   }
-  for (const auto shape_by : {number_shape, date_shape})
+  for (const auto shape_by : {number_shape, date_shape, list_shape})
     if (const FieldShape shape = shape_by(field); shape != FieldShape::kText) return shape;
   if (is_word_among(field, {"true", "false"})) return FieldShape::kBoolean;
+  for (const std::string_view word : {"NULL", "null", "(null)", "\\N", "<NA>", "#N/A", "NaN", "nan", "NaT"})
+    if (field == word) return FieldShape::kNullWord;
   if (is_word_among(field, {"na",   "n/a", "n.a.", "#n/a", "<na>",   "nan",    "nat", "null", "(null)",  "\\n",
                             "none", "nil", "-",    "--",   "\u2013", "\u2014", ".",   "?",    "unknown", "missing"}))
     return FieldShape::kMissing;
@@ -129,9 +173,37 @@ bool float_keeps_digits(std::string_view decimal) {
          significant_digits(fmt::format("{:.{}e}", number, std::min(digits.size(), kMostDigits) - 1)) == digits;
 }
 
+ValueType element_type(const std::vector<ListItem>& items) {
+  uint32_t types = 0b111;
+  for (const ListItem& item : items) {
+    if (item.quoted) return ValueType::kString;
+    types &= types_for_shape(shape_of(item.text));
+    if (types == 0) return ValueType::kString;
+  }
+  return kSurveyedTypes[std::countr_zero(types)].element;
+}
+
+void ColumnSurvey::see_decimals(std::string_view number, size_t file, uint64_t line) {
+  all_whole_ = all_whole_ && integer_with_point(number).has_value();
+  const size_t point = number.find('.');
+  const std::string_view fraction = number.substr(point + 1);
+  if (point == std::string_view::npos || !is_all_digits(fraction)) return;
+  fewest_decimals_ = std::min(fewest_decimals_, fraction.size());
+  most_decimals_ = std::max(most_decimals_, fraction.size());
+  if (fraction.find_first_not_of('0') == std::string_view::npos) return;
+  if (fraction.back() == '0' && !padded_) padded_ = Example{FieldShape::kFloat, 1, file, line, excerpt(number)};
+  const int64_t whole = canonical_integer(number.substr(0, point)).value_or(-1);
+  if (whole < 0 || whole >= 100) return;
+  const auto bit = static_cast<size_t>(whole * 10 + (fraction[0] - '0'));
+  if (fraction.size() == 1) tenths_.set(bit);
+  if (fraction.substr(1) == "0") tenths_with_a_zero_.set(bit);
+}
+
 void ColumnSurvey::see(std::string_view field, size_t file, uint64_t line) {
   const FieldShape shape = shape_of(field);
   if (shape == FieldShape::kEmpty) return;
+  if (shape == FieldShape::kFloat || shape == FieldShape::kFloatOrThousands)
+    see_decimals(without_blanks(field), file, line);
   const auto known = std::ranges::find(examples_, shape, &Example::shape);
   if (known != examples_.end()) ++known->count;
   else examples_.push_back({shape, 1, file, line, excerpt(without_blanks(field))});
@@ -143,23 +215,50 @@ void ColumnSurvey::merge(const ColumnSurvey& later) {
     if (known != examples_.end()) known->count += example.count;
     else examples_.push_back(example);
   }
+  fewest_decimals_ = std::min(fewest_decimals_, later.fewest_decimals_);
+  most_decimals_ = std::max(most_decimals_, later.most_decimals_);
+  all_whole_ = all_whole_ && later.all_whole_;
+  if (!padded_) padded_ = later.padded_;
+  tenths_ |= later.tenths_;
+  tenths_with_a_zero_ |= later.tenths_with_a_zero_;
 }
 
+// Both 3.1 and 3.10, and nothing finer.
+bool ColumnSurvey::holds_versions() const { return most_decimals_ == 2 && (tenths_ & tenths_with_a_zero_).any(); }
+
 ColumnType ColumnSurvey::type() const {
-  uint32_t types = examples_.empty() ? 0 : UINT32_MAX;
+  uint32_t types = 0;
+  const bool braces_only = std::ranges::all_of(examples_, [](const Example& example) {
+    return example.shape == FieldShape::kBraced || example.shape == FieldShape::kEmptyBraces;
+  });
+  if (!examples_.empty() && !braces_only && !holds_versions()) types = UINT32_MAX;
   for (const Example& example : examples_) types &= types_for_shape(example.shape);
-  return {types == 0 ? ValueType::kString : kSurveyedTypes[std::countr_zero(types)]};
+  return types == 0 ? ColumnType{ValueType::kString} : kSurveyedTypes[std::countr_zero(types)];
+}
+
+ColumnType ColumnSurvey::id_type() const {
+  const ColumnType found = type();
+  const bool whole = found == ColumnType{ValueType::kInteger} || (found == ColumnType{ValueType::kFloat} && all_whole_);
+  return {whole ? ValueType::kInteger : ValueType::kString};
 }
 
 const ColumnSurvey::Example* ColumnSurvey::obstacle() const {
   using enum FieldShape;
-  if (type().element != ValueType::kString) return nullptr;
+  if (type() != ColumnType{ValueType::kString}) return nullptr;
   const uint64_t numbers = count({kInteger, kLongInteger, kFloat, kFloatOrThousands, kLongDecimal, kOtherNumber});
   const uint64_t dates = count({kDate, kLocalDateTime, kDateTime, kOtherDate}), booleans = count({kBoolean});
-  const uint64_t most = std::max({numbers, dates, booleans});
-  if (most == 0 || most < count({kText}) + numbers + dates + booleans - most) return nullptr;
-  uint32_t types = most == numbers ? 0b11 : most == dates ? 0b111000 : 0b100;
-  return &*std::ranges::find_if(examples_, [&](const Example& e) { return (types &= types_for_shape(e.shape)) == 0; });
+  const uint64_t lists = count({kEmptyList, kIntegerList, kFloatList, kBooleanList, kStringList, kBraced, kOtherList});
+  const uint64_t most = std::max({numbers, dates, booleans, lists});
+  if (most == 0 || most < count({kText}) + numbers + dates + booleans + lists - most) return nullptr;
+  uint32_t types = most == numbers ? 0b11 : most == dates ? 0b111000 : most == lists ? kListTypes : 0b100;
+  const auto found =
+      std::ranges::find_if(examples_, [&](const Example& e) { return (types &= types_for_shape(e.shape)) == 0; });
+  return found != examples_.end() ? &*found : find(kBraced);
+}
+
+const ColumnSurvey::Example* ColumnSurvey::meaningful_zero() const {
+  if (!padded_ || padded_->text.size() - padded_->text.find('.') - 1 <= fewest_decimals_) return nullptr;
+  return &*padded_;
 }
 
 const ColumnSurvey::Example* ColumnSurvey::find(FieldShape shape) const {

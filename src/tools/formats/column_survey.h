@@ -2,11 +2,13 @@
 
 // What the fields of a CSV column look like, and the type that follows from it. Any thread.
 
+#include <bitset>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tools/formats/bracketed_list.h"
 #include "tools/formats/column_type.h"
 
 namespace graft::tools {
@@ -21,12 +23,21 @@ enum class FieldShape : uint8_t {
   kDate,
   kLocalDateTime,
   kDateTime,
+  kEmptyList,
+  kIntegerList,
+  kFloatList,
+  kBooleanList,
+  kStringList,
+  kBraced,       // {word}: a list only beside other lists
+  kEmptyBraces,  // the same
   // These can only be strings.
+  kOtherList,    // [a, b], [1, "a"] or [[1], [2]]
   kLongDecimal,  // a float would lose digits
   kCode,         // 007, +49301234, or beyond 64 bits
   kOtherNumber,  // 1,5 or $12
   kOtherDate,    // 31.01.1990
   kMissing,      // NA
+  kNullWord,     // NULL: unlike NA, hardly ever a text
   kText,
 };
 
@@ -34,6 +45,8 @@ enum class FieldShape : uint8_t {
 FieldShape shape_of(std::string_view field);
 // Whether the float nearest to a decimal number gives its digits back.
 bool float_keeps_digits(std::string_view decimal);
+// The narrowest type that holds all of the items.
+graph::ValueType element_type(const std::vector<ListItem>& items);
 
 class ColumnSurvey {
  public:
@@ -51,13 +64,25 @@ class ColumnSurvey {
 
   // The narrowest type that holds all fields without loss.
   ColumnType type() const;
-  // If the type is string, though most fields look like numbers, dates or booleans: the first field that is none.
+  ColumnType id_type() const;  // integer or string: the ids 1.1 and 1.10 differ
+  // If the type is string, though most fields look like numbers, dates, booleans or lists: the first that is none.
   const Example* obstacle() const;
+  // The first number such as 3.10, if others have fewer decimals: then no program has padded it, and its zero may
+  // count.
+  const Example* meaningful_zero() const;
   const Example* find(FieldShape shape) const;
   uint64_t count(std::initializer_list<FieldShape> shapes) const;
 
  private:
+  void see_decimals(std::string_view number, size_t file, uint64_t line);
+  bool holds_versions() const;
+
   std::vector<Example> examples_;
+  // Of the floats.
+  size_t fewest_decimals_ = SIZE_MAX, most_decimals_ = 0;
+  bool all_whole_ = true;
+  std::optional<Example> padded_;                  // the first whose fraction ends in a zero, and is not zero
+  std::bitset<1000> tenths_, tenths_with_a_zero_;  // 3.1 and 3.10 are bit 31
 };
 
 }  // namespace graft::tools

@@ -14,6 +14,8 @@
 #include "graph/value/json_text.h"
 #include "server/bolt/packstream.h"
 #include "tools/formats/bad_input.h"
+#include "tools/formats/bracketed_list.h"
+#include "tools/formats/column_survey.h"
 
 namespace graft::tools {
 
@@ -24,25 +26,16 @@ namespace {
 
 // The first name of a type is the one that is written.
 constexpr std::pair<std::string_view, ValueType> kColumnTypeNames[] = {
-    {"long", ValueType::kInteger},
-    {"int", ValueType::kInteger},
-    {"integer", ValueType::kInteger},
-    {"short", ValueType::kInteger},
-    {"byte", ValueType::kInteger},
-    {"double", ValueType::kFloat},
-    {"float", ValueType::kFloat},
-    {"boolean", ValueType::kBoolean},
-    {"string", ValueType::kString},
-    {"char", ValueType::kString},
-    {"base64", ValueType::kBytes},
-    {"date", ValueType::kDate},
-    {"localtime", ValueType::kLocalTime},
-    {"time", ValueType::kTime},
-    {"localdatetime", ValueType::kLocalDateTime},
-    {"datetime", ValueType::kDateTime},
-    {"duration", ValueType::kDuration},
-    {"point", ValueType::kPoint},
-    {"uuid", ValueType::kUuid},
+    {"long", ValueType::kInteger},      {"int", ValueType::kInteger},
+    {"integer", ValueType::kInteger},   {"short", ValueType::kInteger},
+    {"byte", ValueType::kInteger},      {"double", ValueType::kFloat},
+    {"float", ValueType::kFloat},       {"boolean", ValueType::kBoolean},
+    {"bool", ValueType::kBoolean},      {"string", ValueType::kString},
+    {"char", ValueType::kString},       {"base64", ValueType::kBytes},
+    {"date", ValueType::kDate},         {"localtime", ValueType::kLocalTime},
+    {"time", ValueType::kTime},         {"localdatetime", ValueType::kLocalDateTime},
+    {"datetime", ValueType::kDateTime}, {"duration", ValueType::kDuration},
+    {"point", ValueType::kPoint},       {"uuid", ValueType::kUuid},
     {"vector", ValueType::kVector},
 };
 // In the order of CoordinateType.
@@ -113,7 +106,8 @@ Error wrong_field_type(std::string_view shown, ColumnType type) {
 }
 
 bool has_elements(ColumnType type) {
-  return type.form == ColumnType::Form::kList || type.element == ValueType::kVector;
+  using enum ColumnType::Form;
+  return type.form == kList || type.form == kBracketed || type.element == ValueType::kVector;
 }
 
 // next_item(type) converts the next of `count` items.
@@ -145,7 +139,19 @@ Result<Value> convert_list_field(const graph::List& items, ColumnType type) {
                             [&](ColumnType element) { return convert_field(*item++, element, kArrayDelimiter); });
 }
 
+Result<Value> parse_bracketed_field(std::string_view text, ColumnType type) {
+  const auto items = split_bracketed_list(text);
+  if (!items) return wrong_field_type(fmt::format("'{}'", text), type);
+  if (type.element == ValueType::kNull) type.element = element_type(*items);
+  auto item = items->begin();
+  return collect_list_field(items->size(), type,
+                            [&](ColumnType element) { return parse_field(item++->text, element, kArrayDelimiter); });
+}
+
 Result<Value> parse_list_field(std::string_view text, ColumnType type, char delimiter) {
+  if (type.form == ColumnType::Form::kBracketed)
+    return without_blanks(text).empty() ? Value() : parse_bracketed_field(text, type);
+  if (text.starts_with('[') && type.element != ValueType::kString) return parse_bracketed_field(text, type);
   const size_t count = text.empty() ? 0 : static_cast<size_t>(std::ranges::count(text, delimiter)) + 1;
   return collect_list_field(count, type, [&](ColumnType element) {
     const std::string_view item = text.substr(0, text.find(delimiter));
@@ -159,6 +165,7 @@ Result<Value> parse_list_field(std::string_view text, ColumnType type, char deli
 std::optional<ColumnType> parse_column_type(std::string_view name) {
   std::string lower = absl::AsciiStrToLower(for_absl(name));
   if (lower == "json") return ColumnType{.form = ColumnType::Form::kJson};
+  if (lower == "list") return ColumnType{.form = ColumnType::Form::kBracketed};
   if (lower == "byte[]") return kByteArrayType;
   for (const auto& [known, element] : kColumnTypeNames) {
     if (lower == known) return ColumnType{element};
@@ -185,6 +192,7 @@ std::string column_type_name(ColumnType type) {
     return fmt::format("vector{{coordinateType:{}{}}}", kCoordinateNames[static_cast<size_t>(type.coordinates)],
                        type.dimensions == 0 ? "" : fmt::format(",dimensions:{}", type.dimensions));
   if (type.form == ColumnType::Form::kJson) return "json";
+  if (type.form == ColumnType::Form::kBracketed) return "list";
   if (type == kByteArrayType) return "byte[]";
   for (const auto& [name, element] : kColumnTypeNames)
     if (element == type.element) return std::string(name) + (type.form == ColumnType::Form::kList ? "[]" : "");
@@ -259,6 +267,14 @@ std::string field_text(const Value& storable) {
 std::optional<int64_t> canonical_integer(std::string_view text) {
   if (text.size() > 1 && (text[0] == '+' || text[text[0] == '-' ? 1 : 0] == '0')) return std::nullopt;
   return parse_field_number<int64_t>(text);
+}
+
+std::optional<int64_t> integer_with_point(std::string_view text) {
+  constexpr int64_t kExactInFloat = int64_t{1} << 53;
+  const size_t point = text.find_last_not_of('0');
+  if (point == std::string_view::npos || text[point] != '.') return std::nullopt;
+  const auto integer = canonical_integer(text.substr(0, point));
+  return integer && *integer > -kExactInFloat && *integer < kExactInFloat ? integer : std::nullopt;
 }
 
 std::string_view without_blanks(std::string_view text) {

@@ -14,8 +14,9 @@ namespace graft::tools {
 struct ColumnType {
   enum class Form : uint8_t {
     kSingle,
-    kList,  // elements between array delimiters; with kBytes, the bytes as numbers
-    kJson,  // any value as JSON text
+    kList,       // elements between array delimiters; with kBytes, the bytes as numbers
+    kJson,       // any value as JSON text
+    kBracketed,  // a list as in bracketed_list.h; without an element type, each list has the narrowest that holds it
   };
   graph::ValueType element = graph::ValueType::kNull;  // kNull: not declared
   Form form = Form::kSingle;
@@ -28,7 +29,7 @@ struct ColumnType {
 
 inline constexpr char kArrayDelimiter = ';';
 
-// "long", "date[]", "json"; case-insensitive.
+// "long", "date[]", "json", "list"; case-insensitive.
 std::optional<ColumnType> parse_column_type(std::string_view name);
 // One of the options in "vector{coordinateType:float,dimensions:3}". False: not such an option.
 bool set_vector_option(std::string_view key, std::string_view value, ColumnType* type);
@@ -44,6 +45,8 @@ std::string field_text(const graph::Value& storable);
 
 // Parses an integer in canonical form: "7", but not "07" or "+7".
 std::optional<int64_t> canonical_integer(std::string_view text);
+// The integer in "7.0", which pandas writes once a column has had a gap.
+std::optional<int64_t> integer_with_point(std::string_view text);
 std::string_view without_blanks(std::string_view text);
 
 }  // namespace graft::tools

@@ -1,5 +1,7 @@
 // LOAD CSV has a reader of its own: it follows Neo4j's escapes, reads serially and stops at the first error.
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <charconv>
 #include <deque>
@@ -21,6 +23,7 @@ class CsvBlock final : public TableBlock {
         delimiter_(options.delimiter),
         trim_(options.trim),
         quotes_(options.quotes),
+        escaped_line_feeds_(options.escaped_line_feeds),
         nulls_(options.nulls),
         line_end_(line_end) {}
 
@@ -82,6 +85,8 @@ class CsvBlock final : public TableBlock {
       for (const char* p = begin; p != at; p += *p == '"' ? 2 : 1) text.push_back(*p);
       row->texts.back() = text;
     }
+    if (const std::string_view text = row->texts.back(); escaped_line_feeds_ && text.find("\\n") != text.npos)
+      row->texts.back() = unescaped_.emplace_back(absl::StrReplaceAll({text.data(), text.size()}, {{"\\n", "\n"}}));
     ++at;
     if (!without_blanks(read_unquoted(&at)).empty())
       row->problem = "text follows a closing quote; inside quotes, write a quote twice, or give --no-quotes";
@@ -91,7 +96,7 @@ class CsvBlock final : public TableBlock {
   const std::string text_;
   uint64_t line_;
   const std::string delimiter_;
-  const bool trim_, quotes_;
+  const bool trim_, quotes_, escaped_line_feeds_;
   const std::vector<std::string> nulls_;
   const char line_end_;
   size_t used_ = 0;

@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <bit>
 #include <charconv>
+#include <cstring>
 
+#include "cypher/query.h"
 #include "graph/value/calendar.h"
 #include "tools/formats/bad_input.h"
 #include "tools/formats/column_survey.h"
@@ -15,7 +17,20 @@ using graph::ValueType;
 
 namespace {
 
-Value parquet_value(const ParquetCell& cell) {
+struct ParquetColumnNotes {
+  cypher::Zone zone;
+  std::string problem;  // see TableReader::column_problem
+};
+
+Value parquet_interval(const char* bytes) {
+  constexpr int64_t kNanosPerMilli = 1'000'000;
+  int32_t parts[3];  // months, days, milliseconds
+  std::memcpy(parts, bytes, sizeof parts);
+  const int64_t millis = static_cast<uint32_t>(parts[2]);
+  return Value::duration({parts[0], parts[1], millis / 1000, static_cast<int32_t>(millis % 1000 * kNanosPerMilli)});
+}
+
+Value parquet_value(const ParquetCell& cell, const cypher::Zone& zone = {}) {
   using enum ParquetKind;
   switch (cell.kind) {
     case kBoolean: return Value::boolean(cell.integer != 0);
@@ -28,7 +43,8 @@ Value parquet_value(const ParquetCell& cell) {
       return Value::local_time(
           {graph::floor_mod(cell.integer, graph::kSecondsPerDay) * graph::kNanosPerSecond + cell.nanos});
     case kLocalTimestamp: return Value::local_date_time({cell.integer, cell.nanos});
-    case kUtcTimestamp: return Value::date_time({cell.integer, cell.nanos, 0, ""});
+    case kUtcTimestamp: return Value::date_time(cypher::at_instant(zone, cell.integer, cell.nanos));
+    case kInterval: return parquet_interval(cell.bytes);
     case kDuration: return Value::duration({0, 0, cell.integer, cell.nanos});
     case kDecimal: {
       double number = 0;
@@ -78,16 +94,18 @@ ParquetCell parquet_cell(const Value& value) {
 
 class ParquetBlock final : public TableBlock {
  public:
-  ParquetBlock(size_t columns, uint64_t rows_before) : columns_(columns), rows_before_(rows_before) {}
+  ParquetBlock(const std::vector<ParquetColumnNotes>& notes, uint64_t rows_before)
+      : notes_(notes), columns_(notes.size()), rows_before_(rows_before) {}
 
   void add(size_t column, const ParquetCell& cell) {
     if (cell.kind == ParquetKind::kDecimal && rounded_.second.empty()) {
       const std::string_view text(cell.bytes, static_cast<size_t>(cell.integer));
       if (!float_keeps_digits(text)) rounded_ = {column, std::string(text)};
     }
-    if (cell.kind != ParquetKind::kList && list_size_ == 0) return columns_[column].push_back(parquet_value(cell));
+    Value value = parquet_value(cell, notes_[column].zone);
+    if (cell.kind != ParquetKind::kList && list_size_ == 0) return columns_[column].push_back(std::move(value));
     if (cell.kind == ParquetKind::kList) list_size_ = cell.integer;
-    else list_.push_back(parquet_value(cell));
+    else list_.push_back(std::move(value));
     if (std::ssize(list_) < list_size_) return;
     columns_[column].push_back(Value::list(std::exchange(list_, {})));
     list_size_ = 0;
@@ -95,7 +113,12 @@ class ParquetBlock final : public TableBlock {
   // The column and text of the first decimal that has lost digits, if any.
   const std::pair<size_t, std::string>& rounded() const { return rounded_; }
   size_t rows() const { return columns_.empty() ? 0 : columns_.front().size(); }
-  bool is_whole() const {
+  // Fills the columns that cannot be read with nulls. False: the others differ in length.
+  bool complete() {
+    size_t longest = 0;
+    for (const graph::List& column : columns_) longest = std::max(longest, column.size());
+    for (size_t i = 0; i < columns_.size(); ++i)
+      if (!notes_[i].problem.empty()) columns_[i].resize(longest);
     return std::ranges::all_of(columns_, [&](const graph::List& column) { return column.size() == rows(); });
   }
 
@@ -108,6 +131,7 @@ class ParquetBlock final : public TableBlock {
   }
 
  private:
+  const std::vector<ParquetColumnNotes>& notes_;
   std::vector<graph::List> columns_;
   const uint64_t rows_before_;
   size_t used_ = 0;
@@ -127,21 +151,24 @@ class ParquetTableReader final : public TableReader {
     const ParquetRead read = [](void* file, uint64_t offset, char* out, size_t bytes) {
       return static_cast<env::File*>(file)->read_at(offset, out, bytes).ok();
     };
-    const ParquetVisit add_name = [](void* header, size_t, const ParquetCell* name) {
-      static_cast<std::vector<std::string>*>(header)->emplace_back(name->bytes, name->integer);
+    const ParquetVisit describe = [](void* self, size_t, const ParquetCell* cell) {
+      static_cast<ParquetTableReader*>(self)->describe_column(*cell);
     };
-    reader_ = graft_parquet_open(file_.get(), read, size_, &header_, add_name, &rows_);
-    return reader_ != nullptr ? Status() : bad_input("{}: {}", path_, graft_parquet_error());
+    reader_ = graft_parquet_open(file_.get(), read, size_, this, describe, &rows_);
+    if (reader_ == nullptr) return bad_input("{}: {}", path_, graft_parquet_error());
+    if (!notes_.empty() && std::ranges::none_of(notes_, [](const auto& notes) { return notes.problem.empty(); }))
+      return bad_input("{}: column '{}' {}", path_, header_[0], notes_[0].problem);
+    return {};
   }
 
   const std::vector<std::string>& header() const override { return header_; }
   Result<std::unique_ptr<TableBlock>> next() override {
-    auto block = std::make_unique<ParquetBlock>(header_.size(), rows_read_);
+    auto block = std::make_unique<ParquetBlock>(notes_, rows_read_);
     const ParquetVisit add = [](void* to, size_t column, const ParquetCell* cell) {
       static_cast<ParquetBlock*>(to)->add(column, *cell);
     };
     if (!graft_parquet_read(reader_, block.get(), add)) return bad_input("{}: {}", path_, graft_parquet_error());
-    if (!block->is_whole()) return bad_input("{} is damaged: its columns differ in length", path_);
+    if (!block->complete()) return bad_input("{} is damaged: its columns differ in length", path_);
     if (const auto& [column, text] = block->rounded(); warning_.empty() && !text.empty())
       warning_ =
           fmt::format("{}: {} in column '{}' is rounded to a float; to keep every digit, cast the column to strings",
@@ -154,12 +181,33 @@ class ParquetTableReader final : public TableReader {
     return rows_read_ >= rows_ ? size_ : static_cast<uint64_t>(static_cast<double>(rows_read_) / rows_ * size_);
   }
   std::string warning() const override { return warning_; }
+  std::string column_problem(size_t column) const override { return notes_[column].problem; }
 
  private:
+  void describe_column(const ParquetCell& cell) {
+    const std::string text(cell.bytes, cell.bytes + cell.integer);
+    if (cell.kind == ParquetKind::kString) {
+      header_.push_back(text);
+      notes_.emplace_back();
+    } else if (cell.kind == ParquetKind::kList) {
+      notes_.back().problem = "is nested, which a property cannot be: flatten it";
+    } else if (cell.kind == ParquetKind::kNull) {
+      notes_.back().problem = "has a type that is not supported: cast it";
+    } else if (int32_t offset = 0; text.empty() || text == "UTC" || cypher::parse_offset(text, &offset)) {
+      notes_.back().zone.offset_seconds = offset;
+    } else if (const auto zone = cypher::find_zone(text)) {
+      notes_.back().zone = *zone;
+    } else {
+      warning_ = fmt::format("{}: the time zone '{}' of column '{}' is unknown, so its instants are shown in UTC",
+                             path_, excerpt(text), header_.back());
+    }
+  }
+
   const std::string path_;
   std::unique_ptr<env::File> file_;
   ParquetReader* reader_ = nullptr;
   std::vector<std::string> header_;
+  std::vector<ParquetColumnNotes> notes_;
   uint64_t size_ = 0, rows_ = 0, rows_read_ = 0;
   std::string warning_;
 };

@@ -43,14 +43,17 @@ class TableReader {
   virtual Result<std::unique_ptr<TableBlock>> next() = 0;  // null at the end; blocks must not outlive the reader
   virtual uint64_t position() const = 0;                   // bytes of the file that have been read
   virtual std::string warning() const { return ""; }       // about what has been read; it names the place
+  // Why all values of a column read as null, and the remedy; empty if they do not.
+  virtual std::string column_problem(size_t /*column*/) const { return ""; }
 };
 
 struct TextOptions {
   std::string delimiter;  // empty: detected from the first rows
   uint64_t skip_lines = 0;
-  bool trim = false;               // strip blanks around unquoted fields
-  bool quotes = true;              // otherwise a quote is a character like any other
-  std::vector<std::string> nulls;  // unquoted fields that count as empty
+  bool trim = false;                // strip blanks around unquoted fields
+  bool quotes = true;               // otherwise a quote is a character like any other
+  std::vector<std::string> nulls;   // unquoted fields that count as empty
+  bool escaped_line_feeds = false;  // inside quotes, \n is one
 };
 
 // What the writers of CSV files do about cells that a spreadsheet would take for formulas.

@@ -101,6 +101,14 @@ bool is_whole_graph_of_apoc(const std::vector<std::string>& header) {
                              [&](const char* name) { return std::ranges::count(header, name) != 0; });
 }
 
+// Source: APOC's manual, apoc.export.csv.all with bulkImport.
+bool is_bulk_import_of_apoc(const ImportSource& source) {
+  const std::vector<std::string>& header = source.header;
+  if (source.format != TableFormat::kCsv || source.header_kind != ImportSource::Header::kInFile) return false;
+  if (source.nodes()) return header.front() == ":ID" && header.back() == ":LABEL";
+  return header.size() >= 3 && header[0] == ":START_ID" && header[1] == ":END_ID" && header[2] == ":TYPE";
+}
+
 Status check_source_columns(const ImportSource& source) {
   const auto count = [&](ColumnRole role) { return std::ranges::count(source.columns, role, &SourceColumn::role); };
   if (source.nodes()) {
@@ -163,6 +171,9 @@ Status columns_from_header(ImportSource* source, bool needs_ids) {
     const HeaderField field = split_header_field(text);
     return is_identifying(field.role) && !is_qualified_name(field, *source);
   });
+  source->of_apoc = is_bulk_import_of_apoc(*source);
+  // A writer that quotes every field has no other way to leave one out.
+  if (source->of_apoc && source->sample.all_quoted) source->ignore_empty_strings = true;
   source->columns.clear();
   for (const std::string& field : source->header) {
     GRAFT_TRY_ASSIGN(source->columns.emplace_back(), parse_header_field(field, source));

@@ -58,10 +58,14 @@ ValueFamily value_family(std::string_view field) {
     case kLocalDateTime:
     case kDateTime:
     case kOtherDate: return ValueFamily::kDate;
-    case kEmpty:
-    case kMissing:
-    case kText: break;
-    default: return ValueFamily::kNumber;
+    case kInteger:
+    case kLongInteger:
+    case kFloat:
+    case kFloatOrThousands:
+    case kLongDecimal:
+    case kCode:
+    case kOtherNumber: return ValueFamily::kNumber;
+    default: break;
   }
   const size_t at = field.find('@');
   return at != 0 && field.find('.', at) != std::string_view::npos ? ValueFamily::kAddress : ValueFamily::kText;
@@ -138,6 +142,9 @@ void add_to_sample(TableBlock& block, size_t columns, RowSample* sample) {
     if (sample->first_row.empty()) sample->first_row.assign(row.texts.begin(), row.texts.end());
     if (!RowParser::check_shape(row, columns).ok()) continue;
     ++sample->rows;
+    const auto is_absent = [](std::string_view text) { return text.data() == nullptr; };
+    sample->all_quoted =
+        sample->all_quoted && row.source.starts_with('"') && std::ranges::none_of(row.texts, is_absent);
     for (size_t i = 0; i < std::min(columns, row.texts.size()); ++i)
       if (!row.texts[i].empty()) sample->columns[i].emplace_back(row.texts[i]);
     for (size_t i = 0; i < row.values.size(); ++i)

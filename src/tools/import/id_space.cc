@@ -8,7 +8,11 @@ using graph::Value;
 
 Value id_key(const Value& storable) {
   if (storable.is_null() || storable.type() == graph::ValueType::kInteger) return storable;
-  if (storable.type() != graph::ValueType::kString) return Value::string(field_text(storable));
+  if (storable.type() != graph::ValueType::kString) {
+    const std::string text = field_text(storable);
+    const auto whole = storable.type() == graph::ValueType::kFloat ? integer_with_point(text) : std::nullopt;
+    return whole ? Value::integer(*whole) : Value::string(text);
+  }
   const auto integer = canonical_integer(without_blanks(storable.as_string()));
   return integer ? Value::integer(*integer) : storable;
 }
@@ -25,14 +29,10 @@ graph::NodeId IdSpace::find(const Value& key) const {
 }
 
 graph::NodeId IdSpace::find_end(const Value& key) const {
-  constexpr int64_t kExactInFloat = int64_t{1} << 53;
   const graph::NodeId node = find(key);
   if (node != graph::kNoId || key.type() != graph::ValueType::kString) return node;
-  const std::string_view text = without_blanks(key.as_string());
-  const size_t point = text.find_last_not_of('0');
-  if (point == std::string_view::npos || text[point] != '.') return node;
-  const auto integer = canonical_integer(text.substr(0, point));
-  return integer && *integer > -kExactInFloat && *integer < kExactInFloat ? find(Value::integer(*integer)) : node;
+  const auto integer = integer_with_point(without_blanks(key.as_string()));
+  return integer ? find(Value::integer(*integer)) : node;
 }
 
 void IdSpace::set(const Value& key, graph::NodeId node) {

@@ -134,7 +134,11 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
   source.start_nodes = end_nodes(source.start);
   source.end_nodes = end_nodes(source.end);
-  return with_place(path, columns_from_header(&source, needs_ids));
+  GRAFT_TRY(with_place(path, columns_from_header(&source, needs_ids)));
+  for (size_t i = 0; i < source.columns.size(); ++i)
+    if (const std::string problem = reader->column_problem(i); !problem.empty())
+      return bad_input("{}: column '{}' {}", path, source.header[i], problem);
+  return {};
 }
 
 // where: LABEL, LABEL.PROPERTY or empty.
@@ -235,13 +239,18 @@ Status Importer::settle_guesses(ImportSource& source) {
     if (!changed.ok()) return with_place(path, changed.error());
     if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, true)));
   }
-  if (source.format == TableFormat::kCsv) GRAFT_TRY(infer_types(source));
+  if (source.format == TableFormat::kCsv) {
+    source.text.nulls.emplace_back("\\N");  // MySQL's, PostgreSQL's and Hive's
+    GRAFT_TRY(infer_types(source));
+  }
   print_line(options_.reports, fmt::format("{}: read as {}", path, describe_columns(source)));
   return {};
 }
 
 Status Importer::load(ImportSource& source) {
   if (source.plain) GRAFT_TRY(settle_guesses(source));
+  else if (source.format == TableFormat::kCsv && source.header_kind == ImportSource::Header::kInFile)
+    GRAFT_TRY(infer_types(source));
   source.sample = {};
   GRAFT_TRY_ASSIGN(const IdSpace* starts, end_space(source, SourceColumn::Role::kStart));
   GRAFT_TRY_ASSIGN(const IdSpace* ends, end_space(source, SourceColumn::Role::kEnd));

@@ -131,6 +131,7 @@ ImportSource configured_source(const JsonObject& file, ImportSource source) {
   if (header_lines < 0) file.refuse("header", "a number of lines");
   source.text.skip_lines = static_cast<uint64_t>(header_lines);
   source.text.trim = true;
+  source.text.escaped_line_feeds = true;
   if (source.text.delimiter.empty()) source.text.delimiter.push_back(',');
   source.array_delimiter = ',';  // FLOAT_VECTOR
   return source;

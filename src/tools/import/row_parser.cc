@@ -5,6 +5,7 @@
 
 #include "graph/catalog/schema_check.h"
 #include "tools/formats/bad_input.h"
+#include "tools/formats/bracketed_list.h"
 
 namespace graft::tools {
 
@@ -40,6 +41,13 @@ Status check_unnamed_field(size_t column, std::string_view text) {
   return bad_input(
       "field {} has a value but no name: name its column; if the file begins with a title, give --skip-lines",
       column + 1);
+}
+
+// ["a","b"] where the header promises a;b. In an export that is a list of one such text.
+bool is_list_of_strings(std::string_view text, const ImportSource& source) {
+  if (!text.starts_with('[') || source.header_kind == ImportSource::Header::kExported) return false;
+  const auto items = split_bracketed_list(text);
+  return items && std::ranges::all_of(*items, &ListItem::quoted);
 }
 
 }  // namespace
@@ -80,16 +88,21 @@ Status RowParser::check_shape(const TableRow& row, size_t columns) {
 }
 
 Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
-  // TuGraph's export writes null as "NUL", and points as hexadecimal EWKB.
-  if (const auto& declared = source_.columns[field.column].field; declared && declared->type != "STRING") {
-    const bool is_string = field.value != nullptr && field.value->type() == ValueType::kString;
-    const std::string_view text = is_string ? field.value->as_string() : field.text;
-    if (text == "NUL") return Value();
+  const SourceColumn& column = source_.columns[field.column];
+  const bool is_string = field.value != nullptr && field.value->type() == ValueType::kString;
+  const std::string_view text = is_string ? field.value->as_string() : field.text;
+  // TuGraph's export writes null as "NUL", except in CSV, and points as hexadecimal EWKB.
+  if (const auto& declared = column.field) {
+    if (text == "NUL" && (declared->type != "STRING" || (is_string && declared->optional))) return Value();
     if (declared->type == "POINT" && text.starts_with("01")) return Value::string(text);  // fit_field reads it
   }
+  if (source_.ignore_empty_strings && text.empty() && (is_string || field.value == nullptr)) return Value();
+  if (column.role == SourceColumn::Role::kId && source_.plain && type.element == ValueType::kInteger)
+    if (const auto integer = integer_with_point(without_blanks(text))) return Value::integer(*integer);
+  if (type == ColumnType{ValueType::kString, ColumnType::Form::kList} && is_list_of_strings(text, source_))
+    type.form = ColumnType::Form::kBracketed;
   if (field.value != nullptr) return convert_field(*field.value, type, source_.array_delimiter);
   if (field.text.data() != nullptr) return parse_field(field.text, type, source_.array_delimiter);
-  const SourceColumn& column = source_.columns[field.column];
   const bool required = column.role == SourceColumn::Role::kProperty && column.field && !column.field->optional;
   return required && type.element == ValueType::kString ? Value::string("") : Value();
 }

@@ -30,6 +30,7 @@ struct SourceColumn {
 struct RowSample {
   std::vector<std::string> first_row;             // of a CSV file, however many fields it has
   size_t rows = 0;                                // well-formed ones
+  bool all_quoted = true;                         // even their numbers and empty fields
   std::vector<std::vector<std::string>> columns;  // their fields that are not empty
 };
 
@@ -65,6 +66,7 @@ struct ImportSource {
   TextOptions text;
   char array_delimiter = kArrayDelimiter;
   bool integer_ids = false;  // for :ID columns
+  bool ignore_empty_strings = false;
   Header header_kind = Header::kInFile;
   bool trust_header = false;  // whatever the rows say against it
 
@@ -75,7 +77,8 @@ struct ImportSource {
   EndGuess guess;
   std::string rival_id;  // of nodes whose id is the first column for want of a better: another that may be it
   std::vector<SourceColumn> columns;
-  bool plain = false;  // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
+  bool plain = false;    // the header has no :ID, :START_ID or :END_ID: roles and types are inferred
+  bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type
 
   bool nodes() const { return entity == graph::EntityKind::kNode; }
   bool doubts_header() const { return format == TableFormat::kCsv && header_kind == Header::kInFile && !trust_header; }

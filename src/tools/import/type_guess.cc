@@ -4,6 +4,7 @@
 
 #include "tools/formats/bad_input.h"
 #include "tools/import/row_parser.h"
+#include "tools/import/type_warning.h"
 
 namespace graft::tools {
 
@@ -11,21 +12,19 @@ using graph::ValueType;
 
 namespace {
 
-std::string remedy_for_strings(const ColumnSurvey::Example& obstacle) {
-  switch (obstacle.shape) {
-    case FieldShape::kMissing: return fmt::format("If that means no value, give --null '{}'", obstacle.text);
-    case FieldShape::kOtherNumber: return "For numbers, write them as 1234.5";
-    case FieldShape::kOtherDate: return "For dates, write them as 1990-01-31";
-    case FieldShape::kText: return "If that is a mistake, correct or remove the row";
-    default: return "That keeps it as written; for another type, write NAME:TYPE in the header";
-  }
+// Under Neo4j's headers a column without a type holds strings. These may be lists all the same.
+bool may_hold_lists(const ImportSource& source, size_t column) {
+  const std::vector<std::string>& values = source.sample.columns[column];
+  if (source.columns[column].role != SourceColumn::Role::kProperty || (values.empty() && !source.of_apoc)) return false;
+  return std::ranges::all_of(values, [](const std::string& value) { return value.starts_with('['); });
 }
 
 }  // namespace
 
 TypeGuess::TypeGuess(ImportSource& source) : source_(source), names_(source.header) {
   for (size_t i = 0; i < source.columns.size(); ++i)
-    if (source.columns[i].stored() && !source.columns[i].type.declared()) open_.push_back(i);
+    if (source.columns[i].stored() && !source.columns[i].type.declared() && (source.plain || may_hold_lists(source, i)))
+      open_.push_back(i);
   all_.resize(open_.size());
   without_first_rows_.resize(open_.size());
 }
@@ -65,9 +64,11 @@ Status TypeGuess::check_first_row(const Row& row) const {
     // Files of one row have no others to compare with but one another's.
     const bool alone = without_first_rows_[i].count({FieldShape::kText}) == 0 && row.file != 0 &&
                        all_[i].count({FieldShape::kText}) == 1 && all_[i].obstacle() != nullptr;
-    if (without_first_rows_[i].type().element == ValueType::kString && !alone) continue;
+    const ColumnType type = without_first_rows_[i].type();
+    if ((type.element == ValueType::kString || type.form == ColumnType::Form::kBracketed) && !alone) continue;
     const FieldShape shape = shape_of(row.fields[i]);
-    if (shape != FieldShape::kText && shape != FieldShape::kEmpty && shape != FieldShape::kMissing) return {};
+    const bool missing = shape == FieldShape::kEmpty || shape == FieldShape::kMissing || shape == FieldShape::kNullWord;
+    if (shape != FieldShape::kText && !missing) return {};
     if (shape == FieldShape::kText && word == nullptr && row.fields[i].find_first_of("0123456789") == std::string::npos)
       word = &row.fields[i];
   }
@@ -81,32 +82,29 @@ Status TypeGuess::check_first_row(const Row& row) const {
       source_.paths[row.file], row.line, excerpt(*word), remedy);
 }
 
-std::string TypeGuess::warning(size_t i, bool decimal_commas) const {
-  const ColumnSurvey& survey = all_[i];
-  const SourceColumn& column = source_.columns[open_[i]];
-  if (const auto* obstacle = survey.obstacle())
-    return fmt::format("{}:{}: column '{}' is read as strings because of '{}'. {}.", source_.paths[obstacle->file],
-                       obstacle->line, column.name, obstacle->text, remedy_for_strings(*obstacle));
-  const auto* grouped = survey.find(FieldShape::kFloatOrThousands);
-  if (grouped == nullptr || column.type.element != ValueType::kFloat || survey.find(FieldShape::kFloat) != nullptr)
-    return "";
-  if (!decimal_commas && survey.find(FieldShape::kInteger) == nullptr) return "";
-  return fmt::format("{}:{}: '{}' in column '{}' is read as a fraction. If the point separates thousands, remove it.",
-                     source_.paths[grouped->file], grouped->line, grouped->text, column.name);
+// Returns a warning, or nothing.
+std::string TypeGuess::settle_lists(SourceColumn* column, const ColumnSurvey& survey) const {
+  const bool lists = survey.type().form == ColumnType::Form::kBracketed;
+  if (lists && source_.of_apoc) column->type = survey.type();
+  const bool bracketed = lists || survey.count({FieldShape::kStringList, FieldShape::kIntegerList,
+                                                FieldShape::kFloatList, FieldShape::kOtherList}) != 0;
+  if (!bracketed || column->type.declared()) return "";
+  return fmt::format("{0}: column '{1}' has no type, and is read as strings. For lists, write {1}:list in the header.",
+                     source_.paths.front(), column->name);
 }
 
 Result<std::vector<std::string>> TypeGuess::finish() {
-  if (!source_.trust_header)
+  if (source_.plain && !source_.trust_header)
     for (const Row& row : first_rows_) GRAFT_TRY(check_first_row(row));
   const auto respelled = [](const ColumnSurvey& survey) { return survey.find(FieldShape::kOtherNumber) != nullptr; };
   const bool decimal_commas = source_.text.delimiter == ";" || std::ranges::any_of(all_, respelled);
   std::vector<std::string> warnings;
   for (size_t i = 0; i < open_.size(); ++i) {
     SourceColumn& column = source_.columns[open_[i]];
-    column.type = all_[i].type();
-    if (column.role == SourceColumn::Role::kId && column.type.element != ValueType::kInteger)
-      column.type = {ValueType::kString};  // the ids 1.1 and 1.10 differ
-    if (std::string text = warning(i, decimal_commas); !text.empty()) warnings.push_back(std::move(text));
+    if (source_.plain) column.type = column.role == SourceColumn::Role::kId ? all_[i].id_type() : all_[i].type();
+    std::string text = source_.plain ? type_warning(all_[i], column.name, column.type, source_.paths, decimal_commas)
+                                     : settle_lists(&column, all_[i]);
+    if (!text.empty()) warnings.push_back(std::move(text));
   }
   return warnings;
 }

@@ -5,7 +5,7 @@
 
 namespace graft::tools {
 
-// Finds the types that a plain CSV header does not declare. It sees all rows: a sample would let a late row fail the
+// Finds the types that a CSV header does not declare. It sees all rows: a sample would let a late row fail the
 // import.
 class TypeGuess {
  public:
@@ -29,7 +29,7 @@ class TypeGuess {
 
  private:
   Status check_first_row(const Row& row) const;
-  std::string warning(size_t i, bool decimal_commas) const;
+  std::string settle_lists(SourceColumn* column, const ColumnSurvey& survey) const;
 
   ImportSource& source_;
   const HeaderNames names_;

@@ -28,6 +28,7 @@ enum class ParquetKind : uint8_t {
   // These are only read.
   kDuration,  // seconds and nanos
   kDecimal,   // as text, if it has more digits than every float keeps
+  kInterval,  // bytes: months, days and milliseconds, 32 bits each
 };
 
 struct ParquetCell {
@@ -43,7 +44,9 @@ using ParquetVisit = void (*)(void* context, size_t column, const ParquetCell* c
 
 const char* graft_parquet_error();  // this thread's last error
 
-// Visits the name of each column. Null: failure.
+// Visits the name of each column, as a kString. One more cell may follow it: kUtcTimestamp with the name of the
+// column's time zone; or, for a column that will yield no cells, kList if it is nested and kNull if its type is not
+// supported. Null: failure.
 ParquetReader* graft_parquet_open(void* file, ParquetRead read, uint64_t size, void* context, ParquetVisit visit,
                                   uint64_t* rows);
 // Visits the cells of the next rows, column by column; none at the end.

@@ -1,5 +1,6 @@
-//! Parquet has no type for durations: Arrow, pandas and Polars write integers, and name the unit in the metadata
-//! `ARROW:schema`. That is a flatbuffer in Base64. Source: Apache Arrow, format/Message.fbs and format/Schema.fbs.
+//! Parquet has neither durations nor time zones: Arrow, pandas and Polars write integers and instants, and name the unit
+//! or the zone in the metadata `ARROW:schema`. That is a flatbuffer in Base64.
+//! Source: Apache Arrow, format/Message.fbs and format/Schema.fbs.
 
 const MESSAGE_HEADER: usize = 2;
 const SCHEMA_FIELDS: usize = 1;
@@ -7,15 +8,27 @@ const FIELD_TYPE_TAG: usize = 2;
 const FIELD_TYPE: usize = 3;
 const FIELD_CHILDREN: usize = 5;
 const DURATION_UNIT: usize = 0;
+const TIMESTAMP_ZONE: usize = 1;
+const TIMESTAMP_TAG: u8 = 10;
 const DURATION_TAG: u8 = 18;
 const MILLISECONDS: u32 = 1; // the unit that is not written
 
-/// For a column of durations, or of lists of them: the ticks in a second.
-pub fn duration_units(base64: &str, columns: usize) -> Vec<Option<i64>> {
+/// What Arrow knows of a column's values, or of the elements of its lists.
+pub struct Annotation {
+    /// Of durations: the ticks in a second.
+    pub duration_unit: Option<i64>,
+    pub zone: Option<Vec<u8>>,
+}
+
+pub fn annotations(base64: &str, columns: usize) -> Vec<Annotation> {
     let bytes = decode(base64);
     // A marker and a length come first; before Arrow 0.15 only the length.
     let buffer = bytes.get(if bytes.starts_with(&[0xff; 4]) { 8 } else { 4 }..).map(Buffer);
-    (0..columns).map(|column| buffer?.duration_unit(column)).collect()
+    let annotation = |column| Annotation {
+        duration_unit: buffer.and_then(|buffer| buffer.duration_unit(column)),
+        zone: buffer.and_then(|buffer| buffer.zone(column)),
+    };
+    (0..columns).map(annotation).collect()
 }
 
 fn decode(base64: &str) -> Vec<u8> {
@@ -52,12 +65,22 @@ impl Buffer<'_> {
         self.follow(vector + 4 + 4 * index)
     }
 
-    fn duration_unit(self, column: usize) -> Option<i64> {
+    /// The table that describes the column's type, if that has the tag.
+    fn column_type(self, column: usize, tag: u8) -> Option<usize> {
         let schema = self.child(self.follow(0)?, MESSAGE_HEADER)?;
         let field = self.element(self.child(schema, SCHEMA_FIELDS)?, column)?;
         let field = self.child(field, FIELD_CHILDREN).and_then(|children| self.element(children, 0)).unwrap_or(field);
-        self.0.get(self.member(field, FIELD_TYPE_TAG)?).filter(|tag| **tag == DURATION_TAG)?;
-        let unit = self.member(self.child(field, FIELD_TYPE)?, DURATION_UNIT);
+        self.0.get(self.member(field, FIELD_TYPE_TAG)?).filter(|found| **found == tag)?;
+        self.child(field, FIELD_TYPE)
+    }
+
+    fn zone(self, column: usize) -> Option<Vec<u8>> {
+        let text = self.child(self.column_type(column, TIMESTAMP_TAG)?, TIMESTAMP_ZONE)?;
+        Some(self.0.get(text + 4..text + 4 + self.number(text, 4)? as usize)?.to_vec())
+    }
+
+    fn duration_unit(self, column: usize) -> Option<i64> {
+        let unit = self.member(self.column_type(column, DURATION_TAG)?, DURATION_UNIT);
         let unit = unit.map_or(Some(MILLISECONDS), |at| self.number(at, 2))?;
         [1, 1_000, 1_000_000, 1_000_000_000].get(unit as usize).copied()
     }

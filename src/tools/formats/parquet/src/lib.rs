@@ -32,6 +32,7 @@ enum Kind {
     UtcTimestamp,
     Duration,
     Decimal,
+    Interval,
 }
 
 #[repr(C)]

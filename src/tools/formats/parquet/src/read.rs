@@ -3,13 +3,13 @@
 use std::io::{self, BufReader, Read};
 
 use bytes::Bytes;
-use parquet::basic::{ConvertedType, LogicalType, TimeUnit};
+use parquet::basic::{Compression, ConvertedType, LogicalType, TimeUnit};
 use parquet::column::reader::{ColumnReader, ColumnReaderImpl};
 use parquet::data_type::{DataType, Int96};
 use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReader};
 use parquet::schema::types::ColumnDescriptor;
 
-use crate::arrow_schema::duration_units;
+use crate::arrow_schema::annotations;
 use crate::{Cell, Kind, Result};
 
 const BATCH_ROWS: usize = 2048;
@@ -57,36 +57,66 @@ impl ChunkReader for Input {
     }
 }
 
+/// A column that can be read. Parquet stores a nested one as several leaves.
+struct Readable {
+    column: usize,
+    leaf: usize,
+    duration_unit: Option<i64>,
+}
+
 pub struct Reader {
     file: SerializedFileReader<Input>,
     next_group: usize,
-    columns: Vec<ColumnReader>, // of the current row group
-    duration_units: Vec<Option<i64>>,
+    readable: Vec<Readable>,
+    readers: Vec<ColumnReader>, // of `readable`, in the current row group
+}
+
+fn check_compression(file: &SerializedFileReader<Input>) -> Result<()> {
+    for chunk in file.metadata().row_groups().iter().flat_map(|group| group.columns()) {
+        let name = match chunk.compression() {
+            Compression::BROTLI(_) => "Brotli",
+            Compression::LZO => "LZO",
+            _ => continue,
+        };
+        return Err(format!("it is compressed with {name}: write it again with Snappy, gzip, Zstandard or LZ4").into());
+    }
+    Ok(())
 }
 
 impl Reader {
     pub(crate) fn open(input: Input, visit: &dyn Fn(usize, Cell)) -> Result<Reader> {
         let file = SerializedFileReader::new(input)?;
+        check_compression(&file)?;
         let schema = file.metadata().file_metadata().schema_descr();
-        for (i, column) in schema.columns().iter().enumerate() {
-            let path = column.path().parts();
-            let list = column.max_rep_level() == 1 && path.len() <= 3 && schema.get_column_root_idx(i) == i;
-            if path.len() > 1 && !list {
-                return Err(format!("column '{}' is nested, which a property cannot be: flatten it", path[0]).into());
-            }
-            if column.logical_type_ref() == Some(&LogicalType::Float16)
-                || column.converted_type() == ConvertedType::INTERVAL
-                || column.type_precision() > 38
-            {
-                return Err(format!("the type of column '{}' is not supported: cast it", path[0]).into());
-            }
-            visit(i, Cell::text(Kind::String, path[0].as_bytes()));
-        }
+        let fields = schema.root_schema().get_fields();
         let metadata = file.metadata().file_metadata().key_value_metadata();
         let arrow = metadata.into_iter().flatten().find(|entry| entry.key == "ARROW:schema");
-        let duration_units =
-            duration_units(arrow.and_then(|entry| entry.value.as_deref()).unwrap_or(""), schema.num_columns());
-        Ok(Reader { file, next_group: 0, columns: Vec::new(), duration_units })
+        let annotations = annotations(arrow.and_then(|entry| entry.value.as_deref()).unwrap_or(""), fields.len());
+        let mut leaves = vec![Vec::new(); fields.len()];
+        for leaf in 0..schema.num_columns() {
+            leaves[schema.get_column_root_idx(leaf)].push(leaf);
+        }
+        let mut readable = Vec::new();
+        for (column, annotation) in annotations.iter().enumerate() {
+            visit(column, Cell::text(Kind::String, fields[column].name().as_bytes()));
+            let [leaf] = leaves[column][..] else {
+                visit(column, Cell::number(Kind::List, 0));
+                continue;
+            };
+            let values = schema.column(leaf);
+            let depth = values.path().parts().len();
+            if depth > 1 && !(values.max_rep_level() == 1 && depth <= 3) {
+                visit(column, Cell::number(Kind::List, 0));
+            } else if values.logical_type_ref() == Some(&LogicalType::Float16) || values.type_precision() > 38 {
+                visit(column, Cell::number(Kind::Null, 0));
+            } else {
+                if let Some(zone) = &annotation.zone {
+                    visit(column, Cell::text(Kind::UtcTimestamp, zone));
+                }
+                readable.push(Readable { column, leaf, duration_unit: annotation.duration_unit });
+            }
+        }
+        Ok(Reader { file, next_group: 0, readable, readers: Vec::new() })
     }
 
     pub fn rows(&self) -> u64 {
@@ -97,21 +127,21 @@ impl Reader {
         let schema = self.file.metadata().file_metadata().schema_descr();
         loop {
             let mut rows = 0;
-            for (i, reader) in self.columns.iter_mut().enumerate() {
-                let emit = |cell: Cell| match self.duration_units[i] {
+            for (reader, &Readable { column: i, leaf, duration_unit }) in self.readers.iter_mut().zip(&self.readable) {
+                let emit = |cell: Cell| match duration_unit {
                     Some(unit) if cell.kind == Kind::Integer => visit(i, seconds(Kind::Duration, cell.integer, unit)),
                     _ => visit(i, cell),
                 };
-                rows += read_column(reader, &schema.column(i), &emit)?;
+                rows += read_column(reader, &schema.column(leaf), &emit)?;
             }
             if rows > 0 || self.next_group == self.file.num_row_groups() {
                 return Ok(());
             }
             let group = self.file.get_row_group(self.next_group)?;
             self.next_group += 1;
-            self.columns.clear();
-            for i in 0..group.num_columns() {
-                self.columns.push(group.get_column_reader(i)?);
+            self.readers.clear();
+            for readable in &self.readable {
+                self.readers.push(group.get_column_reader(readable.leaf)?);
             }
         }
     }
@@ -216,6 +246,7 @@ fn integer(value: i64, column: &ColumnDescriptor, emit: Emit) {
 fn binary(bytes: &[u8], column: &ColumnDescriptor, emit: Emit) {
     match column.converted_type() {
         ConvertedType::UTF8 | ConvertedType::ENUM | ConvertedType::JSON => emit(Cell::text(Kind::String, bytes)),
+        ConvertedType::INTERVAL if bytes.len() == 12 => emit(Cell::text(Kind::Interval, bytes)),
         ConvertedType::DECIMAL => {
             let sign = if bytes.first() >= Some(&0x80) { -1 } else { 0 };
             decimal(bytes.iter().fold(sign, |sum, &byte| sum << 8 | i128::from(byte)), column.type_scale(), emit)
