@@ -30,6 +30,9 @@ struct ForeignFormat {
   std::string_view magic;
   const char* problem;
 };
+constexpr const char* kNeo4jDump =
+    "is a dump or backup of Neo4j, which only Neo4j reads: load it there, export it with apoc.export.cypher.all, and "
+    "give that to lgraph_import --from";
 constexpr ForeignFormat kForeignFormats[] = {
     {0,
      "\xFD"
@@ -49,6 +52,18 @@ constexpr ForeignFormat kForeignFormats[] = {
     {0, "Obj\x01", "is an Avro file: save it as Parquet or CSV"},
     {0, {"SQLite format 3\0", 16}, "is an SQLite database: save its tables as CSV"},
 };
+
+// Since Neo4j 5 a dump or backup begins with its kind and version. Before, it was a packed tar archive of the store's
+// files, which may follow a serialized Java object.
+bool is_neo4j_archive(std::string_view start) {
+  const bool binary = start.find('\0') != std::string_view::npos;
+  for (const std::string_view magic : {"DZV1", "DGV1", "DZV2", "BZV1", "BZV2"})
+    if (start.starts_with(magic) && (binary || start.substr(4, 2) == "\x28\xB5" || start.substr(4, 2) == "\x1F\x8B"))
+      return true;
+  if (!binary) return false;
+  return start.find("neostore") != std::string_view::npos ||
+         (start.starts_with("\xAC\xED") && start.find("ustar") != std::string_view::npos);
+}
 
 class ZlibDecompressor final : public Decompressor {
  public:
@@ -153,6 +168,7 @@ Result<bool> InputFile::read(size_t bytes, std::string* out) {
 
 Result<bool> InputFile::read_start_of_text(size_t bytes, std::string* out) {
   GRAFT_TRY_ASSIGN(const bool more, read(bytes, out));
+  if (is_neo4j_archive(*out)) return Error{ErrorCode::kInvalidArgument, name_ + " " + kNeo4jDump};
   for (const auto& [offset, magic, problem] : kForeignFormats)
     if (offset < out->size() && out->compare(offset, magic.size(), magic) == 0)
       return Error{ErrorCode::kInvalidArgument, name_ + " " + problem};

@@ -24,9 +24,9 @@ HEAD, TAIL = "id,name,age\n1,Ada,36\n", "2,Bob,41\n3,Cy,29\n"
 OBJECTS = [{"id": 1, "name": "Ada", "age": 36}, {"id": 2, "name": "Bob", "age": 41}, {"id": 3, "name": "Cy", "age": 29}]
 
 
-def parquet(**columns):
+def parquet(compression="snappy", **columns):
     out = pa.BufferOutputStream()
-    pq.write_table(pa.table(columns), out)
+    pq.write_table(pa.table(columns), out, compression=compression)
     return out.getvalue().to_pybytes()
 
 
@@ -119,6 +119,7 @@ SAME = {  # arguments and files; those of a clean import; what the output says
     "JSON colons": nodes(
         '{"x:label": "A", "og:type": "b", "x:id": "c"}', "x:label:string,og:type:string,x:id:string\nA,b,c"
     ),
+    "words of other formats": nodes("graph,match\n1,2\n", "graph:int,match:int\n1,2\n"),
     "dc:date": nodes("dc:date\nspring\n", "dc:date:string\nspring\n"),
     "blanks in names": nodes("id :ID,age : int\n1,36\n", "id:ID,age:int\n1,36\n"),
     "APOC's point": nodes('p:point\n"{""crs"":""cartesian"",""x"":2,""y"":4,""z"":null}"', 'p:point\n"{x:2,y:4}"'),
@@ -232,7 +233,19 @@ REFUSED = [
     (N, files_of("a,b;c\n1,2;3\n"), "choose one with --delimiter"),
     (N, files_of("id\n1\r2\r"), "line ends are mixed"),
     (N, files_of('id\tt\n1\t"H" (live)\n'), "--no-quotes"),
-    (N, files_of("_id,_labels,name,_start,_end,_type\n0,:User,Ada,,,\n,,,0,0,KNOWS\n"), "bulkImport"),
+    (N, files_of("_id,_labels,name,_start,_end,_type\n0,:User,Ada,,,\n,,,0,0,KNOWS\n"), "APOC's one table"),
+    (N, files_of('"_id:id","_labels:label","n","_start:id","_end:id","_type:label"\n'), "give it with --from"),
+    (N, files_of('Creator "x"\ngraph\n[\n  node [\n    id 0\n  ]\n]\n'), "in GML: convert it"),
+    (N, files_of("// by hand\nstrict digraph G {\n  a -> b\n}\n"), "Graphviz's DOT"),
+    (N, files_of('*Vertices 2\n1 "a"\n2 "b"\n*Edges\n1 2\n'), "Pajek"),
+    (N, files_of("@prefix ex: <urn:x:> .\nex:a ex:b ex:c .\n"), "RDF in Turtle"),
+    (N, files_of("<urn:a> <urn:b> <urn:c> .\n"), "N-Triples"),
+    (N, files_of("<?xml version='1.0'?>\n<gexf/>\n"), "GEXF"),
+    (N, files_of("CREATE (:Town);\nCREATE (:Town);\n"), "a Cypher script"),
+    (N, files_of('{"nodes": [{"id": 1}], "links": []}'), "a whole graph in JSON"),
+    (N, files_of(b"DZV1\x28\xb5\x2f\xfd\x04X"), "dump or backup of Neo4j"),
+    (N, files_of(pa.compress(b"./neostore.nodestore.db".ljust(512, b"\0"), "zstd", asbytes=True)), "only Neo4j reads"),
+    (N, files_of(parquet("brotli", id=[1])), "compressed with Brotli: write it again"),
     (N, files_of('{"x": NaN}\n'), "p.csv:1: not valid JSON at column 7: JSON has no NaN"),
     (N, files_of(b'{"x": 1}\n{"x": "Zo\xeb"}\n'), "p.csv:2: not UTF-8"),
     (N, files_of('[{"x": 1},\n{"x": 2}'), "is cut off"),

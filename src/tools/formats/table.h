@@ -76,8 +76,9 @@ class TableWriter {
   virtual Status close() = 0;
 };
 
-// By the first bytes if they tell, otherwise by the name.
-Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path);
+// By the first bytes if they tell, otherwise by the name. Refuses the formats of graphs, unless the user has said how
+// to read the text as a table.
+Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table = false);
 
 // RFC 4180 in UTF-8, with any delimiter and line ending. Updates *options with settings detected from the first rows.
 Result<std::unique_ptr<TableReader>> read_csv(env::FileSystem& files, const std::string& path, TextOptions* options);

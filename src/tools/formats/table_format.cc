@@ -1,13 +1,14 @@
 #include <absl/strings/ascii.h>
 
 #include "tools/formats/bad_input.h"
+#include "tools/formats/graph_format.h"
 #include "tools/formats/json_text.h"
 #include "tools/formats/table.h"
 #include "tools/formats/text_blocks.h"
 
 namespace graft::tools {
 
-Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path) {
+Result<TableFormat> detect_table_format(env::FileSystem& files, const std::string& path, bool is_table) {
   std::string name = absl::AsciiStrToLower(path);
   GRAFT_TRY_ASSIGN(const auto file, files.open(path, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const uint64_t size, file->size());
@@ -17,9 +18,12 @@ Result<TableFormat> detect_table_format(env::FileSystem& files, const std::strin
 
   GRAFT_TRY_ASSIGN(TextBlocks text, TextBlocks::open(files, path, 0));
   GRAFT_TRY_ASSIGN(const std::string_view start, text.peek());
+  const GraphFormat* graph = find_graph_format(start);
+  if (graph != nullptr && (!is_table || graph->kind == GraphFormat::Kind::kApocTable))
+    return bad_input("{} is {}: {}", path, graph->name, graph->remedy);
   if (json_layout(start) != JsonLayout::kNone) return TableFormat::kJsonLines;
   const std::string tag = absl::AsciiStrToLower(std::string(start.substr(0, 16)));
-  for (const char* markup : {"<?xml", "<!doctype", "<html", "<graphml"})
+  for (const char* markup : {"<?xml", "<!doctype", "<html"})
     if (tag.starts_with(markup)) return bad_input("{} is XML or HTML, not CSV, JSON or Parquet", path);
   if (name.ends_with(".gz") || name.ends_with(".zst") || name.ends_with(".zip")) name.erase(name.rfind('.'));
   const bool json = name.ends_with(".jsonl") || name.ends_with(".ndjson") || name.ends_with(".json");

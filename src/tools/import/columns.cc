@@ -164,9 +164,7 @@ Result<SourceColumn> schema_field_column(const graph::LabelSchema& schema, const
 
 Status columns_from_header(ImportSource* source, bool needs_ids) {
   if (is_whole_graph_of_apoc(source->header))
-    return bad_input(
-        "this is APOC's one table of nodes and relationships: export again with {{bulkImport: true}}, "
-        "and give its files with --nodes and --relationships");
+    return bad_input("this is APOC's one table of nodes and relationships: give it with --from");
   source->plain = std::ranges::none_of(source->header, [&](const std::string& text) {
     const HeaderField field = split_header_field(text);
     return is_identifying(field.role) && !is_qualified_name(field, *source);

@@ -97,9 +97,10 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
   auto partitions = std::exchange(source.partitions, {});
   const std::vector<std::string> found = std::exchange(source.paths, {});
   const ImportSource without_files = source;
+  const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty();
   // Only CSV files share a header.
   for (const std::string& path : found) {
-    GRAFT_TRY_ASSIGN(const TableFormat format, detect_table_format(files, path));
+    GRAFT_TRY_ASSIGN(const TableFormat format, detect_table_format(files, path, is_table));
     ImportSource& own = format == TableFormat::kCsv ? source : plan->sources.emplace_back(without_files);
     own.format = format;
     own.paths.push_back(path);
@@ -193,7 +194,7 @@ Result<ImportPlan> plan_export(env::FileSystem& files, const std::string& direct
                               .trust_header = true});
       ImportSource& source = plan.sources.back();
       GRAFT_TRY(add_source_path(files, directory + "/" + file, &source));
-      GRAFT_TRY_ASSIGN(source.format, detect_table_format(files, source.paths.front()));
+      GRAFT_TRY_ASSIGN(source.format, detect_table_format(files, source.paths.front(), true));
     }
   }
   return plan;

@@ -1,0 +1,20 @@
+#pragma once
+
+// Tells the text formats of graphs from tables, and from one another. Any thread.
+
+#include <cstdint>
+#include <string_view>
+
+namespace graft::tools {
+
+struct GraphFormat {
+  enum class Kind : uint8_t { kGraphml, kApocJson, kApocTable, kJsonDocument, kCypher, kForeign };
+  Kind kind;
+  const char* name;    // follows "is"
+  const char* remedy;  // for a file that was given as a table, or that cannot be read at all
+};
+
+// By the beginning of a file. Null: it shows none.
+const GraphFormat* find_graph_format(std::string_view start);
+
+}  // namespace graft::tools
