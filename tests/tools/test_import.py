@@ -168,7 +168,7 @@ def test_parquet_types(tmp_path):
         (BOTH, {"p.csv": "My people,,,,,\n" + PEOPLE}, "looks like a title"),
         (BOTH, {"p.csv": "id,\n1,a\n"}, "field 2 has a value but no name"),
         (BOTH, {"p.csv": "id,v:vector{dimensions:3}\n1,1;2\n"}, "2 dimensions instead of 3"),
-        (BOTH, {"k.csv": "person.zip,person.id\n"}, "their id is 'id'"),
+        (BOTH, {"k.csv": "person.mail,person.id\n"}, "their id is 'id'"),
         (BOTH + " --nodes city=p.csv", {}, "KNOWS:START_LABEL:END_LABEL=k.csv"),
         (BOTH + ",l.csv", {"l.csv": "to,from,since\n"}, "another order"),
         ("--nodes q.csv", {}, "there is no file 'q.csv'"),

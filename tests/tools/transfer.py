@@ -40,3 +40,36 @@ def serving(directory):
 
 def rows(server, statement):
     return [tuple(row.values()) for row in server.query(statement)]
+
+
+def graph_of(server):
+    """A sorted line for each relationship, and for each node without any."""
+
+    def value(one):
+        return repr(one) if isinstance(one, (str, list)) else str(one)
+
+    def entity(names, properties):
+        members = ", ".join(f"{key}: {value(properties[key])}" for key in sorted(properties))
+        return ("".join(f":{name}" for name in sorted(names)) + (f" {{{members}}}" if members else "")).strip()
+
+    with server.driver().session() as session:
+        lone = session.run("MATCH (n) WHERE NOT (n)--() RETURN n").value()
+        paths = session.run("MATCH (a)-[r]->(b) RETURN a, r, b").values()
+    lines = [f"({entity(a.labels, a)})-[{entity([r.type], r)}]->({entity(b.labels, b)})" for a, r, b in paths]
+    return sorted(lines + [f"({entity(n.labels, n)})" for n in lone])
+
+
+def load_online(server, directory, arguments, files=None, code=0):
+    """Into a server that is emptied first, of its schema too."""
+    server.query("CALL db.dropDB()")
+    return load(directory, f"--online --uri {server.bolt_uri} {arguments}", files, code)
+
+
+def both_ways(server, directory, arguments, files):
+    """The graph of an import, which is the same offline and online."""
+    load(directory, "--to data " + arguments, files)
+    with serving(directory) as offline:
+        graph = graph_of(offline)
+    load_online(server, directory, arguments)
+    assert graph_of(server) == graph
+    return graph

@@ -27,7 +27,7 @@ inline constexpr const char* kIgnoredImportOptions[] = {"--log",
 
 inline constexpr const char* kOverwriteAdvice =
     "--overwrite does not delete a data directory, which also holds the users and the server's identity. Remove it\n"
-    "yourself; or run CALL db.dropDB() on its server, and import with --online true in place of --dir.\n";
+    "yourself; or run CALL db.dropDB() on its server, and import with --online true in place of --to or --dir.\n";
 
 inline constexpr const char* kSecondGraphAdvice =
     "To add a database to a data directory, start its server, run CREATE DATABASE, and import with --online.\n";

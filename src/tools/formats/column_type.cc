@@ -234,8 +234,10 @@ Result<Value> convert_field(const Value& value, ColumnType type, char array_deli
     if (is_storable(value)) return value;
     if (list && std::ranges::all_of(value.as_list(), &Value::is_number))
       return convert_list_field(value.as_list(), {ValueType::kFloat});
-    return bad_input("{} cannot be a property, which is a simple value or a list of one type without nulls",
-                     excerpt(to_text(value)));
+    return bad_input(
+        "{} cannot be a property, which is a simple value or a list of one type without nulls; --skip-column leaves it "
+        "out",
+        excerpt(to_text(value)));
   }
   if (list && has_elements(type)) return convert_list_field(value.as_list(), type);
   if (column_type_of(value) == type || (value.type() == ValueType::kBytes && type.element == value.type()))

@@ -58,7 +58,7 @@ constexpr GraphSignature kGraphSignatures[] = {
      R"((?i)@?(?:prefix\s+[\w.-]*:|base)\s*<|(?:<[^\s<>]+>|_:\w+)\s+(?:<[^\s<>]+:[^\s<>]+>|a)\s+[<"_])",
      {GraphKind::kForeign, "RDF in Turtle or N-Triples", kConvertTriples}},
     {kComments,
-     R"((?i):(?:begin|params?)\s|begin\s+(?:create|unwind|commit)\b|(?:create|merge|match)\s*\(\s*\w*\s*[:{)]|)"
+     R"((?i):(?:begin|params?)\s|begin\s+(?:create|unwind|commit)\b|(?:create|merge|match)\s*\(\s*\w*\s*(?:[:{]|\)<?-)|)"
      R"(unwind\s+[\[$]|call\s+(?:db|apoc)\.|(?:create|drop)\s+(?:\w+\s+)?(?:index|constraint)\s+[^,;\r\n]*[(:])",
      {GraphKind::kCypher, "a Cypher script", "give it with --online --from"}},
 };

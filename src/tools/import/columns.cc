@@ -1,6 +1,7 @@
 #include "tools/import/columns.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -55,12 +56,31 @@ Status apply_column_options(const std::string& text, SourceColumn* column, Impor
   return {};
 }
 
+bool is_column_called(const std::string& text, const std::string& name) {
+  return !name.empty() && (text == name || split_header_field(text).name == name);
+}
+
+// The role that an option, or Neptune's name, gives a column.
+std::optional<ColumnRole> given_role(const std::string& text, const ImportSource& source) {
+  const auto called = [&](const std::string& name) { return is_column_called(text, name); };
+  if (std::ranges::any_of(source.skipped_columns, called)) return ColumnRole::kIgnore;
+  const std::string& named = source.nodes() ? source.label_column : source.type_column;
+  const bool of_neptune = text == "~label" && (source.nodes() || (source.names.empty() && named.empty()));
+  if (!of_neptune && !called(named)) return std::nullopt;
+  return source.nodes() ? ColumnRole::kLabel : ColumnRole::kType;
+}
+
 // name, name:type, or name:ROLE(space){options}
 Result<SourceColumn> parse_header_field(const std::string& text, ImportSource* source) {
   if (valid_utf8_bytes(text) != text.size())
     return bad_input("the column name '{}' is not UTF-8: save the file as UTF-8", excerpt(text));
   if (text.empty()) return SourceColumn{ColumnRole::kIgnore};
-  const HeaderField field = split_header_field(text, source->header_kind == ImportSource::Header::kExported);
+  if (const auto role = given_role(text, *source)) return SourceColumn{*role, text};
+  const bool of_neptune = source->header.front().starts_with('~');
+  const HeaderField field = split_header_field(of_neptune ? absl::StrReplaceAll(text, {{"(set)[]", "[]"}}) : text,
+                                               source->header_kind == ImportSource::Header::kExported);
+  // Neptune's Date may have a time: the values tell.
+  if (of_neptune && field.word == "Date") return SourceColumn{.name = field.name};
   if (!field.has_colon || is_qualified_name(field, *source)) return SourceColumn{.name = text};
   SourceColumn column{field.role.value_or(ColumnRole::kProperty), field.name, field.space};
   if (!field.role) {
@@ -123,7 +143,8 @@ Status check_source_columns(const ImportSource& source) {
           "relationships need one column for the start and one for the end: check the header, --ends, --delimiter and "
           "--skip-lines");
     if (count(ColumnRole::kType) == 0 && source.names.empty())
-      return bad_input("the relationships have no type: write --relationships TYPE=FILE, or add a column :TYPE");
+      return bad_input(
+          "the relationships have no type: write --relationships TYPE=FILE, or name its column with --type-column");
   }
   std::set<std::pair<std::string, ColumnType>> seen;
   for (const SourceColumn& column : source.columns)
@@ -212,6 +233,20 @@ Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog) 
     return bad_input("the \"constraints\" of '{}' do not allow it from '{}' to '{}'", label, source->start,
                      source->end);
   return check_source_columns(*source);
+}
+
+Status check_named_columns(const std::vector<ImportSource>& sources) {
+  if (sources.empty()) return {};
+  const auto check = [&](const char* option, const std::string& name, std::optional<bool> nodes) -> Status {
+    for (const ImportSource& source : sources)
+      for (const std::string& text : source.header)
+        if (nodes.value_or(source.nodes()) == source.nodes() && is_column_called(text, name)) return {};
+    return name.empty() ? Status() : bad_input("{}: none of the files has a column '{}'", option, name);
+  };
+  const ImportSource& options = sources.front();  // all have the same
+  for (const std::string& name : options.skipped_columns) GRAFT_TRY(check("--skip-column", name, std::nullopt));
+  GRAFT_TRY(check("--label-column", options.label_column, true));
+  return check("--type-column", options.type_column, false);
 }
 
 std::string describe_columns(const ImportSource& source) {

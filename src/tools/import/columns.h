@@ -11,6 +11,9 @@ Status columns_from_header(ImportSource* source, bool needs_ids);
 // TuGraph's column names, by the typed schemas of the catalog.
 Status columns_from_schema(ImportSource* source, const graph::Catalog& catalog);
 
+// Fails if an option names a column that none of the files has.
+Status check_named_columns(const std::vector<ImportSource>& sources);
+
 // The columns as a header would declare them.
 std::string describe_columns(const ImportSource& source);
 

@@ -1,14 +1,13 @@
 #include "tools/import/importer.h"
 
-#include <absl/strings/match.h>
-
 #include <algorithm>
+#include <set>
 
 #include "env/ordered_tasks.h"
 #include "tools/client/progress.h"
 #include "tools/formats/bad_input.h"
-#include "tools/formats/cypher_text.h"
 #include "tools/import/columns.h"
+#include "tools/import/missing_nodes.h"
 #include "tools/import/role_guess.h"
 #include "tools/import/type_guess.h"
 
@@ -38,6 +37,19 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
   });
 }
 
+// The property by which all relationships refer to these nodes, as in R:P.title:P.title; or empty.
+std::string only_key_of_ends(const ImportPlan& plan, const ImportSource& nodes) {
+  std::set<std::string> keys;
+  for (const ImportSource& source : plan.sources) {
+    if (source.nodes() || nodes.names.empty()) continue;
+    for (const std::string& where : {source.start, source.end}) {
+      if (where.empty() || where == nodes.names.front()) return "";
+      if (where.starts_with(nodes.names.front() + '.')) keys.insert(where.substr(nodes.names.front().size() + 1));
+    }
+  }
+  return keys.size() == 1 ? *keys.begin() : "";
+}
+
 }  // namespace
 
 Result<Importer::Counts> Importer::run(ImportPlan plan) {
@@ -45,7 +57,7 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
   const Status closed = bad_rows_ ? bad_rows_->close() : Status();
   GRAFT_TRY(done);
   GRAFT_TRY(closed);
-  spaces_.clear();  // free the memory for the sink
+  ids_.clear();  // free the memory for the sink
   GRAFT_TRY(sink_.finish());
   return counts_;
 }
@@ -57,11 +69,11 @@ Status Importer::run_steps(ImportPlan& plan) {
     for (ImportSource& source : plan.sources)
       if (source.nodes() == nodes) sources.push_back(&source);
   for (ImportSource* source : sources) {
+    if (source->nodes()) source->wanted_id = only_key_of_ends(plan, *source);
     GRAFT_TRY(find_columns(*source, !sources.back()->nodes()));
-    if (source->nodes()) GRAFT_TRY(prepare_ids(*source));
-    for (const SourceColumn& column : source->columns)
-      if (column.is_end()) GRAFT_TRY(imported_space(*source, column));
+    GRAFT_TRY(source->nodes() ? ids_.declare_nodes(*source) : ids_.declare_ends(*source));
   }
+  GRAFT_TRY(check_named_columns(plan.sources));
   for (ImportSource* source : sources) GRAFT_TRY(load(*source));
   return {};
 }
@@ -132,22 +144,13 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
   if (source.doubts_header()) GRAFT_TRY(with_place(path, check_header(source)));
   if (csv && !source.trust_header)
     GRAFT_TRY(with_place(path, check_delimiter(source, reader->header(), delimiter_given)));
-  source.start_nodes = end_nodes(source.start);
-  source.end_nodes = end_nodes(source.end);
+  source.start_nodes = ids_.describe(source.start);
+  source.end_nodes = ids_.describe(source.end);
   GRAFT_TRY(with_place(path, columns_from_header(&source, needs_ids)));
   for (size_t i = 0; i < source.columns.size(); ++i)
-    if (const std::string problem = reader->column_problem(i); !problem.empty())
-      return bad_input("{}: column '{}' {}", path, source.header[i], problem);
+    if (const std::string problem = reader->column_problem(i); !problem.empty() && !source.skips(source.header[i]))
+      return bad_input("{0}: column '{1}' {2}, or give --skip-column '{1}'", path, source.header[i], problem);
   return {};
-}
-
-// where: LABEL, LABEL.PROPERTY or empty.
-EndNodes Importer::end_nodes(const std::string& where) const {
-  const size_t dot = where.find('.');
-  if (dot != std::string::npos) return {where.substr(0, dot), where.substr(dot + 1)};
-  const auto space = where.empty() && spaces_.size() == 1 ? spaces_.begin() : spaces_.find(where);
-  if (space == spaces_.end() || space->second.stored_as.empty()) return {where, ""};
-  return {space->second.stored_as.begin()->first, space->second.stored_as.begin()->second};
 }
 
 Status Importer::take_sample(ImportSource& source) {
@@ -177,65 +180,12 @@ Status Importer::infer_types(ImportSource& source) {
   return {};
 }
 
-Status Importer::prepare_ids(const ImportSource& source) {
-  const SourceColumn* id = source.column(SourceColumn::Role::kId);
-  if (id == nullptr) return {};
-  ImportedIds& space = spaces_[id->space];
-  if (!source.rival_id.empty()) space.rival = source.rival_id;
-  if (!id->stored() || source.names.empty()) return {};
-  const std::string& label = source.names.front();
-  if (!space.stored_as.emplace(label, id->name).second) return {};
-  if (sink_.online()) return sink_.find_nodes(label, id->name, &space.ids);
-  if (!source.plain) return {};
-  return sink_.change_schema(fmt::format("CREATE CONSTRAINT FOR (n:{}) REQUIRE n.{} IS UNIQUE",
-                                         graph::quoted_name(label), graph::quoted_name(id->name)));
-}
-
-// Returns null if the database must be queried.
-Result<const IdSpace*> Importer::imported_space(const ImportSource& source, const SourceColumn& end) const {
-  std::string known;
-  for (const auto& [name, space] : spaces_) {
-    known += fmt::format("{}'{}'", known.empty() ? "" : ", ", name);
-    const bool alike =
-        end.space.empty() ? spaces_.size() == 1 : source.start.empty() && absl::EqualsIgnoreCase(name, end.space);
-    if (spaces_.contains(end.space) ? name != end.space : !alike) continue;
-    if (end.name.empty() && !space.rival.empty())
-      return bad_input(
-          "{0} may refer to the nodes' first column or to '{1}': say which, as in TYPE:{2}.{1}:{2}.{1}={0}",
-          source.paths.front(), space.rival, name.empty() ? "LABEL" : name);
-    const auto by_name = [&](const auto& stored) { return stored.second == end.name; };
-    if (end.name.empty() || space.stored_as.empty() || std::ranges::any_of(space.stored_as, by_name)) return &space.ids;
-    if (!sink_.online())
-      return bad_input("{} refers to {}.{}, but their id is '{}': mark the right column with :ID({})",
-                       source.paths.front(), name, end.name, space.stored_as.begin()->second, name);
-  }
-  if (sink_.online() && !end.space.empty()) return nullptr;
-  const std::string& path = source.paths.front();
-  if (!end.space.empty())
-    return bad_input("{} refers to the ids of '{}', but the node files have {}", path, end.space,
-                     known.empty() ? "none" : "those of " + known);
-  if (known.empty() && !sink_.online()) return bad_input("{} refers to nodes: give them with --nodes", path);
-  return bad_input("{0}: name the labels of its ends: --relationships {1}:START_LABEL:END_LABEL={0}", path,
-                   source.names.empty() ? "TYPE" : source.names.front());
-}
-
-Result<const IdSpace*> Importer::end_space(const ImportSource& source, SourceColumn::Role role) {
-  if (source.nodes()) return nullptr;
-  const SourceColumn& end = *source.column(role);
-  GRAFT_TRY_ASSIGN(const IdSpace* imported, imported_space(source, end));
-  if (imported != nullptr) return imported;
-  const std::string key = end.name.empty() ? "id" : end.name;
-  const auto [existing, is_new] = existing_.try_emplace({end.space, key});
-  if (is_new) GRAFT_TRY(sink_.find_nodes(end.space, key, &existing->second));
-  return &existing->second;
-}
-
 Status Importer::settle_guesses(ImportSource& source) {
   const std::string& path = source.paths.front();
   if (!source.nodes()) {
-    GRAFT_TRY_ASSIGN(const IdSpace* starts, end_space(source, SourceColumn::Role::kStart));
-    GRAFT_TRY_ASSIGN(const IdSpace* ends, end_space(source, SourceColumn::Role::kEnd));
-    const Result<bool> changed = review_end_columns(&source, *starts, *ends);
+    GRAFT_TRY_ASSIGN(const NodeIds::Index* starts, ids_.of_end(source, SourceColumn::Role::kStart));
+    GRAFT_TRY_ASSIGN(const NodeIds::Index* ends, ids_.of_end(source, SourceColumn::Role::kEnd));
+    const Result<bool> changed = review_end_columns(&source, starts->ids, ends->ids);
     if (!changed.ok()) return with_place(path, changed.error());
     if (*changed) GRAFT_TRY(with_place(path, columns_from_header(&source, true)));
   }
@@ -247,13 +197,54 @@ Status Importer::settle_guesses(ImportSource& source) {
   return {};
 }
 
+Status Importer::create_missing_nodes(ImportSource& source) {
+  GRAFT_TRY_ASSIGN(NodeIds::Index* const starts, ids_.of_end(source, SourceColumn::Role::kStart));
+  GRAFT_TRY_ASSIGN(NodeIds::Index* const ends, ids_.of_end(source, SourceColumn::Role::kEnd));
+  MissingNodes of_starts(*starts), of_others(*ends);
+  MissingNodes& of_ends = starts == ends ? of_starts : of_others;
+  bool stopped = false;  // at the bad row that will end the import
+  const auto collect = [&](const ImportBatch& batch) {
+    const bool stops = !options_.continue_on_error && !batch.bad.empty();
+    for (size_t i = 0; i < batch.rows.size() && !stopped; ++i) {
+      if (stops && batch.rows[i].place > batch.bad.begin()->first) break;
+      of_starts.see(batch.end_keys[2 * i], batch.text_starts);
+      of_ends.see(batch.end_keys[2 * i + 1], batch.text_ends);
+    }
+    stopped = stopped || stops;
+    return Status();
+  };
+  for (const std::string& path : source.paths) {
+    const RowParser parser(source, path, nullptr, nullptr);
+    const auto parse = [&](std::unique_ptr<TableBlock> block) { return parser.parse(std::move(block)); };
+    GRAFT_TRY(read(source, path, "ends of " + path, parse, collect));
+  }
+  const uint64_t before = counts_.nodes;
+  const auto add = [&](ImportBatch* batch) -> Status {
+    GRAFT_TRY(ids_.add_nodes(batch, options_.continue_on_error));
+    counts_.nodes += batch->rows.size() - batch->bad.size();
+    if (batch->bad.empty() || options_.continue_on_error) return {};  // their relationships will be bad rows
+    return bad_input("a node cannot be created: {}", abbreviated(batch->bad.begin()->second.reason, kLongestReason));
+  };
+  for (MissingNodes* missing : {&of_starts, &of_others})
+    GRAFT_TRY(with_place(source.paths.front(), missing->create(add)));
+  print_line(options_.reports,
+             fmt::format("{}: {} for its ends", source.paths.front(), counted(counts_.nodes - before, "new node")));
+  return {};
+}
+
 Status Importer::load(ImportSource& source) {
   if (source.plain) GRAFT_TRY(settle_guesses(source));
   else if (source.format == TableFormat::kCsv && source.header_kind == ImportSource::Header::kInFile)
     GRAFT_TRY(infer_types(source));
   source.sample = {};
-  GRAFT_TRY_ASSIGN(const IdSpace* starts, end_space(source, SourceColumn::Role::kStart));
-  GRAFT_TRY_ASSIGN(const IdSpace* ends, end_space(source, SourceColumn::Role::kEnd));
+  const IdSpace *starts = nullptr, *ends = nullptr;
+  if (!source.nodes()) {
+    if (source.create_nodes) GRAFT_TRY(create_missing_nodes(source));
+    GRAFT_TRY_ASSIGN(const NodeIds::Index* of_starts, ids_.of_end(source, SourceColumn::Role::kStart));
+    GRAFT_TRY_ASSIGN(const NodeIds::Index* of_ends, ids_.of_end(source, SourceColumn::Role::kEnd));
+    starts = &of_starts->ids;
+    ends = &of_ends->ids;
+  }
   const uint64_t& count = source.nodes() ? counts_.nodes : counts_.relationships;
   for (const std::string& path : source.paths) {
     const RowParser parser(source, path, starts, ends);
@@ -268,24 +259,29 @@ Status Importer::load(ImportSource& source) {
 
 Status Importer::add(const ImportSource& source, const std::string& path, ImportBatch batch) {
   const SourceColumn* id = source.nodes() ? source.column(SourceColumn::Role::kId) : nullptr;
-  IdSpace* space = id != nullptr ? &spaces_.at(id->space).ids : nullptr;
+  IdSpace* space = id != nullptr ? &ids_.of_space(id->space).ids : nullptr;
+  if (space != nullptr && id->type.element == graph::ValueType::kString) ids_.of_space(id->space).texts = true;
   if (space != nullptr) reject_duplicate_ids(*id, space, &batch);
   if (!options_.continue_on_error && !batch.bad.empty())
     std::erase_if(batch.rows, [&](const ImportBatch::Row& row) { return row.place > batch.bad.begin()->first; });
   const size_t all = batch.rows.size() + batch.bad.size();
-  if (!batch.rows.empty()) GRAFT_TRY(with_place(path, sink_.add(source.entity, &batch, options_.continue_on_error)));
+  if (!batch.rows.empty())
+    GRAFT_TRY(with_place(path, source.nodes() ? ids_.add_nodes(&batch, options_.continue_on_error)
+                                              : sink_.add(source.entity, &batch, options_.continue_on_error)));
   if (space != nullptr)
     for (const ImportBatch::Row& row : batch.rows) space->set(row.key, row.node);
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
-  return report_bad_rows(path, batch);
+  return report_bad_rows(source, path, batch);
 }
 
-Status Importer::report_bad_rows(const std::string& path, const ImportBatch& batch) {
+Status Importer::report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch) {
   for (const auto& [place, row] : batch.bad) {
     if (!options_.continue_on_error) {
       Error error = bad_input("{}:{}: {}", path, row.line, abbreviated(row.reason, kLongestReason));
       error.message += sink_.online() ? "\nThe rows before it are in the database." : "\nNothing was imported.";
       error.message += " Correct the row, or skip such rows with --continue-on-error.";
+      if (row.lacks_node && source.header_kind <= ImportSource::Header::kNone && !source.create_nodes)
+        error.message += "\nTo make a node for each unknown end, give --create-nodes.";
       return error;
     }
     if (!bad_rows_) {

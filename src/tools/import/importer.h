@@ -1,11 +1,9 @@
 #pragma once
 
 #include <cstdio>
-#include <map>
 #include <optional>
-#include <set>
 
-#include "tools/import/sink.h"
+#include "tools/import/node_ids.h"
 
 namespace graft::tools {
 
@@ -28,37 +26,26 @@ class Importer {
   Result<Counts> run(ImportPlan plan);
 
  private:
-  using LabelAndKey = std::pair<std::string, std::string>;
-  struct ImportedIds {
-    IdSpace ids;
-    std::set<LabelAndKey> stored_as;
-    std::string rival;  // see ImportSource::rival_id
-  };
-
   Status run_steps(ImportPlan& plan);
   Result<std::unique_ptr<TableReader>> open(ImportSource& source, const std::string& path);
   Result<std::unique_ptr<TableReader>> open_after_header(ImportSource& source, const std::string& path);
   template <class Parse, class Use>
   Status read(ImportSource& source, const std::string& path, const std::string& title, Parse parse, Use use);
   Status find_columns(ImportSource& source, bool needs_ids);
-  EndNodes end_nodes(const std::string& where) const;
   Status take_sample(ImportSource& source);
   Status infer_types(ImportSource& source);
-  Status prepare_ids(const ImportSource& source);
-  Result<const IdSpace*> imported_space(const ImportSource& source, const SourceColumn& end) const;
-  Result<const IdSpace*> end_space(const ImportSource& source, SourceColumn::Role role);
   Status settle_guesses(ImportSource& source);
+  Status create_missing_nodes(ImportSource& source);
   Status load(ImportSource& source);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
-  Status report_bad_rows(const std::string& path, const ImportBatch& batch);
+  Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void warn(const std::string& text) const;
 
   env::FileSystem& files_;
   env::TaskRunner& pool_;
   ImportSink& sink_;
   const Options options_;
-  std::map<std::string, ImportedIds> spaces_;
-  std::map<LabelAndKey, IdSpace> existing_;  // for endpoints that are in no node file
+  NodeIds ids_{sink_};
   std::optional<OutputFile> bad_rows_;
   Counts counts_;
 };

@@ -1,5 +1,7 @@
 // lgraph_import: loads files into a new data directory, or into a running database. docs/import.md
 
+#include <absl/strings/ascii.h>
+
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 
@@ -8,6 +10,7 @@
 #include "env/posix/file_system.h"
 #include "env/posix/process.h"
 #include "env/posix/thread_runner.h"
+#include "tools/client/neo4j_usage.h"
 #include "tools/client/progress.h"
 #include "tools/client/tugraph_usage.h"
 #include "tools/formats/bad_input.h"
@@ -51,9 +54,9 @@ void add_options(CLI::App& app, Arguments& a) {
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
   auto* from =
       app.add_option("--from", a.from, "What lgraph_export wrote")->option_text("DIR")->excludes(nodes, relationships);
-  app.add_option("-c,--config_file", a.configuration, "TuGraph's import configuration")
-      ->option_text("FILE")
-      ->excludes(nodes, relationships, from);
+  auto* configuration = app.add_option("-c,--config_file", a.configuration, "TuGraph's import configuration")
+                            ->option_text("FILE")
+                            ->excludes(nodes, relationships, from);
   app.add_option("--delimiter", a.delimiter, "Between fields; by default the header tells: , ; | or \\t");
   app.add_option("--array-delimiter", a.defaults.array_delimiter, "Between a list's elements")->option_text("CHAR [;]");
   app.add_option("--skip-lines", a.defaults.text.skip_lines, "Lines above the header of each file")->option_text("N");
@@ -66,6 +69,15 @@ void add_options(CLI::App& app, Arguments& a) {
       ->delimiter(',')
       ->expected(2)
       ->option_text("START,END");
+  app.add_option("--label-column", a.defaults.label_column, "The column with the nodes' labels")->option_text("NAME");
+  app.add_option("--type-column", a.defaults.type_column, "The column with the relationships' types")
+      ->option_text("NAME");
+  app.add_option("--skip-column", a.defaults.skipped_columns, "Leave a column out; may be repeated")
+      ->option_text("NAME");
+  app.add_flag("--create-nodes", a.defaults.create_nodes, "Make a node for each end that no node has")
+      ->excludes(from, configuration);
+  add_switch(app, "--ignore-empty-strings", a.defaults.ignore_empty_strings, "An empty string is no value");
+  add_switch(app, "--trim-strings", a.defaults.trim_strings, "Drop the blanks around a CSV field");
   app.add_option("--id-type", a.id_type, "How :ID columns are stored")
       ->transform(CLI::IsMember({"string", "integer"}, CLI::ignore_case))
       ->option_text("string|integer");
@@ -88,6 +100,21 @@ void add_tugraph_options(CLI::App& app, Arguments& a) {
   for (const char* ignored : kIgnoredImportOptions) app.add_option(ignored)->expected(0, 1);
 }
 
+// Left out of --help, like TuGraph's.
+void add_neo4j_options(CLI::App& app, Arguments& a) {
+  app.add_option("--report-file", a.importer.bad_rows);
+  add_switch(app, "--overwrite-destination,--force", a.overwrite, "");
+  for (const char* ignored : kIgnoredNeo4jOptions) app.add_option(ignored)->expected(0, 1);
+  for (const Neo4jOption& option : kOtherNeo4jOptions) app.add_option(option.name)->expected(0, 1);
+}
+
+Status check_neo4j_options(const CLI::App& app) {
+  for (const auto& [name, usual, advice] : kOtherNeo4jOptions)
+    for (const std::string& value : app.get_option(name)->results())
+      if (absl::AsciiStrToLower(value) != usual) return bad_input("{} is neo4j-admin's: {}", name, advice);
+  return {};
+}
+
 Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
   GRAFT_TRY_ASSIGN(a.defaults.text.delimiter, parse_delimiter(a.delimiter));
   if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
@@ -101,7 +128,8 @@ Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
   return plan_arguments(files, a.nodes, a.relationships, a.defaults);
 }
 
-Status run(Arguments& a) {
+Status run(const CLI::App& app, Arguments& a) {
+  GRAFT_TRY(check_neo4j_options(app));
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
@@ -136,9 +164,10 @@ int main(int argc, char** argv) {
   Arguments arguments;
   add_options(app, arguments);
   add_tugraph_options(app, arguments);
+  add_neo4j_options(app, arguments);
   CLI11_PARSE(app, argc, argv);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  const graft::Status done = run(arguments);
+  const graft::Status done = run(app, arguments);
   if (!done.ok()) fmt::print(stderr, "lgraph_import: {}\n", graft::escape_controls_in_lines(done.error().message));
   if (!done.ok() && done.error().message.find("is not empty") != std::string::npos) {
     if (arguments.overwrite) std::fputs(kOverwriteAdvice, stderr);

@@ -97,7 +97,8 @@ Status add_argument_source(env::FileSystem& files, const std::string& argument, 
   auto partitions = std::exchange(source.partitions, {});
   const std::vector<std::string> found = std::exchange(source.paths, {});
   const ImportSource without_files = source;
-  const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty();
+  const bool is_table = source.trust_header || source.text.skip_lines != 0 || !source.text.delimiter.empty() ||
+                        !source.skipped_columns.empty();
   // Only CSV files share a header.
   for (const std::string& path : found) {
     GRAFT_TRY_ASSIGN(const TableFormat format, detect_table_format(files, path, is_table));
@@ -163,6 +164,8 @@ Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std:
 }
 
 Result<ImportPlan> plan_configuration(env::FileSystem& files, const std::string& path, const ImportSource& defaults) {
+  if (!defaults.label_column.empty() || !defaults.type_column.empty() || !defaults.skipped_columns.empty())
+    return bad_input("{} says itself what its columns are: leave out the options that name one", path);
   GRAFT_TRY_ASSIGN(const JsonObject json, JsonObject::read(files, path));
   ImportPlan plan;
   if (json.has("schema"))

@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "tools/formats/bad_input.h"
+#include "tools/formats/column_survey.h"
 
 namespace graft::tools {
 namespace {
@@ -248,7 +249,11 @@ void keep_unnamed_column(ImportSource* source) {
 }
 
 SourceColumn* guess_id_column(ImportSource* source, bool needs_ids) {
-  if (const auto id = property_called(*source, "id")) return &source->columns[*id];
+  for (const char* name : {"~id", "id"})
+    if (const auto id = property_called(*source, name)) return &source->columns[*id];
+  if (const auto id = property_called(*source, source->wanted_id);
+      id && source->sample.columns[*id].size() == source->sample.rows)
+    return &source->columns[*id];
   const std::vector<NameHint> hints = hints_of_properties(*source);
   if (!needs_ids || hints.empty()) return nullptr;
   SourceColumn* const first = &source->columns[hints[0].column];
@@ -292,8 +297,20 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
   const auto is_id = [](const std::string& text, const IdSpace& space) {
     return space.find_end(id_key(graph::Value::string(text))) != graph::kNoId;
   };
+  const std::vector<std::string>&start_values = source->sample.columns[start],
+        &end_values = source->sample.columns[end];
+  const bool whole_starts = holds_whole_numbers(start_values), whole_ends = holds_whole_numbers(end_values);
+  const auto could_become_id = [&](const std::string& value) {
+    if (!source->create_nodes) return false;
+    if (canonical_integer(without_blanks(value))) return whole_starts || whole_ends;
+    const FieldShape shape = shape_of(value);
+    return (shape == FieldShape::kText || shape == FieldShape::kCode) && !(whole_starts && whole_ends);
+  };
+  const auto recurs = [&](const std::string& name) {
+    return source->create_nodes && std::ranges::count(start_values, name) + std::ranges::count(end_values, name) != 0;
+  };
   const auto count_ids = [&](size_t column, const IdSpace& space) {
-    const auto found = [&](const std::string& value) { return is_id(value, space); };
+    const auto found = [&](const std::string& value) { return is_id(value, space) || could_become_id(value); };
     return static_cast<size_t>(std::ranges::count_if(source->sample.columns[column], found));
   };
   const auto holds_ids = [&](size_t column, const IdSpace& space) {
@@ -309,7 +326,9 @@ Result<bool> review_end_columns(ImportSource* source, const IdSpace& starts, con
         header[start], header[end], header[other]);
   };
   const EndGuess& guess = source->guess;
-  if (guess.by_position && source->doubts_header() && is_id(header[start], starts) && is_id(header[end], ends))
+  const bool names_are_ids =
+      (is_id(header[start], starts) && is_id(header[end], ends)) || recurs(header[start]) || recurs(header[end]);
+  if (guess.by_position && source->doubts_header() && names_are_ids)
     return bad_input(
         "'{}' and '{}' in the first row are ids of nodes: add a header, or give --no-header. If the header "
         "is right, give --trust-header",

@@ -138,6 +138,8 @@ Status RowParser::parse_column(const Field& field, ImportBatch* batch, Parts* pa
   if (column.field) GRAFT_TRY(graph::fit_field(*column.field, &value));
   if (column.role == kId) batch->rows.back().key = id_key(value);
   if (column.is_end()) (column.role == kStart ? parts->start : parts->end) = id_key(value);
+  if (column.is_end() && field.value != nullptr && value.type() == ValueType::kString)
+    (column.role == kStart ? batch->text_starts : batch->text_ends) = true;
   if (!column.stored()) return {};
   const uint32_t key = key_of_column_[field.column];
   if (key_is_shared_[key] &&
@@ -170,7 +172,7 @@ Status RowParser::parse_row(const TableRow& in, ImportBatch* batch, Parts* parts
         continue;
       }
     }
-    GRAFT_TRY(parse({i, in.texts[i]}));
+    GRAFT_TRY(parse({i, source_.trim_strings ? without_blanks(in.texts[i]) : in.texts[i]}));
   }
   for (const auto& [key, value] : partition_) {
     batch->values.push_back(value);
@@ -206,7 +208,8 @@ ImportBatch RowParser::parse(std::unique_ptr<TableBlock> block) const {
     end_keys.push_back(std::move(parts.start));
     end_keys.push_back(std::move(parts.end));
   }
-  if (!source_.nodes()) find_ends(end_keys, &batch);
+  if (starts_ != nullptr) find_ends(end_keys, &batch);
+  else batch.end_keys = std::move(end_keys);
   return batch;
 }
 
@@ -218,6 +221,7 @@ void RowParser::find_ends(const std::vector<Value>& keys, ImportBatch* batch) co
     row.end = ends_->find_end(keys[2 * i + 1]);
     if (row.start == graph::kNoId) batch->reject(row, "there is no start node with the id " + to_text(keys[2 * i]));
     if (row.end == graph::kNoId) batch->reject(row, "there is no end node with the id " + to_text(keys[2 * i + 1]));
+    if (row.start == graph::kNoId || row.end == graph::kNoId) batch->bad.at(row.place).lacks_node = true;
   }
   if (!batch->bad.empty()) std::erase_if(batch->rows, [&](const auto& row) { return batch->bad.contains(row.place); });
 }

@@ -24,6 +24,7 @@ struct ImportBatch {
     uint64_t line;
     std::string_view source;
     std::string reason;
+    bool lacks_node = false;
   };
 
   std::unique_ptr<TableBlock> block;                     // owns the rows' sources
@@ -33,6 +34,10 @@ struct ImportBatch {
   std::vector<graph::Value> values;  // none is null
   std::vector<uint32_t> value_keys;  // for each value its place in `keys`
   std::map<uint32_t, BadRow> bad;    // by place
+  // Of relationships whose ends are not looked up: the start and the end of each row, and whether any was a string in a
+  // format that has types.
+  std::vector<graph::Value> end_keys;
+  bool text_starts = false, text_ends = false;
 
   std::span<graph::Value> properties(const Row& row) {
     return std::span(values).subspan(row.first_value, row.value_count);
@@ -45,7 +50,7 @@ struct ImportBatch {
 // Converts and checks the rows of one file. Any thread.
 class RowParser {
  public:
-  // starts, ends: null for nodes.
+  // starts, ends: null for nodes, and to get ImportBatch::end_keys.
   RowParser(const ImportSource& source, const std::string& path, const IdSpace* starts, const IdSpace* ends);
   // Bad rows are in `bad` only.
   ImportBatch parse(std::unique_ptr<TableBlock> block) const;

@@ -2,6 +2,7 @@
 
 // Describes the input of an import.
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -66,13 +67,17 @@ struct ImportSource {
   TextOptions text;
   char array_delimiter = kArrayDelimiter;
   bool integer_ids = false;  // for :ID columns
-  bool ignore_empty_strings = false;
+  bool ignore_empty_strings = false, trim_strings = false;
+  std::string label_column, type_column;  // or empty; for the files that have them
+  std::vector<std::string> skipped_columns;
+  bool create_nodes = false;  // for unknown ends
   Header header_kind = Header::kInFile;
   bool trust_header = false;  // whatever the rows say against it
 
   // Determined before the rows are read.
   std::vector<std::string> header;
   RowSample sample;
+  std::string wanted_id;  // of nodes: the property by which relationships will refer to them, if they name one
   EndNodes start_nodes, end_nodes;
   EndGuess guess;
   std::string rival_id;  // of nodes whose id is the first column for want of a better: another that may be it
@@ -81,6 +86,7 @@ struct ImportSource {
   bool of_apoc = false;  // it is laid out as by APOC's bulkImport, which gives lists no type
 
   bool nodes() const { return entity == graph::EntityKind::kNode; }
+  bool skips(const std::string& name) const { return std::ranges::count(skipped_columns, name) != 0; }
   bool doubts_header() const { return format == TableFormat::kCsv && header_kind == Header::kInFile && !trust_header; }
   const SourceColumn* column(SourceColumn::Role role) const {
     for (const SourceColumn& column : columns)
