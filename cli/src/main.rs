@@ -9,7 +9,8 @@ mod statement;
 mod style;
 mod terminal;
 
-use std::io::{self, IsTerminal, Write};
+use std::fs::File;
+use std::io::{self, BufReader, IsTerminal, Write};
 use std::process::ExitCode;
 
 use bolt::client::Client;
@@ -23,7 +24,7 @@ const LOGIN_TRIES: usize = 3;
 
 fn main() -> ExitCode {
     match options::parse(std::env::args().skip(1)) {
-        Ok(Wish::Run(options)) => run(options),
+        Ok(Wish::Run(options)) => run(*options),
         Ok(Wish::Help) => print(options::HELP),
         Ok(Wish::Version) => print(concat!("lgraph_cli ", env!("CARGO_PKG_VERSION"), "\n")),
         Err(reason) => wrong_use(&reason),
@@ -41,7 +42,15 @@ fn wrong_use(reason: &str) -> ExitCode {
 }
 
 fn run(options: Options) -> ExitCode {
-    let interactive = options.statement.is_none() && io::stdin().is_terminal();
+    let mut file = None;
+    if let Some(path) = options.file {
+        match File::open(&path) {
+            Ok(opened) => file = Some((opened, path)),
+            Err(error) => return wrong_use(&format!("{path}: {error}")),
+        }
+    }
+    let interactive =
+        options.statement.is_none() && file.is_none() && !options.non_interactive && io::stdin().is_terminal();
     let question = format!("Password of {}: ", options.user);
     let (mut tries, password) = match options.password.map_or_else(|| std::env::var("GRAFT_PASSWORD"), Ok) {
         Ok(password) => (1, password),
@@ -67,6 +76,13 @@ fn run(options: Options) -> ExitCode {
         }
     }
     let mut session = Session::new(client, options.format, interactive);
+    session.fail_at_end = options.fail_at_end;
+    for parameter in &options.parameters {
+        if let Err(failure) = shell::commands::set_parameters(&mut session, parameter.trim()) {
+            shell::session::report(&failure, "");
+            return ExitCode::FAILURE;
+        }
+    }
     if interactive {
         if let Err(failure) = shell::database::enter(&mut session.client) {
             shell::session::report(&failure, "");
@@ -75,7 +91,8 @@ fn run(options: Options) -> ExitCode {
         shell::run(session);
         return ExitCode::SUCCESS;
     }
-    match script(&mut session, options.statement) {
+    match script(&mut session, options.statement, file) {
+        Ok(()) if session.failed => ExitCode::FAILURE,
         Ok(()) => ExitCode::SUCCESS,
         // The reader has enough, for example `| head`.
         Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
@@ -84,10 +101,11 @@ fn run(options: Options) -> ExitCode {
     }
 }
 
-fn script(session: &mut Session, text: Option<String>) -> Result<(), Failure> {
-    match text {
-        Some(text) => session.run_script(text.as_bytes(), "the argument")?,
-        None => session.run_script(io::stdin().lock(), "the script")?,
+fn script(session: &mut Session, text: Option<String>, file: Option<(File, String)>) -> Result<(), Failure> {
+    match (text, file) {
+        (Some(text), _) => session.run_script(text.as_bytes(), "the argument")?,
+        (_, Some((file, path))) => session.run_script(BufReader::new(file), &path)?,
+        _ => session.run_script(io::stdin().lock(), "the script")?,
     }
     session.finish()
 }

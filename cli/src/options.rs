@@ -1,6 +1,7 @@
 //! The command line.
 
 use std::env;
+use std::path::Path;
 
 use lexopt::prelude::*;
 
@@ -28,6 +29,10 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
                        json: one document per row
                        plain: tab-separated, no header
                        (default: table on a terminal, otherwise plain)
+  --file FILE          runs a script; also -f FILE
+  -P, --param 'NAME => VALUE'
+                       sets a parameter, as :param does; may be repeated
+  --fail-at-end        a script goes on after a statement has failed
   -h, --help
   -V, --version
 
@@ -54,16 +59,35 @@ pub struct Options {
     pub database: String,
     pub format: Option<Format>,
     pub statement: Option<String>,
+    pub file: Option<String>,
+    /// Each as it would follow `:param`.
+    pub parameters: Vec<String>,
+    pub fail_at_end: bool,
+    /// Standard input is a script even on a terminal.
+    pub non_interactive: bool,
 }
 
 pub enum Wish {
-    Run(Options),
+    Run(Box<Options>),
     Help,
     Version,
 }
 
 fn value_of(parser: &mut lexopt::Parser) -> Result<String, String> {
     parser.value().and_then(|value| value.string()).map_err(|e| e.to_string())
+}
+
+/// None: the default. `auto` and `verbose` are cypher-shell's names.
+fn format_of(name: &str) -> Result<Option<Format>, String> {
+    match name {
+        "auto" => Ok(None),
+        "verbose" => Ok(Some(Format::Table)),
+        _ => Format::parse(name).map(Some).ok_or(format!("--format must be one of {}", Format::NAMES.join(", "))),
+    }
+}
+
+fn set_file(file: &mut Option<String>, name: String) -> Result<(), String> {
+    file.replace(name).map_or(Ok(()), |_| Err("more than one script: join them, or use :source".to_owned()))
 }
 
 fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Option<Identity>, String> {
@@ -95,12 +119,13 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
     let (mut ip, mut port, mut password) = (None, None, None);
-    let mut spreadsheet = false;
+    let (mut file, mut parameters) = (None, Vec::new());
+    let (mut spreadsheet, mut fail_at_end, mut non_interactive) = (false, false, false);
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
-            Short('a') | Long("uri") => uri = value_of(&mut parser)?,
-            Short('u') | Long("user") => user = value_of(&mut parser)?,
+            Short('a') | Long("uri" | "address") => uri = value_of(&mut parser)?,
+            Short('u') | Long("user" | "username") => user = value_of(&mut parser)?,
             Short('d') | Long("database" | "graph") => {
                 database = value_of(&mut parser)?;
                 if database.is_empty() {
@@ -109,11 +134,21 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
             }
             Long("client-cert") => certificate = value_of(&mut parser)?,
             Long("client-key") => key = value_of(&mut parser)?,
-            Short('f') | Long("format") => {
+            Long("format") => format = format_of(&value_of(&mut parser)?)?,
+            // In cypher-shell -f names a script.
+            Short('f') => {
                 let name = value_of(&mut parser)?;
-                let known = Format::parse(&name);
-                format = Some(known.ok_or(format!("--format must be one of {}", Format::NAMES.join(", ")))?);
+                match format_of(&name) {
+                    Ok(known) => format = known,
+                    Err(_) if Path::new(&name).exists() => set_file(&mut file, name)?,
+                    Err(reason) => return Err(format!("there is no file {name}, and {reason}")),
+                }
             }
+            Long("file") => set_file(&mut file, value_of(&mut parser)?)?,
+            Short('P') | Long("param") => parameters.push(value_of(&mut parser)?),
+            Long("fail-at-end") => fail_at_end = true,
+            Long("fail-fast") => fail_at_end = false,
+            Long("non-interactive") => non_interactive = true,
             Long("spreadsheet") => spreadsheet = true,
             Short('h') | Long("help") => return Ok(Wish::Help),
             Short('V') | Long("version") => return Ok(Wish::Version),
@@ -132,6 +167,9 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     if spreadsheet && !matches!(format.replace(Format::Spreadsheet), None | Some(Format::Csv | Format::Spreadsheet)) {
         return Err("--spreadsheet prints CSV: leave out --format".to_owned());
     }
+    if file.is_some() && statement.is_some() {
+        return Err("give either a script's file or a statement".to_owned());
+    }
     if ip.is_some() || port.is_some() {
         uri = tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687"));
         format = format.or(Some(Format::Table));
@@ -140,7 +178,19 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     }
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
     let identity = identity_of(&certificate, &key, target.security)?;
-    Ok(Wish::Run(Options { target, identity, user, password, database, format, statement }))
+    Ok(Wish::Run(Box::new(Options {
+        target,
+        identity,
+        user,
+        password,
+        database,
+        format,
+        statement,
+        file,
+        parameters,
+        fail_at_end,
+        non_interactive,
+    })))
 }
 
 #[cfg(test)]
@@ -149,7 +199,7 @@ mod tests {
 
     fn options(line: &str) -> Result<Options, String> {
         match parse(line.split_whitespace().map(str::to_owned))? {
-            Wish::Run(options) => Ok(options),
+            Wish::Run(options) => Ok(*options),
             _ => Err("help or version".to_owned()),
         }
     }

@@ -119,6 +119,31 @@ def test_exit_codes_tell_what_went_wrong(server):
     assert "exit status" in subprocess.run([SHELL, "--help"], capture_output=True, text=True, check=True).stdout
 
 
+@pytest.mark.parametrize("form", ["n: 2", "n:2", "n 2", "n=>2", "`n` : 2", "{n: 2}", "n: size('=>')"])
+def test_each_form_of_param_sets_it(server, form):
+    assert ask(server, text=f":param n => 1\n:param {form}\nRETURN $n;").stdout == "2\n"
+
+
+def test_a_script_shows_each_kind_of_note_once(server):
+    done = ask(server, text="".join(f"MATCH (a{i}), (b) RETURN count(*);\n" for i in range(3)))
+    assert done.returncode == 0 and done.stderr.count("note: ") == 1
+
+
+def test_the_options_of_cypher_shell(server, tmp_path):
+    (tmp_path / "one.cypher").write_text("RETURN $a + $b AS n;")
+    others = ["--address", server.bolt_uri, "--username", "admin", "-P", "a => 1", "--param", "{b: 2}", "-f", "csv"]
+    for option in ("-f", "--file"):
+        assert ask(server, option, tmp_path / "one.cypher", *others).stdout == "n\n3\n"
+        done = ask(server, option, tmp_path / "none.cypher")
+        assert done.returncode == 2 and "none.cypher" in done.stderr
+
+
+def test_fail_at_end_goes_on_but_not_inside_a_failed_transaction(server):
+    script = "RETURN 1 / 0;\n:begin\nRETURN 1 / 0;\nCREATE (:Half);\n:commit\nMATCH (n:Half) RETURN count(n);"
+    done = ask(server, "--fail-at-end", text=script)
+    assert (done.returncode, done.stdout) == (1, "0\n")
+
+
 def test_notifications_and_plans_are_shown(server):
     done = ask(server, "--format", "table", "MATCH (n:NoSuchLabel) RETURN n")
     assert done.returncode == 0 and "warning: " in done.stderr and "no rows" not in done.stdout

@@ -1,5 +1,6 @@
 //! Messages on standard error: errors, notifications and the outcome of a statement.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use unicode_width::UnicodeWidthStr;
@@ -114,7 +115,8 @@ pub fn formula(cell: &str, look: Look) -> String {
 }
 
 /// Texts of the notifications. Newer servers send them as GQL statuses, among which are also plain successes.
-pub fn notifications(summary: &Value, statement: &str, look: Look) -> Vec<String> {
+/// `seen`: what is not to be said again. A note counts by its kind, a warning also by its words.
+pub fn notifications(summary: &Value, statement: &str, look: Look, seen: &mut HashSet<String>) -> Vec<String> {
     let items = summary.get("statuses").or_else(|| summary.get("notifications")).unwrap_or(&Value::Null).items();
     let mut texts: Vec<String> = Vec::new();
     for item in items {
@@ -122,7 +124,10 @@ pub fn notifications(summary: &Value, statement: &str, look: Look) -> Vec<String
         let Some(code) = item.get("neo4j_code").or_else(|| item.get("code")).and_then(Value::as_text) else { continue };
         let severity = record.get("_severity").or_else(|| item.get("severity")).and_then(Value::as_text);
         let description = item.get("description").and_then(Value::as_text).unwrap_or("");
-        let label = if severity == Some("WARNING") { "warning: " } else { "note: " };
+        let (label, words) = if severity == Some("WARNING") { ("warning: ", description) } else { ("note: ", "") };
+        if !seen.insert(format!("{code} {words}")) {
+            continue;
+        }
         let place = record.get("_position").or_else(|| item.get("position")).and_then(Position::from_value);
         let shown = place.map(|position| picture(statement, position, look)).unwrap_or_default();
         texts.push(format!(

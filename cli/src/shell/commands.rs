@@ -79,9 +79,8 @@ fn source(session: &mut Session, path: &str) -> Result<(), Failure> {
     result.map_err(|_| Failure::Usage(format!("{path} was stopped at this statement")))
 }
 
-/// `NAME => VALUE` or `{NAME: VALUE, ...}`. A value may be any expression; the server evaluates it.
 fn parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
-    if rest.is_empty() {
+    if matches!(rest, "" | "list") {
         let rows = session.parameters.iter().map(|(name, value)| vec![Value::text(name), value.clone()]).collect();
         return Ok(session.printer().take(&["parameter".to_owned(), "value".to_owned()], rows)?);
     }
@@ -89,6 +88,36 @@ fn parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
         session.parameters.clear();
         return Ok(());
     }
+    set_parameters(session, rest)
+}
+
+/// The name and the expression of `NAME => VALUE`, `NAME: VALUE` or `NAME VALUE`.
+fn split_parameter(text: &str) -> Option<(String, &str)> {
+    let text = text.trim_start_matches('$');
+    let (name, rest) = match text.chars().next()? {
+        quote @ ('`' | '\'' | '"') => {
+            // A quote inside the name is written twice.
+            let (mut name, mut rest) = (String::new(), text);
+            while let Some(inner) = rest.strip_prefix(quote) {
+                let (part, after) = inner.split_once(quote)?;
+                name.extend((rest.len() != text.len()).then_some(quote));
+                name += part;
+                rest = after;
+            }
+            (name, rest)
+        }
+        _ => {
+            let (name, rest) = text.split_at(text.find(|c: char| c.is_whitespace() || c == ':' || c == '=')?);
+            (name.to_owned(), rest)
+        }
+    };
+    let rest = rest.trim_start();
+    let expression = rest.strip_prefix("=>").or_else(|| rest.strip_prefix(':')).unwrap_or(rest).trim();
+    (!name.is_empty() && !expression.is_empty() && !expression.starts_with('=')).then_some((name, expression))
+}
+
+/// `NAME => VALUE` or `{NAME: VALUE, ...}`. A value may be any expression; the server evaluates it.
+pub fn set_parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
     if rest.starts_with('{') {
         return match evaluate(session, rest)? {
             Value::Map(entries) => {
@@ -98,12 +127,11 @@ fn parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
             _ => usage(":param {NAME: VALUE, ...}"),
         };
     }
-    let Some((name, expression)) = rest.split_once("=>").or_else(|| rest.split_once(char::is_whitespace)) else {
+    let Some((name, expression)) = split_parameter(rest) else {
         return usage(":param NAME => VALUE");
     };
-    let name = name.trim().trim_start_matches('$').trim_matches('`');
-    let value = evaluate(session, expression.trim())?;
-    set(session, name.to_owned(), value);
+    let value = evaluate(session, expression)?;
+    set(session, name, value);
     Ok(())
 }
 

@@ -1,5 +1,6 @@
 //! A session: connection, parameters and output format, for the shell and for scripts.
 
+use std::collections::HashSet;
 use std::io::{self, BufRead, IsTerminal};
 use std::time::Instant;
 
@@ -23,6 +24,11 @@ pub struct Session {
     pub depth: usize,
     /// Set by `:exit`.
     pub over: bool,
+    /// A script goes on after a statement has failed, and `failed` is set.
+    pub fail_at_end: bool,
+    pub failed: bool,
+    /// The notifications that a script has shown already.
+    notified: HashSet<String>,
 }
 
 pub fn remark(words: &str) {
@@ -41,7 +47,17 @@ impl Session {
     pub fn new(client: Client, format: Option<Format>, interactive: bool) -> Session {
         let usual = if io::stdout().is_terminal() { Format::Table } else { Format::Plain };
         let format = format.unwrap_or(usual);
-        Session { client, format, parameters: vec![], interactive, depth: 0, over: false }
+        Session {
+            client,
+            format,
+            parameters: vec![],
+            interactive,
+            depth: 0,
+            over: false,
+            fail_at_end: false,
+            failed: false,
+            notified: HashSet::new(),
+        }
     }
 
     pub fn printer(&self) -> Printer<io::Stdout> {
@@ -50,9 +66,25 @@ impl Session {
 
     /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.
     pub fn run_script(&mut self, input: impl BufRead, name: &str) -> Result<(), Failure> {
+        // The rest of a transaction that has failed must not run outside of it.
+        let mut skipping = false;
         for piece in Script::new(input) {
             let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
-            self.run_piece(&piece.inspect_err(|failure| report(failure, ""))?, Some(name))?;
+            let piece = piece.inspect_err(|failure| report(failure, ""))?;
+            let ends_transaction = matches!(piece.text.as_str(), ":commit" | ":rollback");
+            if skipping {
+                skipping = !ends_transaction;
+                continue;
+            }
+            let within = self.client.in_transaction();
+            match self.run_piece(&piece, Some(name)) {
+                // After any other command, the statements would run with another database or parameter than was meant.
+                Err(Failure::Server(_)) if self.fail_at_end && (ends_transaction || !piece.text.starts_with(':')) => {
+                    self.failed = true;
+                    skipping = within && !ends_transaction && !self.client.in_transaction();
+                }
+                other => other?,
+            }
             if self.over {
                 break;
             }
@@ -100,7 +132,10 @@ impl Session {
         if let Some((columns, rows)) = plan::table(&summary) {
             self.print_plan(explains, &columns, rows)?;
         }
-        for text in message::notifications(&summary, statement, look) {
+        if self.interactive && self.depth == 0 {
+            self.notified.clear();
+        }
+        for text in message::notifications(&summary, statement, look, &mut self.notified) {
             say(&text);
         }
         if let Some(cell) = &printer.formula {
