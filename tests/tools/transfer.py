@@ -52,7 +52,7 @@ def graph_of(server):
         members = ", ".join(f"{key}: {value(properties[key])}" for key in sorted(properties))
         return ("".join(f":{name}" for name in sorted(names)) + (f" {{{members}}}" if members else "")).strip()
 
-    with server.driver().session() as session:
+    with server.driver() as driver, driver.session() as session:
         lone = session.run("MATCH (n) WHERE NOT (n)--() RETURN n").value()
         paths = session.run("MATCH (a)-[r]->(b) RETURN a, r, b").values()
     lines = [f"({entity(a.labels, a)})-[{entity([r.type], r)}]->({entity(b.labels, b)})" for a, r, b in paths]
@@ -61,7 +61,7 @@ def graph_of(server):
 
 def load_online(server, directory, arguments, files=None, code=0):
     """Into a server that is emptied first, of its schema too."""
-    server.query("CALL db.dropDB()")
+    server.write("CALL db.dropDB()")
     return load(directory, f"--online --uri {server.bolt_uri} {arguments}", files, code)
 
 

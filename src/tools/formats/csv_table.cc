@@ -135,8 +135,8 @@ class CsvTableReader final : public TableReader {
   Status read_header(const std::string& path) {
     GRAFT_TRY_ASSIGN(TextBlocks::Block start, blocks_.next_lines());
     const size_t first_line_bytes = start.text.find(blocks_.line_end()) + 1;
-    const bool announced = start.text.starts_with("sep=") && first_line_bytes > 5 && first_line_bytes <= 7 &&
-                           start.text[4] != '\n' && start.text[4] != '\r';  // Excel
+    const bool announced = options_.detect_layout && start.text.starts_with("sep=") && first_line_bytes > 5 &&
+                           first_line_bytes <= 7 && start.text[4] != '\n' && start.text[4] != '\r';  // Excel
     if (options_.delimiter.empty() && announced) options_.delimiter = start.text.substr(4, 1);
     if (options_.delimiter.empty()) {
       GRAFT_TRY_ASSIGN(options_.delimiter, likeliest_delimiter(start, path));
@@ -149,7 +149,8 @@ class CsvTableReader final : public TableReader {
     }
     // "id, name": the rows will be spaced as the header is.
     const auto spaced = [](const std::string& name) { return name.starts_with(' '); };
-    if (header_.size() > 1 && std::all_of(header_.begin() + 1, header_.end(), spaced)) options_.trim = true;
+    if (options_.detect_layout && header_.size() > 1 && std::all_of(header_.begin() + 1, header_.end(), spaced))
+      options_.trim = true;
     header_ = first_row(first_, true);
     return {};
   }

@@ -53,6 +53,7 @@ struct TextOptions {
   bool trim = false;                // strip blanks around unquoted fields
   bool quotes = true;               // otherwise a quote is a character like any other
   std::vector<std::string> nulls;   // unquoted fields that count as empty
+  bool detect_layout = true;        // the first row may be Excel's sep=, or show that fields are padded
   bool escaped_line_feeds = false;  // inside quotes, \n is one
 };
 

@@ -7,6 +7,7 @@
 #include "tools/client/progress.h"
 #include "tools/formats/bad_input.h"
 #include "tools/import/columns.h"
+#include "tools/import/graph_rows.h"
 #include "tools/import/missing_nodes.h"
 #include "tools/import/role_guess.h"
 #include "tools/import/type_guess.h"
@@ -37,6 +38,14 @@ void reject_duplicate_ids(const SourceColumn& id, IdSpace* space, ImportBatch* b
   });
 }
 
+Status check_readable(const ImportSource& source, const TableReader& reader) {
+  for (size_t i = 0; i < std::min(source.columns.size(), reader.header().size()); ++i)
+    if (const std::string problem = reader.column_problem(i); !problem.empty() && !source.skips(source.header[i]))
+      return bad_input("{0}: column '{1}' {2}, or give --skip-column '{1}'", source.paths.front(), source.header[i],
+                       problem);
+  return {};
+}
+
 // The property by which all relationships refer to these nodes, as in R:P.title:P.title; or empty.
 std::string only_key_of_ends(const ImportPlan& plan, const ImportSource& nodes) {
   std::set<std::string> keys;
@@ -63,7 +72,9 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
 }
 
 Status Importer::run_steps(ImportPlan& plan) {
+  for (const std::string& warning : plan.warnings) warn(warning);
   for (const std::string& statement : plan.schema) GRAFT_TRY(with_place(statement, sink_.change_schema(statement)));
+  if (plan.graph != nullptr) return load_graph(*plan.graph, plan.graph_options);
   std::vector<ImportSource*> sources;  // nodes first
   for (bool nodes : {true, false})
     for (ImportSource& source : plan.sources)
@@ -88,7 +99,8 @@ Result<std::unique_ptr<TableReader>> Importer::open(ImportSource& source, const 
 Result<std::unique_ptr<TableReader>> Importer::open_after_header(ImportSource& source, const std::string& path) {
   using enum HeaderNames::Likeness;
   GRAFT_TRY_ASSIGN(auto reader, open(source, path));
-  if (source.header_kind == ImportSource::Header::kConfigured) return reader;
+  if (source.header_kind == ImportSource::Header::kConfigured || source.header_kind == ImportSource::Header::kDeclared)
+    return reader;
   const std::vector<std::string_view> first_row(reader->header().begin(), reader->header().end());
   HeaderNames::Likeness likeness = HeaderNames(source.header).likeness(first_row);
   if (source.header_kind == ImportSource::Header::kNone && reader->header() != source.header) likeness = kNone;
@@ -133,7 +145,9 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
   }
   const bool delimiter_given = !source.text.delimiter.empty(), csv = source.format == TableFormat::kCsv;
   GRAFT_TRY_ASSIGN(const auto reader, open(source, path));
-  if (const std::string warning = reader->warning(); !warning.empty()) warn(warning);
+  if (source.header_kind == ImportSource::Header::kDeclared) return check_readable(source, *reader);
+  if (const std::string warning = reader->warning(); !warning.empty() && source.format != TableFormat::kParquet)
+    warn(warning);  // Parquet's come with the rows
   source.header = reader->header();
   if (source.header.empty())
     return bad_input("{} {}", path,
@@ -147,10 +161,7 @@ Status Importer::find_columns(ImportSource& source, bool needs_ids) {
   source.start_nodes = ids_.describe(source.start);
   source.end_nodes = ids_.describe(source.end);
   GRAFT_TRY(with_place(path, columns_from_header(&source, needs_ids)));
-  for (size_t i = 0; i < source.columns.size(); ++i)
-    if (const std::string problem = reader->column_problem(i); !problem.empty() && !source.skips(source.header[i]))
-      return bad_input("{0}: column '{1}' {2}, or give --skip-column '{1}'", path, source.header[i], problem);
-  return {};
+  return check_readable(source, *reader);
 }
 
 Status Importer::take_sample(ImportSource& source) {
@@ -253,6 +264,20 @@ Status Importer::load(ImportSource& source) {
     GRAFT_TRY(read(source, path, path, parse, [&](ImportBatch batch) { return add(source, path, std::move(batch)); }));
     print_line(options_.reports,
                fmt::format("{}: {}", path, counted(count - before, source.nodes() ? "node" : "relationship")));
+  }
+  return {};
+}
+
+Status Importer::load_graph(GraphSource& graph, ImportSource options) {
+  GraphRows rows(graph, options);
+  GRAFT_TRY_ASSIGN(const auto warnings, rows.survey());
+  for (const std::string& warning : warnings) warn(warning);
+  const std::string& path = options.paths.front();
+  options.columns = {{.role = SourceColumn::Role::kId}};
+  const auto use = [&](ImportBatch batch) { return add(options, path, std::move(batch)); };
+  for (const graph::EntityKind entity : {graph::EntityKind::kNode, graph::EntityKind::kRelationship}) {
+    options.entity = entity;
+    GRAFT_TRY(rows.read(entity, ids_.of_space("").ids, use));
   }
   return {};
 }

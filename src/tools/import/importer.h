@@ -37,6 +37,7 @@ class Importer {
   Status settle_guesses(ImportSource& source);
   Status create_missing_nodes(ImportSource& source);
   Status load(ImportSource& source);
+  Status load_graph(GraphSource& graph, ImportSource options);
   Status add(const ImportSource& source, const std::string& path, ImportBatch batch);
   Status report_bad_rows(const ImportSource& source, const std::string& path, const ImportBatch& batch);
   void warn(const std::string& text) const;

@@ -16,12 +16,15 @@
 #include "tools/formats/bad_input.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
+#include "tools/import/script_import.h"
 
 namespace graft::tools {
 namespace {
 
 constexpr const char* kExamples =
     R"(Files are CSV, JSON or Parquet; text may be compressed with gzip, zstd or ZIP.
+--from takes an export of lgraph_export or Kuzu, GraphML, node-link JSON, APOC's JSON or CSV,
+and with --online a Cypher dump of Neo4j or Memgraph.
 
 Examples:
   lgraph_import --to data --nodes person=person.csv --relationships KNOWS=knows.csv
@@ -53,7 +56,7 @@ void add_options(CLI::App& app, Arguments& a) {
   auto* relationships = app.add_option("--relationships", a.relationships, "May be repeated")
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
   auto* from =
-      app.add_option("--from", a.from, "What lgraph_export wrote")->option_text("DIR")->excludes(nodes, relationships);
+      app.add_option("--from", a.from, "A whole graph: see below")->option_text("PATH")->excludes(nodes, relationships);
   auto* configuration = app.add_option("-c,--config_file", a.configuration, "TuGraph's import configuration")
                             ->option_text("FILE")
                             ->excludes(nodes, relationships, from);
@@ -121,11 +124,21 @@ Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
     return bad_input("--to: {}", problem);
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
-  if (!a.from.empty()) return plan_export(files, a.from);
+  if (!a.from.empty()) return plan_whole_graph(files, a.from, a.defaults);
   if (!a.configuration.empty()) return plan_configuration(files, a.configuration, a.defaults);
   if (a.nodes.empty() && a.relationships.empty())
     return bad_input("say what to import with --nodes and --relationships, -c or --from; --help has examples");
   return plan_arguments(files, a.nodes, a.relationships, a.defaults);
+}
+
+Status run_script(env::FileSystem& files, const std::string& path, const Arguments& a) {
+  if (!a.online)
+    return bad_input("{} is a Cypher script, which needs a running server: give --online in place of --to", path);
+  if (a.importer.continue_on_error) return bad_input("a script has no rows to skip: leave out --continue-on-error");
+  GRAFT_TRY_ASSIGN(const ScriptCounts counts, import_script(files, path, a.target));
+  fmt::print("Ran {}. The database has {} and {}.\n", counted(counts.statements, "statement"),
+             counted(counts.nodes, "node"), counted(counts.relationships, "relationship"));
+  return {};
 }
 
 Status run(const CLI::App& app, Arguments& a) {
@@ -139,6 +152,7 @@ Status run(const CLI::App& app, Arguments& a) {
   const env::Duration begun = clock.monotonic();
   env::PosixFileSystem files;
   GRAFT_TRY_ASSIGN(const ImportPlan plan, make_plan(files, a));
+  if (!plan.script.empty()) return run_script(files, plan.script, a);
   GRAFT_TRY_ASSIGN(const std::string alias, a.online ? std::string() : offline_alias(a.target.database));
   env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
   GRAFT_TRY_ASSIGN(const auto sink,

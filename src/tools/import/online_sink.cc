@@ -147,7 +147,7 @@ class OnlineSink final : public ImportSink {
 
 }  // namespace
 
-Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target) {
+Result<Client> connect_for_import(const Target& target) {
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kWrite));
   if (target.database.find('@') != std::string::npos)
     return bad_input("{} is the past, which is read-only: leave out @ and the moment", target.database);
@@ -157,6 +157,11 @@ Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target) {
     return bad_input("{} To create it, run CREATE DATABASE {} in lgraph_cli.", found.error().message,
                      target.database.empty() ? "NAME" : graph::quoted_name(target.database));
   }
+  return client;
+}
+
+Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target) {
+  GRAFT_TRY_ASSIGN(Client client, connect_for_import(target));
   return {std::make_unique<OnlineSink>(std::move(client))};
 }
 

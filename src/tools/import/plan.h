@@ -14,6 +14,11 @@ Result<ImportPlan> plan_arguments(env::FileSystem& files, const std::vector<std:
                                   const std::vector<std::string>& relationships, const ImportSource& defaults);
 // Source: TuGraph's guide, "Data Importing".
 Result<ImportPlan> plan_configuration(env::FileSystem& files, const std::string& path, const ImportSource& defaults);
+// The value of --from: a whole graph, whose format is told by its content.
+Result<ImportPlan> plan_whole_graph(env::FileSystem& files, const std::string& path, const ImportSource& defaults);
+
+// Two of those.
 Result<ImportPlan> plan_export(env::FileSystem& files, const std::string& directory);
+Result<ImportPlan> plan_kuzu_export(env::FileSystem& files, const std::string& directory, const ImportSource& defaults);
 
 }  // namespace graft::tools

@@ -102,6 +102,7 @@ Result<Value> RowParser::convert(const Field& field, ColumnType type) const {
   if (type == ColumnType{ValueType::kString, ColumnType::Form::kList} && is_list_of_strings(text, source_))
     type.form = ColumnType::Form::kBracketed;
   if (field.value != nullptr) return convert_field(*field.value, type, source_.array_delimiter);
+  if (field.text.data() != nullptr && column.parse != nullptr) return column.parse(field.text);
   if (field.text.data() != nullptr) return parse_field(field.text, type, source_.array_delimiter);
   const bool required = column.role == SourceColumn::Role::kProperty && column.field && !column.field->optional;
   return required && type.element == ValueType::kString ? Value::string("") : Value();

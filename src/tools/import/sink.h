@@ -3,7 +3,7 @@
 // The destination of imported rows. One thread; methods are called in declaration order.
 
 #include "env/task_runner.h"
-#include "tools/client/target.h"
+#include "tools/client/client.h"
 #include "tools/import/row_parser.h"
 
 namespace graft::tools {
@@ -31,6 +31,8 @@ Result<std::unique_ptr<ImportSink>> make_offline_sink(env::FileSystem& files, co
                                                       std::string alias = {});
 // The alias under which a new directory's database answers to that name; empty if it needs none.
 Result<std::string> offline_alias(const std::string& database);
+// Fails unless the target's database exists and is the present.
+Result<Client> connect_for_import(const Target& target);
 // A transaction for each batch.
 Result<std::unique_ptr<ImportSink>> make_online_sink(const Target& target);
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "graph/catalog/catalog_data.h"
+#include "tools/formats/graph_source.h"
 #include "tools/formats/table.h"
 
 namespace graft::tools {
@@ -21,7 +22,8 @@ struct SourceColumn {
   std::string name;
   std::string space;  // ids and ends: the id space, in which ids are unique
   ColumnType type;
-  std::optional<graph::SchemaField> field;  // the typed schema's requirements
+  std::optional<graph::SchemaField> field;                         // the typed schema's requirements
+  Result<graph::Value> (*parse)(std::string_view text) = nullptr;  // for CSV in a spelling that no type has
 
   bool stored() const { return role == Role::kProperty || (role == Role::kId && !name.empty()); }
   bool is_end() const { return role == Role::kStart || role == Role::kEnd; }
@@ -56,6 +58,7 @@ struct ImportSource {
     kNone,        // the id or the endpoints come first
     kConfigured,  // `header` has TuGraph's column names
     kExported,    // as lgraph_export writes it
+    kDeclared,    // the plan has set `header` and `columns`
   };
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::vector<std::string> names;        // labels, or the type
@@ -101,6 +104,11 @@ struct ImportPlan {
   // For an exact copy of an export; otherwise null and empty.
   std::shared_ptr<const graph::CatalogData> catalog;
   std::string state_sums;
+  // In place of `sources`: a whole graph, with its path and the options; or the path of a script.
+  std::shared_ptr<GraphSource> graph;
+  ImportSource graph_options;
+  std::string script;
+  std::vector<std::string> warnings;
 };
 
 }  // namespace graft::tools

@@ -1,0 +1,27 @@
+#pragma once
+
+// Scripts that other products write, cut into statements without being parsed. One thread.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/formats/text_stream.h"
+
+namespace graft::tools {
+
+struct ScriptStatement {
+  uint64_t line = 0;
+  std::string text;  // without comments and the semicolon; empty at the end of the file
+};
+
+// A statement, or a line of the shell's such as :begin. neo4j-shell's BEGIN, COMMIT and SCHEMA AWAIT are respelled.
+Result<ScriptStatement> next_statement(TextStream& in);
+
+// A pattern of RE2 for a name, in backticks or not.
+inline constexpr const char* kCypherNamePattern = "(?:`(?:[^`]|``)*`|[\\pL\\pN_]+)";
+std::string without_backticks(std::string_view name);
+// At the commas outside brackets and quotes; without blanks around the parts.
+std::vector<std::string> split_at_commas(std::string_view text);
+
+}  // namespace graft::tools

@@ -1,0 +1,49 @@
+#pragma once
+
+// A whole graph, as other products save it: nodes and relationships together, each with keys of its own. One thread.
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "env/file.h"
+#include "graph/value/value.h"
+
+namespace graft::tools {
+
+struct GraphRecord {
+  struct Text {  // a property whose type the source does not tell
+    std::string key, text;
+    bool is_id = false;
+  };
+  graph::EntityKind entity = graph::EntityKind::kNode;
+  uint64_t line = 0;
+  graph::Value id, start, end;     // within the source; they are not stored
+  std::vector<std::string> names;  // labels, or at most one type
+  graph::Map properties;
+  std::vector<Text> texts;
+  std::string problem;  // not empty: the record is malformed
+};
+
+class GraphSource {
+ public:
+  using Visit = std::function<Status(GraphRecord& record)>;
+
+  virtual ~GraphSource() = default;
+  // Visits all records from the beginning, in any order, and stops at the first error. May be called again.
+  virtual Status read(const Visit& visit) = 0;
+  virtual std::set<std::string> warnings() const { return {}; }  // about what read() has left out
+};
+
+// Source: graphml.graphdrawing.org, "GraphML Primer". Entities are refused, and nothing outside the file is read.
+std::unique_ptr<GraphSource> graphml_source(env::FileSystem& files, const std::string& path);
+// apoc.export.json.all: an object for each node and relationship, in a sequence or an array.
+std::unique_ptr<GraphSource> apoc_json_source(env::FileSystem& files, const std::string& path);
+// One object with a list of nodes and one of relationships: NetworkX's and D3's node-link form, and APOC's.
+Result<std::unique_ptr<GraphSource>> json_document_source(env::FileSystem& files, const std::string& path);
+// apoc.export.csv.all, without bulkImport.
+std::unique_ptr<GraphSource> apoc_table_source(env::FileSystem& files, const std::string& path);
+
+}  // namespace graft::tools

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "env/input_file.h"
+
+namespace graft::tools {
+
+// A text file, byte by byte, for formats whose parts are not lines. One thread.
+class TextStream {
+ public:
+  static constexpr int kEnd = -1;
+  static constexpr size_t kMaxPartBytes = 64 << 20;  // for its readers: of one value or statement
+
+  // Skips a byte order mark. Refuses what is plainly not UTF-8 text.
+  static Result<TextStream> open(env::FileSystem& files, const std::string& path);
+
+  // kEnd also after an error, which status() then has.
+  int peek() { return at_ < buffer_.size() || refill() ? static_cast<unsigned char>(buffer_[at_]) : kEnd; }
+  int take() {
+    const int byte = peek();
+    if (byte != kEnd) ++at_;
+    if (byte == '\n') ++line_;
+    return byte;
+  }
+  int peek_after_blanks();
+
+  uint64_t line() const { return line_; }
+  const Status& status() const { return status_; }
+  // The error of reading, if there was one; otherwise the problem with its place.
+  Error error(uint64_t line, std::string_view problem) const;
+
+ private:
+  bool refill();
+
+  std::unique_ptr<env::InputFile> file_;
+  std::string buffer_;
+  size_t at_ = 0;
+  uint64_t line_ = 1;
+  bool more_ = false;
+  Status status_;
+};
+
+}  // namespace graft::tools

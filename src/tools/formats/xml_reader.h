@@ -1,0 +1,35 @@
+#pragma once
+
+// XML as a stream of events, by Expat. Entities are refused, so nothing outside the file is read and nothing expands.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "env/file.h"
+
+namespace graft::tools {
+
+inline constexpr size_t kDeepestXml = 64;
+inline constexpr size_t kLongestXmlPartBytes = 16 << 20;  // of a tag, or of what a handler collects
+
+struct XmlElement {
+  std::string_view name;  // without its prefix
+  uint64_t line;
+  const char** attributes;  // names and values, up to a null
+
+  std::optional<std::string> attribute(std::string_view key) const;
+};
+
+// An error ends the reading, and is returned as it is.
+class XmlHandler {
+ public:
+  virtual ~XmlHandler() = default;
+  virtual Status begin(const XmlElement& element) = 0;
+  virtual Status text(std::string_view part) = 0;
+  virtual Status end(std::string_view name) = 0;
+};
+
+Status read_xml(env::FileSystem& files, const std::string& path, XmlHandler& handler);
+
+}  // namespace graft::tools
