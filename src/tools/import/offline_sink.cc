@@ -109,9 +109,11 @@ class OfflineSink final : public ImportSink {
     if (std::get<0>(prepared)->type() != cypher::QueryType::kSchema) return bad_input("this is not a schema statement");
     const env::PosixClock clock;
     env::KernelRandom random;
-    const auto execution =
-        engine_->start(std::get<0>(prepared), transaction.view(), &transaction,
-                       {.clock = &clock, .random = &random, .procedure_context = {&transaction.view(), &transaction}});
+    cypher::ExecutionOptions options;
+    options.clock = &clock;
+    options.random = &random;
+    options.procedure_context = {&transaction.view(), &transaction};
+    const auto execution = engine_->start(std::get<0>(prepared), transaction.view(), &transaction, std::move(options));
     for (bool done = false; !done;) GRAFT_TRY(execution->next(1, &done));
     return {};
   }
