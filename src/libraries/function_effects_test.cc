@@ -32,7 +32,10 @@ bool reads_graph_with(const FunctionInfo& function, const std::vector<Value>& sa
   env::PosixClock clock;
   env::KernelRandom random;
   std::mt19937 choice(1);  // NOLINT(bugprone-random-generator-seed): the same calls in each run
-  QueryContext context(nullptr, nullptr, {.clock = &clock, .random = &random});
+  ExecutionOptions options;
+  options.clock = &clock;
+  options.random = &random;
+  QueryContext context(nullptr, nullptr, options);
   const QueryContext::Stretch stretch(context);
   const int most = std::max(function.min_args, function.max_args);
   for (int call = 0; call <= 60 * most; ++call) {

@@ -9,6 +9,13 @@
 namespace graft::cypher {
 namespace {
 
+ExecutionOptions options_with(const env::Clock& clock) {
+  ExecutionOptions options;
+  options.clock = &clock;
+  options.timeout = std::chrono::seconds(300);  // ends a search that backtracks
+  return options;
+}
+
 class RegexSearch : public testing::Test {
  protected:
   std::string pick(std::initializer_list<const char*> choices) { return choices.begin()[random_() % choices.size()]; }
@@ -41,7 +48,7 @@ class RegexSearch : public testing::Test {
 
   std::mt19937 random_{1};  // NOLINT(bugprone-random-generator-seed): the same cases in each run
   env::PosixClock clock_;
-  QueryContext context_{nullptr, nullptr, {.timeout = std::chrono::seconds(300), .clock = &clock_}};
+  QueryContext context_{nullptr, nullptr, options_with(clock_)};
   const QueryContext::Stretch stretch_{context_};
 };
 
