@@ -66,8 +66,9 @@ def test_the_log_says_why_a_certificate_was_refused(tmp_path, certificate, port,
                 encrypted.recv(1)
         return f"{address}: a client was refused for its certificate (see client_ca): "
 
-    with Server.standalone(tmp_path / "server", **certificate, client_ca=certificate["server_cert"]) as server:
-        server.wait_serving()
+    keys = {**certificate, "ssl_auth": "required", "client_ca": certificate["server_cert"]}
+    with Server.standalone(tmp_path / "server", **keys) as server:
+        wait_for(refused, "the port is open")
         for line in (refused() + "it has shown none", refused(tls_keys(tmp_path)) + "self-signed certificate"):
             wait_for(lambda line=line: line in server.console(), line)
         for _ in range(30):

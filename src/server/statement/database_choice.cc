@@ -33,7 +33,8 @@ Status renew_database(const graph::GraphView& newest, StatementSetting* setting)
 // The same answer as for a database that exists, unless the user may know the difference.
 Error refuse_unknown(const graph::GraphView& newest, std::string_view name, const StatementSetting& setting) {
   if (setting.rights == nullptr || setting.rights->may_know_of(name)) return graph::no_such_database(name);
-  return graph::AccessRights(newest, setting.user, name).check_access().error();
+  const Status allowed = graph::AccessRights(newest, setting.user, name).check_access();
+  return allowed.ok() ? graph::no_such_database(name) : allowed.error();  // the two differ if pages are damaged
 }
 
 }  // namespace
