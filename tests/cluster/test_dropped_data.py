@@ -56,7 +56,8 @@ def test_the_history_ends_at_once_and_a_rollback_brings_it_back(driver, name, dr
             message
             in refusal(driver, name, f"CALL () {{ {drop} {read} }} IN TRANSACTIONS RETURN 1", cursor=cursor).message
         )
-        with driver.session(database=name) as session, session.begin_transaction() as tx:
+        with driver.session(database=name) as session:
+            tx = session.begin_transaction()
             tx.run(drop).consume()
             assert tx.run("CALL db.history()").data() == []
             assert tx.run("CALL db.cdc.earliest() YIELD id AS c CALL db.cdc.query(c) YIELD seq RETURN seq").data() == []
@@ -93,11 +94,12 @@ def test_a_reader_that_began_before_the_drop_gives_right_rows_or_an_error(driver
         assert rows == [{"n": 1000}]
 
 
-def test_a_reader_between_two_kinds_of_batches(driver, name):
-    text = """CALL () { CREATE () } IN TRANSACTIONS
-    CALL db.undo.preview(2) YIELD then CALL () { CREATE () } IN TRANSACTIONS OF 500 ROWS
-    CREATE () RETURN count(CASE then.labels WHEN ['P'] THEN 1 END) AS n"""
-    assert run(driver, name, text) == [{"n": 1000}]
+@pytest.mark.parametrize("last", ["", "CREATE ()"])
+@pytest.mark.parametrize("read", ["CALL db.undo.preview(2) YIELD then", "MATCH (n:N)-->() WHERE n.k > 0"])
+def test_a_reader_between_two_clauses_with_batches(driver, name, read, last):
+    text = f"""CALL () {{ UNWIND range(1, 3000) AS i CREATE (:N {{k: i}})-[:R]->() }} IN TRANSACTIONS
+    {read} CALL () {{ CREATE () }} IN TRANSACTIONS OF 500 ROWS {last} RETURN count(*) AS n"""
+    assert run(driver, name, text) == [{"n": 3000}]
 
 
 @pytest.mark.parametrize(

@@ -65,6 +65,14 @@ bool ends_with_first_row(const PlanNode& op, bool from_one_row, bool gives_one) 
   return from_one_row && (gives_one || op.op == PlanOp::kMerge);
 }
 
+bool commits_batches_itself(const PlanNode& op) { return op.op == PlanOp::kTransactionApply || calls_batches(op); }
+
+bool follows_batches(const PlanNode& op) {
+  for (const PlanNode* below = op.left; below != nullptr; below = below->left)
+    if (commits_batches_itself(*below)) return true;
+  return false;
+}
+
 constexpr const char* kUpdatesBefore = "reads must see all updates before them";
 
 // Why the two may not run at the same time. Null: they may.
@@ -139,7 +147,7 @@ void EagerAnalysis::put_on(PlanNode* op, const Stream* right, Stream* s) {
 void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& access, const Stream* right, Stream* s) {
   const bool from_one_row = s->one_row;
   s->one_row = keeps_one_row(op, from_one_row, right != nullptr && right->one_row);
-  s->in_batches |= op.op == PlanOp::kTransactionApply || calls_batches(op);
+  s->in_batches |= commits_batches_itself(op);
   if (has_trait(op, OperatorTraits::kDrains)) {
     s->running = s->running_on_entity = {};
     s->in_batches = false;
@@ -216,15 +224,15 @@ void EagerAnalysis::put_join_on(PlanNode* op, const Stream& right, Stream* s) {
 
 // Lets everything below the operator finish first if one could see the other's changes.
 void EagerAnalysis::keep_apart(PlanNode* op, const OperatorAccess& access, Stream* s) {
+  // What runs after earlier batches reads the version that they left, and the next batch lets that go.
+  const bool still_reads = !s->running.reads.empty() || !s->running_on_entity.reads.empty();
+  if (commits_batches_itself(*op) && (s->in_batches || (still_reads && follows_batches(*op))))
+    return add_barrier(op, "batches must follow one another", s);
   if (op->op == PlanOp::kTransactionApply) {  // its input reads a version of its own
-    const bool sees_writes =
-        sees(access.other.reads, s->running.writes) || sees(access.other.reads, s->running_on_entity.writes);
-    if (s->in_batches || sees_writes)
-      add_barrier(op, s->in_batches ? "batches must follow one another" : kUpdatesBefore, s);
+    if (sees(access.other.reads, s->running.writes) || sees(access.other.reads, s->running_on_entity.writes))
+      add_barrier(op, kUpdatesBefore, s);
     return;
   }
-  // What runs between two calls reads a version that the second one lets go.
-  if (calls_batches(*op) && s->in_batches) return add_barrier(op, "batches must follow one another", s);
   const char* reason = why_apart(s->running, access.other);
   if (reason == nullptr) reason = why_apart(s->running, access.own);
   if (reason == nullptr) reason = why_apart(s->running_on_entity, access.other);
