@@ -73,8 +73,10 @@ def test_the_history_ends_at_once_and_a_rollback_brings_it_back(driver, name, dr
     "read",
     [
         "CALL db.undo.preview(2) YIELD then WITH then.labels AS labels",
-        "CALL db.cdc.earliest() YIELD id CALL db.cdc.query(id) YIELD txId, event WHERE txId = 1"
-        " WITH event.labels AS labels",
+        (
+            "CALL db.cdc.earliest() YIELD id CALL db.cdc.query(id) YIELD txId, event WHERE txId = 1"
+            " WITH event.labels AS labels"
+        ),
     ],
 )
 @pytest.mark.parametrize(
@@ -109,13 +111,17 @@ def test_a_reader_between_two_clauses_with_batches(driver, name, read, last):
         ("MATCH (n:P)-[r]->() CALL db.dropDB() RETURN [labels(n), type(r), n.k]", [[], None, None]),
         ("CALL apoc.meta.graph() YIELD nodes CALL db.dropDB() RETURN apoc.any.properties(nodes[0]).count", 0),
         (
-            "CALL apoc.meta.graph() YIELD relationships AS r CALL () { CALL db.dropDB() } IN TRANSACTIONS"
-            " RETURN apoc.any.properties(r[0]).count",
+            (
+                "CALL apoc.meta.graph() YIELD relationships AS r CALL () { CALL db.dropDB() } IN TRANSACTIONS"
+                " RETURN apoc.any.properties(r[0]).count"
+            ),
             0,
         ),
         (
-            "UNWIND [1, 2] AS i CALL (i) { CALL db.dropDB() CREATE (:P {k: i})-[:R]->() }"
-            " WITH count(*) AS runs MATCH (n:P)-[:R]->() RETURN collect(n.k)",
+            (
+                "UNWIND [1, 2] AS i CALL (i) { CALL db.dropDB() CREATE (:P {k: i})-[:R]->() }"
+                " WITH count(*) AS runs MATCH (n:P)-[:R]->() RETURN collect(n.k)"
+            ),
             [2],
         ),
     ],

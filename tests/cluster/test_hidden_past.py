@@ -26,8 +26,10 @@ QUESTIONS = [
     "MATCH p = (:Doc {no: 1})-[*2]-() RETURN count(p)",
     "CALL db.index.fulltext.queryNodes('words', 'text') YIELD node, score RETURN node.no, score ORDER BY node.no",
     "CALL db.index.vector.queryNodes('near', 9, [1.0, 2.0]) YIELD node RETURN node.no ORDER BY node.no",
-    "CALL gds.graph.project('g', '*', '*') YIELD nodeCount AS n, relationshipCount AS r"
-    " CALL gds.graph.drop('g') YIELD graphName RETURN n, r",
+    (
+        "CALL gds.graph.project('g', '*', '*') YIELD nodeCount AS n, relationshipCount AS r"
+        " CALL gds.graph.drop('g') YIELD graphName RETURN n, r"
+    ),
 ]
 
 
@@ -58,8 +60,10 @@ def library(driver):
         "CREATE INDEX FOR (n:Doc) ON (n.text)",
         "CREATE FULLTEXT INDEX words FOR (n:Doc) ON EACH [n.text]",
         "CREATE VECTOR INDEX near FOR (n:Doc) ON n.v",
-        "CREATE (s:Shelf:Open) WITH s UNWIND range(1, 4) AS i"
-        " CREATE (s)-[:HOLDS {place: i}]->(:Doc:Open {no: i, text: 'text ' + i, v: [1.0, i]})",
+        (
+            "CREATE (s:Shelf:Open) WITH s UNWIND range(1, 4) AS i"
+            " CREATE (s)-[:HOLDS {place: i}]->(:Doc:Open {no: i, text: 'text ' + i, v: [1.0, i]})"
+        ),
     ):
         run(driver, name, text)
     return name, f"{name}@4"
