@@ -1,8 +1,11 @@
 // Node positions. Small graphs get a careful layout in which captions overlap neither each other nor
-// relationships; large ones get ForceAtlas2. Coordinates are pixels at the first zoom, y downwards. Runs in a worker.
+// relationships; medium ones are spread over the view; large ones get ForceAtlas2. Coordinates are pixels at 100% zoom,
+// y downwards. Runs in a worker.
 import forceAtlas2 from 'graphology-layout-forceatlas2';
 import Graph from 'graphology';
+import { boundsOf } from './frame';
 import { radial } from './radial';
+import { spread } from './spread';
 
 export interface Box {
   id: string;
@@ -25,7 +28,8 @@ interface Body extends Point {
 }
 type Pairs = [number, number][];
 
-export const carefulNodes = 90;
+const carefulNodes = 90;
+const spreadNodes = 1000;
 const captionHeight = 62; // of a node with the caption below it
 const spring = 104;
 
@@ -169,44 +173,63 @@ const scaled = (places: Point[]): Point[] => {
 
 const longest = 5000; // ms that a large graph's layout may take
 
-// Successively better positions; the last ones are final.
+const fewNodes = 12; // they have room to spare
+
+// Widens the layout to the view's shape, or makes it higher. No two nodes come closer by that.
+const stretched = (places: Point[], aspect: number): Point[] => {
+  if (places.length <= fewNodes) return places;
+  const { x, y } = boundsOf(places);
+  const wider = Math.min(3, Math.max(1 / 3, (aspect * (y[1] - y[0])) / (x[1] - x[0])));
+  return places.map((place) => ({ x: place.x * Math.max(1, wider), y: place.y / Math.min(1, wider) }));
+};
+
+// Successively better positions; the last ones are final. `aspect` is the view's width divided by its height.
 export function* layout(boxes: Box[], lines: Line[], aspect: number, ms = longest): Generator<Places> {
   const index = new Map(boxes.map((box, i) => [box.id, i]));
   const pairs: Pairs = lines.map((line) => [index.get(line.from)!, index.get(line.to)!]);
   const named = (places: Point[]): Places =>
-    Object.fromEntries(boxes.map((box, i) => [box.id, { x: places[i].x, y: places[i].y }]));
-  if (boxes.length <= carefulNodes) yield named(careful(boxes, pairs, aspect));
+    Object.fromEntries(stretched(places, aspect).map(({ x, y }, i) => [boxes[i].id, { x, y }]));
+  if (boxes.length <= carefulNodes) yield named(careful(boxes, pairs, Math.min(1.5, Math.max(0.7, Math.sqrt(aspect)))));
+  else if (boxes.length <= spreadNodes) yield named(spread(boxes.length, pairs, aspect));
   else for (const places of large(boxes, pairs, ms)) yield named(places);
 }
 
-const angles = 24;
-const circles = [110, 150, 190, 240];
-const nearby = 450; // px: nodes farther away cannot be in the way
+const firstRing = 110; // px from the neighbour
+const ringGap = 45;
+const leastRings = 4; // that are compared; more only until a free place is found
+const roomy = 110; // px to other nodes, beyond which a place gets no better
+const tight = 54; // px to another node, below which a place is taken
+
+// The best free place on rings around `home`: near to it, and far from the others.
+const freePlace = (home: Point, all: Point[]): Point => {
+  const ringOf = all.map((place) => Math.hypot((place.x - home.x) / 1.3, place.y - home.y));
+  let best: Point | undefined;
+  let most = -Infinity;
+  for (let ring = 0; ring < leastRings || !best; ring++) {
+    const r = firstRing + ring * ringGap;
+    const others = all.filter((_, i) => Math.abs(ringOf[i] - r) < 1.5 * roomy);
+    const angles = Math.max(24, Math.round(r / 8));
+    for (let i = 0; i < angles; i++) {
+      const angle = (i / angles) * 2 * Math.PI;
+      const place = { x: home.x + Math.cos(angle) * r * 1.3, y: home.y + Math.sin(angle) * r };
+      if (others.some(({ x, y }) => (x - place.x) ** 2 + (y - place.y) ** 2 < tight ** 2)) continue;
+      let good = -r * 0.3;
+      for (const other of others) good -= Math.max(0, roomy - Math.hypot((other.x - place.x) * 0.7, other.y - place.y));
+      if (good > most) [most, best] = [good, place];
+    }
+  }
+  return best;
+};
 
 // New nodes find free positions around a neighbour; existing nodes do not move.
 export const grow = (places: Places, boxes: Box[], lines: Line[]): Places => {
   const all: Places = { ...places };
-  const near = new Map<string, string[]>();
-  for (const { from, to } of lines) {
-    near.set(from, [...(near.get(from) ?? []), to]);
-    near.set(to, [...(near.get(to) ?? []), from]);
-  }
+  const taken = Object.values(all);
   for (const { id } of boxes) {
     if (all[id]) continue;
-    const home = all[near.get(id)?.find((other) => all[other]) ?? ''] ?? { x: 0, y: 0 };
-    const others = Object.values(all).filter((place) => Math.hypot(place.x - home.x, place.y - home.y) < nearby);
-    let best: Point = home;
-    let most = -Infinity;
-    for (const r of circles) {
-      for (let i = 0; i < angles; i++) {
-        const angle = (i / angles) * 2 * Math.PI;
-        const place = { x: home.x + Math.cos(angle) * r * 1.3, y: home.y + Math.sin(angle) * r };
-        let good = -r * 0.3;
-        for (const other of others) good -= Math.max(0, 110 - Math.hypot((other.x - place.x) * 0.7, other.y - place.y));
-        if (good > most) [most, best] = [good, place];
-      }
-    }
-    all[id] = best;
+    const line = lines.find(({ from, to }) => (from === id && all[to]) || (to === id && all[from]));
+    all[id] = freePlace(line ? (all[line.from] ?? all[line.to]) : { x: 0, y: 0 }, taken);
+    taken.push(all[id]);
   }
   return all;
 };

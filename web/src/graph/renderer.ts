@@ -8,6 +8,7 @@ import { captionOf } from '../query/cell';
 import { colourOf, lookOf } from '../schema/look';
 import { fade, readPalette, type Palette } from './colours';
 import type { GraphData } from './data';
+import { frameOf, nodeScale, roomIn, zoomOf, type Disc, type Frame, type Size } from './frame';
 import { grow, type Box, type Line, type Places, type Point } from './layout';
 import type { Look } from './layout-worker';
 import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
@@ -16,6 +17,7 @@ const captionSize = 12;
 const letter = { width: 6.6, height: 12 }; // of a caption, in pixels
 const most = 26; // letters of a caption
 const mostCaptioned = 100; // relationships; among more, only those of the selection show their type
+const mostSpared = 1000; // nodes; among more, a caption may cover some
 const reach = 6; // px between the pointer and a relationship that it hits
 const mostHovered = 2000; // relationships that are searched on every move of the pointer
 const arrow = { lengthToThicknessRatio: 5, widenessToThicknessRatio: 4 };
@@ -29,12 +31,15 @@ export class GraphRenderer {
   private sigma: Sigma;
   private palette: Palette = readPalette();
   private places: Places = {};
+  private frame: Frame = { x: [0, 1], y: [0, 1] }; // what the view shows before the user moves or zooms it
+  private scale = 1; // of nodes
   private data: GraphData | null = null; // what is drawn
   private loops: string[] = [];
   private selected: string | null = null; // a node or a relationship
   private worker: Worker | null = null;
   private readonly container: HTMLElement;
   private captions: { x: number; y: number; half: number }[] = []; // drawn in this frame
+  private discs: Disc[] | null = null; // the nodes on the screen in this frame
 
   constructor(container: HTMLElement, events: Events) {
     this.container = container;
@@ -55,11 +60,14 @@ export class GraphRenderer {
       labelGridCellSize: 90,
       minCameraRatio: 0.02,
       maxCameraRatio: 8,
+      minEdgeThickness: 1.35, // arrowheads grow with it
       stagePadding: 0,
+      zoomToSizeRatioFunction: (ratio) => Math.max(ratio, Math.sqrt(ratio)), // nodes never grow faster than their gaps
     });
     this.sigma.on('afterRender', () => {
       this.drawRelationships();
       this.captions = [];
+      this.discs = null;
     });
     this.sigma.on('clickNode', ({ node }) => events.select(node));
     this.sigma.on('clickStage', ({ event }) => events.select(this.relationshipAt(event)));
@@ -91,7 +99,8 @@ export class GraphRenderer {
     return best;
   }
 
-  // Loops and types, on a layer that sigma clears for each frame. A type is left out where it would cover a caption.
+  // Loops and types, on a layer that sigma clears for each frame. A type is left out where it would cover a node or a
+  // caption.
   private drawRelationships() {
     const { graph, selected, sigma } = this;
     const context = sigma.getCanvases().edgeLabels.getContext('2d')!;
@@ -106,6 +115,7 @@ export class GraphRenderer {
     const taken: Point[] = [];
     const isFree = (p: Point) =>
       taken.every(({ x, y }) => Math.hypot(x - p.x, y - p.y) >= 10) &&
+      (this.discs ?? []).every(({ x, y, radius }) => Math.hypot(x - p.x, y - p.y) >= radius) &&
       this.captions.every(({ x, y, half }) => Math.abs(y + letter.height - p.y) >= 9 || Math.abs(x - p.x) >= half);
     for (const id of named.slice(0, mostCaptioned)) {
       if (!graph.hasEdge(id) || !sigma.getEdgeDisplayData(id)) continue;
@@ -125,12 +135,27 @@ export class GraphRenderer {
     return label.length > most ? `${label.slice(0, most - 1)}…` : label;
   }
 
-  // False: the caption would cover another one. It shows on hover, or after zooming in.
+  private discsOnScreen(): Disc[] {
+    const { graph, sigma } = this;
+    if (graph.order > mostSpared) return [];
+    return graph.mapNodes((id) => {
+      const node = sigma.getNodeDisplayData(id)!;
+      return { ...sigma.framedGraphToViewport(node), radius: sigma.scaleSize(node.size) };
+    });
+  }
+
+  // False: the caption would cover another one, or a node. It shows on hover, or after zooming in.
   private claimRoom(data: { x: number; y: number; size: number; label?: string | null }): boolean {
     const own = { x: data.x, y: data.y + data.size, half: (this.text(data).length * letter.width) / 2 };
-    const free = this.captions.every(
-      ({ x, y, half }) => Math.abs(y - own.y) >= letter.height || Math.abs(x - own.x) >= half + own.half,
-    );
+    const middle = own.y + letter.height - 1;
+    const free =
+      this.captions.every(
+        ({ x, y, half }) => Math.abs(y - own.y) >= letter.height || Math.abs(x - own.x) >= half + own.half,
+      ) &&
+      (this.discs ??= this.discsOnScreen()).every(
+        ({ x, y, radius }) =>
+          Math.abs(y - middle) >= radius + letter.height / 4 || Math.abs(x - own.x) >= radius + own.half - 2,
+      );
     if (free) this.captions.push(own);
     return free;
   }
@@ -166,6 +191,7 @@ export class GraphRenderer {
     const marked = id === this.selected;
     return {
       ...data,
+      size: (data.radius as number) * this.scale,
       color: near ? colour : fade(colour, this.palette.ground),
       zIndex: near ? 1 : 0,
       highlighted: marked,
@@ -182,7 +208,7 @@ export class GraphRenderer {
     return {
       ...data,
       color: id === selected ? palette.accent : color,
-      size: near ? 2 : (data.size as number),
+      size: near ? 2 : 0.4 + 1.3 * this.scale,
       zIndex: near ? 1 : 0,
     };
   }
@@ -198,6 +224,9 @@ export class GraphRenderer {
     if (keep) {
       this.places = grow(this.places, boxes, lines);
       this.fill(data);
+      const within = (value: number, [low, high]: [number, number]) => value > low && value < high;
+      if (this.nodes().every(({ x, y }) => within(x, this.frame.x) && within(y, this.frame.y))) this.rescale();
+      else this.fit();
       return;
     }
     let first = true;
@@ -206,15 +235,15 @@ export class GraphRenderer {
       if (first) this.fill(data);
       else this.graph.updateEachNodeAttributes((id, node) => ({ ...node, x: places[id].x, y: -places[id].y }));
       if (first) this.fit(false);
-      else this.sigma.setCustomBBox(this.frame()); // the camera stays where the user moved it
+      else this.reframe(); // the camera stays where the user moved it
       first = false;
     });
   }
 
   // Reports successively better positions, and resolves with the last ones.
   private layout(boxes: Box[], lines: Line[], take: (places: Places) => void): Promise<void> {
-    const { clientWidth: width, clientHeight: height } = this.container;
-    const aspect = Math.min(1.5, Math.max(0.7, Math.sqrt((width || 800) / (height || 480))));
+    const { width, height } = roomIn(this.view());
+    const aspect = width / height;
     this.worker?.terminate();
     const worker = new Worker(new URL('./layout-worker.ts', import.meta.url), { type: 'module' });
     this.worker = worker;
@@ -231,12 +260,6 @@ export class GraphRenderer {
     });
   }
 
-  // Nodes shrink as their number grows: together they cover an eighth of the view at most.
-  private nodeScale(count: number): number {
-    const area = this.container.clientWidth * this.container.clientHeight || 400_000;
-    return Math.min(1, Math.max(0.15, Math.sqrt(area / 8 / Math.PI / count) / 11));
-  }
-
   private fill(data: GraphData) {
     const { graph } = this;
     this.data = data;
@@ -247,18 +270,17 @@ export class GraphRenderer {
     for (const r of drawn) {
       for (const end of [r.startNodeElementId, r.endNodeElementId]) degrees.set(end, (degrees.get(end) ?? 0) + 1);
     }
-    const scale = this.nodeScale(data.nodes.size);
     for (const node of data.nodes.values()) {
       const degree = degrees.get(node.elementId) ?? 0;
-      const size = lookOf(node.labels[0]).size === 'same' ? 13 : 9 + Math.min(11, Math.sqrt(degree) * 2.6);
+      const radius = lookOf(node.labels[0]).size === 'same' ? 13 : 9 + Math.min(11, Math.sqrt(degree) * 2.6);
       const { x, y } = this.places[node.elementId];
       graph.addNode(node.elementId, {
         x,
         y: -y,
-        size: size * scale,
+        radius,
         colour: colourOf(node.labels[0]),
         label: captionOf(node.labels, node.properties),
-        forceLabel: data.nodes.size <= 120,
+        forceLabel: data.nodes.size <= mostSpared,
       });
     }
     const between = new Map<string, number>();
@@ -273,40 +295,32 @@ export class GraphRenderer {
       const isLoop = ends[0] === ends[1];
       if (isLoop) this.loops.push(r.elementId);
       const shape = isLoop ? { hidden: true, nth } : bend;
-      graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { name: r.type, size: 0.3 + 1.1 * scale, ...shape });
+      graph.addEdgeWithKey(r.elementId, ends[0], ends[1], { name: r.type, ...shape });
     }
   }
 
-  // The first view shows the whole graph, at no more than 100% zoom.
-  private frame() {
-    const all = Object.values(this.places);
-    const { clientWidth: width, clientHeight: height } = this.container;
-    const range = (values: number[], before: number, after: number, least: number): [number, number] => {
-      const low = values.reduce((a, b) => Math.min(a, b), Infinity) - before;
-      const high = values.reduce((a, b) => Math.max(a, b), -Infinity) + after;
-      const more = Math.max(0, least - (high - low)) / 2;
-      return [low - more, high + more];
-    };
-    return {
-      x: range(
-        all.map((p) => p.x),
-        80,
-        80,
-        width / 1.3,
-      ),
-      y: range(
-        all.map((p) => -p.y),
-        70,
-        40,
-        height / 1.3,
-      ),
-    };
+  private view(): Size {
+    return { width: this.container.clientWidth || 800, height: this.container.clientHeight || 480 };
+  }
+
+  private nodes(): Disc[] {
+    return this.graph.mapNodes((id, { radius }) => ({ ...this.places[id], radius }));
+  }
+
+  private rescale() {
+    this.scale = nodeScale(this.nodes(), zoomOf(this.frame, this.view()), this.view());
+    this.sigma.refresh();
+  }
+
+  private reframe() {
+    if (!this.graph.order) return;
+    const { x, y } = (this.frame = frameOf(this.nodes(), this.view()));
+    this.sigma.setCustomBBox({ x, y: [-y[1], -y[0]] });
+    this.rescale();
   }
 
   fit(animated = true) {
-    if (!Object.keys(this.places).length) return;
-    this.sigma.setCustomBBox(this.frame());
-    this.sigma.refresh();
+    this.reframe();
     if (animated) void this.sigma.getCamera().animatedReset();
     else this.sigma.getCamera().setState({ x: 0.5, y: 0.5, ratio: 1, angle: 0 });
   }
@@ -338,12 +352,12 @@ export class GraphRenderer {
   repaint() {
     this.palette = readPalette();
     if (this.data) this.fill(this.data);
-    this.sigma.refresh();
+    this.rescale();
   }
 
   resize() {
     this.sigma.resize();
-    this.sigma.refresh();
+    this.reframe();
   }
 
   // The nearest node in a direction, for the arrow keys.

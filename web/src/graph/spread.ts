@@ -1,0 +1,51 @@
+// The layout of some hundred nodes. Forces alone crowd the well connected ones into the middle, so afterwards each node
+// is drawn towards a share of the view of its own, and nodes that touch push each other away.
+import { forceCollide, forceLink, forceManyBody, forceSimulation, forceX, forceY } from 'd3-force';
+import type { Point } from './layout';
+import { radial } from './radial';
+
+const pitch = 84; // px: a node has the square of this for itself, on average
+const clearance = 27; // px around a node's centre that belong to it alone
+
+interface Body extends Point {
+  home: Point;
+}
+
+// Halves the rectangle and its bodies, again and again: neighbours stay neighbours, and each gets an equal area.
+const allot = (bodies: Body[], corner: Point, size: Point): void => {
+  if (bodies.length === 1) {
+    bodies[0].home = { x: corner.x + size.x / 2, y: corner.y + size.y / 2 };
+    return;
+  }
+  const axis = size.x > size.y ? 'x' : 'y';
+  const sorted = bodies.toSorted((a, b) => a[axis] - b[axis]);
+  const half = sorted.length >> 1;
+  const first = (size[axis] * half) / sorted.length;
+  allot(sorted.slice(0, half), corner, { ...size, [axis]: first });
+  allot(sorted.slice(half), { ...corner, [axis]: corner[axis] + first }, { ...size, [axis]: size[axis] - first });
+};
+
+export const spread = (count: number, lines: [number, number][], aspect: number): Point[] => {
+  const size = { x: pitch * Math.sqrt(count * aspect), y: pitch * Math.sqrt(count / aspect) };
+  const bodies: Body[] = radial(count, lines).map(({ x, y }) => ({ x: x * 8 * aspect, y: y * 8, home: { x, y } }));
+  const pairs = new Set(lines.filter(([a, b]) => a !== b).map(([a, b]) => Math.min(a, b) * count + Math.max(a, b)));
+  const links = [...pairs].map((pair) => ({ source: Math.floor(pair / count), target: pair % count }));
+  const simulation = forceSimulation(bodies)
+    .stop()
+    .force('links', forceLink(links).distance(pitch))
+    .force('apart', forceManyBody().strength(-300).theta(1.2))
+    .force('x', forceX().strength(0.06 / aspect))
+    .force('y', forceY().strength(0.06 * aspect))
+    .alphaDecay(0.02)
+    .tick(160);
+  allot(bodies, { x: -size.x / 2, y: -size.y / 2 }, size);
+  simulation
+    .force('apart', null)
+    .force('x', forceX<Body>(({ home }) => home.x).strength(0.3))
+    .force('y', forceY<Body>(({ home }) => home.y).strength(0.3))
+    .force('touch', forceCollide(clearance).iterations(2))
+    .alpha(0.5)
+    .alphaDecay(0.06)
+    .tick(90);
+  return bodies.map(({ x, y }) => ({ x, y }));
+};

@@ -1,0 +1,55 @@
+// Exploring a graph of a real size, on a real server. The page is the one in dist/.
+import { describe, expect, it } from 'vitest';
+import { filmsAmong, shapes } from './graphs';
+import { run, summary } from './pages';
+import { ready, usePage } from './signed-in';
+
+describe.skipIf(!ready)('the graph', () => {
+  const at = usePage([
+    `UNWIND range(0, 499) AS id CREATE (:Node {id: id, name: 'Node ' + id, film: id < ${filmsAmong(500)}})`,
+    'CREATE INDEX FOR (n:Node) ON (n.id)',
+    `UNWIND ${JSON.stringify(shapes.films(500))} AS pair
+     MATCH (a:Node {id: pair[0]}), (b:Node {id: pair[1]}) CREATE (a)-[:ACTED_IN]->(b)`,
+  ]);
+
+  // The patches of colour in a screenshot of the nodes' layer. Nodes that touch make one patch.
+  const patches = async () => {
+    const stage = at.page.locator('.stage[data-drawn]');
+    const showOthers = (shown: boolean) =>
+      at.page.locator('.graph > :not(.stage), .stage > :not(.sigma-nodes), .toast').evaluateAll((all, shown) => {
+        for (const element of all) element.style.opacity = shown ? '' : '0';
+      }, shown);
+    await stage.waitFor();
+    await showOthers(false);
+    const png = await stage.screenshot();
+    await showOthers(true);
+    return at.page.evaluate(async (base64) => {
+      const image = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))]));
+      const { width, height } = image;
+      const context = new OffscreenCanvas(width, height).getContext('2d')!;
+      context.drawImage(image, 0, 0);
+      const { data } = context.getImageData(0, 0, width, height);
+      const ground = data[4 * (8 * width + 8)];
+      const open = new Set<number>();
+      for (let i = 0; i < width * height; i++) if (Math.abs(data[4 * i] - ground) > 12) open.add(i);
+      const found: { x: number; area: number; colour: string }[] = [];
+      for (const first of open) {
+        const patch = [first];
+        open.delete(first);
+        for (const i of patch) patch.push(...[i - 1, i + 1, i - width, i + width].filter((next) => open.delete(next)));
+        const darkest = patch.reduce((a, b) => (data[4 * b] < data[4 * a] ? b : a));
+        const colour = data.slice(4 * darkest, 4 * darkest + 3).join();
+        if (patch.length > 4) found.push({ x: (first % width) / width, area: patch.length, colour });
+      }
+      return found;
+    }, png.toString('base64'));
+  };
+
+  it('shows 500 nodes apart from each other, over the whole width', async () => {
+    await run(at.page, 'MATCH (n:Node) RETURN n');
+    await summary(at.page, `500 nodes, ${shapes.films(500).length} relationships`);
+    const xs = (await patches()).map(({ x }) => x);
+    expect(xs).toHaveLength(500);
+    expect(Math.max(...xs) - Math.min(...xs)).toBeGreaterThan(0.85);
+  });
+});
