@@ -152,6 +152,12 @@ describe('a script', () => {
       'MATCH (n\n:A)\nRETURN n',
     ]);
   });
+  it('is read only within a range', () => {
+    expect(split("DELETE ';RETURN 1; RETURN 23", { from: 9, to: 27 })).toEqual([
+      { text: 'RETURN 1', from: 9 },
+      { text: 'RETURN 2', from: 19 },
+    ]);
+  });
   it('has errors at their place in the whole text', () => {
     const script = 'RETURN 1;\nRETURN 2; RETURN x';
     expect(inScript({ line: 1, column: 8, offset: 7 }, script, split(script)[2])).toEqual({

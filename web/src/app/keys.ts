@@ -2,7 +2,7 @@
 import { openChooser } from '../database/chooser';
 import { focusEditor } from '../query/editor';
 import { chooseView } from '../query/page';
-import { phase, run, stop, type View } from '../query/run';
+import { phase, runEditor, stop, type View } from '../query/run';
 import { dialogOpen } from '../ui/overlay';
 import { openPalette } from './palette';
 import { go, route, type Page } from './routes';
@@ -45,7 +45,7 @@ addEventListener('keydown', (event) => {
   } else if (dialogOpen()) return;
   else if (modified && event.key === 'Enter' && route.value.page === 'query') {
     event.preventDefault();
-    void run();
+    void runEditor();
   } else if (event.key === 'Escape' && phase.value.name === 'running') void stop();
   else if (!modified && !event.altKey && singleKeys.value && !typingIn(event) && single(event.key.toLowerCase()))
     event.preventDefault();

@@ -24,7 +24,7 @@ const keymap: [string, [string, string][]][] = [
   [
     'Editor',
     [
-      [`${modifier} ↵`, 'Run'],
+      [`${modifier} ↵`, 'Run, or the selection'],
       ['Esc', 'Leave the editor'],
       ['Esc', 'Stop what runs'],
       ['Alt ↑', 'Earlier query'],

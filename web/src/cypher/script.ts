@@ -6,10 +6,16 @@ export interface Part {
   from: number; // offset in the whole text
 }
 
+export interface Range {
+  from: number;
+  to: number; // exclusive
+}
+
 export const isCommand = (part: Part) => part.text.startsWith(':');
 
 // A statement ends at a semicolon. A command also ends with its line, unless a bracket is open.
-export const split = (script: string): Part[] => {
+// With a range, the text outside it is ignored.
+export const split = (script: string, range: Range = { from: 0, to: script.length }): Part[] => {
   const parts: Part[] = [];
   let from = -1;
   let to = 0;
@@ -19,14 +25,14 @@ export const split = (script: string): Part[] => {
     from = -1;
     depth = 0;
   };
-  for (const token of tokenize(script)) {
+  for (const token of tokenize(script.slice(range.from, range.to))) {
     if (token.kind === 'comment') continue;
     if (token.text === ';') close();
     else if (!token.text.trim()) {
       if (token.text.includes('\n') && script[from] === ':' && depth <= 0) close();
     } else {
-      if (from < 0) from = token.from;
-      to = token.from + token.text.length;
+      if (from < 0) from = range.from + token.from;
+      to = range.from + token.from + token.text.length;
       if (/^[([{]$/.test(token.text)) depth++;
       if (/^[)\]}]$/.test(token.text)) depth--;
     }

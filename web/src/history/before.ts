@@ -26,5 +26,5 @@ export const lookBefore = async (database: string, txId: number) => {
   if (changed.length) assignParameter('changed', [...new Set(changed)]);
   text.value = changed.length ? around : anywhere;
   go('query');
-  await run(text.value, 'graph');
+  await run(text.value, { show: 'graph' });
 };

@@ -9,12 +9,13 @@ export const editorTheme = EditorView.theme({
   '&': { color: 'var(--ink)', backgroundColor: 'transparent', fontSize: 'var(--code-size, 14px)', maxHeight: '40vh' },
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': { fontFamily: 'var(--mono)', lineHeight: '22px', overflow: 'auto', fontVariantLigatures: 'none' },
-  '.cm-content': { padding: '14px 0 10px', minHeight: '68px', caretColor: 'var(--accent)' },
+  '.cm-content': { padding: '14px 0 10px', minHeight: '68px' },
+  '.cm-cursor': { borderLeftColor: 'var(--accent)' },
   '.cm-line': { padding: '0 16px 0 12px' },
   '.cm-gutters': { backgroundColor: 'var(--surface)', color: 'var(--ink-3)', border: 'none' },
   '.cm-lineNumbers .cm-gutterElement': { minWidth: '44px', padding: '0 4px 0 0', fontSize: '12px' },
   '.cm-placeholder': { color: 'var(--ink-3)' },
-  '&.cm-focused .cm-selectionBackground, .cm-selectionBackground, .cm-content ::selection': {
+  '&.cm-focused .cm-selectionBackground, .cm-selectionBackground': {
     backgroundColor: 'var(--accent-soft) !important',
   },
   ...data,

@@ -12,6 +12,7 @@ import { EditorState, Prec, RangeSetBuilder, StateEffect, StateField } from '@co
 import {
   Decoration,
   type DecorationSet,
+  drawSelection,
   EditorView,
   keymap,
   lineNumbers,
@@ -22,13 +23,14 @@ import {
 import { effect } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { complete } from '../cypher/complete';
+import type { Range } from '../cypher/script';
 import { tokenize, unquoted } from '../cypher/tokens';
 import { colourOf, looks } from '../schema/look';
 import { names } from '../schema/names';
 import { finding, type Finding } from './check';
 import { editorTheme } from './editor-theme';
 import { history } from './history';
-import { phase, run, stop, text } from './run';
+import { phase, runEditor, selection, stop, text } from './run';
 
 const mostColoured = 200_000; // characters; larger texts stay plain
 const repaint = StateEffect.define<null>();
@@ -104,7 +106,7 @@ const keys = () => {
         key: 'Mod-Enter',
         run: (view) => {
           closeCompletion(view);
-          void run();
+          void runEditor();
           return true;
         },
       },
@@ -127,10 +129,14 @@ const keys = () => {
   );
 };
 
+const selectionOf = ({ selection: { main }, doc }: EditorState): Range | undefined =>
+  main.empty || main.to - main.from === doc.length ? undefined : { from: main.from, to: main.to };
+
 const extensions = () => [
   keys(),
   undo(),
   lineNumbers(),
+  drawSelection(), // it decides what runs, so it stays visible when the focus is elsewhere
   EditorView.lineWrapping,
   closeBrackets(),
   colours,
@@ -148,6 +154,7 @@ const extensions = () => [
   EditorView.contentAttributes.of({ 'aria-label': 'Cypher statement', spellcheck: 'false', autocapitalize: 'off' }),
   EditorView.updateListener.of((update) => {
     if (update.docChanged) text.value = update.state.doc.toString();
+    if (update.docChanged || update.selectionSet) selection.value = selectionOf(update.state);
   }),
 ];
 
@@ -173,6 +180,12 @@ export const Editor = () => {
           selection: { anchor: wanted.length },
         });
       }),
+      effect(() => {
+        const wanted = selection.value;
+        const { from, to } = view.state.selection.main;
+        if (wanted && (wanted.from !== from || wanted.to !== to))
+          view.dispatch({ selection: { anchor: wanted.from, head: wanted.to } });
+      }),
       effect(() => view.dispatch({ effects: mark.of(finding.value) })),
       effect(() => {
         void looks.value;
@@ -183,6 +196,7 @@ export const Editor = () => {
       ends.forEach((end) => end());
       view.destroy();
       open = null;
+      selection.value = undefined;
     };
   }, []);
   return <div class="code" ref={host} />;

@@ -59,5 +59,5 @@ export const editExample = (example: Example) => {
 
 export const runExample = (example: Example) => {
   editExample(example);
-  void run(example.text, example.view);
+  void run(example.text, { show: example.view });
 };

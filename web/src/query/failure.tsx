@@ -1,11 +1,10 @@
 // Shows an error, its position, the suggested fix and the effect on the data. The code comes last.
 import { consequenceOf, titleOf, type Failure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
-import { replaceAt } from '../cypher/script';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { lengthOfName } from './check';
-import { run, text } from './run';
+import { correct, run, text, type Script } from './run';
 
 const Place = ({
   statement,
@@ -52,18 +51,17 @@ export const Sentence = ({ text: sentence }: { text: string }) => (
   </>
 );
 
-interface Props {
-  statement: string;
+interface Props extends Script {
   failure: Failure;
   wrote: boolean;
   part: number; // of a script; those before it have run
 }
 
-export const FailureView = ({ statement, failure, wrote, part }: Props) => {
+export const FailureView = ({ script, range, failure, wrote, part }: Props) => {
   const { line, column = 1, offset = 0, wrong, suggestion } = failure;
   const fix = () => {
-    text.value = replaceAt(statement, offset, wrong!, suggestion!);
-    void run(text.value, undefined, part);
+    const mended = correct({ script, range }, offset, wrong!, suggestion!);
+    void run(text.value, { range: mended, first: part });
   };
   return (
     <div class="failure" role="alert">
@@ -71,7 +69,7 @@ export const FailureView = ({ statement, failure, wrote, part }: Props) => {
         <Icon name="alert" />
         {titleOf(failure)}
       </h2>
-      {line !== undefined && <Place statement={statement} line={line} column={column} wrong={wrong} />}
+      {line !== undefined && <Place statement={script} line={line} column={column} wrong={wrong} />}
       <p>
         <Sentence text={failure.message} />
       </p>

@@ -1,16 +1,15 @@
 // The server's remarks on names that a statement uses and the database does not have.
 import { noticesOf, type Failure } from '../bolt/errors';
-import { replaceAt } from '../cypher/script';
 import { database } from '../database/state';
 import { Sentence } from './failure';
-import { progress, run, text, type Result } from './run';
+import { correct, progress, run, text, type Result } from './run';
 
 export const Notices = ({ shown }: { shown: Result }) => {
   // Anything else could write twice, or would ask another database.
   const again = !shown.wrote && progress.value.total === 1 && shown.database === database.value;
   const fix = ({ offset = 0, wrong, suggestion }: Failure) => {
-    text.value = replaceAt(shown.script, shown.from + offset, wrong!, suggestion!);
-    if (again) void run();
+    const range = correct(shown, shown.from + offset, wrong!, suggestion!);
+    if (again) void run(text.value, { range });
   };
   return (
     <>

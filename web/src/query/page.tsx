@@ -3,7 +3,7 @@ import { useEffect, useReducer } from 'preact/hooks';
 import { linkTo, route } from '../app/routes';
 import { noticesOf } from '../bolt/errors';
 import { nameOfMember } from '../cluster/state';
-import { isCommand, replaceAt } from '../cypher/script';
+import { isCommand } from '../cypher/script';
 import { isSecret, parametersOf } from '../cypher/tokens';
 import { database } from '../database/state';
 import { GraphView, picture, selected } from '../graph/view';
@@ -24,7 +24,22 @@ import { Notices } from './notices';
 import { parameterOf, typeParameter } from './parameters';
 import { Plan } from './plan';
 import { Progress } from './progress';
-import { arrived, mostRows, phase, result, run, stop, text, view, type Result, type View } from './run';
+import {
+  arrived,
+  correct,
+  mostRows,
+  phase,
+  result,
+  run,
+  runEditor,
+  selection,
+  stop,
+  text,
+  view,
+  type Result,
+  type Script,
+  type View,
+} from './run';
 import { saveQuery, Side, sideOpen, toggleSide } from './side';
 import { Table } from './table';
 
@@ -62,7 +77,9 @@ const Hint = () => {
   if (!found.grave && result.value?.script === text.value) return null; // the result has the same notice
   const { message, line, wrong, suggestion } = found.failure;
   const fix = () => {
-    text.value = replaceAt(text.value, found.offset, wrong!, suggestion!);
+    const range = selection.value;
+    const selected = range && found.offset >= range.from && found.offset < range.to;
+    correct({ script: text.value, range: selected ? range : undefined }, found.offset, wrong!, suggestion!);
   };
   return (
     <p class={`hint ${found.grave ? 'bad' : 'warn'}`} role="status">
@@ -106,8 +123,8 @@ const EditorSection = () => {
               Stop
             </Button>
           ) : (
-            <Button icon="play" class="primary" onClick={() => run()}>
-              Run
+            <Button icon="play" class="primary" onClick={runEditor}>
+              {selection.value ? 'Run selection' : 'Run'}
             </Button>
           )}
         </div>
@@ -263,11 +280,11 @@ const Waiting = ({ since }: { since: number }) => {
   );
 };
 
-const Stopped = () => (
+const Stopped = ({ script, range }: Script) => (
   <div class="waiting">
     <h2>Stopped</h2>
     <p>The server has been told to end the statement. What it had not committed is undone.</p>
-    <Button icon="play" onClick={() => run()}>
+    <Button icon="play" onClick={() => run(script, { range })}>
       Run it again
     </Button>
   </div>
@@ -275,9 +292,8 @@ const Stopped = () => (
 
 const Outcome = () => {
   const state = phase.value;
-  if (state.name === 'failed')
-    return <FailureView statement={state.text} failure={state.failure} wrote={state.wrote} part={state.part} />;
-  if (state.name === 'stopped') return <Stopped />;
+  if (state.name === 'failed') return <FailureView {...state} />;
+  if (state.name === 'stopped') return <Stopped {...state} />;
   if (result.value) return <ResultView shown={result.value} />;
   if (state.name === 'running') return <Waiting since={state.since} />;
   return <First />;

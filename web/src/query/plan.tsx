@@ -86,7 +86,7 @@ export const Plan = ({ result }: { result: Result }) => {
             : 'In the order in which it runs. Rows are estimates.'}
         </p>
         {!measured && (
-          <Button onClick={() => run(`PROFILE ${bare(result.text)}`, 'plan', 0, result.database)}>
+          <Button onClick={() => run(`PROFILE ${bare(result.text)}`, { show: 'plan', where: result.database })}>
             {result.wrote ? 'Run again and measure' : 'Measure it'}
           </Button>
         )}

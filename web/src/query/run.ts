@@ -4,7 +4,7 @@ import type { ResultSummary } from 'neo4j-driver-lite';
 import { connections, session } from '../app/session';
 import type { Mode, Parameters, Stream } from '../bolt/connections';
 import { leaderIn, readFailure, type Failure } from '../bolt/errors';
-import { inScript, isCommand, split, useClause, type Part } from '../cypher/script';
+import { inScript, isCommand, replaceAt, split, useClause, type Part, type Range } from '../cypher/script';
 import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
 import { say } from '../ui/overlay';
@@ -17,8 +17,11 @@ export const mostRows = 1_000_000; // held in memory; the rest is not read
 const mostResults = 100; // of a script, the last ones
 
 export type View = 'graph' | 'table' | 'json' | 'plan';
-export interface Result extends Part {
-  script: string; // the text that it is a part of
+export interface Script {
+  script: string; // the editor's text
+  range?: Range; // the part of it that was selected: nothing else runs
+}
+export interface Result extends Part, Script {
   database: string; // that it was sent to
   source: string; // the database, and moment, that its rows are from: USE may name another one
   parameters: Parameters;
@@ -33,11 +36,12 @@ export interface Result extends Part {
 }
 export type Phase =
   | { name: 'idle' }
-  | { name: 'running'; since: number }
-  | { name: 'failed'; text: string; failure: Failure; wrote: boolean; part: number }
-  | { name: 'stopped' };
+  | ({ name: 'running'; since: number } & Script)
+  | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Script)
+  | ({ name: 'stopped' } & Script);
 
 export const text = signal('');
+export const selection = signal<Range | undefined>(undefined); // in the editor; never all of its text
 export const phase = signal<Phase>({ name: 'idle' });
 export const result = signal<Result | null>(null);
 export const arrived = signal(0); // rows that the result's views know of
@@ -54,9 +58,10 @@ const modeOf = async ({ database, text: statement, parameters }: Result): Promis
   return summary.queryType === 'r' ? 'READ' : 'WRITE';
 };
 
-const resultOf = (script: string, part: Part, database: string): Result => ({
+const resultOf = ({ script, range }: Script, part: Part, database: string): Result => ({
   ...part,
   script,
+  range,
   database,
   source: database,
   parameters: parameterValues(part.text),
@@ -68,20 +73,28 @@ const resultOf = (script: string, part: Part, database: string): Result => ({
   cut: false,
 });
 
-// Runs a script's parts in order, until one fails. `first`: the parts before it have run already. The script stays
-// in its database when another one is chosen meanwhile; only its own `:use` moves it.
-export const run = async (script = text.value, show?: View, first = 0, where = database.value) => {
-  const parts = split(script);
+interface Options {
+  show?: View;
+  range?: Range;
+  first?: number; // the parts before it have run already
+  where?: string; // the database
+}
+
+// Runs a script's parts in order, until one fails. The script stays in its database when another one is chosen
+// meanwhile; only its own `:use` moves it.
+export const run = async (script = text.value, { show, range, first = 0, where = database.value }: Options = {}) => {
+  const parts = split(script, range);
+  const asked = script.slice(range?.from, range?.to);
   if (first >= parts.length || !session.value) return;
   if (phase.value.name === 'running') await stop();
   const number = ++current;
   const since = performance.now();
   const at = Date.now();
   let wrote = false;
-  phase.value = { name: 'running', since };
+  phase.value = { name: 'running', since, script, range };
   progress.value = { total: parts.length, done: first, results: first ? progress.value.results : [] };
   for (let part = first; part < parts.length && number === current; part++) {
-    const next = resultOf(script, parts[part], where);
+    const next = resultOf({ script, range }, parts[part], where);
     const last = part === parts.length - 1;
     try {
       await execute(next, number, last, show);
@@ -91,20 +104,33 @@ export const run = async (script = text.value, show?: View, first = 0, where = d
       progress.value = { total: parts.length, done: part + 1, results };
       if (!last) continue;
       finish(next, show);
-      remember({ text: script, at, ms: performance.now() - since });
+      remember({ text: asked, at, ms: performance.now() - since });
     } catch (error) {
       if (number !== current) break;
       const failure = inScript(readFailure(error), script, next);
-      phase.value = { name: 'failed', text: script, failure, wrote: next.wrote, part };
+      phase.value = { name: 'failed', script, range, failure, wrote: next.wrote, part };
       say(failure.message);
       void checkDatabase();
-      remember({ text: script, at, failed: true });
+      remember({ text: asked, at, failed: true });
       break;
     } finally {
       wrote ||= next.wrote;
     }
   }
   if (wrote) void refreshDatabase();
+};
+
+// What the button and Ctrl Enter do.
+export const runEditor = () => run(text.value, { range: selection.value });
+
+// Puts a script into the editor with one name replaced. What was selected stays so, and its new range is returned.
+export const correct = ({ script, range }: Script, offset: number, wrong: string, right: string): Range | undefined => {
+  const { from, to } = range ?? { from: 0, to: script.length };
+  const mended = replaceAt(script.slice(from, to), Math.max(0, offset - from), wrong, right);
+  const moved = range && { from, to: from + mended.length };
+  text.value = script.slice(0, from) + mended + script.slice(to);
+  selection.value = moved;
+  return moved;
 };
 
 // Fills `next`. `visible`: its rows are shown while they arrive.
@@ -214,7 +240,7 @@ export const revisit = (earlier: Result) => finish(earlier);
 export const stop = async () => {
   if (phase.value.name !== 'running') return;
   current++;
-  phase.value = { name: 'stopped' };
+  phase.value = { name: 'stopped', script: phase.value.script, range: phase.value.range };
   say('Stopped.');
   await stream?.stop().catch(() => {});
   stream = null;

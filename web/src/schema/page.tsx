@@ -41,7 +41,7 @@ const refresh = async () => {
 const show = (statement: string) => {
   text.value = statement;
   go('query');
-  void run(statement, 'graph');
+  void run(statement, { show: 'graph' });
 };
 
 const PatternRow = ({ pattern, most }: { pattern: Pattern; most: number }) => (

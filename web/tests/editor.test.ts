@@ -1,0 +1,46 @@
+// What runs, and what stays, in the query page on a real server. The page is the one in dist/.
+import { describe, expect, it } from 'vitest';
+import { type } from './pages';
+import { patient, ready, usePage } from './signed-in';
+
+describe.skipIf(!ready)('the editor', () => {
+  const at = usePage(['CREATE (:Kept), (:Kept)']);
+  const button = (name: string) => at.page.getByRole('button', { name, exact: true });
+  const shows = (...cells: string[]) =>
+    expect.poll(() => at.page.getByRole('cell').allInnerTexts(), patient).toEqual(cells);
+  const belowDeletion = async (line: string) => {
+    await type(at.page, `MATCH (n:Kept) DELETE n;\n${line}`);
+    await button('Run').waitFor();
+    await at.page.keyboard.press('Shift+Home');
+    await button('Run selection').waitFor();
+  };
+  const nothingDeleted = async () => expect(await at.ask('MATCH (n:Kept) RETURN count(n)')).toEqual([[2]]);
+
+  it('runs only the selection, by the key and by the button', async () => {
+    await belowDeletion('MATCH (n:Kept) RETURN count(n)');
+    await at.page.keyboard.press('ControlOrMeta+Enter');
+    await shows('2');
+    await belowDeletion('MATCH (n:Kept) RETURN count(n) + 1');
+    await button('Run selection').click();
+    await shows('3');
+    await nothingDeleted();
+  });
+
+  it('keeps to the selection after a correction, and after a stop', async () => {
+    await belowDeletion('MATCH (kept:Kep) RETURN count(kpt) + 2');
+    await button('Run selection').click();
+    await button('Use “kept” and run').click();
+    await button('Use “Kept” and run').click();
+    await shows('4');
+    await button('Run selection').waitFor();
+    expect(await at.page.getByLabel('Cypher statement').innerText()).toContain('DELETE n;');
+
+    await belowDeletion('UNWIND range(1, 1000000000) AS i WITH i WHERE i < 0 RETURN sum(i)');
+    await button('Run selection').click();
+    await button('Stop').click();
+    await at.page.getByLabel('Cypher statement').click();
+    await button('Run it again').click();
+    await button('Stop').click();
+    await nothingDeleted();
+  });
+});
