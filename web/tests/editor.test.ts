@@ -1,6 +1,6 @@
 // What runs, and what stays, in the query page on a real server. The page is the one in dist/.
 import { describe, expect, it } from 'vitest';
-import { type } from './pages';
+import { run, type } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
 describe.skipIf(!ready)('the editor', () => {
@@ -42,5 +42,19 @@ describe.skipIf(!ready)('the editor', () => {
     await button('Run it again').click();
     await button('Stop').click();
     await nothingDeleted();
+  });
+
+  it("takes Neo4j Browser's commands", async () => {
+    await run(at.page, ':auto UNWIND [1, 2] AS i\nCALL (i) { CREATE (:Auto) } IN TRANSACTIONS\nRETURN count(*) + 5');
+    await shows('7');
+    await run(at.page, ':param x: 1 + 1\n:param y:"a: b"\n:params {"a": 1, "b c": [1.0, "\\/"]}\n:params');
+    await shows('x', '2', 'y', 'a: b', 'a', '1', 'b c', '[1.0,"/"]');
+    await run(at.page, ':dbs');
+    await at.page.getByRole('row', { name: /system.*online/ }).waitFor();
+    for (const command of [':queries', ':sysinfo']) {
+      await run(at.page, command);
+      await at.page.getByRole('heading', { name: 'Running now' }).waitFor();
+      await at.page.getByRole('link', { name: 'Query' }).click();
+    }
   });
 });

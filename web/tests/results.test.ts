@@ -152,6 +152,14 @@ describe('a script', () => {
       'MATCH (n\n:A)\nRETURN n',
     ]);
   });
+  it('has statements after :auto, which go on beyond their line', () => {
+    const script = ':auto MATCH (n:auto)\nRETURN n;\n:auto\nRETURN 1;:automatic';
+    expect(split(script)).toEqual([
+      { text: 'MATCH (n:auto)\nRETURN n', from: 6 },
+      { text: 'RETURN 1', from: 37 },
+      { text: ':automatic', from: 46 },
+    ]);
+  });
   it('is read only within a range', () => {
     expect(split("DELETE ';RETURN 1; RETURN 23", { from: 9, to: 27 })).toEqual([
       { text: 'RETURN 1', from: 9 },

@@ -28,6 +28,8 @@ export const split = (script: string, range: Range = { from: 0, to: script.lengt
   for (const token of tokenize(script.slice(range.from, range.to))) {
     if (token.kind === 'comment') continue;
     if (token.text === ';') close();
+    // Neo4j Browser asks for an auto-commit transaction by `:auto`. Here every statement has one.
+    else if (token.text === 'auto' && from >= 0 && to === from + 1 && script.startsWith(':auto', from)) from = -1;
     else if (!token.text.trim()) {
       if (token.text.includes('\n') && script[from] === ':' && depth <= 0) close();
     } else {

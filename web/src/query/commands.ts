@@ -3,7 +3,9 @@ import { go, type Page } from '../app/routes';
 import { connections } from '../app/session';
 import { system } from '../bolt/connections';
 import { CommandError, readFailure } from '../bolt/errors';
+import { fromInput } from '../bolt/values';
 import { unquoted } from '../cypher/tokens';
+import { readDatabases } from '../database/list';
 import { chooseDatabase, homeDatabase } from '../database/state';
 import { assignParameter, parameters, parameterValues } from './parameters';
 
@@ -17,14 +19,16 @@ const help: Answer = {
   columns: ['command', 'effect'],
   rows: [
     ['STATEMENT; STATEMENT', 'runs them in order, each in its own transaction, until one fails'],
-    [':param NAME => VALUE', 'sets $NAME to the value of any expression'],
-    [':param {NAME: VALUE}', 'sets several parameters'],
+    [':param NAME => VALUE', 'sets $NAME to the value of any expression; so does :param NAME: VALUE'],
+    [':param {NAME: VALUE}', 'sets several parameters, also from JSON; :params is the same as :param'],
     [':param', 'lists all parameters'],
     [':param clear', 'deletes them'],
     [':use DATABASE', 'changes the database; without a name, to your home database'],
     [':use DATABASE@MOMENT', 'reads it as it was after a commit (41), at a time, or some time ago (-PT10M)'],
+    [':dbs', 'lists the databases'],
     [':schema', 'shows labels, relationship types, indexes and constraints'],
-    [':cluster', 'shows the members'],
+    [':cluster', 'shows the members and the running statements; so do :sysinfo and :queries'],
+    [':auto STATEMENT', 'runs the statement, as it would without :auto'],
     [':help', 'shows this table'],
   ],
 };
@@ -47,12 +51,14 @@ const evaluate = async (database: string, expression: string): Promise<unknown> 
 const param = async (database: string, rest: string): Promise<Answer> => {
   if (rest === 'clear') parameters.value = new Map();
   else if (rest.startsWith('{')) {
-    const map = await evaluate(database, rest);
+    const json = fromInput(rest); // a text if it is no JSON, whose keys are in quotes unlike Cypher's
+    const map = typeof json === 'string' ? await evaluate(database, rest) : json;
     if (!map || Object.getPrototypeOf(map) !== Object.prototype)
       throw new CommandError('Write `:param {NAME: VALUE, ...}`.');
     for (const [name, value] of Object.entries(map)) assignParameter(name, value);
   } else if (rest) {
-    const [, name, expression] = /^\$?(`[^`]+`|[\p{L}\p{N}_]+)(?:\s*=>|\s+(?![\s=]))\s*(\S.*)$/su.exec(rest) ?? [];
+    const [, name, expression] =
+      /^\$?(`[^`]+`|[\p{L}\p{N}_]+)(?:\s*=>|\s*:|\s+(?![\s=:]))\s*(\S.*)$/su.exec(rest) ?? [];
     if (!name) throw new CommandError('Write `:param NAME => VALUE`.');
     assignParameter(unquoted(name), await evaluate(database, expression));
   }
@@ -63,6 +69,11 @@ const use = async (rest: string): Promise<Answer> => {
   const database = await chooseDatabase(connections(), rest.replaceAll('`', '') || (await homeDatabase(connections())));
   return { columns: ['database'], rows: [[database]], database };
 };
+
+const databases = async (): Promise<Answer> => ({
+  columns: ['name', 'aliases', 'access', 'status', 'home'],
+  rows: (await readDatabases()).map((one) => [one.name, one.aliases, one.access, one.currentStatus, one.home]),
+});
 
 const open = (page: Page): Answer => {
   go(page);
@@ -82,6 +93,11 @@ export const runCommand = async (database: string, line: string): Promise<Answer
     case 'schema':
     case 'cluster':
       return open(name);
+    case 'queries':
+    case 'sysinfo':
+      return open('cluster');
+    case 'dbs':
+      return databases();
     case 'begin':
     case 'commit':
     case 'rollback':
