@@ -1,6 +1,6 @@
 // What runs, and what stays, in the query page on a real server. The page is the one in dist/.
 import { describe, expect, it } from 'vitest';
-import { run, type } from './pages';
+import { faults, run, summary, type } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
 describe.skipIf(!ready)('the editor', () => {
@@ -56,5 +56,30 @@ describe.skipIf(!ready)('the editor', () => {
       await at.page.getByRole('heading', { name: 'Running now' }).waitFor();
       await at.page.getByRole('link', { name: 'Query' }).click();
     }
+  });
+
+  it('keeps earlier results as they were, until :clear', async () => {
+    const strip = at.page.getByRole('list', { name: 'Earlier results' });
+    await run(at.page, ':clear\nMATCH (n:Kept) RETURN count(n) AS before');
+    await shows('2');
+    await run(at.page, "CREATE USER ada SET PASSWORD 'well hidden'");
+    await summary(at.page, 'written through');
+    await run(at.page, 'CREATE (:Kept); MATCH (n:Kept) RETURN count(n) AS after');
+    await shows('3');
+    await run(at.page, 'RETURN nothing');
+    await at.page.getByRole('alert').waitFor();
+    expect(await strip.locator('code').allInnerTexts()).toEqual([
+      'MATCH (n:Kept) RETURN count(n) AS after',
+      'MATCH (n:Kept) RETURN count(n) AS before',
+    ]);
+    await strip.getByRole('button', { name: 'AS before' }).click();
+    await shows('2');
+    expect(await faults(at.page)).toEqual([]);
+    await strip.getByRole('button', { name: 'AS after' }).click();
+    await at.page.locator('.script').getByRole('button', { name: 'CREATE (:Kept)' }).click();
+    await summary(at.page, '1 node created');
+    await run(at.page, ':clear');
+    await at.page.getByRole('heading', { name: 'Ask it something' }).waitFor();
+    expect(await strip.count()).toBe(0);
   });
 });

@@ -1,7 +1,7 @@
 // Adds to the graph of a result what its statement did not return.
 import { connections } from '../app/session';
 import type { Relationship } from '../bolt/values';
-import { result } from '../query/run';
+import { result, setGraph } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
 
 const among =
@@ -22,7 +22,7 @@ export const connect = async (on: boolean) => {
   try {
     if (on) await readConnecting(shown.source, graph);
   } finally {
-    if (result.value === shown) result.value = { ...shown, graph };
+    setGraph(shown, graph);
   }
 };
 
@@ -39,6 +39,6 @@ export const expand = async (id: string): Promise<number> => {
   const before = graph.nodes.size;
   for (const row of rows) Object.values(row).forEach((value) => graph.add(value));
   if (graph.connecting) await readConnecting(shown.source, graph);
-  if (result.value === shown) result.value = { ...shown, graph };
+  setGraph(shown, graph);
   return graph.nodes.size - before;
 };

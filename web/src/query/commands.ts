@@ -13,6 +13,7 @@ export interface Answer {
   columns: string[];
   rows: unknown[][];
   database?: string; // for the statements that follow
+  clears?: boolean; // all results are to be forgotten
 }
 
 const help: Answer = {
@@ -29,6 +30,7 @@ const help: Answer = {
     [':schema', 'shows labels, relationship types, indexes and constraints'],
     [':cluster', 'shows the members and the running statements; so do :sysinfo and :queries'],
     [':auto STATEMENT', 'runs the statement, as it would without :auto'],
+    [':clear', 'forgets all results'],
     [':help', 'shows this table'],
   ],
 };
@@ -98,6 +100,8 @@ export const runCommand = async (database: string, line: string): Promise<Answer
       return open('cluster');
     case 'dbs':
       return databases();
+    case 'clear':
+      return { columns: [], rows: [], clears: true };
     case 'begin':
     case 'commit':
     case 'rollback':

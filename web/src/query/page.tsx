@@ -14,6 +14,7 @@ import { typeOfInput } from '../bolt/values';
 import { changesOf } from './changes';
 import { finding, watchText } from './check';
 import { Details } from './details';
+import { Earlier } from './earlier';
 import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
 import { FailureView } from './failure';
@@ -129,6 +130,7 @@ const EditorSection = () => {
           )}
         </div>
       </div>
+      <Earlier />
       <Progress />
     </section>
   );

@@ -11,6 +11,7 @@ import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
 import { runCommand } from './commands';
 import { remember } from './history';
+import { keep, kept } from './kept';
 import { parameterValues } from './parameters';
 
 export const mostRows = 1_000_000; // held in memory; the rest is not read
@@ -33,6 +34,13 @@ export interface Result extends Part, Script {
   cut: boolean; // there were more than mostRows
   ms?: number; // set at the end
   summary?: ResultSummary;
+  clears?: boolean; // it is that of `:clear`
+}
+export interface Run {
+  id: number;
+  total: number; // statements
+  done: number;
+  results: Result[];
 }
 export type Phase =
   | { name: 'idle' }
@@ -46,9 +54,10 @@ export const phase = signal<Phase>({ name: 'idle' });
 export const result = signal<Result | null>(null);
 export const arrived = signal(0); // rows that the result's views know of
 export const view = signal<View>('graph');
-export const progress = signal({ total: 0, done: 0, results: [] as Result[] });
+export const progress = signal<Run>({ id: 0, total: 0, done: 0, results: [] });
 
 let stream: Stream | null = null;
+const explored = new WeakMap<Result['rows'], GraphData>(); // a result's graph as the user has left it
 let current = 0; // counts runs: late results of a stopped run are ignored
 
 // Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
@@ -92,7 +101,7 @@ export const run = async (script = text.value, { show, range, first = 0, where =
   const at = Date.now();
   let wrote = false;
   phase.value = { name: 'running', since, script, range };
-  progress.value = { total: parts.length, done: first, results: first ? progress.value.results : [] };
+  progress.value = { ...(first ? progress.value : { id: number, results: [] }), total: parts.length, done: first };
   for (let part = first; part < parts.length && number === current; part++) {
     const next = resultOf({ script, range }, parts[part], where);
     const last = part === parts.length - 1;
@@ -100,10 +109,13 @@ export const run = async (script = text.value, { show, range, first = 0, where =
       await execute(next, number, last, show);
       if (number !== current) break;
       where = next.database;
-      const results = [...progress.value.results, next].slice(-mostResults);
-      progress.value = { total: parts.length, done: part + 1, results };
+      const results = next.clears ? [] : [...progress.value.results, next].slice(-mostResults);
+      progress.value = { ...progress.value, done: part + 1, results };
+      keep(progress.value);
+      if (next.clears) [kept.value, result.value] = [[], null];
       if (!last) continue;
-      finish(next, show);
+      if (next.clears) phase.value = { name: 'idle' };
+      else finish(next, show);
       remember({ text: asked, at, ms: performance.now() - since });
     } catch (error) {
       if (number !== current) break;
@@ -234,8 +246,15 @@ effect(() => {
   if (database.value && /failed|stopped/.test(phase.peek().name)) phase.value = { name: 'idle' };
 });
 
-// Shows the result of one of a script's statements.
-export const revisit = (earlier: Result) => finish(earlier);
+// Shows the result of an earlier statement.
+export const revisit = (earlier: Result) => finish({ ...earlier, graph: explored.get(earlier.rows) ?? earlier.graph });
+
+// Replaces the graph of the result, unless that has changed meanwhile.
+export const setGraph = (shown: Result, graph: GraphData) => {
+  if (result.value !== shown) return;
+  explored.set(shown.rows, graph);
+  result.value = { ...shown, graph };
+};
 
 export const stop = async () => {
   if (phase.value.name !== 'running') return;
