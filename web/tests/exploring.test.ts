@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { filmsAmong, shapes } from './graphs';
 import { run, summary } from './pages';
-import { ready, usePage } from './signed-in';
+import { patient, ready, usePage } from './signed-in';
 
 describe.skipIf(!ready)('the graph', () => {
   const at = usePage([
@@ -41,7 +41,7 @@ describe.skipIf(!ready)('the graph', () => {
         const colour = data.slice(4 * darkest, 4 * darkest + 3).join();
         if (patch.length > 4) found.push({ x: (first % width) / width, area: patch.length, colour });
       }
-      return found;
+      return found.filter(({ x }) => x > 0.01); // without the ring of the keyboard's focus
     }, png.toString('base64'));
   };
 
@@ -51,5 +51,37 @@ describe.skipIf(!ready)('the graph', () => {
     const xs = (await patches()).map(({ x }) => x);
     expect(xs).toHaveLength(500);
     expect(Math.max(...xs) - Math.min(...xs)).toBeGreaterThan(0.85);
+  });
+
+  it('expands, hides and collapses, and an earlier result is as it was left', async () => {
+    const { page } = at;
+    const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const drawn = async (count: number) => {
+      await page.locator(`.stage[data-nodes="${count}"]`).waitFor();
+      await expect.poll(async () => (await patches()).length, patient).toBe(count);
+    };
+    await run(
+      page,
+      "CREATE (hub:Hub {name: 'Hub'}) FOREACH (i IN range(1, 150) | CREATE (hub)-[:HAS]->(:Leaf)) RETURN hub",
+    );
+    await drawn(1);
+    await page.locator('.stage').press('ArrowRight');
+    await click('Expand');
+    await drawn(151);
+    await click('Hide');
+    await summary(page, '150 nodes, 0 relationships');
+    await run(page, 'RETURN 1');
+    await summary(page, '1 row');
+    await page.locator('.earlier').getByRole('button', { name: 'CREATE (hub' }).click();
+    await drawn(150);
+    await click('Show 1 hidden node');
+    await summary(page, '151 nodes, 150 relationships');
+    await page.locator('.stage').press('ArrowRight');
+    await page.getByRole('complementary', { name: 'Details' }).getByRole('button', { name: 'Hub' }).click();
+    await page.locator('.stage').press('e');
+    await summary(page, '1 node, 0 relationships');
+    await page.locator('.stage').press('x');
+    await drawn(0);
+    expect(await at.ask('MATCH (n:Hub|Leaf) RETURN count(n)')).toEqual([[151]]);
   });
 });

@@ -197,6 +197,33 @@ describe('the graph of a result', () => {
     expect([...graph.nodes.keys()]).toEqual(['n1', 'n2', 'n3']);
     expect(graph.drawn().map((r) => r.elementId)).toEqual(['r1']); // the other one's end is not here
   });
+  describe('that is explored', () => {
+    const start = new GraphData();
+    start.add([node(1, 'A'), node(2, 'A')]);
+    const expand = (graph: GraphData, id: number, ...others: number[]) =>
+      graph.expanded(
+        `n${id}`,
+        others.map((other) => [between(id * 10 + other, id, other), node(other, 'B')]),
+      );
+    const shown = (graph: GraphData) =>
+      [...graph.nodes.keys(), ...graph.drawn().map((r) => r.elementId)].sort().join(' ');
+
+    it("collapses what came through a node, but neither the result's own nor what came through another", () => {
+      const graph = expand(expand(expand(expand(start, 1, 2, 3, 4), 3, 5), 5, 3), 2, 4);
+      expect(shown(graph.collapsed('n1'))).toBe('n1 n2 n4 r24');
+      expect([...graph.collapsed('n1').expansions.keys()]).toEqual(['n2']);
+      expect(shown(graph.collapsed('n1').collapsed('n2'))).toBe('n1 n2');
+      expect(shown(graph.collapsed('n3'))).toBe('n1 n2 n3 n4 r12 r13 r14 r24');
+    });
+    it('hides a node with its relationships, until it is asked for again', () => {
+      const graph = expand(expand(start, 1, 3), 2, 4).hiding(['n3']);
+      expect(shown(graph)).toBe('n1 n2 n4 r24');
+      expect(shown(graph.collapsed('n2'))).toBe('n1 n2');
+      expect(shown(graph.hiding([]))).toBe('n1 n2 n3 n4 r13 r24');
+      expect(shown(expand(graph, 4, 3))).toBe('n1 n2 n3 n4 r13 r24 r43');
+      expect(graph.collapsed('n1').hidden.size).toBe(0);
+    });
+  });
   it('keeps everybody in place when it grows', () => {
     const boxes = [
       { id: 'a', width: 40 },

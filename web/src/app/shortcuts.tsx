@@ -40,7 +40,8 @@ const keymap: [string, [string, string][]][] = [
       ['4', 'Plan'],
       ['Arrows', 'Next node'],
       ['↵', 'Details'],
-      ['E', 'Expand'],
+      ['E', 'Expand, collapse'],
+      ['X', 'Hide'],
     ],
   ],
 ];

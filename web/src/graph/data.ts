@@ -5,10 +5,13 @@ export const mostNodes = 10_000; // more cannot be told apart on a screen
 export const mostConnecting = 20_000;
 
 export class GraphData {
-  nodes = new Map<string, Node>();
+  nodes = new Map<string, Node>(); // without the hidden ones
+  hidden = new Map<string, Node>();
   relationships = new Map<string, Relationship>();
   left = 0; // nodes beyond mostNodes, not held
   connecting?: Relationship[] | null; // all among the nodes. null: switched off; undefined: nobody has chosen
+  expansions = new Map<string, unknown[]>(); // the neighbours and relationships that were added for a node
+  private unexpanded?: GraphData;
 
   add(value: unknown) {
     if (value === null || typeof value !== 'object') return;
@@ -29,6 +32,7 @@ export class GraphData {
   }
 
   private addNode(node: Node) {
+    this.hidden.delete(node.elementId);
     if (this.nodes.has(node.elementId)) return;
     if (this.nodes.size >= mostNodes) this.left++;
     else this.nodes.set(node.elementId, node);
@@ -48,6 +52,53 @@ export class GraphData {
     copy.relationships = new Map(this.relationships);
     copy.left = this.left;
     copy.connecting = this.connecting;
+    copy.hidden = new Map(this.hidden);
+    copy.expansions = new Map(this.expansions);
+    copy.unexpanded = this.unexpanded;
     return copy;
+  }
+
+  isEmpty(): boolean {
+    return !this.nodes.size && !this.hidden.size;
+  }
+
+  allNodes(): Node[] {
+    return [...this.nodes.values(), ...this.hidden.values()];
+  }
+
+  // A copy in which these nodes are hidden, and no others.
+  hiding(ids: Iterable<string>): GraphData {
+    const copy = this.copy();
+    const unwanted = new Set(ids);
+    [copy.nodes, copy.hidden] = [new Map(), new Map()];
+    for (const node of this.allNodes())
+      (unwanted.has(node.elementId) ? copy.hidden : copy.nodes).set(node.elementId, node);
+    return copy;
+  }
+
+  // A copy with a node's neighbours, also those that were hidden.
+  expanded(id: string, values: unknown[]): GraphData {
+    const copy = this.copy();
+    copy.add(values);
+    const size = (graph: GraphData) => graph.nodes.size + graph.hidden.size + graph.relationships.size;
+    if (size(copy) === size(this)) return copy; // there is nothing to collapse
+    copy.unexpanded ??= this;
+    copy.expansions.set(id, values);
+    return copy;
+  }
+
+  // A copy without what was added for the node, and for those nodes in turn. What another expansion has too stays.
+  collapsed(id: string): GraphData {
+    const copy = (this.unexpanded ?? this).hiding([]);
+    copy.unexpanded = this.unexpanded;
+    copy.connecting = this.connecting;
+    // The iteration also reaches the nodes that it adds.
+    for (const node of copy.nodes.keys()) {
+      const values = node !== id && this.expansions.get(node);
+      if (!values) continue;
+      copy.add(values);
+      copy.expansions.set(node, values);
+    }
+    return copy.hiding(this.hidden.keys());
   }
 }

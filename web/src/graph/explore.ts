@@ -1,4 +1,4 @@
-// Adds to the graph of a result what its statement did not return.
+// Adds to the graph of a result what its statement did not return, and takes out what is in the way.
 import { connections } from '../app/session';
 import type { Relationship } from '../bolt/values';
 import { result, setGraph } from '../query/run';
@@ -9,7 +9,8 @@ const among =
   'UNWIND nodes AS a MATCH (a)-[r]->(b) WHERE b IN nodes RETURN r LIMIT $most';
 
 const readConnecting = async (database: string, graph: GraphData) => {
-  const rows = await connections().ask(database, among, { ids: [...graph.nodes.keys()], most: BigInt(mostConnecting) });
+  const ids = graph.allNodes().map((node) => node.elementId);
+  const rows = await connections().ask(database, among, { ids, most: BigInt(mostConnecting) });
   graph.connecting = rows.map((row) => row.r as Relationship);
 };
 
@@ -35,10 +36,14 @@ export const expand = async (id: string): Promise<number> => {
     'MATCH (n)-[r]-(m) WHERE elementId(n) = $id RETURN r, m LIMIT 200',
     { id },
   );
-  const graph = shown.graph.copy();
-  const before = graph.nodes.size;
-  for (const row of rows) Object.values(row).forEach((value) => graph.add(value));
+  const graph = shown.graph.expanded(id, rows);
   if (graph.connecting) await readConnecting(shown.source, graph);
   setGraph(shown, graph);
-  return graph.nodes.size - before;
+  return graph.nodes.size - shown.graph.nodes.size;
 };
+
+const change = (to: (graph: GraphData) => GraphData) => result.value && setGraph(result.value, to(result.value.graph));
+
+export const collapse = (id: string) => change((graph) => graph.collapsed(id));
+export const hide = (id: string) => change((graph) => graph.hiding([...graph.hidden.keys(), id]));
+export const showHidden = () => change((graph) => graph.hiding([]));

@@ -213,7 +213,7 @@ export class GraphRenderer {
     };
   }
 
-  // Shows a result. `keep`: it extends the previous one, so existing nodes stay in place.
+  // Shows a result. `keep`: it is the previous one with more or fewer nodes, which stay in place.
   async show(data: GraphData, keep: boolean): Promise<void> {
     this.palette = readPalette();
     const lines: Line[] = data.drawn().map((r) => ({ from: r.startNodeElementId, to: r.endNodeElementId }));
@@ -363,10 +363,11 @@ export class GraphRenderer {
   // The nearest node in a direction, for the arrow keys.
   next(from: string | null, way: [number, number]): string | null {
     const me = from ? this.places[from] : undefined;
-    if (!me) return Object.keys(this.places)[0] ?? null;
+    if (!me) return this.graph.nodes()[0] ?? null;
     let best: string | null = null;
     let least = Infinity;
-    for (const [id, place] of Object.entries(this.places)) {
+    for (const id of this.graph.nodes()) {
+      const place = this.places[id];
       const dx = place.x - me.x;
       const dy = place.y - me.y;
       const along = dx * way[0] + dy * way[1];

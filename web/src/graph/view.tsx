@@ -1,4 +1,4 @@
-// The graph with its legend, zoom and keys: arrows go from node to node, Enter selects, E expands.
+// The graph with its legend, zoom and keys: arrows go from node to node, Enter selects, E expands, X hides.
 import { signal } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { theme } from '../app/theme';
@@ -11,7 +11,7 @@ import { openDialog, say, toast } from '../ui/overlay';
 import { number, plural } from '../ui/text';
 import type { Result } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
-import { connect, expand } from './explore';
+import { collapse, connect, expand, hide, showHidden } from './explore';
 import { LookDialog } from './look-dialog';
 import type { GraphRenderer } from './renderer';
 
@@ -27,6 +27,13 @@ export const expandSelected = async () => {
   } catch (error) {
     toast(readFailure(error).message);
   }
+};
+
+export const hideSelected = () => {
+  hide(selected.value!);
+  selected.value = null;
+  document.querySelector<HTMLElement>('.stage')?.focus(); // the details are gone, and their button with them
+  say('Hidden.');
 };
 
 const switchConnecting = (on: boolean) => connect(on).catch((error) => toast(readFailure(error).message));
@@ -45,14 +52,18 @@ const describe = (graph: GraphData, id: string) => {
 };
 
 const onKey = (event: KeyboardEvent, graph: GraphData) => {
+  if (event.ctrlKey || event.metaKey || event.altKey) return;
   const way = ways[event.key];
+  const onNode = graph.nodes.has(selected.value ?? '');
   if (way) {
     const next = renderer?.next(selected.value, way);
     if (next) {
       selected.value = next;
       say(describe(graph, next));
     }
-  } else if (event.key === 'e' && graph.nodes.has(selected.value ?? '')) void expandSelected();
+  } else if (event.key === 'e' && graph.expansions.has(selected.value ?? '')) collapse(selected.value!);
+  else if (event.key === 'e' && onNode) void expandSelected();
+  else if (event.key === 'x' && onNode) hideSelected();
   else if (event.key === 'Enter' && selected.value) document.querySelector<HTMLElement>('.details button')?.focus();
   else return;
   event.preventDefault();
@@ -84,6 +95,11 @@ const Legend = ({ graph }: { graph: GraphData }) => {
             </Label>
           </button>
         ))}
+      {graph.hidden.size > 0 && (
+        <button type="button" onClick={showHidden}>
+          Show {plural(graph.hidden.size, 'hidden node')}
+        </button>
+      )}
       {graph.connecting?.length === mostConnecting && (
         <span class="note">Only {number(mostConnecting)} of the relationships among the nodes are drawn</span>
       )}
@@ -141,7 +157,7 @@ export const GraphView = ({ result }: { result: Result }) => {
   useEffect(() => renderer?.repaint(), [theme(), looks.value]);
   const label =
     `Graph of ${plural(graph.nodes.size, 'node')} and ${plural(graph.drawn().length, 'relationship')}. ` +
-    'Arrow keys go from node to node, E adds the neighbours.';
+    'Arrow keys go from node to node, E adds the neighbours or takes them back, X hides a node.';
   return (
     <div class="graph">
       <div

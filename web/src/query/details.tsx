@@ -1,7 +1,8 @@
 // Details of the selected node or relationship: its properties and what it connects in the graph.
 import type { ComponentChildren } from 'preact';
 import { toJsonText, toText, type Node, type Relationship } from '../bolt/values';
-import { expandSelected, selected } from '../graph/view';
+import { collapse } from '../graph/explore';
+import { expandSelected, hideSelected, selected } from '../graph/view';
 import { Label } from '../schema/label';
 import { colourOf } from '../schema/look';
 import { Button, IconButton } from '../ui/controls';
@@ -83,9 +84,20 @@ const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
       ))}
       title={captionOf(node.labels, node.properties)}
       action={
-        <Button icon="expand" title="Adds its neighbours to the graph" onClick={expandSelected}>
-          Expand
-        </Button>
+        <>
+          {result.graph.expansions.has(node.elementId) ? (
+            <Button title="Takes back what Expand has added" onClick={() => collapse(node.elementId)}>
+              Collapse
+            </Button>
+          ) : (
+            <Button title="Adds its neighbours to the graph" onClick={expandSelected}>
+              Expand
+            </Button>
+          )}
+          <Button title="Takes it out of the picture, not out of the database" onClick={hideSelected}>
+            Hide
+          </Button>
+        </>
       }
     >
       {relationshipsOf(result, node.elementId).map(([type, all]) => (

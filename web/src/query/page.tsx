@@ -235,13 +235,13 @@ const Body = ({ shown }: { shown: Result }) => {
 };
 
 export const chooseView = (next: View) => {
-  if (!result.value || (next === 'graph' && !result.value.graph.nodes.size)) return;
+  if (!result.value || (next === 'graph' && result.value.graph.isEmpty())) return;
   view.value = next;
 };
 
 const ResultView = ({ shown }: { shown: Result }) => {
   const views: { id: View; text: string; disabled?: string }[] = [
-    { id: 'graph', text: 'Graph', disabled: shown.graph.nodes.size ? undefined : 'This result has no nodes' },
+    { id: 'graph', text: 'Graph', disabled: shown.graph.isEmpty() ? 'This result has no nodes' : undefined },
     { id: 'table', text: 'Table' },
     { id: 'json', text: 'JSON' },
     { id: 'plan', text: 'Plan', disabled: isCommand(shown) ? 'A command has no plan' : undefined },

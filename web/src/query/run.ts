@@ -223,12 +223,12 @@ const present = (next: Result, show?: View) => {
   if (show) view.value = show;
   else if (next.summary?.profile) view.value = 'plan';
   else if (view.value === 'plan') view.value = 'table';
-  if (view.value === 'graph' && !next.graph.nodes.size) view.value = 'table';
+  if (view.value === 'graph' && next.graph.isEmpty()) view.value = 'table';
   else if (view.value === 'table' && isOnlyGraph(next)) view.value = 'graph';
 };
 
 const isOnlyGraph = (next: Result) =>
-  next.graph.nodes.size > 0 && next.rows[0].every((value) => value !== null && typeof value === 'object');
+  !next.graph.isEmpty() && next.rows[0].every((value) => value !== null && typeof value === 'object');
 
 const finish = (next: Result, show?: View) => {
   const { summary } = next;

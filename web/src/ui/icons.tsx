@@ -25,7 +25,6 @@ const paths = {
   side: 'M2.5 3h11v10h-11zM6.5 3v10',
   alert: 'M8 2.5 14 13H2zM8 6.5v3M8 11.4v.01',
   copy: 'M5.5 5.5h8v8h-8zM2.5 10.5v-8h8',
-  expand: 'M8 3v10M3 8h10M4.5 4.5l7 7M11.5 4.5l-7 7',
 };
 export type IconName = keyof typeof paths;
 
