@@ -1,7 +1,7 @@
 // Exploring a graph of a real size, on a real server. The page is the one in dist/.
 import { describe, expect, it } from 'vitest';
 import { filmsAmong, shapes } from './graphs';
-import { run, summary } from './pages';
+import { faults, run, summary } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
 describe.skipIf(!ready)('the graph', () => {
@@ -51,6 +51,22 @@ describe.skipIf(!ready)('the graph', () => {
     const xs = (await patches()).map(({ x }) => x);
     expect(xs).toHaveLength(500);
     expect(Math.max(...xs) - Math.min(...xs)).toBeGreaterThan(0.85);
+  });
+
+  it('colours and sizes nodes by a property', async () => {
+    const { page } = at;
+    await page.locator('.legend').getByRole('button', { name: 'Node' }).click();
+    await page.getByLabel('Colour by a property').selectOption('colourBy:film');
+    await page.getByRole('combobox', { name: 'Size' }).selectOption('sizeBy:id');
+    expect(await faults(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Done' }).click();
+    expect(await page.locator('.legend .values > *').allInnerTexts()).toEqual(['film', 'false', 'true']);
+    const all = (await patches()).sort((a, b) => a.area - b.area);
+    expect(all).toHaveLength(500);
+    // The films have the lowest ids.
+    expect(all.filter(({ colour }) => colour === all[0].colour)).toHaveLength(filmsAmong(500));
+    expect(all.at(-1)!.colour).not.toBe(all[0].colour);
+    expect(all.at(-1)!.area).toBeGreaterThan(4 * all[0].area);
   });
 
   it('expands, hides and collapses, and an earlier result is as it was left', async () => {

@@ -1,10 +1,38 @@
+import type { Node } from '../bolt/values';
 import { Label } from '../schema/label';
 import { change, colours, lookOf } from '../schema/look';
 import { Button } from '../ui/controls';
 import { closeDialog } from '../ui/overlay';
+import { isNumeric } from './styles';
 
-export const LookDialog = ({ label, keys }: { label: string; keys: string[] }) => {
+const keysOf = (nodes: Node[], fits: (value: unknown) => boolean): string[] =>
+  [
+    ...new Set(nodes.flatMap(({ properties }) => Object.keys(properties).filter((key) => fits(properties[key])))),
+  ].sort();
+
+// The value of such an option is the field of the look that it sets, a colon, and the property.
+const Properties = ({ title, field, keys }: { title: string; field: string; keys: string[] }) => (
+  <optgroup label={title}>
+    {keys.map((key) => (
+      <option key={key} value={`${field}:${key}`}>
+        {key}
+      </option>
+    ))}
+  </optgroup>
+);
+const keyIn = (option: string, field: string) =>
+  option.startsWith(`${field}:`) ? option.slice(field.length + 1) : undefined;
+
+export const LookDialog = ({ label, nodes }: { label: string; nodes: Node[] }) => {
   const look = lookOf(label);
+  const keys = keysOf(nodes, () => true);
+  const numbers = keysOf(nodes, isNumeric);
+  const chosen = (field: 'colourBy' | 'shadeBy' | 'sizeBy') =>
+    keys.includes(look[field] ?? '') ? `${field}:${look[field]}` : undefined;
+  const setColours = (option: string) =>
+    change(label, { colourBy: keyIn(option, 'colourBy'), shadeBy: keyIn(option, 'shadeBy') });
+  const setSize = (option: string) =>
+    change(label, { size: option === 'same' ? 'same' : 'degree', sizeBy: keyIn(option, 'sizeBy') });
   return (
     <>
       <h2>
@@ -21,11 +49,22 @@ export const LookDialog = ({ label, keys }: { label: string; keys: string[] }) =
               data-c={colour}
               checked={look.colour === colour}
               aria-label={`Colour ${colour}`}
-              onChange={() => change(label, { colour })}
+              onChange={() => change(label, { colour, colourBy: undefined, shadeBy: undefined })}
             />
           ))}
         </div>
       </fieldset>
+      <label class="field">
+        Colour by a property
+        <select
+          value={chosen('colourBy') ?? chosen('shadeBy') ?? ''}
+          onChange={(e) => setColours(e.currentTarget.value)}
+        >
+          <option value="">none</option>
+          <Properties title="A colour for each value of" field="colourBy" keys={keys} />
+          <Properties title="Shades from low to high" field="shadeBy" keys={numbers} />
+        </select>
+      </label>
       <label class="field">
         Caption
         <select
@@ -40,9 +79,10 @@ export const LookDialog = ({ label, keys }: { label: string; keys: string[] }) =
       </label>
       <label class="field">
         Size
-        <select value={look.size} onChange={(e) => change(label, { size: e.currentTarget.value as 'degree' | 'same' })}>
+        <select value={chosen('sizeBy') ?? look.size} onChange={(e) => setSize(e.currentTarget.value)}>
           <option value="degree">by number of relationships</option>
           <option value="same">all the same</option>
+          <Properties title="By a property" field="sizeBy" keys={numbers} />
         </select>
       </label>
       <footer>

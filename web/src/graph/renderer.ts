@@ -5,13 +5,14 @@ import Sigma from 'sigma';
 import { createEdgeArrowProgram } from 'sigma/rendering';
 import type { NodeDisplayData } from 'sigma/types';
 import { captionOf } from '../query/cell';
-import { colourOf, lookOf } from '../schema/look';
+import { lookOf } from '../schema/look';
 import { fade, readPalette, type Palette } from './colours';
 import type { GraphData } from './data';
 import { frameOf, nodeScale, roomIn, zoomOf, type Disc, type Frame, type Size } from './frame';
 import { grow, type Box, type Line, type Places, type Point } from './layout';
 import type { Look } from './layout-worker';
 import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
+import { stylesOf } from './styles';
 
 const captionSize = 12;
 const letter = { width: 6.6, height: 12 }; // of a caption, in pixels
@@ -186,7 +187,7 @@ export class GraphRenderer {
   }
 
   private node(id: string, data: Record<string, unknown>): Partial<NodeDisplayData> {
-    const colour = this.palette.data[data.colour as number];
+    const colour = data.colour as string;
     const near = this.isNearSelection(id);
     const marked = id === this.selected;
     return {
@@ -270,15 +271,14 @@ export class GraphRenderer {
     for (const r of drawn) {
       for (const end of [r.startNodeElementId, r.endNodeElementId]) degrees.set(end, (degrees.get(end) ?? 0) + 1);
     }
+    const styles = stylesOf(data.allNodes(), lookOf, this.palette);
     for (const node of data.nodes.values()) {
-      const degree = degrees.get(node.elementId) ?? 0;
-      const radius = lookOf(node.labels[0]).size === 'same' ? 13 : 9 + Math.min(11, Math.sqrt(degree) * 2.6);
       const { x, y } = this.places[node.elementId];
       graph.addNode(node.elementId, {
         x,
         y: -y,
-        radius,
-        colour: colourOf(node.labels[0]),
+        radius: styles.radius(node, degrees.get(node.elementId) ?? 0),
+        colour: styles.colour(node),
         label: captionOf(node.labels, node.properties),
         forceLabel: data.nodes.size <= mostSpared,
       });

@@ -4,15 +4,14 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { theme } from '../app/theme';
 import { readFailure } from '../bolt/errors';
 import { captionOf } from '../query/cell';
-import { Label } from '../schema/label';
 import { looks } from '../schema/look';
 import { IconButton } from '../ui/controls';
-import { openDialog, say, toast } from '../ui/overlay';
-import { number, plural } from '../ui/text';
+import { say, toast } from '../ui/overlay';
+import { plural } from '../ui/text';
 import type { Result } from '../query/run';
-import { mostConnecting, type GraphData } from './data';
-import { collapse, connect, expand, hide, showHidden } from './explore';
-import { LookDialog } from './look-dialog';
+import type { GraphData } from './data';
+import { collapse, connect, expand, hide } from './explore';
+import { Legend } from './legend';
 import type { GraphRenderer } from './renderer';
 
 export const selected = signal<string | null>(null); // the element id of a node or a relationship
@@ -68,44 +67,6 @@ const onKey = (event: KeyboardEvent, graph: GraphData) => {
   else return;
   event.preventDefault();
   event.stopPropagation();
-};
-
-const Legend = ({ graph }: { graph: GraphData }) => {
-  const counts = new Map<string, number>();
-  for (const node of graph.nodes.values()) {
-    const label = node.labels[0] ?? '';
-    counts.set(label, (counts.get(label) ?? 0) + 1);
-  }
-  const open = (label: string) => {
-    const keys = new Set<string>();
-    for (const node of graph.nodes.values()) {
-      if (node.labels[0] === label) Object.keys(node.properties).forEach((key) => keys.add(key));
-    }
-    openDialog(`How ${label} looks`, <LookDialog label={label} keys={[...keys].sort()} />, 'small');
-  };
-  return (
-    <div class="legend">
-      {[...counts]
-        .filter(([label]) => label)
-        .slice(0, 12)
-        .map(([label, count]) => (
-          <button type="button" key={label} title="Colour, caption and size" onClick={() => open(label)}>
-            <Label name={label}>
-              <b>{number(count)}</b>
-            </Label>
-          </button>
-        ))}
-      {graph.hidden.size > 0 && (
-        <button type="button" onClick={showHidden}>
-          Show {plural(graph.hidden.size, 'hidden node')}
-        </button>
-      )}
-      {graph.connecting?.length === mostConnecting && (
-        <span class="note">Only {number(mostConnecting)} of the relationships among the nodes are drawn</span>
-      )}
-      {graph.left > 0 && <span class="note">{number(graph.left)} more nodes are not drawn</span>}
-    </div>
-  );
 };
 
 export const GraphView = ({ result }: { result: Result }) => {

@@ -6,6 +6,10 @@ export interface Look {
   colour: number;
   caption?: string;
   size: 'degree' | 'same';
+  // Properties that overrule the above in the graph:
+  colourBy?: string; // a colour for each value
+  shadeBy?: string; // a number
+  sizeBy?: string; // a number
 }
 
 export const colours = [1, 2, 3, 4, 5, 6, 7, 8];

@@ -1,0 +1,73 @@
+// The labels of a graph, each with a way to its look, the meaning of the colours, and what is not drawn.
+import { theme } from '../app/theme';
+import { Label } from '../schema/label';
+import { lookOf } from '../schema/look';
+import { openDialog } from '../ui/overlay';
+import { number, plural } from '../ui/text';
+import { readPalette } from './colours';
+import { mostConnecting, type GraphData } from './data';
+import { showHidden } from './explore';
+import { LookDialog } from './look-dialog';
+import { stylesOf, type Scale } from './styles';
+
+const mostListed = 12; // labels, and values of a property
+
+const Values = ({ scale: { title, entries } }: { scale: Scale }) => (
+  <p class="values">
+    <b>{title}</b>
+    {entries.slice(0, mostListed).map(({ text, colour }) => (
+      <span key={text} class="label" style={{ '--c': colour }}>
+        {text.length > 20 ? `${text.slice(0, 19)}…` : text}
+      </span>
+    ))}
+    {entries.length > mostListed && <b>and {number(entries.length - mostListed)} more</b>}
+  </p>
+);
+
+export const Legend = ({ graph }: { graph: GraphData }) => {
+  theme(); // the palette depends on it
+  const counts = new Map<string, number>();
+  for (const node of graph.nodes.values()) {
+    const label = node.labels[0] ?? '';
+    counts.set(label, (counts.get(label) ?? 0) + 1);
+  }
+  const open = (label: string) => {
+    const nodes = graph.allNodes().filter((node) => node.labels[0] === label);
+    openDialog(`How ${label} looks`, <LookDialog label={label} nodes={nodes} />, 'small');
+  };
+  const { scales } = stylesOf(graph.allNodes(), lookOf, readPalette());
+  const isMixed = (label: string) =>
+    scales.some(({ title }) => title === (lookOf(label).colourBy ?? lookOf(label).shadeBy));
+  return (
+    <div class="legend">
+      {scales.map((scale, i) => (
+        <Values key={i} scale={scale} />
+      ))}
+      {[...counts]
+        .filter(([label]) => label)
+        .slice(0, mostListed)
+        .map(([label, count]) => (
+          <button
+            type="button"
+            key={label}
+            class={isMixed(label) ? 'mixed' : undefined}
+            title="Colour, caption and size"
+            onClick={() => open(label)}
+          >
+            <Label name={label}>
+              <b>{number(count)}</b>
+            </Label>
+          </button>
+        ))}
+      {graph.hidden.size > 0 && (
+        <button type="button" onClick={showHidden}>
+          Show {plural(graph.hidden.size, 'hidden node')}
+        </button>
+      )}
+      {graph.connecting?.length === mostConnecting && (
+        <span class="note">Only {number(mostConnecting)} of the relationships among the nodes are drawn</span>
+      )}
+      {graph.left > 0 && <span class="note">{number(graph.left)} more nodes are not drawn</span>}
+    </div>
+  );
+};
