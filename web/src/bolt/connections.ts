@@ -11,6 +11,11 @@ export interface Login {
 export type Mode = 'READ' | 'WRITE';
 export type Parameters = Record<string, unknown>;
 
+interface TransactionConfig {
+  metadata?: Parameters;
+  timeout?: number; // ms
+}
+
 export interface Receiver {
   keys?: (keys: string[]) => void;
   row: (values: unknown[]) => void;
@@ -78,12 +83,20 @@ export class Connections {
   }
 
   // Runs a statement and streams its rows. The database '' is the user's home database.
-  stream(database: string, address: string, mode: Mode, text: string, parameters: Parameters, to: Receiver): Stream {
+  stream(
+    database: string,
+    address: string,
+    mode: Mode,
+    text: string,
+    parameters: Parameters,
+    to: Receiver,
+    config?: TransactionConfig,
+  ): Stream {
     const session = this.session(address, mode, database);
     let close: Promise<void> | undefined;
     const stop = () => (close ??= session.close());
     const done = new Promise<ResultSummary>((resolve, reject) => {
-      session.run(text, parameters).subscribe({
+      session.run(text, parameters, config).subscribe({
         onKeys: (keys) => to.keys?.(keys),
         onNext: (row: Row) => to.row([...row.values()]),
         onCompleted: resolve,
@@ -97,14 +110,19 @@ export class Connections {
   }
 
   // All rows at once, for the page's own small queries.
-  async answer(database: string, text: string, parameters: Parameters = {}, address = this.home, mode: Mode = 'READ') {
+  async answer(
+    database: string,
+    text: string,
+    parameters: Parameters = {},
+    address = this.home,
+    mode: Mode = 'READ',
+    config?: TransactionConfig,
+  ) {
     const rows: Parameters[] = [];
     let names: string[] = [];
     const row = (values: unknown[]) => rows.push(Object.fromEntries(names.map((name, i) => [name, values[i]])));
-    const summary = await this.stream(database, address, mode, text, parameters, {
-      keys: (keys) => (names = keys),
-      row,
-    }).done;
+    const receiver: Receiver = { keys: (keys) => (names = keys), row };
+    const summary = await this.stream(database, address, mode, text, parameters, receiver, config).done;
     return { rows, summary };
   }
 
@@ -120,8 +138,15 @@ export class Connections {
     });
   }
 
-  async write(database: string, text: string, parameters: Parameters = {}): Promise<Parameters[]> {
-    return (await this.onLeader((address) => this.answer(database, text, parameters, address, 'WRITE'))).rows;
+  // The history shows the metadata with the commit.
+  async write(
+    database: string,
+    text: string,
+    parameters: Parameters = {},
+    metadata?: Parameters,
+  ): Promise<Parameters[]> {
+    return (await this.onLeader((address) => this.answer(database, text, parameters, address, 'WRITE', { metadata })))
+      .rows;
   }
 
   // All of them take effect, or none.

@@ -12,19 +12,21 @@ import { Button } from '../ui/controls';
 import { useLoaded } from '../ui/load';
 import { clock, day, list, plural } from '../ui/text';
 import { lookBefore } from './before';
-import { pageSize, readCommits, readWindow, type Commit, type Window } from './source';
+import { useSchemaChanges } from './schema-changes';
+import { pageSize, readCommits, readUndos, readWindow, type Commit, type Window } from './source';
 import { openUndo } from './undo';
+import { undoneIn } from './undos';
 
 const interval = 2000; // ms between looks for newer commits
 
-const Counts = ({ commit: { counts, schemaChanged } }: { commit: Commit }) => {
+const Counts = ({ commit: { counts, schemaChanged }, schema }: { commit: Commit; schema?: string[] }) => {
   const parts = ['Deleted', 'Updated', 'Created'].flatMap((verb) => {
     const things = ['node', 'relationship']
       .filter((noun) => counts[`${noun}s${verb}`])
       .map((noun) => plural(counts[`${noun}s${verb}`], noun));
     return things.length ? [`${verb} ${list(things)}`] : [];
   });
-  if (schemaChanged) parts.push('Changed the schema');
+  if (schemaChanged) parts.push(...(schema?.length ? schema : ['Changed the schema']));
   return (
     <>
       {parts.map((part) => (
@@ -37,9 +39,19 @@ const Counts = ({ commit: { counts, schemaChanged } }: { commit: Commit }) => {
   );
 };
 
-const Row = ({ database, commit, undone }: { database: string; commit: Commit; undone: () => void }) => {
+interface RowProps {
+  database: string;
+  commit: Commit;
+  schema?: string[]; // what it did to indexes and constraints
+  undoneBy?: number;
+  undone: () => void;
+}
+
+const Row = ({ database, commit, schema, undoneBy, undone }: RowProps) => {
   const { txId, at, user } = commit;
+  const undid = undoneIn(commit.metadata);
   const metadata = Object.entries(commit.metadata)
+    .filter(([key]) => key !== 'undoes' || undid === undefined)
     .map(([key, value]) => `${key}: ${toText(value)}`)
     .join(' · ');
   const undoable = Object.values(commit.counts).some(Boolean);
@@ -57,7 +69,9 @@ const Row = ({ database, commit, undone }: { database: string; commit: Commit; u
         {user || <span class="note">{user === null ? 'another user' : 'the cluster'}</span>}
       </span>
       <div class="what">
-        <Counts commit={commit} />
+        {undid !== undefined && <b>Undid commit {undid}</b>}
+        <Counts commit={commit} schema={schema} />
+        {undoneBy !== undefined && <small class="warn">Undone by commit {undoneBy}</small>}
         {metadata && <small title={metadata}>{metadata}</small>}
         {momentOf(chosen.value) === String(txId) && (
           <small class="warn">You are looking at the state after this commit</small>
@@ -136,7 +150,8 @@ const Commits = ({ database }: { database: string }) => {
   const [onlyDeletions, setOnlyDeletions] = useState(false);
   const { value, failure } = useLoaded(async () => {
     const window = await readWindow(database);
-    return { window, commits: await readCommits(database, starts.at(-1) ?? window.last + 1, onlyDeletions) };
+    const commits = await readCommits(database, starts.at(-1) ?? window.last + 1, onlyDeletions);
+    return { window, commits, undos: await readUndos(database, commits.at(-1)?.txId ?? window.last, window.last) };
   }, [starts, onlyDeletions]);
   const newer = useLastCommit(database) - (value?.window.last ?? Infinity);
   const toNewest = () => setStarts([]);
@@ -146,6 +161,7 @@ const Commits = ({ database }: { database: string }) => {
   };
   const kept = value ? value.window.last - value.window.earliest : 0;
   const shown = value?.commits.slice(0, pageSize) ?? [];
+  const schemaChanges = useSchemaChanges(database, shown);
   const older = (value?.commits.length ?? 0) > pageSize;
   return (
     <main class="page" id="main">
@@ -186,7 +202,14 @@ const Commits = ({ database }: { database: string }) => {
           {shown.length ? (
             <ol class="commits">
               {shown.map((commit) => (
-                <Row key={commit.txId} database={database} commit={commit} undone={toNewest} />
+                <Row
+                  key={commit.txId}
+                  database={database}
+                  commit={commit}
+                  schema={schemaChanges.get(commit.txId)}
+                  undoneBy={value?.undos.get(commit.txId)}
+                  undone={toNewest}
+                />
               ))}
             </ol>
           ) : (

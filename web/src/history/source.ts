@@ -2,6 +2,7 @@
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import type { Node } from '../bolt/values';
+import { standingUndos } from './undos';
 
 export interface Commit {
   txId: number;
@@ -66,6 +67,17 @@ export const readCommits = async (database: string, before: number, onlyDeletion
     counts: Object.fromEntries(counters.map((name) => [name, Number(row[name])])),
     schemaChanged: row.schemaChanged === true,
   }));
+};
+
+// For the commits from `oldest` to `last`: which of them are undone, and by which.
+export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
+  const rows = await connections().ask(
+    database,
+    `CALL db.history($before) YIELD txId, metadata WITH * LIMIT $count
+     WITH * WHERE metadata.undoes IS NOT NULL RETURN txId, metadata`,
+    { before: BigInt(last + 1), count: BigInt(last - oldest) },
+  );
+  return standingUndos(rows.map((row) => ({ txId: Number(row.txId), metadata: row.metadata as Parameters })));
 };
 
 export const readChanges = async (database: string, txId: number): Promise<Change[]> => {

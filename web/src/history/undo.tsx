@@ -14,6 +14,7 @@ import { openDialog } from '../ui/overlay';
 import { capital, list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
 import { readPreview, type Change, type Entity, type Preview, type Total } from './source';
+import { metadataFor, undoStatement } from './undos';
 
 const longest = 120; // characters of a value
 const mostInTheWay = 5; // commits that are named
@@ -142,9 +143,9 @@ const Undo = (props: Props) => {
   const { database, txId, done } = props;
   const { value: preview, failure } = useLoaded(() => readPreview(database, txId), []);
   const blocked = preview?.changes.some(({ conflict }) => conflict);
-  const statement = `CALL db.undo(${txId})`;
+  const statement = undoStatement(txId);
   const run = async () => {
-    const [counts] = await connections().write(database, statement);
+    const [counts] = await connections().write(database, statement, {}, metadataFor(statement));
     await (isPast(chosen.value) ? toPresent() : refreshDatabase());
     done();
     const numbers = Object.entries(counts).map(([name, count]) => [name, Number(count)]);

@@ -2,11 +2,12 @@
 import { batch, effect, signal } from '@preact/signals';
 import type { ResultSummary } from 'neo4j-driver-lite';
 import { connections, session } from '../app/session';
-import type { Mode, Parameters, Stream } from '../bolt/connections';
+import type { Mode, Parameters, Receiver, Stream } from '../bolt/connections';
 import { leaderIn, readFailure, type Failure } from '../bolt/errors';
 import { inScript, isCommand, replaceAt, split, useClause, type Part, type Range } from '../cypher/script';
 import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
+import { metadataFor } from '../history/undos';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
 import { runCommand } from './commands';
@@ -193,7 +194,7 @@ const receive = async (
   const timer = setInterval(paint, 100);
   let first = true;
   try {
-    stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, {
+    const receiver: Receiver = {
       keys: (columns) => (next.columns = columns),
       row: (values) => {
         if (next.rows.length === mostRows) {
@@ -206,7 +207,9 @@ const receive = async (
         if (first) requestAnimationFrame(paint);
         first = false;
       },
-    });
+    };
+    const config = { metadata: metadataFor(next.text) };
+    stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, receiver, config);
     return await stream.done;
   } catch (error) {
     if (next.cut) return undefined; // ended by us

@@ -1,0 +1,23 @@
+// The history does not record that a commit is an undo, so the page says it in the transaction's metadata.
+import type { Parameters } from '../bolt/connections';
+
+export const undoStatement = (txId: number): string => `CALL db.undo(${txId})`;
+
+// For the statement above, also when it is typed. Any other may do more than one undo, and stays unmarked.
+export const metadataFor = (statement: string): Parameters | undefined => {
+  const txId = /^CALL\s+db\.undo\(\s*([1-9]\d{0,14})\s*\)$/i.exec(statement)?.[1];
+  return txId ? { undoes: BigInt(txId) } : undefined;
+};
+
+export const undoneIn = ({ undoes }: Parameters): number | undefined =>
+  typeof undoes === 'bigint' ? Number(undoes) : undefined;
+
+// For each commit that is undone, by which one. An undo that was itself undone does not count.
+export const standingUndos = (newestFirst: { txId: number; metadata: Parameters }[]): Map<number, number> => {
+  const undoneBy = new Map<number, number>();
+  for (const { txId, metadata } of newestFirst) {
+    const undone = undoneIn(metadata);
+    if (undone !== undefined && !undoneBy.has(txId) && !undoneBy.has(undone)) undoneBy.set(undone, txId);
+  }
+  return undoneBy;
+};

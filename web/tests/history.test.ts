@@ -1,0 +1,75 @@
+// What the History page says about commits. The page is the one in dist/.
+import { describe, expect, it } from 'vitest';
+import { metadataFor, standingUndos } from '../src/history/undos';
+import { faults, run, summary } from './pages';
+import { patient, ready, usePage } from './signed-in';
+
+it('marks a statement as an undo only if it is nothing else', () => {
+  expect(metadataFor('call db.undo( 7 )')).toEqual({ undoes: 7n });
+  for (const other of [
+    'CALL db.undo.preview(7)',
+    'USE a CALL db.undo(7)',
+    'CALL db.undo(7) YIELD nodesDeleted CREATE ()',
+  ])
+    expect(metadataFor(other)).toBeUndefined();
+});
+
+it('does not count an undo that was undone', () => {
+  const undos = (...pairs: [number, unknown][]) => [
+    ...standingUndos(pairs.map(([txId, undoes]) => ({ txId, metadata: { undoes } }))),
+  ];
+  expect(undos([9, 8n], [8, 7n], [6, 'text'])).toEqual([[8, 9]]);
+  expect(undos([10, 9n], [9, 8n], [8, 7n])).toEqual([
+    [9, 10],
+    [7, 8],
+  ]);
+});
+
+describe.skipIf(!ready)('the History page', () => {
+  const at = usePage([
+    'CREATE INDEX by_name FOR (p:Person) ON (p.name, p.born)',
+    'CREATE CONSTRAINT one_title FOR (m:Movie) REQUIRE m.title IS UNIQUE',
+    'CREATE CONSTRAINT `<i>` FOR ()-[r:ACTED_IN]-() REQUIRE r.roles IS NOT NULL',
+    'DROP INDEX by_name',
+    'CREATE (:Person), (:Person)',
+    'MATCH (p:Person) DELETE p',
+  ]);
+  const rows = async () => (await at.page.locator('.commits .what').allInnerTexts()).map((text) => text.split('\n'));
+  const go = (name: string) => at.page.getByRole('navigation').getByRole('link', { name }).click();
+
+  it('names the index or the constraint', async () => {
+    await go('History');
+    await expect
+      .poll(async () => (await rows()).slice(2).flat(), patient)
+      .toEqual([
+        'Dropped the range index “by_name” on Person(name, born)',
+        'Created the existence constraint “<i>” on ACTED_IN(roles)',
+        'Created the uniqueness constraint “one_title” on Movie(title)',
+        'Created the range index “by_name” on Person(name, born)',
+      ]);
+  });
+
+  it('marks an undo and the commit that it undid', async () => {
+    await at.page.getByRole('button', { name: 'Undo commit 6…' }).click();
+    await at.page.getByText('Brings back 2 nodes').waitFor();
+    await at.page.getByRole('dialog').getByRole('button', { name: 'Undo commit 6' }).click();
+    await expect
+      .poll(async () => (await rows()).slice(0, 2), patient)
+      .toEqual([
+        ['Undid commit 6', 'Created 2 nodes'],
+        ['Deleted 2 nodes', 'Undone by commit 7'],
+      ]);
+    expect(await faults(at.page)).toEqual([]);
+    await go('Query');
+    await run(at.page, 'CALL db.undo(7);');
+    await summary(at.page, '1 row');
+    await go('History');
+    await expect
+      .poll(async () => (await rows()).slice(0, 3), patient)
+      .toEqual([
+        ['Undid commit 7', 'Deleted 2 nodes'],
+        ['Undid commit 6', 'Created 2 nodes', 'Undone by commit 8'],
+        ['Deleted 2 nodes'],
+      ]);
+  });
+});
