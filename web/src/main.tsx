@@ -11,6 +11,7 @@ import './styles/cluster.css';
 import './styles/database.css';
 import './styles/history.css';
 import './styles/access.css';
+import './styles/import.css';
 import './styles/narrow.css';
 import { Frame } from './app/frame';
 import './app/keys';

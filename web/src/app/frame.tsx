@@ -7,6 +7,7 @@ import { cluster, lost } from '../cluster/state';
 import { Banner } from '../database/banner';
 import { ChooserButton } from '../database/chooser';
 import { HistoryPage } from '../history/page';
+import { DropZone } from '../import/open';
 import { QueryPage } from '../query/page';
 import { SchemaPage } from '../schema/page';
 import { Icon } from '../ui/icons';
@@ -128,6 +129,7 @@ export const Frame = () => {
       <Banner />
       <Body />
       <Strip />
+      <DropZone />
     </div>
   );
 };

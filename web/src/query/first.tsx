@@ -3,6 +3,7 @@ import { system } from '../bolt/connections';
 import { NoGraph } from '../database/banner';
 import { isPast } from '../database/name';
 import { database, trouble } from '../database/state';
+import { chooseFile } from '../import/open';
 import { counted, nodeCount } from '../schema/names';
 import { Button } from '../ui/controls';
 import { plural } from '../ui/text';
@@ -63,6 +64,7 @@ export const First = () => {
               <Button class="primary" onClick={loadTree}>
                 Load the apple tree
               </Button>
+              <Button onClick={chooseFile}>Import your own CSV file</Button>
             </div>
             <h3>Then try these five</h3>
           </>

@@ -7,6 +7,7 @@ import { isCommand } from '../cypher/script';
 import { isSecret, parametersOf } from '../cypher/tokens';
 import { database } from '../database/state';
 import { GraphView, picture, selected } from '../graph/view';
+import { chooseFile } from '../import/open';
 import { Button, IconButton, Keys, modifier, Tabs } from '../ui/controls';
 import { openMenu, toast } from '../ui/overlay';
 import { duration, number, plural } from '../ui/text';
@@ -110,6 +111,7 @@ const EditorSection = () => {
           onClick={toggleSide}
         />
         <IconButton icon="save" class="quiet" label="Save this query" onClick={saveQuery} />
+        <IconButton icon="import" class="quiet" label="Import a CSV file" onClick={chooseFile} />
         <div class="params">
           {parametersOf(text.value).map((name) => (
             <Parameter key={name} name={name} />

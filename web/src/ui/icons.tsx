@@ -10,6 +10,7 @@ const paths = {
   save: 'M4 2.5h8v11L8 10.5l-4 3z',
   fit: 'M2.5 6V2.5H6M10 2.5h3.5V6M13.5 10v3.5H10M6 13.5H2.5V10',
   export: 'M8 2.5V10M5 7l3 3 3-3M3 13.5h10',
+  import: 'M8 10V2.5M5 5.5l3-3 3 3M3 13.5h10',
   theme: 'M8 2.5a5.5 5.5 0 1 0 5.5 7.2A4.6 4.6 0 0 1 8 2.5z',
   query: 'M3 4l4 4-4 4M8.5 12H13',
   schema: 'M2.5 3h4v3.5h-4zM9.5 9.5h4V13h-4zM4.5 6.5v5h5',

@@ -1,0 +1,86 @@
+// Sends a table in batches, each a transaction, and keeps account of what is committed.
+import type { Parameters } from '../bolt/connections';
+import { readFailure, type Failure } from '../bolt/errors';
+import { list, number, plural } from '../ui/text';
+import type { Script } from './plan';
+import type { Row } from './table';
+
+const mostInBatch = { rows: 1000, characters: 1 << 20 };
+const mostNamed = 10; // rows that were left out
+
+// Runs one statement in its own transaction. `rows` says which rows of the file it has.
+export type Write = (statement: string, parameters: Parameters, rows?: string) => Promise<Parameters[]>;
+
+export interface Account {
+  done: number; // so many of the table's first rows are in committed batches
+  leftOut: number[]; // the numbers of those among them that made no relationship
+  failure?: Failure;
+  doubtful?: string; // the rows of a batch whose outcome is unknown
+}
+
+const range = (first: Row, last: Row): string =>
+  first === last ? `row ${number(first.number)}` : `rows ${number(first.number)} to ${number(last.number)}`;
+
+const batchAt = (rows: Row[], from: number): Row[] => {
+  let characters = 0;
+  let to = from;
+  while (to < rows.length && to - from < mostInBatch.rows && characters < mostInBatch.characters)
+    characters += rows[to++].cells.reduce((sum, cell) => sum + cell.length, 0);
+  return rows.slice(from, to);
+};
+
+// These errors of the server promise that nothing was committed. A lost connection does not.
+const hadNoEffect = ({ code }: Failure): boolean => /^Neo\.(Client|Transient)Error\./.test(code);
+
+// Goes on from `account`, and yields a new one before the first batch and after each. The last has any failure.
+export async function* importRows(
+  script: Script,
+  rows: Row[],
+  write: Write,
+  account: Account,
+): AsyncGenerator<Account> {
+  let { done, leftOut } = account;
+  let sent: string | undefined;
+  try {
+    for (const index of script.indexes) await write(index, {});
+    if (script.indexes.length) await write('CALL db.awaitIndexes(300)', {});
+    yield { done, leftOut };
+    while (done < rows.length) {
+      const batch = batchAt(rows, done);
+      sent = range(batch[0], batch.at(-1)!);
+      const answer = await write(script.statement, { rows: batch.map(script.values) }, sent);
+      if (script.namesRows) {
+        const imported = new Set(answer.map((row) => Number(row.imported)));
+        leftOut = leftOut.concat(batch.map((row) => row.number).filter((row) => !imported.has(row)));
+      }
+      done += batch.length;
+      yield { done, leftOut };
+    }
+  } catch (error) {
+    const failure = readFailure(error);
+    yield { done, leftOut, failure, doubtful: hadNoEffect(failure) ? undefined : sent };
+  }
+}
+
+// What is in the database now and what is not, in sentences.
+export const report = ({ done, leftOut, doubtful }: Account, rows: Row[]): string[] => {
+  const imported = `${number(done - leftOut.length)} of ${plural(rows.length, 'row')}`;
+  const sentences: string[] = [];
+  if (done === rows.length) sentences.push(`Imported ${leftOut.length ? imported : plural(done, 'row')}.`);
+  else if (done) sentences.push(`Imported ${imported}, from ${range(rows[0], rows[done - 1])}. They stay.`);
+  else if (!doubtful) sentences.push('No row was imported.');
+  if (leftOut.length) {
+    const more = leftOut.length > mostNamed ? [`${number(leftOut.length - mostNamed)} more`] : [];
+    const which = list([...leftOut.slice(0, mostNamed).map(number), ...more]);
+    sentences.push(
+      `Left out, since no node or more than one fits an end: ${leftOut.length > 1 ? 'rows' : 'row'} ${which}.`,
+    );
+  }
+  if (doubtful)
+    sentences.push(
+      `It is not known whether the batch of ${doubtful} was committed. If so, it is there whole, and History lists ` +
+        'it. No later row was sent.',
+    );
+  else if (done && done < rows.length) sentences.push(`Not imported: ${range(rows[done], rows.at(-1)!)}.`);
+  return sentences;
+};

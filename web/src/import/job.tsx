@@ -1,0 +1,102 @@
+// An import while it runs, and its outcome.
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { go } from '../app/routes';
+import { connections } from '../app/session';
+import { database as chosen, refreshDatabase } from '../database/state';
+import { run, text } from '../query/run';
+import { Button } from '../ui/controls';
+import { closeDialog, openDialog } from '../ui/overlay';
+import { number, plural } from '../ui/text';
+import { importRows, report, type Account, type Write } from './batches';
+import type { Script } from './plan';
+import type { Row } from './table';
+
+export interface Job {
+  file: string;
+  database: string;
+  script: Script;
+  rows: Row[];
+}
+interface Props {
+  job: Job;
+  ended?: Account; // of an earlier run; without it the job starts at once
+  back?: () => void; // to the plan
+}
+
+const askBeforeLeaving = (event: Event) => event.preventDefault();
+
+const look = ({ script }: Job) => {
+  closeDialog();
+  go('query');
+  text.value = script.sample;
+  void run();
+};
+
+export const JobView = ({ job, ended, back }: Props) => {
+  const { file, database, script, rows } = job;
+  const [account, setAccount] = useState<Account>(ended ?? { done: 0, leftOut: [] });
+  const [running, setRunning] = useState(!ended);
+  const wanted = useRef<'on' | 'stop' | 'closed'>('on');
+  // A batch that is under way is awaited, so that the account is exact.
+  const start = async () => {
+    const write: Write = (statement, parameters, range) =>
+      connections().write(database, statement, parameters, { import: range ? `${file}, ${range}` : file });
+    const batches = importRows(script, rows, write, account);
+    let last = account;
+    wanted.current = 'on';
+    setRunning(true);
+    addEventListener('beforeunload', askBeforeLeaving);
+    for await (last of batches) {
+      setAccount(last);
+      if (wanted.current !== 'on') break;
+    }
+    removeEventListener('beforeunload', askBeforeLeaving);
+    setRunning(false);
+    void refreshDatabase();
+    if ((wanted.current as string) === 'closed') openDialog('The end of an import', <JobView job={job} ended={last} />);
+  };
+  useEffect(() => {
+    if (!ended) void start();
+    return () => void (wanted.current = 'closed');
+  }, []);
+  const { done, failure, doubtful } = account;
+  const whole = done === rows.length;
+  if (running)
+    return (
+      <div class="job">
+        <h2>Importing “{file}”</h2>
+        <progress value={done} max={rows.length} aria-label="Rows that are committed" />
+        <p>
+          {number(done)} of {plural(rows.length, 'row')}
+        </p>
+        <footer>
+          <Button key="stop" icon="stop" onClick={() => (wanted.current = 'stop')}>
+            Stop
+          </Button>
+        </footer>
+      </div>
+    );
+  return (
+    <div class="job">
+      <h2>
+        The import of “{file}” has {whole ? 'ended' : 'stopped'}
+      </h2>
+      <div role="alert">
+        {failure && <p class="form-error">{failure.message}</p>}
+        {report(account, rows).map((sentence) => (
+          <p key={sentence}>{sentence}</p>
+        ))}
+      </div>
+      <footer>
+        {back && done === account.leftOut.length && !doubtful && <Button onClick={back}>Back</Button>}
+        <Button onClick={closeDialog}>Close</Button>
+        {!whole && !doubtful && <Button onClick={start}>Go on from row {number(rows[done].number)}</Button>}
+        {whole && database === chosen.value && (
+          <Button class="primary" onClick={() => look(job)}>
+            Show some of it
+          </Button>
+        )}
+      </footer>
+    </div>
+  );
+};

@@ -1,0 +1,127 @@
+// CSV files that are dropped on the page, on a real server. The page is the one in dist/.
+import { describe, expect, it } from 'vitest';
+import { faults, run, summary } from './pages';
+import { ready, usePage } from './signed-in';
+
+describe.skipIf(!ready)('a CSV file', () => {
+  const at = usePage();
+  const dialog = () => at.page.getByRole('dialog');
+  const click = (name: string) => dialog().getByRole('button', { name, exact: true }).click();
+  const says = (text: string | RegExp) => dialog().getByRole('alert').getByText(text).waitFor();
+  const field = (name: string) => dialog().getByRole('combobox', { name, exact: true });
+  // On the editor, which would like to have the file's text.
+  const drop = async (name: string, content: string | Buffer) => {
+    const dataTransfer = await at.page.evaluateHandle(
+      ([name, base64]) => {
+        const transfer = new DataTransfer();
+        transfer.items.add(new File([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))], name));
+        return transfer;
+      },
+      [name, Buffer.from(content).toString('base64')],
+    );
+    await at.page.getByLabel('Cypher statement').dispatchEvent('drop', { dataTransfer });
+  };
+  const numbered = (count: number) => `n\n${Array.from({ length: count }, (_, i) => i).join('\n')}`;
+
+  it('becomes nodes, as a spreadsheet saves it, and its texts stay texts', async () => {
+    const hostile = "<img src=x>'}) DETACH DELETE n //";
+    const text = `id;name;zip;size;born;a\`b\r\n1;Zo\xeb \x80;01067;1,5;1815-12-10;TRUE\r\n2;${hostile};;2;;\r\n`;
+    await drop('person.csv', Buffer.from(text, 'latin1'));
+    await dialog().getByRole('cell', { name: hostile }).waitFor();
+    await field('Type of size').selectOption('Integer');
+    await says('Row 2 has “1,5”');
+    await field('Type of size').selectOption('Float, as 1,5');
+    expect(await faults(at.page)).toEqual([]);
+    await click('Import 2 rows');
+    await says('Imported 2 rows.');
+    expect(await faults(at.page)).toEqual([]);
+    expect(await at.ask('MATCH (p:Person) RETURN properties(p), p.born.year ORDER BY p.id')).toEqual([
+      [{ id: 1, name: 'Zoë €', zip: '01067', size: 1.5, born: '1815-12-10', 'a`b': true }, 1815],
+      [{ id: 2, name: hostile, size: 2 }, null],
+    ]);
+    expect(await at.page.getByLabel('Cypher statement').innerText()).not.toContain('zip');
+    await click('Show some of it');
+    await summary(at.page, '2 nodes');
+  });
+
+  it('is chosen by the button, and updates nodes by a key', async () => {
+    const [chooser] = await Promise.all([
+      at.page.waitForEvent('filechooser'),
+      at.page.getByRole('button', { name: 'Import a CSV file', exact: true }).click(),
+    ]);
+    const buffer = Buffer.from('\ufeffid\tname\r\n1\t\r\n2\t李\r\n3\tCy\r\n', 'utf16le');
+    await chooser.setFiles({ name: 'person.txt', mimeType: 'text/plain', buffer });
+    await field('Key, to update nodes that exist').selectOption('id');
+    await click('Import 3 rows');
+    await says('Imported 3 rows.');
+    await click('Close');
+    expect((await at.ask('MATCH (p:Person) RETURN p.name ORDER BY p.id')).flat()).toEqual(['Zoë €', '李', 'Cy']);
+  });
+
+  it('becomes relationships, and names the rows whose ends are missing or ambiguous', async () => {
+    await at.ask("CREATE (:Person {id: '4'}), (:Person {id: 3})");
+    await drop('knows.csv', 'since,from,to\n1833,1,2\n1,1,9\n,4,1\n2,3,1\n3,,1\n');
+    await click('Import 5 rows');
+    await says('Imported 2 of 5 rows.');
+    await says('rows 3, 5 and 6.');
+    await click('Close');
+    expect(await at.ask('MATCH (a)-[r:KNOWS]->(b) RETURN a.id, r.since, b.id ORDER BY b.id')).toEqual([
+      ['4', null, 1],
+      [1, 1833, 2],
+    ]);
+  });
+
+  it('creates the nodes of a list of edges, each once', async () => {
+    await at.ask('CREATE CONSTRAINT FOR (t:Town) REQUIRE t.id IS UNIQUE');
+    await drop('road.csv', 'source,target\na,b\nb,a\nc,c\n');
+    await dialog().getByLabel('Create missing nodes').check();
+    for (const end of ['Start', 'End']) await field(`${end}: label of the node`).fill('Town');
+    await click('Import 3 rows');
+    await says('Imported 3 rows.');
+    await click('Close');
+    expect(await at.ask('MATCH (t:Town) RETURN count(t), COUNT { (:Town)-[:ROAD]->(:Town) }')).toEqual([[3, 3]]);
+  });
+
+  it('says which rows are in when a batch is refused, and goes on from there', async () => {
+    await at.ask('CREATE CONSTRAINT FOR (i:Item) REQUIRE i.n IS UNIQUE');
+    await at.ask('CREATE (:Item {n: 1500, old: true})');
+    await drop('item.csv', numbered(2500));
+    await click('Import 2,500 rows');
+    await says('already exists');
+    await says('Imported 1,000 of 2,500 rows, from rows 2 to 1,001.');
+    expect(await at.ask('MATCH (i:Item) RETURN count(i)')).toEqual([[1001]]);
+    await at.ask('MATCH (i:Item {old: true}) DELETE i');
+    await click('Go on from row 1,002');
+    await says('Imported 2,500 rows.');
+    await click('Close');
+    expect(await at.ask('MATCH (i:Item) RETURN count(i)')).toEqual([[2500]]);
+    expect(await at.ask('CALL db.history() YIELD metadata RETURN metadata.import LIMIT 1')).toEqual([
+      ['item.csv, rows 2,002 to 2,501'],
+    ]);
+  });
+
+  it('is not imported into the past', async () => {
+    await run(at.page, ':use default@1');
+    await at.page.getByRole('button', { name: 'Database: default@1' }).waitFor();
+    await drop('item.csv', numbered(1));
+    await at.page.getByText('Nothing can be imported into “default@1”').waitFor();
+    await run(at.page, ':use default');
+    await at.page.getByRole('button', { name: 'Database: default', exact: true }).waitFor();
+  });
+
+  it('counts exactly when its dialog is closed, and admits doubt when the server is lost', async () => {
+    await drop('many.csv', numbered(500_000));
+    await click('Import 500,000 rows');
+    await dialog()
+      .getByText(/,000 of 500,000 rows/)
+      .waitFor();
+    await at.page.keyboard.press('Escape');
+    await says('Not imported: rows');
+    const [[count]] = await at.ask('MATCH (m:Many) RETURN count(m)');
+    await says(`Imported ${Number(count).toLocaleString('en-US')} of 500,000 rows`);
+    await dialog().getByRole('button', { name: 'Go on from row' }).click();
+    at.servers.kill(1);
+    await says('It is not known whether the batch of rows');
+    expect(await dialog().getByRole('button').allInnerTexts()).toEqual(['Close']);
+  });
+});
