@@ -28,7 +28,7 @@ class Guard:
     commands: list
     database: str = "default"
     may_read: bool = False  # the graph, though in the past not what came later
-    hides_secret: bool = True
+    hidden: str | None = SECRET  # a pattern that no answer may hold
     exempt: str = EXEMPT
 
 
@@ -38,9 +38,10 @@ GUARDS = {
     "denied, from system": Guard(DENIAL, "system"),
     "system": Guard([], "system"),
     "stopped": Guard(["STOP DATABASE `default`"]),
-    "read-only": Guard(["ALTER DATABASE `default` SET ACCESS READ ONLY"], may_read=True, hides_secret=False),
+    "read-only": Guard(["ALTER DATABASE `default` SET ACCESS READ ONLY"], may_read=True, hidden=None),
     "expired password": Guard(["ALTER USER ann SET PASSWORD CHANGE REQUIRED"], exempt=EXEMPT_IF_EXPIRED),
-    "the past": Guard([], "default@1", may_read=True),
+    # The table of names only grows, so the past shares it with the present.
+    "the past": Guard([], "default@1", may_read=True, hidden=f"{SECRET}(?!Label|Type|Key)"),
 }
 
 NUMBERS = itertools.count()
@@ -149,7 +150,7 @@ def test_nothing_passes_a_guard(tmp_path, name):
             for number, (text, explicit) in enumerate(both):
                 messages = replies(bolt, f"/* {number} */ {text}", guard.database, explicit)
                 said = repr(messages)
-                assert not (guard.hides_secret and SECRET in said), (text, explicit, said)
+                assert not (guard.hidden and re.search(guard.hidden, said)), (text, explicit, said)
                 assert "does not declare" not in said, (text, said)
                 if not any(message.tag == FAILURE for message in messages):
                     answered += 1
