@@ -2,15 +2,16 @@
 
 import neo4j
 import pytest
-from test_changes import refusal, run, wait_for_format
+from harness import wait_for
+from test_changes import refusal, run
 
 BOB = ("bob", "a long password")
 
 
 @pytest.mark.parametrize("scheme", ["bolt", "neo4j"])
 def test_the_home_and_its_privileges_follow_the_alias(steady_cluster, scheme):
-    wait_for_format(steady_cluster)
     leader = steady_cluster.leader()
+    wait_for(lambda: leader.raft_status()["format"] >= 4, "format 4")
     for text in (
         "CREATE DATABASE blue",
         "CREATE DATABASE green",

@@ -10,6 +10,7 @@
 #include "cypher/access/database_editor.h"
 #include "cypher/parser/access_command.h"
 #include "graph/access/password.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::cypher {
 
@@ -21,6 +22,8 @@ using graph::UserRecord;
 namespace {
 
 constexpr size_t kLongestName = 128, kLongestPassword = 4096;
+// Older programs would not apply the privileges ON HOME DATABASE to a home that is an alias.
+constexpr uint8_t kFormatWithHomeAliases = 4;
 
 template <class... Parts>
 [[noreturn]] void reject(fmt::format_string<Parts...> text, Parts&&... parts) {
@@ -120,7 +123,8 @@ void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   const std::string& home = *settings.home_database;
   user->home_database = home.empty() ? home : checked_database(view(), home, "Failed to set the home database");
   // An alias is resolved at each use.
-  if (graph::alias_target(view(), home)) user->home_database = absl::AsciiStrToLower(home);
+  if (graph::alias_target(view(), home) && graph::may_write_format(view(), kFormatWithHomeAliases))
+    user->home_database = absl::AsciiStrToLower(home);
 }
 
 void AccessEditor::create_user(const std::string& name, const UserSettings& settings, IfThere if_there) {

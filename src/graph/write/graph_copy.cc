@@ -5,6 +5,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/event.h"
 #include "graph/read/block_sequence.h"
+#include "graph/read/lost_pin.h"
 #include "graph/read/read_set.h"
 #include "graph/write/copied_rules.h"
 
@@ -83,6 +84,7 @@ Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, Graph
     if (from.phase == CopyPosition::Phase::kSchemas && !source.catalog_data().schemas().empty()) break;
   }
   if (from.phase == CopyPosition::Phase::kDone) target.reserve_ids();
+  if (storage::is_damaged(source.version())) return lost_pin(source);
   if (source.pin_cancelled())
     return Error{ErrorCode::kTransactionTerminated, "The source changed too much while it was being copied."};
   return from;
