@@ -119,7 +119,7 @@ Status Server::start(replication::ReplicaOptions options) {
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
   SharedServices services = shared_services();
-  services.registry = registry;
+  services.registry = registry.get();
   services.information = &information_.emplace(config_, doors_.clock, *replica_, services.transactions);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   GRAFT_TRY(start_backups(options.metrics->registry));

@@ -114,7 +114,10 @@ std::function<void(Result<T>)> RequestFlow::callback(Wait wait, Then then, std::
   return [self = shared_from_this(), number = begin_wait(wait, std::move(running)),
           shared_then](Result<T> result) mutable {
     self->io_.post([self, number, shared_then, result = std::move(result)]() mutable {
-      if (self->end_wait(number)) self->go_on([&] { (*shared_then)(std::move(result)); });
+      if (!self->end_wait(number)) return;
+      // The replica may keep its copy of this callback for longer than the versions that `then` leads to may be held.
+      Then once = std::move(*shared_then);
+      self->go_on([&] { once(std::move(result)); });
     });
   };
 }

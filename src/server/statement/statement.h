@@ -73,8 +73,7 @@ struct SharedServices {
   std::shared_ptr<RunningCopies> copies = std::make_shared<RunningCopies>();
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
-  std::shared_ptr<const cypher::ProcedureRegistry> registry =
-      nullptr;  // the engine's; null: its libraries are not swept
+  const cypher::ProcedureRegistry* registry = nullptr;  // the engine's; null: its libraries are not swept
 };
 
 // What the statements of one io role use.

@@ -162,6 +162,7 @@ void StatementStart::proceed(const Result<StartAction>& action) {
     return move_to(*services_.control, RunOn::kControl);
   if (*action < StartAction::kAwaitBookmarks) return move_to(services_.worker, RunOn::kWorker);
 
+  started_.canceller->detach();  // a run that has failed or not ended still holds its version
   result_ = nullptr;
   release_version();
   const std::shared_ptr<StatementStart> self = keep_alive();
