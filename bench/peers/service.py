@@ -32,6 +32,7 @@ current_work: list[Work] = []
 class Tally:
     """What clients have seen."""
 
+    seconds: float = 0
     retries: int = 0
     slowest_s: float = 0
     error: str = ""
@@ -72,22 +73,25 @@ def run_client(target: Target, number: int | None, clients: int, options: argpar
     """number: None for the client that makes the small writes."""
     with target.driver("neo4j") as driver, driver.session(database="neo4j") as session:
         client = ManagedClient(session, number or 0, clients, options.limit * (2 if number is None else 1))
+        begun = time.monotonic()
         try:
+            session.execute_write(lambda transaction: transaction.run("RETURN 1").consume())  # the login does not count
+            begun = time.monotonic()
             small_writes(client, options.users) if number is None else current_work[0](client)
         except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError, TimeoutError) as error:
             client.tally.error = (getattr(error, "code", None) or type(error).__name__).rpartition(".")[2]
+        client.tally.seconds = time.monotonic() - begun
     return client.tally
 
 
 @dataclass
 class Measure:
-    seconds: float
     cpu_s: float
-    tally: Tally  # the retries and errors of all clients, and the slowest small write
+    tally: Tally  # the time, retries and errors of all clients, and the slowest small write
 
     def __str__(self) -> str:
         tally = self.tally
-        return f"{self.seconds:9.2f}{self.cpu_s:8.2f}{tally.retries:8}{tally.slowest_s:8.2f} {tally.error:16.16}"
+        return f"{tally.seconds:9.2f}{self.cpu_s:8.2f}{tally.retries:8}{tally.slowest_s:8.2f} {tally.error:16.16}"
 
 
 @dataclass
@@ -106,16 +110,16 @@ class Side:
                 traffic = pool.submit(run_client, self.target, None, 1, options)
                 while not traffic_runs.wait(PAUSE_S) and not traffic.done():
                     pass
-            cpu_s, begun = cpu_seconds(self.target.pids), time.monotonic()
+            cpu_s = cpu_seconds(self.target.pids)
             try:
                 clients = [pool.submit(run_client, self.target, i, step.clients, options) for i in range(step.clients)]
                 tallies = [client.result() for client in clients]
-                seconds, cpu_s = time.monotonic() - begun, cpu_seconds(self.target.pids) - cpu_s
+                seconds, cpu_s = max(t.seconds for t in tallies), cpu_seconds(self.target.pids) - cpu_s
             finally:
                 step_is_over.set()
             tallies.append(traffic.result() if traffic else Tally())
-        total = Tally(sum(t.retries for t in tallies), tallies[-1].slowest_s, max(t.error for t in tallies))
-        return Measure(seconds, cpu_s, total)
+        total = Tally(seconds, sum(t.retries for t in tallies), tallies[-1].slowest_s, max(t.error for t in tallies))
+        return Measure(cpu_s, total)
 
 
 def start_graft(stack: ExitStack, name: str, folder: Path, members: int, program: Path | None = None) -> Target:
@@ -151,7 +155,7 @@ def summary(sides: dict[str, Side]) -> None:
         print(f"{title:64}" + "".join(f"{value:>10}" for value in values))
 
     def bound(step: str) -> float:
-        idle = IDLE_FACTOR * sides["idle"].measures[step].seconds if "idle" in sides else 0
+        idle = IDLE_FACTOR * sides["idle"].measures[step].tally.seconds if "idle" in sides else 0
         return max(idle, sides["neo4j"].measures[step].tally.slowest_s if "neo4j" in sides else 0)
 
     print()
