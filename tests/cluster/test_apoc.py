@@ -98,6 +98,15 @@ def test_a_listed_host_is_read(server, web):
     assert server.write(text, {"url": web.url + "/people.json"}) == [{"s": 3}]
 
 
+def test_a_write_that_runs_again_does_not_download_again(server, web):
+    server.write("CREATE (:Imports {n: 0})")
+    text = "LOAD CSV WITH HEADERS FROM $url AS row MATCH (i:Imports) SET i.n = i.n + 1 RETURN max(i.n)"
+    with server.driver() as driver, driver.session() as session, session.begin_transaction() as transaction:
+        server.write("MATCH (i:Imports) SET i.n = 10")
+        assert transaction.run(text, url=web.url + "/people.csv?once").value() == [12]
+    assert web.asked.count("/people.csv?once") == 1
+
+
 def test_other_hosts_are_not_contacted(server, web):
     with web_server() as other:
         listed, unlisted = web.url.removeprefix("http://"), other.url.removeprefix("http://")

@@ -155,9 +155,7 @@ def test_only_writers_in_the_way_wait_and_they_are_shown(held):
     for row in blocked(driver):
         assert row["status"] == f"Blocked by: [{name}]" and row["currentQueryStatus"] == "waiting"
         assert row["resourceInformation"]["blockedBy"] == name and row["waitTime"] is not None
-    assert (
-        auto(driver, "CALL db.bolt.listTransactions() YIELD status RETURN status").count(f"Blocked by: [{name}]") == 2
-    )
+    assert auto(driver, "CALL db.bolt.listTransactions() YIELD status").count(f"Blocked by: [{name}]") == 2
     assert float(re.search(r"^graft_write_waits_total (\S+)", http(server, "/metrics"), re.MULTILINE)[1]) >= 2
 
     holder.commit()

@@ -3,7 +3,9 @@
 #include <absl/strings/match.h>
 
 #include <algorithm>
+#include <any>
 #include <cstring>
+#include <span>
 
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/query_context.h"
@@ -77,24 +79,58 @@ void check_steps(const std::string& path, const std::string& url) {
   }
 }
 
+using DownloadedBytes = std::shared_ptr<const std::string>;
+
 class DownloadedFile final : public env::File {
  public:
-  explicit DownloadedFile(std::string bytes) : bytes_(std::move(bytes)) {}
+  explicit DownloadedFile(DownloadedBytes bytes) : bytes_(std::move(bytes)) {}
   Status read_at(uint64_t offset, char* out, size_t n) override {
-    if (offset > bytes_.size() || n > bytes_.size() - offset) return Error{ErrorCode::kIo, "read beyond the end"};
-    std::memcpy(out, bytes_.data() + offset, n);
+    if (offset > bytes_->size() || n > bytes_->size() - offset) return Error{ErrorCode::kIo, "read beyond the end"};
+    std::memcpy(out, bytes_->data() + offset, n);
     return {};
   }
-  Result<uint64_t> size() override { return uint64_t{bytes_.size()}; }
-  Result<const char*> map(uint64_t) override { return bytes_.c_str(); }
+  Result<uint64_t> size() override { return uint64_t{bytes_->size()}; }
+  Result<const char*> map(uint64_t) override { return bytes_->c_str(); }
   Status write_at(uint64_t, std::string_view) override { return read_only(); }
   Status sync() override { return read_only(); }
   Status truncate(uint64_t) override { return read_only(); }
 
  private:
   static Error read_only() { return {ErrorCode::kIo, "a download can only be read"}; }
-  const std::string bytes_;
+  const DownloadedBytes bytes_;
 };
+
+// One of a write's effects: if it runs again after a conflict, it gets the same bytes without another request.
+struct KeptDownload {
+  std::string url;
+  DownloadedBytes bytes;
+};
+
+// Null: no earlier run has made this download.
+DownloadedBytes repeated_download(const ExecutionOptions& options, const std::string& url) {
+  if (options.effects == nullptr) return nullptr;
+  const std::span<std::any> ahead = std::span(*options.effects).subspan(options.effects_passed);
+  const auto found = std::ranges::find_if(ahead, [&](const std::any& effect) {
+    const auto* kept = std::any_cast<KeptDownload>(&effect);
+    return kept != nullptr && kept->url == url;
+  });
+  if (found == ahead.end()) return nullptr;
+  std::rotate(ahead.begin(), found, found + 1);
+  ++options.effects_passed;
+  return std::any_cast<const KeptDownload&>(ahead.front()).bytes;
+}
+
+// A statement may read far more than fits into its memory, one download after another.
+void keep_download(const ExecutionOptions& options, const KeptDownload& download) {
+  constexpr size_t kMaxKept = 1000;
+  if (options.effects == nullptr || options.effects->size() >= kMaxKept) return;
+  uint64_t earlier_bytes = 0;
+  for (const std::any& effect : *options.effects) {
+    if (const auto* kept = std::any_cast<KeptDownload>(&effect)) earlier_bytes += kept->bytes->capacity();
+  }
+  if (earlier_bytes + download.bytes->capacity() > options.memory_budget_bytes / 4) return;
+  options.effects->insert(options.effects->begin() + static_cast<ptrdiff_t>(options.effects_passed++), download);
+}
 
 ImportFile download(QueryContext& context, const std::string& url) {
   const ImportHosts* hosts = context.options().import_hosts;
@@ -105,6 +141,8 @@ ImportFile download(QueryContext& context, const std::string& url) {
         "from, or put the file into the import_directory");
   }
   context.refuse_briefly();
+  if (DownloadedBytes bytes = repeated_download(context.options(), url))
+    return {std::make_unique<DownloadedFile>(std::move(bytes)), url};
   const uint64_t memory = context.options().memory_budget_bytes;
   env::Download got = hosts->downloader->get(
       {url, hosts->allowed, std::min(hosts->max_bytes, memory), hosts->timeout, [&context] { context.check(); }});
@@ -121,7 +159,9 @@ ImportFile download(QueryContext& context, const std::string& url) {
     case env::Download::kTooSlow: refuse_import(failed + " (it took longer than import_download_timeout_s)");
     case env::Download::kFailed: refuse_import(failed + " (" + got.detail + ")");
   }
-  return {std::make_unique<DownloadedFile>(std::move(got.body)), url};
+  const auto bytes = std::make_shared<const std::string>(std::move(got.body));
+  if (context.ground().transaction != nullptr) keep_download(context.options(), {url, bytes});
+  return {std::make_unique<DownloadedFile>(bytes), url};
 }
 
 }  // namespace
