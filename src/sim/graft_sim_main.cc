@@ -55,6 +55,7 @@ int main(int argc, char** argv) {
   app.add_option("--servers", options.servers, "how many servers the cluster starts with")->check(CLI::Range(1, 7));
   app.add_flag("--verbose", options.verbose, "the servers' trace on standard error");
   app.add_flag("--lying-disks", options.lying_disks, "syncs do nothing: the run must find violations");
+  app.add_flag("--ignore-reservations", options.ignore_reservations, "writes may starve, but the rest must hold");
   app.add_flag("--no-faults", no_faults, "run without faults");
   app.add_flag("--quiet", quiet, "print runs with violations only");
   app.add_flag("--counts", counts, "print the counts of all runs together, among them the routes of writes");

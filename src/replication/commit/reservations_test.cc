@@ -150,10 +150,10 @@ TEST_F(ReservationsTest, TransactionsThatWantEachOthersDataDoNotWaitInACycle) {
       << "the younger one may be about to commit";
   const Turn of_older = wait(*older);
   EXPECT_FALSE(has_come(of_older));
-  ASSERT_EQ(younger->claim(footprint({1, 2}, {1, 2}), head_), Claim::kBlocked);
-  const Turn of_younger = wait(*younger);
+  ASSERT_EQ(younger->claim(footprint({1, 2}, {1, 2}), head_), Claim::kFirm) << "it does not wait for one that waits";
+  EXPECT_FALSE(has_come(of_older));
+  younger->release(true);
   EXPECT_TRUE(has_come(of_older));
-  EXPECT_FALSE(has_come(of_younger));
 }
 
 TEST_F(ReservationsTest, OnlyASilentClientLosesItsReservation) {
