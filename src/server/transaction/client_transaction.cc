@@ -51,7 +51,7 @@ void ClientTransaction::begin_write() {
   using Writer = std::unique_ptr<replication::ExplicitTransaction>;
   auto then = [self = shared_from_this()](Result<Writer> writer) {
     if (!writer.ok() && writer.error().code == ErrorCode::kNotLeader) return self->begin_read(true);
-    if (!writer.ok()) return self->begun_(writer.error());
+    if (!writer.ok()) return std::exchange(self->begun_, nullptr)(writer.error());
     auto graph = std::make_shared<Graph>();
     graph->writer = std::move(writer).value();
     replication::Position position = graph->writer->read_position();
@@ -64,7 +64,7 @@ void ClientTransaction::begin_read(bool linearizable) {
   replication::ReadRequest request = read_request(extra_, linearizable);
   if (extra_.mode == AccessMode::kWrite) request.timeout = std::min(request.timeout, kFollowerTime);
   auto then = [self = shared_from_this()](Result<replication::ReadVersion> version) {
-    if (!version.ok()) return self->begun_(version.error());
+    if (!version.ok()) return std::exchange(self->begun_, nullptr)(version.error());
     auto graph = std::make_shared<Graph>();
     graph->reader = std::make_shared<graph::GraphView>(version->version);
     self->begun(std::move(graph), version->position);
@@ -76,7 +76,7 @@ void ClientTransaction::begin_read(bool linearizable) {
 // Lets an administrator find out why there is no leader: drivers send such queries inside transactions.
 void ClientTransaction::begin_without_leader(const Error& reason) {
   const replication::ReadVersion applied = services_.replica.applied();
-  if (!applied.version) return begun_(reason);
+  if (!applied.version) return std::exchange(begun_, nullptr)(reason);
   leaderless_ = reason;
   auto graph = std::make_shared<Graph>();
   graph->reader = std::make_shared<graph::GraphView>(applied.version);
@@ -91,7 +91,7 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
   const Status chosen = choose_known_database(graph_->present().unrecorded(), extra_.database, &setting);
   // A user without access to the home or default database is refused at the first statement.
   const bool later = !chosen.ok() && setting.database != setting_.database && !may_be_new(extra_.database);
-  if (!chosen.ok() && !later) return begun_(chosen.error());
+  if (!chosen.ok() && !later) return std::exchange(begun_, nullptr)(chosen.error());
   bind(setting);
   std::exchange(begun_, nullptr)(shared_from_this());  // which may begin again
 }
@@ -142,6 +142,7 @@ void ClientTransaction::set_idle(bool idle) {
 }
 
 void ClientTransaction::stop_waiting() {
+  begun_ = nullptr;  // in begin_again() it holds the statement, which holds this
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 
