@@ -12,8 +12,8 @@
 //  1. Validation alone decides what commits. So a reservation may be dropped at any time, and none is replicated.
 //  2. A reservation becomes firm only if its run is valid on the head and it clashes with no firm or older one. It is
 //     checked and entered under the lock under which the lane admits writes, so no write slips in between.
-//  3. Only a tentative reservation waits, and only for a firm or an older one. So there are no cycles, and no later
-//     write overtakes a waiting one that it clashes with.
+//  3. Only a tentative reservation waits, and only for a firm or an older one, so there are no cycles. Nothing passes
+//     a waiting one that it clashes with, except the next statement of a transaction that is firm already.
 //  4. Nobody waits for a reservation in another database, of an earlier leadership, or of a client that has been silent
 //     for the timeout. Writes of system records neither wait nor reserve.
 //  5. A wait holds no thread, and its callback is called once, without the lock.
