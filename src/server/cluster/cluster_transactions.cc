@@ -83,7 +83,7 @@ void list_transactions(MemberClients& clients, const std::vector<replication::Me
     if (health.health == replication::Health::kAway) {
       take(Error{ErrorCode::kUnavailable, "it is away"});
     } else {
-      clients.run(health.member.id, kListOnMember, {{"own", Value::string(kListOnMember)}}, std::move(take));
+      clients.collect(health.member.id, kListOnMember, {{"own", Value::string(kListOnMember)}}, std::move(take));
     }
   }
 }
@@ -91,7 +91,7 @@ void list_transactions(MemberClients& clients, const std::vector<replication::Me
 void terminate_transaction(MemberClients& clients, int64_t node_id, const Value& transaction,
                            const std::function<void(Result<RowsByMember>)>& done) {
   const auto member = static_cast<raft::MemberId>(node_id);
-  clients.run(member, kTerminateOnMember, {{"id", transaction}}, [=](Result<MemberClients::Rows> rows) {
+  clients.collect(member, kTerminateOnMember, {{"id", transaction}}, [=](Result<MemberClients::Rows> rows) {
     if (rows.ok()) return done(RowsByMember{{member, std::move(*rows)}});
     done(Error{ErrorCode::kProcedureCallFailed,
                fmt::format("Node {} has not confirmed the end of the transaction: {}", node_id, rows.error().message)});

@@ -1,6 +1,6 @@
 #pragma once
 
-// Runs the server's own short statements on any member, for a client and under that client's login. Io role.
+// Runs statements on other members, for a client and under that client's login.
 
 #include <functional>
 #include <map>
@@ -8,12 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "cypher/runtime/other_members.h"
 #include "server/cluster/member_link.h"
 
 namespace graft::server {
 
-// One session's connections. They stay open, so that a client logs in only once for repeated requests.
-class MemberClients {
+// One session's connections. They stay open, so that a client logs in only once for repeated requests. A worker takes
+// the rows of OtherMembers::run as it needs them; all else is for the io role.
+class MemberClients final : public cypher::OtherMembers, public std::enable_shared_from_this<MemberClients> {
  public:
   using Rows = std::vector<graph::Value>;  // maps, by column
   using Done = std::function<void(Result<Rows>)>;
@@ -21,17 +23,27 @@ class MemberClients {
   // client: "address:port".
   MemberClients(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login)
       : services_(std::move(services)), client_(std::move(client)), login_(std::move(login)) {}
+  ~MemberClients() override;
 
-  // Calls back within a few seconds, never from inside this call. Does not call back if this object is destroyed, or if
-  // the member is sent another statement before it replies. The statement runs in `system`, after the bookmark.
-  void run(raft::MemberId member, std::string_view text, graph::Map parameters, Done done,
-           std::string_view bookmark = {});
+  std::vector<uint64_t> ids() const override;
+  std::unique_ptr<cypher::MemberRows> run(uint64_t member, std::string_view database, std::string_view text,
+                                          graph::Map parameters) override;
+
+  // For the server's own short statements, which run in `system`, after the bookmark. Calls back within a few seconds,
+  // never from inside this call, and not after hang_up().
+  void collect(raft::MemberId member, std::string_view text, graph::Map parameters, Done done,
+               std::string_view bookmark = {});
+  // The client has left: lets go of the connections.
+  void hang_up();
 
  private:
+  std::shared_ptr<MemberLink> link_to(raft::MemberId member);
+
   const std::shared_ptr<const StatementServices> services_;
   const std::string client_;
   const ClientLogin login_;
-  std::map<raft::MemberId, std::shared_ptr<MemberLink>> links_;
+  std::map<raft::MemberId, std::vector<std::shared_ptr<MemberLink>>> links_;
+  bool hung_up_ = false;
 };
 
 }  // namespace graft::server

@@ -29,7 +29,8 @@ class MemberLink : public std::enable_shared_from_this<MemberLink> {
   MemberLink(const StatementServices& services, ClientLogin login);
   ~MemberLink() { remote_->hang_up(); }
 
-  bool is_ready() const { return reader_ == nullptr && is_open(); }
+  bool is_busy() const { return reader_ != nullptr; }
+  bool is_ready() const { return !is_busy() && is_open(); }
   // request: a RUN. The link must be ready, or new. Never calls the reader from inside this call.
   void run(std::string request, Reader reader);
   void pull();

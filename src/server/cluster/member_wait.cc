@@ -36,7 +36,7 @@ class MemberWait : public std::enable_shared_from_this<MemberWait> {
         return self->note(member, rows.error().message);
       self->services_->io.post_after(kPause, [self, member] { self->ask(member); });
     };
-    clients->run(member, "SHOW CURRENT USER", {}, std::move(answered), bookmark_);
+    clients->collect(member, "SHOW CURRENT USER", {}, std::move(answered), bookmark_);
   }
 
   // failure: empty if it has caught up.

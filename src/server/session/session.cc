@@ -286,7 +286,7 @@ void Session::end(bool at_once) {
   give_up_wait();
   drop_work();
   leader_ = nullptr;
-  members_ = nullptr;
+  if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
   listed_.reset();
   channel_.close(at_once);
 }

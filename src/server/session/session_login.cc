@@ -11,7 +11,6 @@
 #include "replication/members/member_records.h"
 #include "server/audit/audit_log.h"
 #include "server/auth/users.h"
-#include "server/cluster/member_reads.h"
 #include "server/session/session.h"
 #include "server/statement/refusals.h"
 
@@ -131,7 +130,7 @@ void Session::logged_in(User user) {
   }
   members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_);
   setting_.members = members_;
-  setting_.other_members = make_other_members(services_owner_, channel_.peer(), login_);
+  setting_.other_members = members_;
   listed_.emplace(services_.connections,
                   OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
   const bool by_hello = state_ == State::kConnected;
@@ -178,7 +177,7 @@ void Session::check_login(const std::function<uint64_t(const std::string& user)>
 void Session::handle_logoff() {
   password_stamp_ = 0;
   leader_ = nullptr;  // these are logged in as the previous user
-  members_ = nullptr;
+  if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
   listed_.reset();
   setting_.user.clear();
   setting_.rights = nullptr;
