@@ -184,11 +184,12 @@ def test_the_name_in_the_path_is_decoded(standalone):
     wait_for(lambda: standalone.raft_status()["format"] >= 3, "format 3")
     standalone.write("CREATE ()")
     count = {"statement": "MATCH (n) RETURN count(n)"}
-    for name, nodes in (("default%400", 0), ("default@0", 0), ("%64efault", 1), ("neo4j%402100%2d01", None)):
-        answer = ask(standalone, count, database=name)[2]
-        assert answer["data"]["values"] == [[nodes]] if nodes is not None else "2100-01" in str(answer["errors"])
+    now = rows(standalone, count["statement"])
+    for name, nodes in (("default%400", [[0]]), ("default@0", [[0]]), ("%64efault", now)):
+        assert ask(standalone, count, database=name)[2]["data"]["values"] == nodes, name
+    assert "2100-01" in str(ask(standalone, count, database="neo4j%402100%2d01")[2]["errors"])
     begun = ask(standalone, path="/tx", database="%64efault")[2]["transaction"]["id"]
-    assert ask(standalone, count, f"/tx/{begun}/commit", database="default")[2]["data"]["values"] == [[1]]
+    assert ask(standalone, count, f"/tx/{begun}/commit", database="default")[2]["data"]["values"] == now
     for name in ("default%", "default%4", "default%zz", "default%2540", "a%2Fb", "a%00", "a%0D%0Ab"):
         assert code(ask(standalone, count, database=name)[2]) == "ClientError.Database.DatabaseNotFound", name
 

@@ -79,6 +79,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.route = WriteRoute::kWorker;
     progress_.change_bytes = change_set->size();
     progress_.replay_cost = fork->graph().replay_cost();
+    progress_.writes_records = fork->graph().write_set().has_written_system_records();
     enter(*next());
     fork_ = std::move(fork);
     change_set_ = std::move(change_set).value();

@@ -18,6 +18,8 @@ namespace graft::replication {
 inline constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
 // The clock cannot interrupt a single change, such as indexing a long text. This refuses it beforehand.
 inline constexpr graph::ReplayCost kLaneCost = std::chrono::milliseconds(100);
+// Of a write of system records that has lost a conflict. It cannot reserve, so only the lane makes it sure to commit.
+inline constexpr env::Duration kLaneTimeOfRecords = kLaneCost;
 // A statement that brings its data along gets more time for what it writes, one unit for so much cost: moving it to a
 // worker would spare the lane nothing, as it would have to replay the changes. It never runs on its client's thread.
 inline constexpr int kCostPerLaneTime = 5;

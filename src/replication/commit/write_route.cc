@@ -17,9 +17,9 @@ std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_
     case WriteRoute::kFork:
     case WriteRoute::kParts:
       if (!write.repeatable) return std::nullopt;
-      if (write.worker_runs == 0 && write.route == WriteRoute::kFork) return WriteRoute::kLane;
-      if (write.worker_runs < kMaxWorkerRuns) return WriteRoute::kWorker;
-      return std::nullopt;
+      if (write.worker_runs >= kMaxWorkerRuns) return std::nullopt;
+      return write.route == WriteRoute::kFork && (write.worker_runs == 0 || write.writes_records) ? WriteRoute::kLane
+                                                                                                  : WriteRoute::kWorker;
     default: return std::nullopt;
   }
 }

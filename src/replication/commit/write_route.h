@@ -9,7 +9,7 @@
 //         ▲                                            ▲ │            large              │ conflict
 //         │                                            │ └─────────────────────► kParts ─┤
 //         │                                            └──── under a reservation ────────┤
-//         └───────────────── a small transaction's first conflict ───────────────────────┘
+//         └──── a small transaction's first conflict, or one that writes system records ─┘
 //
 // Every state but kWorker can end in the commit. On the lane a write works on the head and cannot conflict. On a worker
 // it works on a fork and is validated afterwards. In each state it may wait for a reservation (reservations.h).
@@ -51,6 +51,7 @@ struct WriteProgress {
   // Of the last run on a worker:
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};
+  bool writes_records = false;  // of the system, so it cannot reserve
 };
 
 // Where a write goes after its run on a worker, or when its present route has failed it. Null: the client gets the

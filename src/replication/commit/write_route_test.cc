@@ -38,6 +38,11 @@ TEST(WriteRoute, OnlyASmallTransactionIsRepeatedOnTheLaneFirst) {
   EXPECT_EQ(all_routes({.route = kParts}).at(0), kWorker);
 }
 
+TEST(WriteRoute, AWriteOfSystemRecordsReturnsToTheLaneAfterEachConflict) {
+  const Routes routes = all_routes({.writes_records = true});
+  EXPECT_EQ(Routes(routes.begin(), routes.begin() + 6), (Routes{kWorker, kFork, kLane, kWorker, kFork, kLane}));
+}
+
 TEST(WriteRoute, ATransactionThatCannotBeRepeatedHasOneTry) {
   EXPECT_EQ(all_routes({.route = kWorker, .repeatable = false}), Routes{kFork});
 }

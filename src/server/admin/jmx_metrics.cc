@@ -65,7 +65,8 @@ void add_jmx_procedure(cypher::ProcedureRegistry& registry, const replication::R
   jmx.inputs = {{"query", "STRING", {}}};
   jmx.outputs = {{"name", "STRING"}, {"description", "STRING"}, {"attributes", "MAP"}};
   jmx.mode = cypher::ProcedureMode::kDbms;
-  jmx.effects = {cypher::Effect::kAsksMember};
+  // Its totals are guarded like the schema: they need access to the database, and are 0 in `system`.
+  jmx.effects = {cypher::Effect::kAsksMember, cypher::Effect::kListsSchema};
   jmx.description = "Numbers about this server, under the names of Neo4j's metrics.";
   jmx.call = [&replica, &files, directory = std::move(directory)](const cypher::ProcedureCall& call) {
     std::vector<std::vector<Value>> rows;

@@ -51,8 +51,8 @@ class CommitWait : public std::enable_shared_from_this<CommitWait> {
   }
 
   void read(replication::ReadRequest request, void (*then)(CommitWait&, const Status&)) {
-    auto answered = [self = shared_from_this(), then](Result<replication::ReadVersion> version) {
-      then(*self, version.ok() ? Status() : Status(std::move(version).error()));
+    auto answered = [self = shared_from_this(), then](const Result<replication::ReadVersion>& version) {
+      then(*self, version.ok() ? Status() : Status(version.error()));
     };
     setting_.services->replica.read(
         std::move(request), flow_.callback<replication::ReadVersion>(RequestFlow::Wait::kVersion, std::move(answered)));

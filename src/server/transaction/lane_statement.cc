@@ -57,9 +57,10 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
   if (auto cancelled = statement_->canceller->error()) return std::move(*cancelled);
   const graph::ActingFor acting(transaction, setting_->limits());
   const bool on_lane = budget == Budget::kLane;
+  const bool has_lost = std::exchange(ran_on_worker_, !on_lane) && prepared_->effects().changes_records();
+  const env::Duration time = has_lost ? replication::kLaneTimeOfRecords : replication::kLaneTime;
   Limits limits;
-  if (on_lane)
-    limits = {.time = replication::kLaneTime, .cost = replication::kLaneCost, .rows = replication::kLaneRows};
+  if (on_lane) limits = {.time = time, .cost = replication::kLaneCost, .rows = replication::kLaneRows};
   // Names and indexes may have been added since the statement was planned.
   if (const uint64_t now = transaction.view().catalog().version(); now != catalog_version_) {
     Result<Prepared> prepared = prepare(*setting_, *statement_, transaction.view(), RunOn::kWorker, limits.time);
@@ -67,7 +68,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTra
     prepared_ = std::move(prepared).value();
     catalog_version_ = now;
   }
-  if (on_lane && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
+  if (on_lane && !has_lost && (prepared_->expects_large_write() || prepared_->running_time().writes_too_long()))
     return Outcome::kOverBudget;
   const graph::ReplayCost cost_before = transaction.replay_cost();
   const ClockWithoutWrites credited(setting_->services->clock, transaction);

@@ -44,6 +44,7 @@ class LaneStatement final : public replication::ClientWrite {
   std::shared_ptr<const Statement> statement_;
   Prepared prepared_;
   uint64_t catalog_version_;
+  bool ran_on_worker_ = false;  // the last time
   RecordBuffer rows_;
   std::optional<cypher::PlanDescription> profile_;
 };

@@ -25,6 +25,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   if (!complete_) return;
   bytes_ += bytes_of(*statement);
   took_ += took;
+  changes_records_ |= result.prepared()->effects().changes_records();
   complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
               share_.resize(bytes_ > kFreeBytes ? bytes_ : 0);
   if (complete_) {
@@ -39,9 +40,9 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
 Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
   if (entries_.empty()) return Outcome::kDone;
   const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
-  if (with_budget && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
-  const env::Duration begun = setting_.services->clock.monotonic(),
-                      limit = with_budget ? replication::kLaneTime : 2 * kLongest;
+  if (with_budget && !changes_records_ && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
+  const env::Duration on_lane = changes_records_ ? replication::kLaneTimeOfRecords : replication::kLaneTime;
+  const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
   cypher::MemoryShare held(setting_.services->limits.memory_pool);
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));

@@ -45,6 +45,7 @@ class TransactionHistory final : public replication::ClientWrite {
   size_t bytes_ = 0;
   env::Duration took_{0};
   bool complete_ = true;
+  bool changes_records_ = false;
 };
 
 }  // namespace graft::server
