@@ -6,7 +6,6 @@ import itertools
 import json
 import pathlib
 
-import neo4j
 import pytest
 from bolt import BEGIN, COMMIT, PULL, RUN, Bolt, Failure
 from harness import AUTH, Cluster, Server, wait_for
