@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cypher/runtime/other_members.h"
+#include "cypher/query.h"
 #include "server/cluster/member_link.h"
 
 namespace graft::server {
