@@ -73,6 +73,7 @@ export const GraphView = ({ result }: { result: Result }) => {
   const host = useRef<HTMLDivElement>(null);
   const shown = useRef<unknown[][] | null>(null); // rows of the result that is drawn: expanding keeps them
   const [waiting, setWaiting] = useState(true);
+  const [drawn, setDrawn] = useState<{ graph: GraphData; nodes: number } | null>(null);
   const wasConnected = useRef(false);
   const { graph } = result;
   const connected = !!graph.connecting;
@@ -107,12 +108,15 @@ export const GraphView = ({ result }: { result: Result }) => {
     wasConnected.current = connected;
     shown.current = result.rows;
     if (!keep) selected.value = null;
-    const stage = host.current!;
-    delete stage.dataset.drawn;
+    const nodes = graph.nodes.size;
+    let current = true;
     void renderer.show(graph, keep).then(() => {
       renderer?.select(selected.value);
-      stage.dataset.drawn = 'true'; // for tests: the layout is done
+      if (current) setDrawn({ graph, nodes });
     });
+    return () => {
+      current = false;
+    };
   }, [waiting, graph, graph.nodes.size]);
   useEffect(() => renderer?.select(selected.value), [selected.value]);
   useEffect(() => renderer?.repaint(), [theme(), looks.value]);
@@ -129,6 +133,7 @@ export const GraphView = ({ result }: { result: Result }) => {
         aria-roledescription="graph"
         aria-label={label}
         data-nodes={graph.nodes.size}
+        data-drawn={(drawn?.graph === graph && drawn.nodes === graph.nodes.size) || undefined} // for tests
         onKeyDown={(event) => onKey(event, graph)}
       />
       <label class="connect">
