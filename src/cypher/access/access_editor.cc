@@ -9,6 +9,7 @@
 
 #include "cypher/access/database_editor.h"
 #include "cypher/parser/access_command.h"
+#include "cypher/runtime/kept_effects.h"
 #include "graph/access/password.h"
 #include "graph/read/stored_format.h"
 
@@ -111,11 +112,23 @@ void refuse_command(std::string_view command) {
 
 // ---- users
 
+// Hashing is slow on purpose, and a run after a conflict holds up all other writers.
+static std::string hash_once(const std::string& password, const ExecutionOptions& options) {
+  struct KeptHash {
+    std::string password, hash;
+  };
+  const auto is_same = [&](const KeptHash& kept) { return kept.password == password; };
+  if (const auto* kept = take_kept_effect<KeptHash>(options, is_same)) return kept->hash;
+  std::string hash = graph::hash_password(password, *options.random);
+  keep_effect(options, KeptHash{password, hash});
+  return hash;
+}
+
 void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   if (settings.password) {
     if (settings.password->empty()) reject("A password cannot be empty.");
     if (settings.password->size() > kLongestPassword) reject("A password can have at most {} bytes.", kLongestPassword);
-    user->password_hash = graph::hash_password(*settings.password, *context_.options().random);
+    user->password_hash = hash_once(*settings.password, context_.options());
   }
   if (settings.change_required) user->password_change_required = *settings.change_required;
   if (settings.suspended) user->suspended = *settings.suspended;

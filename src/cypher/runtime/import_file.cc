@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <any>
 #include <cstring>
-#include <span>
 
 #include "cypher/runtime/import_hosts.h"
+#include "cypher/runtime/kept_effects.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/access/access_rights.h"
 
@@ -106,20 +106,6 @@ struct KeptDownload {
   DownloadedBytes bytes;
 };
 
-// Null: no earlier run has made this download.
-DownloadedBytes repeated_download(const ExecutionOptions& options, const std::string& url) {
-  if (options.effects == nullptr) return nullptr;
-  const std::span<std::any> ahead = std::span(*options.effects).subspan(options.effects_passed);
-  const auto found = std::ranges::find_if(ahead, [&](const std::any& effect) {
-    const auto* kept = std::any_cast<KeptDownload>(&effect);
-    return kept != nullptr && kept->url == url;
-  });
-  if (found == ahead.end()) return nullptr;
-  std::rotate(ahead.begin(), found, found + 1);
-  ++options.effects_passed;
-  return std::any_cast<const KeptDownload&>(ahead.front()).bytes;
-}
-
 // A statement may read far more than fits into its memory, one download after another.
 void keep_download(const ExecutionOptions& options, const KeptDownload& download) {
   constexpr size_t kMaxKept = 1000;
@@ -129,7 +115,7 @@ void keep_download(const ExecutionOptions& options, const KeptDownload& download
     if (const auto* kept = std::any_cast<KeptDownload>(&effect)) earlier_bytes += kept->bytes->capacity();
   }
   if (earlier_bytes + download.bytes->capacity() > options.memory_budget_bytes / 4) return;
-  options.effects->insert(options.effects->begin() + static_cast<ptrdiff_t>(options.effects_passed++), download);
+  keep_effect(options, download);
 }
 
 ImportFile download(QueryContext& context, const std::string& url) {
@@ -141,8 +127,9 @@ ImportFile download(QueryContext& context, const std::string& url) {
         "from, or put the file into the import_directory");
   }
   context.refuse_briefly();
-  if (DownloadedBytes bytes = repeated_download(context.options(), url))
-    return {std::make_unique<DownloadedFile>(std::move(bytes)), url};
+  const auto is_same = [&](const KeptDownload& kept) { return kept.url == url; };
+  if (const auto* kept = take_kept_effect<KeptDownload>(context.options(), is_same))
+    return {std::make_unique<DownloadedFile>(kept->bytes), url};
   const uint64_t memory = context.options().memory_budget_bytes;
   env::Download got = hosts->downloader->get(
       {url, hosts->allowed, std::min(hosts->max_bytes, memory), hosts->timeout, [&context] { context.check(); }});

@@ -1,0 +1,35 @@
+#pragma once
+
+// What a write has got at great cost or from outside. If it runs again after a conflict, it takes that from here.
+
+#include <algorithm>
+#include <any>
+#include <span>
+#include <utility>
+
+#include "cypher/runtime/execution.h"
+
+namespace graft::cypher {
+
+// The next effect of an earlier run that matches. Null: there is none. Valid until another one is taken or kept.
+template <class Kept, class Matches>
+const Kept* take_kept_effect(const ExecutionOptions& options, Matches matches) {
+  if (options.effects == nullptr) return nullptr;
+  const std::span<std::any> ahead = std::span(*options.effects).subspan(options.effects_passed);
+  const auto found = std::ranges::find_if(ahead, [&](const std::any& effect) {
+    const auto* kept = std::any_cast<Kept>(&effect);
+    return kept != nullptr && matches(*kept);
+  });
+  if (found == ahead.end()) return nullptr;
+  std::rotate(ahead.begin(), found, found + 1);
+  ++options.effects_passed;
+  return std::any_cast<Kept>(&ahead.front());
+}
+
+inline void keep_effect(const ExecutionOptions& options, std::any effect) {
+  if (options.effects == nullptr) return;
+  const auto place = options.effects->begin() + static_cast<ptrdiff_t>(options.effects_passed++);
+  options.effects->insert(place, std::move(effect));
+}
+
+}  // namespace graft::cypher
