@@ -112,17 +112,30 @@ void refuse_command(std::string_view command) {
 
 // ---- users
 
-// Hashing is slow on purpose, and a run after a conflict holds up all other writers.
-static std::string hash_once(const std::string& password, const ExecutionOptions& options) {
-  struct KeptHash {
-    std::string password, hash;
-  };
+namespace {
+
+// Hashing is slow on purpose, and a run after a conflict holds up all other writers. So a statement does it once.
+struct KeptHash {
+  std::string password, hash;
+};
+
+std::string hash_once(std::string_view password, const ExecutionOptions& options) {
   const auto is_same = [&](const KeptHash& kept) { return kept.password == password; };
   if (const auto* kept = take_kept_effect<KeptHash>(options, is_same)) return kept->hash;
   std::string hash = graph::hash_password(password, *options.random);
-  keep_effect(options, KeptHash{password, hash});
+  keep_effect(options, KeptHash{std::string(password), hash});
   return hash;
 }
+
+bool verify_once(const std::string& hash, std::string_view password, const ExecutionOptions& options) {
+  const auto is_same = [&](const KeptHash& kept) { return kept.password == password && kept.hash == hash; };
+  if (take_kept_effect<KeptHash>(options, is_same) != nullptr) return true;
+  if (!graph::verify_password(hash, password)) return false;
+  keep_effect(options, KeptHash{std::string(password), hash});
+  return true;
+}
+
+}  // namespace
 
 void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
   if (settings.password) {
@@ -171,7 +184,7 @@ void AccessEditor::alter_user(const std::string& name, const UserSettings& setti
 void AccessEditor::change_own_password(std::string_view present, std::string_view wanted) {
   std::optional<UserRecord> user = graph::find_user(view(), caller());
   const std::string failure = fmt::format("User '{}' failed to alter their own password", caller());
-  if (!user || !graph::verify_password(user->password_hash, present)) {
+  if (!user || !verify_once(user->password_hash, present, context_.options())) {
     throw_error(ErrorCode::kArgument, failure + ": Invalid principal or credentials.");
   }
   if (present == wanted) reject("{}: Old password and new password cannot be the same.", failure);
