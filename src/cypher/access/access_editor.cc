@@ -7,6 +7,7 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "base/secret.h"
 #include "cypher/access/database_editor.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/runtime/kept_effects.h"
@@ -116,22 +117,23 @@ namespace {
 
 // Hashing is slow on purpose, and a run after a conflict holds up all other writers. So a statement does it once.
 struct KeptHash {
-  std::string password, hash;
+  Secret password;
+  std::string hash;
 };
 
 std::string hash_once(std::string_view password, const ExecutionOptions& options) {
-  const auto is_same = [&](const KeptHash& kept) { return kept.password == password; };
+  const auto is_same = [&](const KeptHash& kept) { return kept.password.view() == password; };
   if (const auto* kept = take_kept_effect<KeptHash>(options, is_same)) return kept->hash;
   std::string hash = graph::hash_password(password, *options.random);
-  keep_effect(options, KeptHash{std::string(password), hash});
+  keep_effect(options, KeptHash{Secret(password), hash});
   return hash;
 }
 
 bool verify_once(const std::string& hash, std::string_view password, const ExecutionOptions& options) {
-  const auto is_same = [&](const KeptHash& kept) { return kept.password == password && kept.hash == hash; };
+  const auto is_same = [&](const KeptHash& kept) { return kept.password.view() == password && kept.hash == hash; };
   if (take_kept_effect<KeptHash>(options, is_same) != nullptr) return true;
   if (!graph::verify_password(hash, password)) return false;
-  keep_effect(options, KeptHash{std::string(password), hash});
+  keep_effect(options, KeptHash{Secret(password), hash});
   return true;
 }
 
