@@ -5,6 +5,7 @@
 #include <map>
 #include <tuple>
 
+#include "cypher/runtime/kept_effects.h"
 #include "graph/access/access_rights.h"
 
 namespace graft::cypher::gds {
@@ -273,22 +274,14 @@ std::shared_ptr<const Adjacency> Projections::derived(const Projection& projecti
 
 std::shared_ptr<const Effect> repeated_effect(QueryContext& query, std::string_view procedure,
                                               const std::string& name) {
-  const std::span<std::any> ahead = effects_ahead(query);
-  const auto found = std::ranges::find_if(ahead, [&](const std::any& recorded) {
-    const SharedEffect effect = as_effect(recorded);
-    return effect != nullptr && effect->procedure == procedure && effect->graph_name == name;
+  const SharedEffect* found = take_kept_effect<SharedEffect>(query.options(), [&](const SharedEffect& effect) {
+    return effect->procedure == procedure && effect->graph_name == name;
   });
-  if (found == ahead.end()) return nullptr;
-  std::rotate(ahead.begin(), found, found + 1);
-  ++query.options().effects_passed;
-  return as_effect(ahead.front());
+  return found == nullptr ? nullptr : *found;
 }
 
 void record_effect(QueryContext& query, Effect effect) {
-  const ExecutionOptions& options = query.options();
-  if (options.effects == nullptr) return;
-  options.effects->insert(options.effects->begin() + static_cast<ptrdiff_t>(options.effects_passed++),
-                          std::make_shared<const Effect>(std::move(effect)));
+  keep_effect(query.options(), std::make_shared<const Effect>(std::move(effect)));
 }
 
 Job::Job(QueryContext& query, std::string task, std::string id)
