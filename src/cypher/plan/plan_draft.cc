@@ -28,8 +28,9 @@ void number(PlanNode* n, int* next) {
 
 }  // namespace
 
-PlanDraft::PlanDraft(std::shared_ptr<Arena> arena, std::vector<SlotInfo> slots, const graph::Catalog& catalog)
-    : plan_(std::make_shared<Plan>()), catalog_(catalog) {
+PlanDraft::PlanDraft(std::shared_ptr<Arena> arena, std::vector<SlotInfo> slots, const graph::Catalog& catalog,
+                     PlannerOptions options)
+    : plan_(std::make_shared<Plan>()), catalog_(catalog), options_(options) {
   plan_->arena = std::move(arena);
   plan_->slots = std::move(slots);
 }

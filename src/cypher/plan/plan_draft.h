@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cypher/plan/plan.h"
+#include "cypher/plan/planner_options.h"
 #include "cypher/plan/slots_of.h"
 
 namespace graft::cypher {
@@ -24,11 +25,13 @@ struct PlanStream {
 class PlanDraft {
  public:
   // slots: those of the analysed statement. The draft adds its own.
-  PlanDraft(std::shared_ptr<Arena> arena, std::vector<SlotInfo> slots, const graph::Catalog& catalog);
+  PlanDraft(std::shared_ptr<Arena> arena, std::vector<SlotInfo> slots, const graph::Catalog& catalog,
+            PlannerOptions options);
 
   Plan& plan() { return *plan_; }
   Arena* arena() const { return plan_->arena.get(); }
   const graph::Catalog& catalog() const { return catalog_; }
+  bool uses(Optimisation optimisation) const { return options_.uses(optimisation); }
   Slot new_slot(SlotKind kind);
   // A MATCH gives the length of each path and list of relationships in a slot of its own, so that length() and size()
   // need not have them built. kNoSlot: there is none.
@@ -69,6 +72,7 @@ class PlanDraft {
 
   std::shared_ptr<Plan> plan_;
   const graph::Catalog& catalog_;
+  PlannerOptions options_;
   std::map<Slot, Slot> lengths_;
   std::map<Slot, int> clauses_;
   std::vector<PlanNode*> made_;         // all operators, also those that a rewrite has dropped

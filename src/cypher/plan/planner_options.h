@@ -4,10 +4,35 @@
 
 namespace graft::cypher {
 
+// What makes a statement faster, and must never change its answer. Tests switch each of them off.
+enum class Optimisation : uint8_t {
+  kConstantFolding,
+  kPredicatePushdown,
+  kPredicateOrder,  // cheap parts of a filter first
+  kSubqueries,      // degrees for counts, unnesting, semi joins, running once
+  kLateProjection,  // values are computed only for the rows and the places that need them
+  kTopRows,
+  kJoinOrder,
+  kSampling,
+  kIndexSeeks,
+  kIndexOrder,  // ORDER BY, min and max from an index
+  kKeyLookups,
+  kHashJoins,
+  kMultiwayJoins,
+  kCountStore,
+  kProvedLabels,
+  kPathPruning,
+  kLast = kPathPruning,
+};
+
 struct PlannerOptions {
+  static constexpr uint32_t bit(Optimisation optimisation) { return 1U << static_cast<uint32_t>(optimisation); }
+  bool uses(Optimisation optimisation) const { return optimise && (disabled & bit(optimisation)) == 0; }
+
   // For tests, which compare the answers of different plans.
-  bool optimise = true;  // false: no indexes, hash joins, multiway joins, or order from an index
-  uint32_t shake = 0;    // not 0: a seed; costs are multiplied by random factors, so that any plan may be chosen
+  bool optimise = true;   // false: none of the optimisations
+  uint32_t disabled = 0;  // the bit() of each optimisation that is switched off
+  uint32_t shake = 0;     // not 0: a seed; costs are multiplied by random factors, so that any plan may be chosen
 
   // Parameters may hold nodes and relationships. A client's never do, but those of a nested statement may.
   bool entity_parameters = false;

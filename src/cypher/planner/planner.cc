@@ -10,7 +10,7 @@ namespace graft::cypher {
 PlannedStatement plan_statement(const Statement& statement, Analysis analysis, std::shared_ptr<Arena> arena,
                                 const ProcedureRegistry& procedures, const graph::GraphView& view,
                                 PlannerOptions options, const DataKnowledge& knowledge) {
-  PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog());
+  PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog(), options);
   CardinalityEstimator estimates(view, draft.catalog(), knowledge);
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
   if (options.optimise) {
