@@ -48,6 +48,15 @@ std::span<const HnswGraph::Point> links_in_layer(const Hnswlib& graph, HnswGraph
   return {list + 1, graph.getListCount(list)};
 }
 
+// 2.6 MB, for calls that are not used. Their name depends on the library's version.
+void free_update_locks(auto& graph) {
+  if constexpr (requires { graph.label_op_locks_; }) {
+    std::vector<std::mutex>().swap(graph.label_op_locks_);
+  } else {
+    std::vector<std::mutex>().swap(graph.link_list_update_locks_);
+  }
+}
+
 }  // namespace
 
 struct HnswGraph::Library final : hnswlib::SpaceInterface<double> {
@@ -56,7 +65,7 @@ struct HnswGraph::Library final : hnswlib::SpaceInterface<double> {
         graph(this, 1, std::max<size_t>(options.links, kMinHnswLinks),
               std::max<size_t>(options.build_effort, kMinBuildEffort)) {
     ++graph.M_;  // so that linking does not prune again what choose_links() has chosen
-    std::vector<std::mutex>().swap(graph.link_list_update_locks_);  // 2.6 MB, for calls that are not used
+    free_update_locks(graph);
   }
 
   size_t get_data_size() override { return quantizer.code_bytes(); }
