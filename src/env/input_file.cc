@@ -2,27 +2,18 @@
 
 #define ZLIB_CONST
 #include <zlib.h>
-#include <zstd.h>
 
 #include <algorithm>
 #include <span>
 
 #include "base/user_text.h"
+#include "env/decompressor.h"
 #include "env/zip_entry.h"
 
 namespace graft::env {
 
-class Decompressor {
- public:
-  virtual ~Decompressor() = default;
-  // Advances both buffers past the bytes read and written. Returns true at the end of a frame.
-  virtual Result<bool> step(std::string_view* in, std::span<char>* out) = 0;
-};
-
 namespace {
 
-// zlib's ways to ask for gzip's header, and for none.
-constexpr int kGzipWindow = 16 + MAX_WBITS, kDeflateWindow = -MAX_WBITS;
 constexpr size_t kCompressedReadBytes = 64 << 10;
 
 struct ForeignFormat {
@@ -65,47 +56,6 @@ bool is_neo4j_archive(std::string_view start) {
          (start.starts_with("\xAC\xED") && start.find("ustar") != std::string_view::npos);
 }
 
-class ZlibDecompressor final : public Decompressor {
- public:
-  explicit ZlibDecompressor(int window) { GRAFT_CHECK(inflateInit2(&stream_, window) == Z_OK); }
-  ~ZlibDecompressor() override { inflateEnd(&stream_); }
-
-  Result<bool> step(std::string_view* in, std::span<char>* out) override {
-    stream_.next_in = reinterpret_cast<const Bytef*>(in->data());
-    stream_.avail_in = static_cast<uInt>(in->size());
-    stream_.next_out = reinterpret_cast<Bytef*>(out->data());
-    stream_.avail_out = static_cast<uInt>(out->size());
-    const int code = inflate(&stream_, Z_NO_FLUSH);
-    in->remove_prefix(in->size() - stream_.avail_in);
-    *out = out->last(stream_.avail_out);
-    if (code == Z_OK || code == Z_BUF_ERROR) return false;
-    if (code != Z_STREAM_END) return Error{ErrorCode::kCorruption, zError(code)};
-    inflateReset(&stream_);
-    return true;
-  }
-
- private:
-  z_stream stream_{};
-};
-
-class ZstdDecompressor final : public Decompressor {
- public:
-  ~ZstdDecompressor() override { ZSTD_freeDCtx(context_); }
-
-  Result<bool> step(std::string_view* in, std::span<char>* out) override {
-    ZSTD_inBuffer from{in->data(), in->size(), 0};
-    ZSTD_outBuffer to{out->data(), out->size(), 0};
-    const size_t code = ZSTD_decompressStream(context_, &to, &from);
-    if (ZSTD_isError(code) != 0) return Error{ErrorCode::kCorruption, ZSTD_getErrorName(code)};
-    in->remove_prefix(from.pos);
-    *out = out->subspan(to.pos);
-    return code == 0;
-  }
-
- private:
-  ZSTD_DCtx* const context_ = ZSTD_createDCtx();
-};
-
 }  // namespace
 
 InputFile::InputFile() = default;
@@ -124,10 +74,10 @@ Result<std::unique_ptr<InputFile>> InputFile::open(std::unique_ptr<File> file, s
   std::string magic;
   GRAFT_TRY(input->read_raw(4, &magic));
   input->position_ = 0;
-  if (magic.starts_with("\x1f\x8b")) input->decompressor_ = std::make_unique<ZlibDecompressor>(kGzipWindow);
+  if (magic.starts_with("\x1f\x8b")) input->decompressor_ = Decompressor::create(Compression::kGzip);
   // pzstd begins with a skippable frame.
   if (magic == "\x28\xb5\x2f\xfd" || magic == "\x50\x2a\x4d\x18")
-    input->decompressor_ = std::make_unique<ZstdDecompressor>();
+    input->decompressor_ = Decompressor::create(Compression::kZstd);
   if (magic == "PK\x03\x04") GRAFT_TRY(input->open_zip_entry());
   return input;
 }
@@ -137,7 +87,7 @@ Status InputFile::open_zip_entry() {
   position_ = entry.offset;
   end_ = entry.offset + entry.bytes;
   expected_crc_ = entry.crc;
-  if (entry.deflated) decompressor_ = std::make_unique<ZlibDecompressor>(kDeflateWindow);
+  if (entry.deflated) decompressor_ = Decompressor::create(Compression::kDeflate);
   return {};
 }
 

@@ -6,6 +6,7 @@ import gzip
 import http.server
 import ssl
 import threading
+import zlib
 
 import neo4j
 import neo4j.exceptions
@@ -27,6 +28,13 @@ class Files(http.server.BaseHTTPRequestHandler):
             "/people.json": (200, {"Content-Encoding": "gzip"}, gzip.compress(b'[{"n": 1}, {"n": 2}]')),
             "/large.csv": (200, {"Content-Encoding": "gzip"}, gzip.compress(b"a\n" * (1 << 20))),
             "/cut.csv": (200, {"Content-Length": "1000"}, CSV),
+            "/cut-gzip.csv": (200, {"Content-Encoding": "gzip"}, gzip.compress(CSV)[:-9]),
+            "/cut-deflate.csv": (200, {"Content-Encoding": "deflate"}, zlib.compress(CSV)[:-6]),
+            "/members.csv": (200, {"Content-Encoding": "GZIP"}, gzip.compress(CSV[:11]) + gzip.compress(CSV[11:])),
+            "/twice.csv": (200, {"Content-Encoding": "deflate, gzip"}, gzip.compress(zlib.compress(CSV))),
+            "/charset.csv": (200, {"Content-Encoding": "UTF-8"}, CSV),
+            "/login": (302, {"Location": "/private.csv", "Set-Cookie": "ticket=1"}, b""),
+            "/private.csv": (200 if self.headers["Cookie"] == "ticket=1" else 403, {}, CSV),
             "/to": (302, {"Location": target}, b""),
             "/loop": (302, {"Location": "/loop"}, b""),
         }.get(path, (404, {}, b"missing"))
@@ -92,10 +100,20 @@ def load_failure(server, url):
 
 def test_a_listed_host_is_read(server, web):
     text = "LOAD CSV WITH HEADERS FROM $url AS row RETURN collect(row.name) AS names"
-    for path in ("/people.csv", "/to?/people.csv"):
+    for path in ("/people.csv", "/to?/people.csv", "/members.csv", "/twice.csv", "/charset.csv", "/login"):
         assert server.query(text, {"url": web.url + path}) == [{"names": ["Ann", "Bob"]}]
     text = "CALL apoc.load.json($url) YIELD value CREATE (l:Loaded {n: value.n}) RETURN sum(l.n) AS s"
     assert server.write(text, {"url": web.url + "/people.json"}) == [{"s": 3}]
+
+
+def test_a_compressed_download_that_breaks_off_fails(server, web):
+    assert "cut off" in load_failure(server, web.url + "/cut-gzip.csv")
+    assert "compressed answer" in load_failure(server, web.url + "/cut-deflate.csv")
+
+
+def test_a_cookie_does_not_outlive_its_download(server, web):
+    server.query("LOAD CSV FROM $url AS row RETURN row", {"url": web.url + "/login"})
+    assert "403" in load_failure(server, web.url + "/private.csv")
 
 
 def test_a_write_that_runs_again_does_not_download_again(server, web):

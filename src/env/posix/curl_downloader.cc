@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/version.h"
+#include "env/content_encoding.h"
 
 namespace graft::env {
 namespace {
@@ -18,8 +19,10 @@ using Deadline = std::chrono::steady_clock::time_point;
 // One request, without following a redirect.
 class Transfer {
  public:
-  explicit Transfer(const Downloader::Request& request) : request_(request) {
+  Transfer(const Downloader::Request& request, CURLSH* cookies) : request_(request) {
     if (url_ == nullptr || easy_ == nullptr || multi_ == nullptr) throw std::bad_alloc();
+    curl_easy_setopt(easy_.get(), CURLOPT_SHARE, cookies);
+    curl_easy_setopt(easy_.get(), CURLOPT_COOKIEFILE, "");  // switches cookies on, without a file
   }
   ~Transfer() { curl_multi_remove_handle(multi_.get(), easy_.get()); }
   Transfer(const Transfer&) = delete;
@@ -48,7 +51,7 @@ class Transfer {
     curl_easy_getinfo(easy_.get(), CURLINFO_REDIRECT_URL, &location);
     if (status / 100 == 3 && location != nullptr) *url = location;
     if (status / 100 != 2) return {Download::kFailed, "the server answered with status " + std::to_string(status), {}};
-    return {Download::kDone, {}, std::move(body_)};
+    return decode_content(std::move(body_), header("Content-Encoding"), request_);
   }
 
  private:
@@ -57,6 +60,15 @@ class Transfer {
     if (curl_url_get(url_.get(), which, &text, CURLU_DEFAULT_PORT) != CURLUE_OK) return {};
     const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
     return text;
+  }
+
+  // All its lines, as one list.
+  std::string header(const char* name) const {
+    std::string list;
+    curl_header* line = nullptr;
+    for (size_t i = 0; curl_easy_header(easy_.get(), name, i, CURLH_HEADER, -1, &line) == CURLHE_OK; ++i)
+      list.append(line->value).push_back(',');
+    return list;
   }
 
   void set_options() {
@@ -68,7 +80,8 @@ class Transfer {
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);  // a cancelled download does not wait for a name lookup
-    curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "");
+    curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, kAcceptedEncodings);
+    curl_easy_setopt(easy, CURLOPT_HTTP_CONTENT_DECODING, 0L);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, ("Graft/" + std::string(kVersion)).c_str());
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, this);
@@ -111,9 +124,13 @@ class Transfer {
 Download CurlDownloader::get(const Request& request) {
   constexpr int kMaxRedirects = 10;
   const Deadline deadline = std::chrono::steady_clock::now() + request.timeout;
+  // A redirect may set a cookie for its target. None outlives the download.
+  const std::unique_ptr<CURLSH, decltype(&curl_share_cleanup)> cookies(curl_share_init(), curl_share_cleanup);
+  if (cookies == nullptr) throw std::bad_alloc();
+  curl_share_setopt(cookies.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_COOKIE);
   std::string url = request.url;
   for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
-    Download download = Transfer(request).run(&url, deadline);
+    Download download = Transfer(request, cookies.get()).run(&url, deadline);
     if (redirects > 0 && download.outcome == Download::kNotAllowed) download.detail += ", to which it redirects,";
     if (url.empty()) return download;
   }
