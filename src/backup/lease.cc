@@ -46,6 +46,12 @@ Status Lease::write() {
 Status Lease::acquire() {
   GRAFT_TRY(write());
   GRAFT_TRY_ASSIGN(const std::vector<std::string> names, store_.list("leases"));
+  if (!std::ranges::binary_search(names, name_)) {
+    return Error{ErrorCode::kInvalidArgument,
+                 fmt::format("{} does not list a file that was just written, so backups would not be found there: use "
+                             "a plainer name, or a service whose listings are consistent",
+                             store_.location())};
+  }
   for (const std::string& name : names) {
     const bool prunes = name.starts_with("prune-");
     const bool conflicts = prunes || (kind_ == Kind::kPrune && name.starts_with("backup-"));

@@ -72,6 +72,12 @@ Result<S3Location> parse_s3_location(const std::string& text) {
     if (("/" + path).find(dots) != std::string::npos)
       return Error{ErrorCode::kInvalidArgument, "an S3 location cannot have the folders . and ..: leave them out"};
   }
+  // Some services drop an empty folder from a name, and then do not list the object under the name that was given.
+  if (path.find("//") != std::string::npos)
+    return Error{
+        ErrorCode::kInvalidArgument,
+        fmt::format("the S3 location {} has an empty folder, perhaps from an empty variable: write one / for //",
+                    text)};
   return S3Location{path.substr(0, slash), path.substr(slash + 1)};
 }
 

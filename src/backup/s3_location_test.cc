@@ -103,7 +103,8 @@ TEST(S3Location, OnlyNamesThatAUrlKeepsAreAccepted) {
   EXPECT_EQ(parse_s3_location("s3://b")->prefix, "");
   EXPECT_EQ(parse_s3_location("s3://b/")->text(), "s3://b");
   EXPECT_EQ(parse_s3_location("s3://b/.x/y..//")->prefix, ".x/y../");
-  for (const char* text : {"s3://", "s3:///x", "s3://b/./x", "s3://b/x/..", "s3://b/.", "s3://../x", "s3://b/x+y"})
+  for (const char* text : {"s3://", "s3:///x", "s3://b/./x", "s3://b/a//x", "s3://b//x", "s3://b/x/..", "s3://b/.",
+                           "s3://../x", "s3://b/x+y"})
     EXPECT_FALSE(parse_s3_location(text).ok()) << text;
 }
 
