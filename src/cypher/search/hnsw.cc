@@ -8,6 +8,7 @@
 #include <new>
 #include <span>
 
+#include "base/check.h"
 #include "base/checksum.h"
 
 namespace graft::cypher {
@@ -48,6 +49,48 @@ std::span<const HnswGraph::Point> links_in_layer(const Hnswlib& graph, HnswGraph
   return {list + 1, graph.getListCount(list)};
 }
 
+// The heuristic drops a candidate that is nearer to a chosen one than to the point. A vector in the middle of all, such
+// as the zeros for a missing embedding, would so be the only link of each point, and cannot link back to them all. So
+// after a round that has chosen few, the dropped candidates get another.
+std::vector<HnswGraph::Neighbour> select_neighbours(Hnswlib& graph, std::vector<HnswGraph::Neighbour> candidates,
+                                                    size_t most) {
+  constexpr size_t kFewLinks = 3;
+  std::vector<HnswGraph::Neighbour> chosen;
+  while (!candidates.empty() && chosen.size() < most) {
+    HnswQueue queue({}, candidates);
+    graph.getNeighborsByHeuristic2(queue, most - chosen.size());
+    const std::vector<HnswGraph::Neighbour> round = nearest_first(std::move(queue));
+    chosen.insert(chosen.end(), round.begin(), round.end());
+    if (round.size() > kFewLinks) break;
+    for (const HnswGraph::Neighbour& taken : round)
+      std::erase_if(candidates, [&](const auto& candidate) { return candidate.second == taken.second; });
+  }
+  return chosen;
+}
+
+void set_links(Hnswlib& graph, HnswGraph::Point point, int layer, std::span<const HnswGraph::Neighbour> links) {
+  GRAFT_CHECK(links.size() <= (layer == 0 ? graph.maxM0_ : graph.maxM_));
+  hnswlib::linklistsizeint* const list = graph.get_linklist_at_level(point, layer);
+  std::ranges::transform(links, list + 1, &HnswGraph::Neighbour::second);
+  graph.setListCount(list, static_cast<uint16_t>(links.size()));
+}
+
+void add_link(Hnswlib& graph, const VectorQuantizer& quantizer, HnswGraph::Point from, int layer,
+              HnswGraph::Neighbour to) {
+  const size_t most = layer == 0 ? graph.maxM0_ : graph.maxM_;
+  const std::span<const HnswGraph::Point> links = links_in_layer(graph, from, layer);
+  if (links.size() < most) {
+    hnswlib::linklistsizeint* const list = graph.get_linklist_at_level(from, layer);
+    list[1 + links.size()] = to.second;
+    return graph.setListCount(list, static_cast<uint16_t>(links.size() + 1));
+  }
+  std::vector<HnswGraph::Neighbour> candidates{to};
+  for (const HnswGraph::Point other : links)
+    candidates.emplace_back(quantizer.distance(graph.getDataByInternalId(from), graph.getDataByInternalId(other)),
+                            other);
+  set_links(graph, from, layer, select_neighbours(graph, std::move(candidates), most));
+}
+
 // 2.6 MB, for calls that are not used. Their name depends on the library's version.
 void free_update_locks(auto& graph) {
   if constexpr (requires { graph.label_op_locks_; }) {
@@ -64,7 +107,6 @@ struct HnswGraph::Library final : hnswlib::SpaceInterface<double> {
       : quantizer(codes),
         graph(this, 1, std::max<size_t>(options.links, kMinHnswLinks),
               std::max<size_t>(options.build_effort, kMinBuildEffort)) {
-    ++graph.M_;  // so that linking does not prune again what choose_links() has chosen
     free_update_locks(graph);
   }
 
@@ -196,8 +238,7 @@ HnswGraph::Links HnswGraph::choose_links(Point point) const {
       found.emplace(quantizer_.distance(own, graph.getDataByInternalId(earlier)), earlier);
       if (found.size() > graph.ef_construction_) found.pop();
     }
-    graph.getNeighborsByHeuristic2(found, graph.maxM_);
-    links[static_cast<size_t>(layer)] = nearest_first(std::move(found));
+    links[static_cast<size_t>(layer)] = select_neighbours(graph, nearest_first(std::move(found)), graph.maxM_);
   }
   return links;
 }
@@ -205,9 +246,9 @@ HnswGraph::Links HnswGraph::choose_links(Point point) const {
 void HnswGraph::link(const Links& links) {
   const auto point = static_cast<Point>(linked_);
   for (size_t layer = 0; layer < links.size(); ++layer) {
-    if (links[layer].empty()) continue;
-    HnswQueue chosen({}, links[layer]);
-    library_->graph.mutuallyConnectNewElement(code(point).data(), point, chosen, static_cast<int>(layer), false);
+    set_links(library_->graph, point, static_cast<int>(layer), links[layer]);
+    for (const auto& [distance, neighbour] : links[layer])
+      add_link(library_->graph, quantizer_, neighbour, static_cast<int>(layer), {distance, point});
   }
   count_as_linked();
 }

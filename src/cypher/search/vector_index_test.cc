@@ -160,6 +160,22 @@ class ManyVectors : public Vectors {
   }
 };
 
+TEST_F(ManyVectors, VectorsInTheMiddleHideNoOthers) {
+  similarity_ = graph::VectorSimilarity::kEuclidean;
+  create_index(128, "euclidean");
+  create(kCount / 2, 128);
+  for (const float component : {0.0F, 0.0F, 0.01F}) {
+    const Value middle = value_of(model_[next_] = std::vector<float>(128, component));
+    run("CREATE (:A {i: $i, v: $v})", {{"i", Value::integer(next_++)}, {"v", middle}});
+  }
+  create(kCount / 2, 128);
+  build();
+  int found = 0;
+  for (int64_t i = next_ - 1000; i < next_; i += 20) found += search(model_[i], 10).front() == i ? 1 : 0;
+  EXPECT_GE(found, 47);
+  EXPECT_GE(recall(128, 20, 10), 0.95);
+}
+
 TEST_F(ManyVectors, RecallHoldsForFilters) {
   fill(16);
   for (const int64_t percent : {90, 1}) {
