@@ -119,8 +119,15 @@ def test_json_counts_as_query_memory(tmp_path):
         wait_for(lambda: b"\ngraft_query_memory_bytes 0" in get(server, "/metrics")[2], "the memory is given back")
 
 
-def test_the_values_of_a_body_are_counted_while_parsing(standalone):
-    assert "more than 4194304 values" in message(ask(standalone, "[" + "1," * 4_200_000 + "never read")[2])
+def test_the_values_of_a_body_are_counted_while_parsing(tmp_path):
+    with Server.standalone(tmp_path, query_memory_mb=32, total_query_memory_mb=32) as server:
+        answer = ask(server.wait_serving(), "[" + "1," * 4_200_000 + "never read")[2]
+        assert "more than 4194304 values" in message(answer)
+
+
+def test_a_body_has_more_values_where_memory_allows(standalone):
+    request = {"statement": "RETURN size($rows)", "parameters": {"rows": [[0] * 1536] * 2800}}
+    assert ask(standalone, request)[2]["data"]["values"] == [[2800]]
 
 
 @pytest.mark.parametrize("tag, fields", [(RUN, 3), (BEGIN, 1), (ROUTE, 3)])

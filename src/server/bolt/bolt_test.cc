@@ -136,10 +136,6 @@ TEST(PackStream, RefusesWhatIsMalformed) {
     EXPECT_FALSE(decoded(bytes).ok());
   }
   EXPECT_FALSE(decoded(std::string(20000, '\x91')).ok());  // nested lists
-  DecodeLimits limits{.depth = 128, .values = 100};
-  const std::string many = encoded(Value::list(graph::List(101, Value())));
-  PackReader in(many);
-  EXPECT_FALSE(decode_value(&in, &limits).ok());
 }
 
 TEST(PackStream, EveryPrefixOfAValueIsRefused) {

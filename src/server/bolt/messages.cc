@@ -202,6 +202,7 @@ Result<Request> route(const graph::List& f, BoltVersion version) {
   request.routing_address = routing.text("address");
   request.bookmarks = extra.text_list(f[1], "bookmarks");
   request.database = extra.text("db");
+  request.impersonated_user = extra.text("imp_user");
   if (auto error = routing.error()) return *std::move(error);
   return finish(extra, std::move(request));
 }
@@ -301,15 +302,16 @@ Result<Request> decode_request(std::string_view message, BoltVersion version) {
 
 uint64_t decoded_bytes(std::string_view message) {
   constexpr uint64_t kAllocationBytes = 48;
-  const uint64_t most_items = 2 * uint64_t{DecodeLimits().values};  // with keys; decoding refuses more
-  uint64_t bytes = message.size(), items = 0;
+  uint64_t bytes = message.size();
   for (PackReader in(message); !in.done();) {
     const PackItem item = in.next();
     if (item.type == PackType::kInvalid) break;
     const bool is_inline = item.type == PackType::kNull || item.type == PackType::kBoolean ||
                            item.type == PackType::kInteger || item.type == PackType::kFloat;
-    bytes += sizeof(Value) + (is_inline ? 0 : kAllocationBytes);
-    if (++items > most_items) break;
+    bytes += is_inline ? 0 : kAllocationBytes;
+    // By the size that it announces, for which decoding makes room.
+    if (item.type == PackType::kList) bytes += item.size * sizeof(Value);
+    if (item.type == PackType::kMap) bytes += item.size * sizeof(graph::Map::value_type);
   }
   return bytes;
 }

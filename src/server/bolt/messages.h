@@ -81,6 +81,7 @@ struct RouteRequest {
   std::string routing_address;
   std::vector<std::string> bookmarks;
   std::string database;
+  std::string impersonated_user;
 };
 
 using Request =

@@ -350,8 +350,6 @@ class Decoder {
   Decoder(PackReader* in, DecodeLimits* limits) : in_(*in), limits_(*limits) {}
 
   Result<Value> read() {
-    if (limits_.values == 0) return malformed("The message holds too many values.");
-    --limits_.values;
     const PackItem item = in_.next();
     switch (item.type) {
       case PackType::kNull: return Value();
@@ -379,7 +377,7 @@ class Decoder {
  private:
   Result<Value> list(uint32_t size) {
     graph::List items;
-    items.reserve(std::min(size, limits_.values));
+    items.reserve(std::min<size_t>(size, in_.remaining()));
     for (uint32_t i = 0; i < size; ++i) {
       GRAFT_TRY_ASSIGN(Value item, read());
       items.push_back(std::move(item));
@@ -389,7 +387,7 @@ class Decoder {
 
   Result<Value> map(uint32_t size) {
     graph::Map entries;
-    entries.reserve(std::min(size, limits_.values));
+    entries.reserve(std::min<size_t>(size, in_.remaining()));
     constexpr uint32_t kFewKeys = 8;  // searched without a hash table
     std::unordered_set<std::string_view> seen;
     const auto is_new = [&](std::string_view key) {

@@ -30,14 +30,13 @@ void encode_value(const graph::Value& value, const ValueFormat& format, const gr
 
 struct DecodeLimits {
   uint32_t depth = 128;
-  uint32_t values = 4u << 20;  // in one message, of any kind
 };
 
 // For a server's replies: room for the deepest value inside a row, and for a plan about 500 operators deep.
-inline constexpr DecodeLimits kReplyLimits{graph::kMaxValueDepth + 24, UINT32_MAX};
+inline constexpr DecodeLimits kReplyLimits{graph::kMaxValueDepth + 24};
 
-// Reads one value. Accepts both forms of zoned date-times. Errors (kRequestInvalid): malformed, too deep, too many
-// values, a repeated map key, text that is not UTF-8, a structure not allowed as a parameter.
+// Reads one value. Accepts both forms of zoned date-times. Errors (kRequestInvalid): malformed, too deep, a
+// repeated map key, text that is not UTF-8, a structure not allowed as a parameter.
 Result<graph::Value> decode_value(PackReader* in, DecodeLimits* limits);
 
 }  // namespace graft::server

@@ -118,8 +118,8 @@ void QueryExchange::on_body(Result<std::string> body) {
   GRAFT_CHECK(services_.io.is_current());
   if (!body.ok()) return fail(body.error());
   const bool is_short = body->size() <= kShortBody;
-  auto read = [text = std::move(*body), form = head_.body, route = head_.route] {
-    return with_memory_errors([&] { return translate(text, form, route); });
+  auto read = [text = std::move(*body), form = head_.body, route = head_.route, memory = services_.memory] {
+    return with_memory_errors([&] { return translate(text, form, route, memory); });
   };
   if (is_short) return run(read());
   services_.worker.post([&io = services_.io, read = std::move(read), weak = weak_from_this()] {
@@ -130,9 +130,14 @@ void QueryExchange::on_body(Result<std::string> body) {
   });
 }
 
-Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, JsonForm form,
-                                                         const QueryRoute& route) {
-  GRAFT_TRY_ASSIGN(QueryRequest request, read_query_request(body, form, route.database));
+Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, JsonForm form, const QueryRoute& route,
+                                                         cypher::MemoryPool* pool) {
+  constexpr size_t kUnchargedValues = 4 << 20, kBytesPerValue = 64;
+  const size_t most_values = 1 + std::ranges::count_if(body, [](char c) { return c == ',' || c == '[' || c == '{'; });
+  cypher::MemoryShare memory(pool);
+  const bool has_room = most_values > kUnchargedValues && memory.resize(most_values * kBytesPerValue);
+  GRAFT_TRY_ASSIGN(QueryRequest request,
+                   read_query_request(body, form, route.database, has_room ? most_values : kUnchargedValues));
   const bool alone = route.kind == Kind::kQuery;
   if (alone && request.statement.empty()) {
     return Error{ErrorCode::kRequestInvalid,

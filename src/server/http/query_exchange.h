@@ -64,7 +64,8 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
     std::string begin, run;
     bool with_counters = false;
   };
-  static Result<Messages> translate(std::string_view body, JsonForm form, const QueryRoute& route);  // any thread
+  static Result<Messages> translate(std::string_view body, JsonForm form, const QueryRoute& route,
+                                    cypher::MemoryPool* pool);  // any thread
 
   // The entry point for tasks on the io role. Does nothing if the exchange has ended.
   template <class Work>

@@ -109,10 +109,11 @@ class BodyReader {
 
 }  // namespace
 
-Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database) {
+Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database,
+                                        size_t max_values) {
   QueryRequest request;
   if (body.find_first_not_of(" \t\r\n") != std::string_view::npos) {
-    const graph::JsonOptions options{"The body", ErrorCode::kRequestInvalid, DecodeLimits().values};
+    const graph::JsonOptions options{"The body", ErrorCode::kRequestInvalid, max_values};
     GRAFT_TRY_ASSIGN(const Value object, graph::read_json(body, options));
     if (object.type() != ValueType::kMap)
       return Error{ErrorCode::kRequestInvalid, "The body must be a JSON object, with the query as its 'statement'."};

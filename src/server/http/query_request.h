@@ -19,7 +19,8 @@ struct QueryRequest {
 };
 
 // body: empty, or a JSON object in this form. kRequestInvalid: names the field and its expected type.
-Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database);
+Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database,
+                                        size_t max_values);
 
 // LOGON's field, from the Authorization header; empty: no login. kUnauthorized: the header cannot be read.
 Result<graph::Map> read_authorization(std::string_view header);
