@@ -169,6 +169,7 @@ SessionOptions Server::session_options(Authenticator& authenticator) {
   options.receive_timeout_s = config_.receive_timeout_s;
   options.javascript_receive_timeout_s = config_.javascript_receive_timeout_s;
   options.route_to_client_address = routes_to_client_address(config_);
+  options.bolt_address = env::Address{own_member(config_).ip, config_.bolt_port}.to_string();
   options.max_unauthenticated = std::min<size_t>(options.max_unauthenticated, platform_.descriptors / 4);
   return options;
 }

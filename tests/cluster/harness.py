@@ -223,8 +223,8 @@ class Server:
         path = self.directory / "console.txt"
         return path.read_text(errors="replace") if path.exists() else ""
 
-    def driver(self, **keys):
-        return neo4j.GraphDatabase.driver(self.bolt_uri, auth=AUTH, **keys)
+    def driver(self, auth=AUTH, **keys):
+        return neo4j.GraphDatabase.driver(self.bolt_uri, auth=auth, **keys)
 
     def query(self, text, parameters=None, access=neo4j.READ_ACCESS, **keys):
         """One autocommit statement over bolt://, as a list of dicts."""
@@ -342,14 +342,14 @@ class Cluster:
         leader = self.leader()
         return [s for s in self.alive() if s is not leader]
 
-    def driver(self, first=None, **keys):
+    def driver(self, first=None, auth=AUTH, **keys):
         """A routing driver with a resolver, as in an application; first: the server that the resolver names first."""
         addresses = [neo4j.Address(s.address) for s in sorted(self.servers.values(), key=lambda s: s is not first)]
 
         def resolve(address):  # the driver asks it for every address, including those of the routing table
             return addresses if address[0] == "mycluster.com" else [address]
 
-        return neo4j.GraphDatabase.driver("neo4j://mycluster.com:9999", auth=AUTH, resolver=resolve, **keys)
+        return neo4j.GraphDatabase.driver("neo4j://mycluster.com:9999", auth=auth, resolver=resolve, **keys)
 
     def wait_serving(self, seconds=30):
         def serving():

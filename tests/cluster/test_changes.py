@@ -255,3 +255,21 @@ def test_a_consumer_on_random_members_rebuilds_the_graph_across_a_failover(clust
     for each in direct.values():
         each.close()
     assert_equal_members(cluster)
+
+
+def test_selectors_take_whole_keys_and_the_labels_of_one_state(driver):
+    name = create(driver, "DIFF")
+    run(driver, name, "CREATE CONSTRAINT FOR (p:Person) REQUIRE (p.a, p.b) IS NODE KEY")
+    run(driver, name, "CREATE (:Person:Lead {a: 1, b: 2})")
+    cursor = current(driver, name)
+    run(driver, name, "MATCH (n:Lead) SET n:Customer REMOVE n:Lead CREATE (n)-[:BOUGHT]->()-[:FOR]->(n)")
+    for node, expected in [
+        ({"labels": ["Person", "Lead"]}, 1),
+        ({"labels": ["Person", "Customer"]}, 1),
+        ({"labels": ["Lead", "Customer"]}, 0),
+        ({"key": {"b": 2, "a": 1}}, 1),
+        ({"key": {"a": 1}}, 0),
+    ]:
+        for selector in ({"select": "n", **node}, {"select": "r", "start": node}, {"select": "r", "end": node}):
+            assert len(changes(driver, name, cursor, [selector])) == expected, selector
+    assert changes(driver, name, cursor)[0]["metadata"]["connectionServer"].startswith("127.")

@@ -58,6 +58,10 @@ def test_logins_end_with_their_password(standalone, change):
     standalone.write("CREATE USER joe SET PASSWORD 'the first one' CHANGE NOT REQUIRED")
     with clients_of(standalone, ("joe", "the first one")) as clients:
         standalone.write(change)
+        wait_for(lambda: standalone.console().count("the login ends") == CLIENTS, "all threads have noticed")
+        for client in clients:
+            with pytest.raises(Failure, match="AuthorizationExpired"):
+                client.ask(BEGIN, {})
         wait_for(lambda: all(is_closed(client.socket) for client in clients), "all are closed")
 
 

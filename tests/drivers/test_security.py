@@ -13,7 +13,7 @@ import subprocess
 import neo4j
 import pytest
 import websocket
-from bolt import Bolt
+from bolt import BEGIN, Bolt, Failure
 from harness import AUTH, Cluster, Server, tls_keys, wait_for
 from neo4j.auth_management import ClientCertificate, ClientCertificateProviders
 
@@ -243,7 +243,10 @@ def test_a_new_password_ends_the_users_other_sessions_on_all_members(tmp_path):
         others = [stack.enter_context(Bolt(server.address, (5, 8), AUTH)) for server in cluster.servers.values()]
         own = stack.enter_context(Bolt(leader.address, (5, 8), AUTH))
         own.run("CALL dbms.security.changePassword($old, $new)", {"old": AUTH[1], "new": "another one"})
+        wait_for(lambda: all("the login ends" in server.console() for server in cluster.alive()), "all have noticed")
         for bolt in others:
             bolt.socket.settimeout(PATIENCE)
+            with pytest.raises(Failure, match="AuthorizationExpired"):
+                bolt.ask(BEGIN, {})
             assert bolt.socket.recv(1) == b"", "the server closes the connection"
         assert own.run("RETURN 1")[0] == [[1]]

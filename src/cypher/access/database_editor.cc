@@ -35,11 +35,11 @@ bool is_ascii_alphanumeric(char c) { return absl::ascii_isalnum(static_cast<unsi
 
 }  // namespace
 
-void require_database_format(const QueryContext& context, std::string_view what) {
-  if (graph::may_write_format(context.view(), graph::kFormatWithDatabases)) return;
+void require_format(const QueryContext& context, uint8_t format, std::string_view what) {
+  if (graph::may_write_format(context.view(), format)) return;
   throw_error(ErrorCode::kUnsupported,
               fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held",
-                          what, graph::kFormatWithDatabases));
+                          what, format));
 }
 
 std::string checked_database_name(std::string_view name) {
@@ -81,7 +81,7 @@ uint64_t DatabaseEditor::now_ms() const {
 }
 
 graph::GraphTransaction& DatabaseEditor::writer() {
-  require_database_format(context_, "Changing databases and aliases");
+  require_format(context_, graph::kFormatWithDatabases, "Changing databases and aliases");
   return context_.writer();
 }
 

@@ -10,11 +10,12 @@
 
 #include "cypher/access/access_editor.h"
 #include "graph/access/database_records.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::cypher {
 
-// kUnsupported, with the remedy, while the cluster's format has no databases.
-void require_database_format(const QueryContext& context, std::string_view what);
+// kUnsupported, with the remedy, while the cluster's format is older.
+void require_format(const QueryContext& context, uint8_t format, std::string_view what);
 // A new name as it is stored: by Neo4j's rules, which fold it to lower case, or by TuGraph's, which do not.
 std::string checked_database_name(std::string_view name);
 std::string checked_graph_name(std::string_view name);

@@ -67,7 +67,7 @@ class ChangeRows final : public ProcedureRows {
     const graph::CommitAuthor& author = stream_.origin().author;
     const auto address = [](const std::string& text) { return text.empty() ? Value() : Value::string(text); };
     return Value::map({{"executingUser", Value::string(author.user)},
-                       {"authenticatedUser", Value::string(author.user)},
+                       {"authenticatedUser", Value::string(author.authenticated_user())},
                        {"captureMode", Value::string(stream_.mode() == graph::Enrichment::kFull ? "FULL" : "DIFF")},
                        {"connectionType", Value::string("bolt")},
                        {"connectionClient", address(author.client)},

@@ -57,6 +57,7 @@ class CommitRows final : public ProcedureRows {
     const graph::Fragment& commit = history_.fragment();
     const graph::CommitAuthor author = graph::decode_origin(summary.origin, commit.time_us).author;
     const bool shown = caller_.rights == nullptr || author.user == caller_.user ||
+                       author.authenticated_user() == caller_.user ||
                        caller_.rights->allows(graph::PrivilegeAction::kShowTransaction, author.user);
     *row = {history_number(commit.tx), graph::time_value(commit.time_us), shown ? Value::string(author.user) : Value(),
             shown ? graph::metadata_value(author) : Value()};
@@ -64,6 +65,7 @@ class CommitRows final : public ProcedureRows {
                                                   kRelationshipUpdated, kRelationshipDeleted}),
                       std::back_inserter(*row));
     row->push_back(Value::boolean(!summary.schema_changes.empty()));
+    row->push_back(shown ? Value::string(author.authenticated_user()) : Value());
     return true;
   }
 
@@ -90,7 +92,7 @@ std::unique_ptr<ProcedureRows> purge_history(const ProcedureCall& call) {
 
 graph::UndoPlan undo_plan(const ProcedureCall& call, const graph::GraphView& view) {
   const int64_t tx = call.arguments[0].as_integer();
-  if (!graph::has_history(view.reader())) require_database_format(call.query, "The history");
+  if (!graph::has_history(view.reader())) require_format(call.query, graph::kFormatWithDatabases, "The history");
   return unwrap(graph::UndoPlan::make(view, static_cast<graph::TxId>(tx), history_time_us(call)));
 }
 
@@ -178,6 +180,7 @@ void add_history_procedures(ProcedureRegistry& registry) {
                       {"nodesCreated", "nodesUpdated", "nodesDeleted", "relationshipsCreated", "relationshipsUpdated",
                        "relationshipsDeleted"});
   commit.push_back({"schemaChanged", "BOOLEAN"});
+  commit.push_back({"authenticatedUser", "STRING?"});
   registry.add_reading("db.history", {{"before", "INTEGER?", Value()}}, std::move(commit),
                        "The commits that can be undone, newest first; with `before`, only those with lower txIds.",
                        [](const ProcedureCall& call) { return std::make_unique<CommitRows>(call); });

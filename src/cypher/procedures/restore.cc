@@ -31,7 +31,7 @@ void check_may_fill(const ProcedureCall& call, const std::string& name) {
 
 std::vector<std::vector<graph::Value>> begin_restore(const ProcedureCall& call) {
   const graph::GraphView& view = call.query.view();
-  require_database_format(call.query, "Restoring one database");
+  require_format(call.query, graph::kFormatWithDatabases, "Restoring one database");
   const Result<std::string> name = stored_database_name(call.arguments[0].as_string());
   if (!name.ok()) throw_error(name.error().code, name.error().message);
   const std::optional<graph::DatabaseRecord> replaced = graph::find_database(view, *name);

@@ -199,6 +199,10 @@ bool AccessRights::allows_in(std::string_view database, PrivilegeAction action, 
   return granted;
 }
 
+bool AccessRights::is_granted_for_some(PrivilegeAction action) const {
+  return std::ranges::any_of(privileges_, [&](const Privilege& p) { return !p.deny && covers(p.action, action); });
+}
+
 bool AccessRights::may_know_of(std::string_view database) const {
   return database == home_ || allows_in(database, kAccess) || allows_in(database, kStart) ||
          allows_in(database, kStop) || allows(kCreateDatabase) || allows(kDropDatabase) || allows(kSetDatabaseAccess);

@@ -87,6 +87,7 @@ constexpr auto kInfos = std::to_array<PrivilegeInfo>({
     {kAlterAlias, Scope::kDbms, Detail::kNone, "alter_alias", "ALTER ALIAS"},
     {kShowAlias, Scope::kDbms, Detail::kNone, "show_alias", "SHOW ALIAS"},
     {kAliasManagement, Scope::kDbms, Detail::kNone, "alias_management", "ALIAS MANAGEMENT"},
+    {kImpersonate, Scope::kDbms, Detail::kUsers, "impersonate", "IMPERSONATE"},
     {kAllOnDbms, Scope::kDbms, Detail::kNone, "dbms_actions", "ALL DBMS? PRIVILEGES?"},
     {kLoad, Scope::kAllData, Detail::kNone, "load", "LOAD"},
 });
@@ -156,8 +157,7 @@ bool covers(PrivilegeAction wide, PrivilegeAction action) {
     case kDatabaseManagement: return is_between(action, kCreateDatabase, kSetDatabaseAccess);
     case kAliasManagement: return is_between(action, kCreateAlias, kShowAlias);
     case kAllOnDbms:
-      return is_between(action, kExecuteProcedure, kShowSettings) ||
-             is_between(action, kCreateDatabase, kAliasManagement);
+      return is_between(action, kExecuteProcedure, kShowSettings) || is_between(action, kCreateDatabase, kImpersonate);
     default: return false;
   }
 }

@@ -86,6 +86,8 @@ enum class PrivilegeAction : uint8_t {
   kAlterAlias = 131,
   kShowAlias = 132,
   kAliasManagement = 133,
+  // On the DBMS, from kFormatWithImpersonation on
+  kImpersonate = 134,
 };
 
 enum class PrivilegeScope : uint8_t { kGraph, kDatabase, kDbms, kAllData };
@@ -96,7 +98,7 @@ enum class PrivilegeDetail : uint8_t {
   kElements,    // labels or types
   kProperties,  // property keys, and labels or types
   kLabels,      // SET LABEL a, b
-  kUsers,       // whose transactions
+  kUsers,       // whose transactions, or whom to impersonate
   kNames,       // patterns of procedures, functions or settings
 };
 

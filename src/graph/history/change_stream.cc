@@ -79,7 +79,8 @@ Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, 
 }
 
 ChangeStream::ChangeStream(const GraphView& view, const StreamCursor& from, std::vector<Selector> selectors)
-    : from_(from),
+    : view_(view),
+      from_(from),
       selectors_(selectors.empty() ? std::vector<Selector>(1) : std::move(selectors)),
       events_(view.reader(), from.seq == StreamCursor::kEndOfCommit ? from.tx + 1 : from.tx,
               from.seq == StreamCursor::kEndOfCommit ? 0 : from.seq + 1) {}
@@ -92,6 +93,24 @@ void ChangeStream::open_commit() {
     if (selector.matches(origin_.author)) candidates_.push_back(&selector);
 }
 
+// A relationship's event has the labels that its ends had before the commit. The nodes' own events tell the rest.
+Status ChangeStream::read_relabelled_nodes() {
+  if (std::exchange(relabelled_in_, opened_) == opened_) return {};
+  relabelled_.clear();
+  const auto count = [&](EventType type) { return events_.summary().counts[static_cast<size_t>(type)]; };
+  if (count(EventType::kNodeUpdated) == 0) return {};
+  EventCursor updates(view_.reader(), opened_, count(EventType::kNodeCreated) + count(EventType::kRelationshipCreated));
+  EncodedEvent encoded;
+  Event update;
+  for (uint64_t left = count(EventType::kNodeUpdated); left > 0 && updates.next(&encoded); --left) {
+    WorkMeter::steps(1);
+    if (!decode_event(encoded, Enrichment::kOff, &update)) return damaged_history();
+    if (!update.labels_removed.empty() || !update.labels_added.empty())
+      relabelled_[encoded.id] = {update.labels_removed, update.labels_added};
+  }
+  return updates.status();
+}
+
 Result<bool> ChangeStream::next() {
   for (EncodedEvent encoded; events_.next(&encoded);) {
     if (events_.tx() != opened_) open_commit();
@@ -100,7 +119,8 @@ Result<bool> ChangeStream::next() {
     for (const Selector* selector : candidates_) {
       if (!selector->matches(encoded)) continue;
       if (!std::exchange(decoded, true) && !decode_event(encoded, mode(), &event_)) return damaged_history();
-      if (selector->matches(event_)) return true;
+      if (selector->tests_labels_of_ends()) GRAFT_TRY(read_relabelled_nodes());
+      if (selector->matches(event_, relabelled_)) return true;
     }
   }
   GRAFT_TRY(events_.status());

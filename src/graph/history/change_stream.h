@@ -47,7 +47,9 @@ class ChangeStream {
 
  private:
   void open_commit();
+  Status read_relabelled_nodes();
 
+  const GraphView& view_;
   const StreamCursor from_;
   const std::vector<Selector> selectors_;
   EventCursor events_;
@@ -55,6 +57,8 @@ class ChangeStream {
   RecordOrigin origin_;
   std::vector<const Selector*> candidates_;  // those that match the commit's author
   Event event_;
+  RelabelledNodes relabelled_;
+  TxId relabelled_in_ = 0;
 };
 
 }  // namespace graft::graph

@@ -25,11 +25,12 @@ void encode_header(const CommitHeader& header, std::string* out) {
   if (!header.options.keeps_records()) return;
   w.bytes(author.user);
   w.bytes(author.metadata);
-  if (header.options.capture == Enrichment::kOff) return;
+  if (header.options.capture == Enrichment::kOff && author.impersonator.empty()) return;
   w.varint(header.member);
   w.varint(author.start_us == 0 ? 0 : header.time_us - std::min(author.start_us, header.time_us));
   w.bytes(author.client);
   w.bytes(author.server);
+  if (!author.impersonator.empty()) w.bytes(author.impersonator);  // older programs keep it without reading it
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -54,6 +55,7 @@ RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
   origin.author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
   origin.author.client = in.bytes();
   origin.author.server = in.bytes();
+  origin.author.impersonator = in.bytes();
   return origin;
 }
 

@@ -23,12 +23,14 @@ struct HistoryOptions {
 // With the defaults for those that are not set.
 HistoryOptions history_options(const DatabaseOptions& options);
 
-// Who makes a commit. Without enrichment only the user and the metadata are kept.
+// Who makes a commit. Without enrichment only the users and the metadata are kept.
 struct CommitAuthor {
-  std::string user;            // empty: the cluster itself
-  std::string metadata;        // the transaction's, an encoded map; empty: none
-  std::string client, server;  // the addresses of the connection
-  uint64_t start_us = 0;       // since 1970, like all times here
+  std::string user;               // empty: the cluster itself
+  std::string metadata;           // the transaction's, an encoded map; empty: none
+  std::string client, server;     // the addresses of the connection
+  uint64_t start_us = 0;          // since 1970, like all times here
+  std::string impersonator = {};  // who has logged in, if that is not `user`
+  const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
 };
 
 struct CommitHeader {

@@ -41,7 +41,7 @@ PropertyList properties_of(const GraphView& view, EntityRef entity);
 // In a list that is sorted by key. Null: it is not there.
 const Value* find_property(const PropertyList& properties, PropertyKeyId key);
 
-// A commit's events are in this order, in which another graph can apply them one by one. The numbers are stored.
+// A commit's events are in this order, in which another graph can apply them by their ids. The numbers are stored.
 enum class EventType : uint8_t {
   kNodeCreated,
   kRelationshipCreated,

@@ -58,7 +58,7 @@ class Selector::Parser {
       return tokens(name, value, catalog_.key_tokens(), &out_.changes_to_);
     } else if (name == "executingUser" || name == "authenticatedUser") {
       GRAFT_TRY(expect(name, value, ValueType::kString));
-      out_.users_.emplace_back(value.as_string());
+      (name == "executingUser" ? out_.executing_user_ : out_.authenticated_user_) = value.as_string();
     } else if (name == "txMetadata") {
       GRAFT_TRY(expect(name, value, ValueType::kMap));
       out_.metadata_ = value.as_map();
@@ -112,22 +112,25 @@ Result<Selector> Selector::parse(const Value& map, const GraphView& view) {
   return selector;
 }
 
-bool Selector::Identity::matches(uint64_t entity, const EntityIdentity& identity,
-                                 const std::vector<LabelId>& labels_added) const {
-  const auto has_label = [&](LabelId label) {
-    return absl::c_linear_search(identity.labels, label) || absl::c_linear_search(labels_added, label);
+bool Selector::Identity::matches(uint64_t entity, const EntityIdentity& identity, const LabelChange& change) const {
+  const auto had = [&](LabelId label) { return absl::c_linear_search(identity.labels, label); };
+  const auto has = [&](LabelId label) {
+    return had(label) ? !absl::c_linear_search(change.removed, label) : absl::c_linear_search(change.added, label);
   };
-  const auto has_key_value = [&](const auto& wanted) {
-    return absl::c_any_of(identity.keys, [&](const EntityKey& k) {
-      return absl::c_any_of(
-          k.values, [&](const auto& p) { return p.first == wanted.first && equivalent(p.second, wanted.second); });
-    });
+  const auto is_key = [&](const EntityKey& k) {
+    return k.values.size() == key.size() && absl::c_all_of(key, [&](const auto& wanted) {
+             return absl::c_any_of(k.values, [&](const auto& p) {
+               return p.first == wanted.first && equivalent(p.second, wanted.second);
+             });
+           });
   };
-  return id.value_or(entity) == entity && absl::c_all_of(labels, has_label) && absl::c_all_of(key, has_key_value);
+  return id.value_or(entity) == entity && (absl::c_all_of(labels, had) || absl::c_all_of(labels, has)) &&
+         (key.empty() || absl::c_any_of(identity.keys, is_key));
 }
 
 bool Selector::matches(const CommitAuthor& author) const {
-  if (!absl::c_all_of(users_, [&](const std::string& user) { return user == author.user; })) return false;
+  if (executing_user_ && *executing_user_ != author.user) return false;
+  if (authenticated_user_ && *authenticated_user_ != author.authenticated_user()) return false;
   if (metadata_.empty()) return true;
   const Value metadata = metadata_value(author);
   return absl::c_all_of(metadata_, [&](const auto& wanted) {
@@ -141,13 +144,18 @@ bool Selector::matches(const EncodedEvent& event) const {
          own_.id.value_or(event.id) == event.id;
 }
 
-bool Selector::matches(const Event& event) const {
+bool Selector::matches(const Event& event, const RelabelledNodes& relabelled) const {
   const auto changed = [&](PropertyKeyId key) {
     return find_property(event.before, key) != nullptr || find_property(event.after, key) != nullptr;
   };
-  return absl::c_all_of(changes_to_, changed) && own_.matches(event.entity.id(), event.identity, event.labels_added) &&
-         (!type_ || *type_ == event.relationship.type) && start_.matches(event.relationship.start, event.start, {}) &&
-         end_.matches(event.relationship.end, event.end, {});
+  const auto end_matches = [&](const Identity& wanted, NodeId node, const EntityIdentity& identity) {
+    const auto found = relabelled.find(node);
+    return wanted.matches(node, identity, found == relabelled.end() ? LabelChange() : found->second);
+  };
+  return absl::c_all_of(changes_to_, changed) &&
+         own_.matches(event.entity.id(), event.identity, {event.labels_removed, event.labels_added}) &&
+         (!type_ || *type_ == event.relationship.type) && end_matches(start_, event.relationship.start, event.start) &&
+         end_matches(end_, event.relationship.end, event.end);
 }
 
 }  // namespace graft::graph

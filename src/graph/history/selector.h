@@ -6,9 +6,16 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "graph/history/event.h"
 
 namespace graft::graph {
+
+struct LabelChange {
+  std::vector<LabelId> removed, added;
+};
+using RelabelledNodes = absl::flat_hash_map<NodeId, LabelChange>;  // by one commit
 
 class Selector {
  public:
@@ -18,14 +25,16 @@ class Selector {
   // The first two spare the decoding of most events that do not match.
   bool matches(const CommitAuthor& author) const;
   bool matches(const EncodedEvent& event) const;
-  bool matches(const Event& event) const;
+  // relabelled: is read only for a relationship, and only if tests_labels_of_ends().
+  bool matches(const Event& event, const RelabelledNodes& relabelled) const;
+  bool tests_labels_of_ends() const { return !start_.labels.empty() || !end_.labels.empty(); }
 
  private:
   struct Identity {
     std::optional<uint64_t> id;  // kNoId: no entity of this database
     std::vector<LabelId> labels;
     PropertyList key;
-    bool matches(uint64_t entity, const EntityIdentity& identity, const std::vector<LabelId>& labels_added) const;
+    bool matches(uint64_t entity, const EntityIdentity& identity, const LabelChange& change) const;
   };
   class Parser;
 
@@ -34,7 +43,7 @@ class Selector {
   std::vector<PropertyKeyId> changes_to_;
   std::optional<TypeId> type_;
   Identity own_, start_, end_;
-  std::vector<std::string> users_;  // executing and authenticated are the same
+  std::optional<std::string> executing_user_, authenticated_user_;
   Map metadata_;
 };
 

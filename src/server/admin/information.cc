@@ -22,7 +22,7 @@ Value shown_text(std::string_view s) { return Value::string(s); }
 // Every user may see and terminate their own transactions.
 bool may(const cypher::ProcedureContext& caller, graph::PrivilegeAction action, const RunningTransaction& transaction) {
   const std::string& owner = transaction.origin().user;
-  return caller.rights == nullptr || owner == caller.user ||
+  return caller.rights == nullptr || owner == caller.user || transaction.origin().impersonator == caller.user ||
          caller.rights->allows_in(transaction.database(), action, owner);
 }
 

@@ -70,6 +70,7 @@ std::string AuditLog::line_of(const AuditEntry& entry, uint64_t unlisted) const 
   json["node"] = options_.member;
   json["event"] = event_name(entry.event);
   if (!entry.user.empty()) json["user"] = entry.user;
+  if (!entry.impersonator.empty()) json["authenticatedUser"] = entry.impersonator;
   if (!entry.client.empty()) json["client"] = entry.client;
   if (!entry.database.empty()) json["database"] = entry.database;
   if (!entry.text.empty()) {

@@ -24,10 +24,11 @@ enum class AuditEvent : uint8_t { kStart, kStop, kLogin, kUsers, kMembers, kSche
 
 struct AuditEntry {
   AuditEvent event = AuditEvent::kStatement;
-  std::string user, client;   // client: address and port
-  std::string text;           // the statement without passwords, or the configuration at startup
-  std::string result;         // "ok", or the status that the client gets: Neo.ClientError...
-  std::string database = {};  // in which the statement ran; empty: `default` or `system`
+  std::string user, client;       // client: address and port
+  std::string text;               // the statement without passwords, or the configuration at startup
+  std::string result;             // "ok", or the status that the client gets: Neo.ClientError...
+  std::string database = {};      // in which the statement ran; empty: `default` or `system`
+  std::string impersonator = {};  // who has logged in, if that is not `user`
 };
 std::string audit_result(const Status& status);
 AuditEntry audit_entry(AuditEvent event, std::string user, std::string client, std::string text, const Status& status);

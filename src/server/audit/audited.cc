@@ -23,12 +23,13 @@ std::optional<AuditEvent> audited_as(const AuditLog* log, const cypher::Prepared
 void trace_change(const AuditEntry& entry) {
   std::string text = entry.text.substr(0, 1000);
   std::ranges::replace(text, '\n', ' ');
+  const std::string user =
+      env::printable(entry.impersonator.empty() ? entry.user : entry.impersonator + " as " + entry.user);
   if (entry.result == "ok") {
-    env::trace(env::TraceLevel::kInfo, "admin", "{} from {} ran: {}", env::printable(entry.user), entry.client,
-               env::printable(text));
+    env::trace(env::TraceLevel::kInfo, "admin", "{} from {} ran: {}", user, entry.client, env::printable(text));
   } else if (entry.result == neo4j_status(ErrorCode::kForbidden)) {
-    env::trace_limited(env::TraceLevel::kWarning, "admin", "{} from {} may not run: {}", env::printable(entry.user),
-                       entry.client, env::printable(text));
+    env::trace_limited(env::TraceLevel::kWarning, "admin", "{} from {} may not run: {}", user, entry.client,
+                       env::printable(text));
   }
 }
 

@@ -99,6 +99,12 @@ MemberLink::Reader reader_into(const std::shared_ptr<MemberReadInbox>& inbox) {
 
 }  // namespace
 
+MemberClients::MemberClients(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login,
+                             std::string_view impersonated_user)
+    : services_(std::move(services)), client_(std::move(client)), login_(std::move(login)) {
+  if (!impersonated_user.empty()) options_.emplace_back("imp_user", graph::Value::string(impersonated_user));
+}
+
 MemberClients::~MemberClients() {  // a worker may be the last owner
   if (!links_.empty()) services_->io.post([links = std::move(links_)] {});
 }
@@ -130,8 +136,8 @@ std::vector<uint64_t> MemberClients::ids() const {
 std::unique_ptr<cypher::MemberRows> MemberClients::run(uint64_t member, std::string_view database,
                                                        std::string_view text, graph::Map parameters) {
   const auto id = static_cast<raft::MemberId>(member);
-  std::string request =
-      bolt_request::run(text, std::move(parameters), {.database = std::string(database), .read_only = true});
+  std::string request = bolt_request::run(text, std::move(parameters),
+                                          {.database = std::string(database), .read_only = true, .more = options_});
   const auto inbox = std::make_shared<MemberReadInbox>();
   auto rows = std::make_unique<MemberReadRows>(services_, id, inbox);
   services_->io.post([self = shared_from_this(), id, request = std::move(request), inbox]() mutable {
@@ -159,11 +165,12 @@ void MemberClients::collect(raft::MemberId member, std::string_view text, graph:
     io.cancel(timer);
     status.ok() ? done(std::move(answer->rows)) : done(status.error());
   };
-  link->run(
-      bolt_request::run(
-          text, std::move(parameters),
-          {.database = std::string(graph::kSystemDatabase), .bookmark = std::string(bookmark), .read_only = true}),
-      std::move(reader));
+  link->run(bolt_request::run(text, std::move(parameters),
+                              {.database = std::string(graph::kSystemDatabase),
+                               .bookmark = std::string(bookmark),
+                               .read_only = true,
+                               .more = options_}),
+            std::move(reader));
 }
 
 }  // namespace graft::server

@@ -20,9 +20,9 @@ class MemberClients final : public cypher::OtherMembers, public std::enable_shar
   using Rows = std::vector<graph::Value>;  // maps, by column
   using Done = std::function<void(Result<Rows>)>;
 
-  // client: "address:port".
-  MemberClients(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login)
-      : services_(std::move(services)), client_(std::move(client)), login_(std::move(login)) {}
+  // client: "address:port". impersonated_user: empty for none.
+  MemberClients(std::shared_ptr<const StatementServices> services, std::string client, ClientLogin login,
+                std::string_view impersonated_user);
   ~MemberClients() override;
 
   std::vector<uint64_t> ids() const override;
@@ -42,6 +42,7 @@ class MemberClients final : public cypher::OtherMembers, public std::enable_shar
   const std::shared_ptr<const StatementServices> services_;
   const std::string client_;
   const ClientLogin login_;
+  graph::Map options_;  // of each request
   std::map<raft::MemberId, std::vector<std::shared_ptr<MemberLink>>> links_;
   bool hung_up_ = false;
 };

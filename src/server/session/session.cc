@@ -4,10 +4,13 @@
 
 #include "env/trace_limited.h"
 #include "server/statement/failure_cause.h"
+#include "server/statement/refusals.h"
 
 namespace graft::server {
 namespace {
 
+constexpr std::string_view kLargeMessage =
+    "a message of this size. Send the data in smaller batches, or raise the limit";
 // Longer messages are decoded on a worker, to keep the io role responsive.
 constexpr size_t kLongMessageBytes = size_t{256} << 10;
 constexpr size_t kUnchargedMessageBytes = size_t{4} << 10;
@@ -28,7 +31,7 @@ Result<Request> decode_and_wipe(std::string* message, BoltVersion version) {
 
 Error refuse_message(std::string* message, const cypher::MemoryShare& memory) {
   wipe(message);
-  return memory.refusal("a message of this size");
+  return memory.refusal(kLargeMessage);
 }
 
 // Decoded values can take fifty times the size of their message. A statement keeps the charge while it has them.
@@ -97,8 +100,7 @@ void Session::on_data(std::string_view bytes) {
       case BoltChannel::Input::kTaken: return;
       case BoltChannel::Input::kRefused: return close();
       case BoltChannel::Input::kTooLong: return end(true);  // a graceful close would keep reading for a while
-      case BoltChannel::Input::kNoMemory:
-        return fail_and_close(services_.limits.memory_pool->refusal("a message of this size"));
+      case BoltChannel::Input::kNoMemory: return fail_and_close(services_.limits.memory_pool->refusal(kLargeMessage));
     }
   });
 }
@@ -170,6 +172,8 @@ void Session::handle_decoded(Result<Request> request, bool logged_in) {
     return fail_and_close({ErrorCode::kRequestInvalid,
                            fmt::format("{} is not expected in the connection's state.", request_name(*request))});
   }
+  if (login_expired_ && !is_one_of<ResetRequest, RollbackRequest, LogoffRequest, GoodbyeRequest>(*request))
+    return fail_and_close(login_expired_error());
   dispatch(*request);
 }
 
@@ -249,7 +253,8 @@ void Session::drop_work() {
 }
 
 void Session::fail(const Error& symptom) {
-  const Error error = failure_cause(symptom, services_.replica, entry_.get());
+  const bool ended_by_login = login_expired_ && symptom.code == ErrorCode::kAuthorizationExpired;
+  const Error error = ended_by_login ? login_expired_error() : failure_cause(symptom, services_.replica, entry_.get());
   if (error.code == ErrorCode::kOverloaded)
     env::trace_limited(env::TraceLevel::kWarning, "server", "a queue is full, {} is refused: {}", channel_.peer(),
                        error.message);

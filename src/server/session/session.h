@@ -46,6 +46,7 @@ struct SessionOptions {
   // How long drivers are told to wait for a silent server.
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
+  std::string bolt_address = {};  // of this member
 };
 
 // What the sessions of one io role use.
@@ -72,8 +73,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
     return waits_for() != Wait::kNothing || state_ == State::kStreaming || state_ == State::kTransaction ||
            state_ == State::kOnLeader;
   }
-  // Closes the session if its user's password has changed since the login, except by this session. stamp_of: the stamp
-  // of a user's current password.
+  // Ends the login if its user's password has changed since, except by this session. The connection stays open until
+  // its client can be told. stamp_of: the stamp of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
   // Ends a statement or transaction whose database has been stopped or dropped.
   void check_database(const graph::GraphView& newest);
@@ -121,7 +122,10 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_logoff();
   void logged_in(User user);
   void gave_password();
-  const StatementSetting& setting_for_work();
+  Status impersonate(const std::string& user);
+  void renew_member_clients();
+  StatementSetting setting_for_work() const;
+  void note_rights(const std::shared_ptr<const graph::AccessRights>& rights);
 
   // session_work.cc: statements and transactions
   void handle_run(RunRequest& request);
@@ -172,7 +176,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::string user_agent_;
   std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;
-  uint64_t password_stamp_ = 0;          // 0: there was no login
+  uint64_t password_stamp_ = 0;  // 0: there was no login
+  bool login_expired_ = false;
   env::Duration new_password_until_{0};  // it has given the leader one, so the stamp may change until then
   const bool may_forward_;               // writes, to the leader
   bool routes_itself_ = false;           // the client asks for routing tables
@@ -182,6 +187,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
 
   // The statement or transaction under way.
   NotificationFilter notifications_;
+  std::string impersonated_;       // empty: nobody
+  std::string home_database_;      // of the user for whom it runs
   std::string database_;           // in which the last statement ran
   bool in_home_database_ = false;  // its request named no database
   bool gives_password_ = false;    // it may change the session user's password

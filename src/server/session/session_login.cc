@@ -18,6 +18,7 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kMessageLimit = size_t{256} << 20;
+constexpr size_t kLongestImpersonatedName = 256;  // it reaches errors and the audit log
 // Drivers identify the server by this string; some require Neo4j's name and a known version.
 const std::string kServerAgent = fmt::format("Neo4j/{}-graft.{}", kNeo4jVersion, kVersion);
 
@@ -128,9 +129,7 @@ void Session::logged_in(User user) {
       return fail_and_close(login_expired_error());  // while its password was checked
     setting_.rights = services_.rights->of(setting_.user, newest);
   }
-  members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_);
-  setting_.members = members_;
-  setting_.other_members = members_;
+  renew_member_clients();
   listed_.emplace(services_.connections,
                   OpenConnection{number_, services_.clock.wall(), setting_.user, user_agent_, setting_.client});
   const bool by_hello = state_ == State::kConnected;
@@ -151,16 +150,44 @@ void Session::gave_password() {
   password_stamp_ = now;
 }
 
+void Session::renew_member_clients() {
+  if (members_ != nullptr) members_->hang_up();
+  members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_, impersonated_);
+  setting_.members = members_;
+  setting_.other_members = members_;
+}
+
+// Only notes the wish. The privilege is checked wherever a statement takes its rights.
+Status Session::impersonate(const std::string& user) {
+  const std::string_view other = user == setting_.user ? std::string_view() : user;
+  if (other == impersonated_) return {};
+  if (services_.disable_auth)
+    return Error{ErrorCode::kForbidden, "Impersonation needs authentication, and this server runs with disable_auth."};
+  if (other.size() > kLongestImpersonatedName)
+    return Error{ErrorCode::kForbidden, "Cannot impersonate that user: no user has so long a name."};
+  impersonated_ = other;
+  renew_member_clients();
+  return {};
+}
+
 // The setting of the next statement or transaction.
-const StatementSetting& Session::setting_for_work() {
+StatementSetting Session::setting_for_work() const {
+  StatementSetting setting = setting_;
   const bool may_change = new_password_until_ > env::Duration(0) && new_password_until_ > services_.clock.monotonic();
-  setting_.password_stamp = may_change ? 0 : password_stamp_;
-  return setting_;
+  setting.password_stamp = may_change ? 0 : password_stamp_;
+  if (!impersonated_.empty()) setting.impersonator = std::exchange(setting.user, impersonated_);
+  return setting;
+}
+
+// Those with which a statement has run. The session keeps only its own user's.
+void Session::note_rights(const std::shared_ptr<const graph::AccessRights>& rights) {
+  if (impersonated_.empty()) setting_.rights = rights;
+  home_database_ = rights == nullptr ? graph::kDefaultDatabase : std::string_view(rights->home_database());
 }
 
 void Session::check_login(const std::function<uint64_t(const std::string& user)>& stamp_of) {
   GRAFT_CHECK(services_.io.is_current());
-  if (state_ < State::kReady || state_ == State::kClosed || password_stamp_ == 0) return;
+  if (state_ < State::kReady || state_ == State::kClosed || password_stamp_ == 0 || login_expired_) return;
   // The awaited work may be what changes the password. The leader checks a forwarded client itself.
   if (waits_for() == Wait::kCommit || waits_for() == Wait::kLeader) return;
   const uint64_t now = stamp_of(setting_.user);
@@ -169,12 +196,15 @@ void Session::check_login(const std::function<uint64_t(const std::string& user)>
     password_stamp_ = now;
     return;
   }
-  env::trace(env::TraceLevel::kInfo, "bolt", "{}: closing: the password of {} has been changed", channel_.peer(),
+  env::trace(env::TraceLevel::kInfo, "bolt", "{}: the login ends: the password of {} has been changed", channel_.peer(),
              setting_.user);
-  close();
+  login_expired_ = true;
+  end_work(login_expired_error());
 }
 
 void Session::handle_logoff() {
+  login_expired_ = false;
+  impersonated_.clear();
   password_stamp_ = 0;
   leader_ = nullptr;  // these are logged in as the previous user
   if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();

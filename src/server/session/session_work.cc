@@ -31,8 +31,7 @@ bool expects_leader(const replication::ReplicaStatus& status) {
 }  // namespace
 
 Status Session::take_extra(const TransactionExtra& extra) {
-  if (!extra.impersonated_user.empty() && extra.impersonated_user != setting_.user)
-    return Error{ErrorCode::kForbidden, "Acting for another user (imp_user) is not supported."};
+  GRAFT_TRY(impersonate(extra.impersonated_user));
   notifications_ = extra.notifications.over(connection_notifications_);
   return {};
 }
@@ -70,7 +69,7 @@ void Session::run_autocommit(RunRequest& request) {
   statement_ =
       std::make_shared<AutocommitStatement>(*this, setting_for_work(), std::move(statement), std::move(request.extra));
   statement_->run([this](const Status& status) {
-    setting_.rights = statement_->rights();
+    note_rights(statement_->rights());
     if (!status.ok() && status.error().code == ErrorCode::kNotLeader && !for_leader_.empty()) return begin_on_leader();
     wipe(&for_leader_);
     if (!status.ok()) return refuse(status.error());
@@ -92,7 +91,7 @@ void Session::run_in_transaction(RunRequest& request) {
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->changes_bytes());
-    setting_.rights = transaction_->rights();
+    note_rights(transaction_->rights());
     if (!qid.ok()) return refuse(qid.error());
     answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
   });
@@ -119,7 +118,7 @@ void Session::answer_run(const StatementResult& result, const DatabaseChoice& da
 // that names its database has nothing to learn.
 void Session::add_home_database(graph::Map* metadata) const {
   if (in_home_database_ && channel_.version().has_home_database())
-    metadata->emplace_back("db", graph::Value::string(home_database_name(setting_)));
+    metadata->emplace_back("db", graph::Value::string(home_database_));
 }
 
 // ---- BEGIN and COMMIT ----
@@ -135,7 +134,7 @@ void Session::handle_begin(BeginRequest& request) {
     transaction_ = std::move(transaction).value();
     entry_ = enter_registry(transaction_->extra());
     entry_->note_database(transaction_->database().record, false);
-    setting_.rights = transaction_->rights();
+    note_rights(transaction_->rights());
     in_home_database_ = transaction_->extra().database.empty();
     if (const TimeLimit& limit = transaction_->time_limit(); limit.time > env::Duration(0)) {
       timer_ = services_.io.post_after(limit.time, [weak = std::weak_ptr(self()), mine = std::weak_ptr(transaction_)] {
@@ -174,16 +173,22 @@ void Session::handle_commit() {
 // All databases have the same table. Its name for the home database is the one that the driver then sends.
 void Session::handle_route(const RouteRequest& request, bool caught_up) {
   const replication::ReadVersion applied = services_.replica.applied();
+  if (const Status status = impersonate(request.impersonated_user); !status.ok()) return fail(status.error());
   if (!applied.version || (!request.database.empty() && !may_be_new(request.database))) return answer_route(request);
   StatementSetting setting = setting_for_work();
   const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
   if (!chosen.ok() && chosen.error().code == ErrorCode::kAuthorizationExpired) return refuse(chosen.error());
-  if (request.database.empty()) {
+  if (request.database.empty() && (impersonated_.empty() || setting.rights->user() == impersonated_)) {
     RouteRequest named = request;
     named.database = home_database_name(setting);
     return answer_route(named);
   }
   if (chosen.ok()) return answer_route(request);
+  // Drivers renew the table of an impersonated user's database under their own login. That gets one for any name, and
+  // so does not learn which exist.
+  if (chosen.error().code == ErrorCode::kForbidden && impersonated_.empty() && setting.rights != nullptr &&
+      setting.rights->is_granted_for_some(graph::PrivilegeAction::kImpersonate))
+    return answer_route(request);
   if (caught_up) return fail(chosen.error());
   // It may have been created just now.
   auto then = [this, request](const Result<replication::ReadVersion>& version) {
@@ -221,9 +226,10 @@ void Session::answer_route(const RouteRequest& request) {
 std::shared_ptr<RunningTransaction> Session::enter_registry(const TransactionExtra& extra) {
   TransactionOrigin origin;
   origin.user = setting_.user;
+  if (!impersonated_.empty()) origin.impersonator = std::exchange(origin.user, impersonated_);
   origin.client_address = channel_.peer();
   origin.connection = "bolt-" + std::to_string(number_);
-  origin.request_address = routing_address_;
+  origin.request_address = routing_address_.empty() ? services_.bolt_address : routing_address_;
   origin.metadata = extra.metadata;
   origin.wall = services_.clock.wall();
   origin.monotonic = services_.clock.monotonic();

@@ -35,6 +35,14 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
     entry->note_database(database.record, query.effects().needs_graph() && !database.system);
   if (setting.must_change_password() && !query.effects().only({cypher::Effect::kChangesOwnPassword}))
     return password_expired_error();
+  if (!setting.impersonator.empty()) {
+    GRAFT_CHECK(setting.rights != nullptr && setting.rights->user() != setting.impersonator);
+    if (query.effects().changes_records()) {
+      return Error{
+          ErrorCode::kForbidden,
+          "Users, roles and databases cannot be changed while impersonating a user: use a session of your own."};
+    }
+  }
   if (mode == AccessMode::kRead && query.type() != cypher::QueryType::kRead &&
       query.mode() != cypher::QueryMode::kExplain)
     return write_in_read_mode();
@@ -53,6 +61,7 @@ AuditEntry audit_entry(AuditEvent event, const StatementSetting& setting, const 
                        const Status& status) {
   AuditEntry entry = audit_entry(event, setting.user, setting.client, statement.text, status);
   if (setting.database->record.name != graph::kDefaultDatabase) entry.database = setting.database->record.name;
+  entry.impersonator = setting.impersonator;
   return entry;
 }
 

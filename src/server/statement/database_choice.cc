@@ -7,13 +7,28 @@
 namespace graft::server {
 namespace {
 
+// One error for all causes, so that it does not tell which users exist.
+Status check_impersonation(const graph::GraphView& newest, const StatementSetting& setting) {
+  const auto own = setting.services->rights->of(setting.impersonator, newest);
+  if (own->password_change_required()) return password_expired_error();
+  if (own->allows(graph::PrivilegeAction::kImpersonate, setting.user)) {
+    const std::optional<graph::UserRecord> user = graph::find_user(newest, setting.user);
+    if (user && !user->suspended) return {};
+  }
+  return Error{ErrorCode::kForbidden, "Cannot impersonate user '" + setting.user +
+                                          "'. That user must exist and be active, and " + own->description() +
+                                          " needs the privilege IMPERSONATE."};
+}
+
 // Rights go by name. The password tells whether the name still belongs to the user who has logged in.
 Status take_rights(const graph::GraphView& newest, const std::string& database, StatementSetting* setting) {
-  const bool hold = setting->rights->hold_in(newest);
+  // An impersonation begins with the rights of the login, which are exchanged here.
+  const bool hold = setting->rights->hold_in(newest) && setting->rights->user() == setting->user;
   if (!hold && setting->password_stamp != 0) {
-    const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->user)));
+    const uint64_t now = password_stamp(newest.system_record(graph::user_key(setting->authenticated_user())));
     if (now != 0 && now != setting->password_stamp) return login_expired_error();
   }
+  if (!hold && !setting->impersonator.empty()) GRAFT_TRY(check_impersonation(newest, *setting));
   if (!hold || setting->rights->database() != database)
     setting->rights = setting->services->rights->of(setting->user, newest, database);
   return {};

@@ -26,7 +26,8 @@ Error password_expired_error() {
 
 Error login_expired_error() {
   return {ErrorCode::kAuthorizationExpired,
-          "The user has got another password, or has been replaced, since this connection logged in: log in again."};
+          "The user has got another password, or has been dropped or replaced, since this connection logged in: log in "
+          "again."};
 }
 
 Error not_on_system_error(const std::string& text) {

@@ -26,8 +26,9 @@ uint64_t StatementSetting::memory_budget_bytes() const {
 
 replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
   const std::shared_ptr<RunningTransaction> entry = statement.entry.lock();
-  return std::make_shared<const graph::CommitAuthor>(entry != nullptr ? entry->author()
-                                                                      : graph::CommitAuthor{.user = setting.user});
+  return std::make_shared<const graph::CommitAuthor>(
+      entry != nullptr ? entry->author()
+                       : graph::CommitAuthor{.user = setting.user, .impersonator = setting.impersonator});
 }
 
 TimeLimit time_limit(env::Duration clients, env::Duration servers) {

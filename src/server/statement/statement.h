@@ -87,7 +87,9 @@ struct StatementServices : SharedServices {
 struct StatementSetting {
   std::shared_ptr<const StatementServices> services;
   ValueFormat format;
-  std::string user;
+  std::string user;          // whose rights apply
+  std::string impersonator;  // who has logged in, if that is not `user`
+  const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
   std::string client;             // address and port
   uint64_t password_stamp = 0;    // of the password with which the client has logged in; 0: it is not compared
   bool password_expired = false;  // the configuration forbids the default password
@@ -98,7 +100,7 @@ struct StatementSetting {
   std::shared_ptr<cypher::OtherMembers> other_members;
   uint64_t memory_budget_bytes() const;  // of one statement
   bool must_change_password() const {
-    return password_expired || (rights != nullptr && rights->password_change_required());
+    return password_expired || (rights != nullptr && impersonator.empty() && rights->password_change_required());
   }
   // Restrictions on graph writes; null: none.
   std::shared_ptr<const graph::AccessRights> limits() const {

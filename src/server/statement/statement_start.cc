@@ -54,7 +54,8 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
     if (!status.ok() && uncertain) facts->refusal = how;
     return status;
   };
-  GRAFT_TRY(refuse_if(may_be_new(request_.database), Refusal::kByRecords, enter_database()));
+  GRAFT_TRY(refuse_if(may_be_new(request_.database) || !setting_.impersonator.empty(), Refusal::kByRecords,
+                      enter_database()));
   const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
   PastVersions::View seen = visible_part(present(), setting_);
   if (prepared_ == nullptr) {

@@ -50,7 +50,8 @@ graph::CommitAuthor RunningTransaction::author() const {
                              {},
                              origin_.client_address,
                              origin_.request_address,
-                             static_cast<uint64_t>(origin_.wall / std::chrono::microseconds(1))};
+                             static_cast<uint64_t>(origin_.wall / std::chrono::microseconds(1)),
+                             origin_.impersonator};
   if (graph::Map entries = metadata(); !entries.empty())
     graph::encode_value(graph::Value::map(std::move(entries)), &author.metadata);
   if (author.metadata.size() > kMaxMetadataBytes) {

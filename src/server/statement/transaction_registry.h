@@ -29,6 +29,7 @@ struct TransactionOrigin {
   std::string user, client_address, connection, request_address;
   graph::Map metadata;                  // tx_metadata
   env::Duration wall{0}, monotonic{0};  // start time
+  std::string impersonator;             // who has logged in, if that is not `user`
 };
 
 // One transaction; in the registry for as long as it lives.
