@@ -20,7 +20,8 @@ constexpr double kSearchWork = 64;     // of a row that starts a search or a sub
 // The child through which the scan's rows reach the operator; null if the operator needs to see all of them.
 const PlanNode* streamed_input(const PlanNode& node) {
   if (!has_trait(node, OperatorTraits::kParallel)) return nullptr;
-  return node.op == PlanOp::kNodeHashJoin || node.op == PlanOp::kValueHashJoin ? node.right : node.left;
+  if (node.op != PlanOp::kNodeHashJoin && node.op != PlanOp::kValueHashJoin) return node.left;
+  return static_cast<const PlanHashJoin&>(node).keeps_left_order ? nullptr : node.right;
 }
 
 bool runs_subquery(const Expr* e) {

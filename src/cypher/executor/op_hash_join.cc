@@ -1,4 +1,5 @@
-// NodeHashJoin and ValueHashJoin: build a table of the left side, then look each right row up in it.
+// NodeHashJoin and ValueHashJoin: build a table of the left side, then look each right row up in it. To keep the
+// order of the left side, the right rows that match are held too, and returned for one left row after another.
 
 #include <numeric>
 
@@ -17,10 +18,9 @@ struct JoinTable {
   JoinTable(QueryContext& context, size_t slots, std::vector<Slot> kept)
       : rows(context, slots, std::move(kept)), keys(context), memory(context) {}
 
-  // groups: of each row.
-  void index(const std::vector<uint32_t>& groups) {
-    memory.charge((keys.size() + groups.size()) * sizeof(uint32_t));
-    starts.assign(size_t{keys.size()} + 2, 0);
+  void index(size_t group_count) {
+    memory.charge((group_count + 2 * groups.size()) * sizeof(uint32_t));
+    starts.assign(group_count + 2, 0);
     for (const uint32_t group : groups) ++starts[group + 2];
     std::partial_sum(starts.begin(), starts.end(), starts.begin());
     members.resize(groups.size());
@@ -29,6 +29,7 @@ struct JoinTable {
 
   RowBuffer rows;
   GroupTable keys;
+  std::vector<uint32_t> groups;           // of each row
   std::vector<uint32_t> starts, members;  // the rows of group g: members[starts[g]] to before members[starts[g + 1]]
   MemoryAccount memory;
 };
@@ -49,6 +50,7 @@ class HashJoin final : public Operator {
   void start() override {
     in_ = nullptr;
     probing_ = false;
+    matches_ = nullptr;
     if (!join_.keeps_table || built_from_ != graph_state()) table_ = nullptr;
   }
 
@@ -76,7 +78,6 @@ class HashJoin final : public Operator {
 
   std::shared_ptr<JoinTable> build() {
     auto table = std::make_shared<JoinTable>(context(), executor_.slot_count(), plan_node_.left->available);
-    std::vector<uint32_t> groups;
     PipelineReader input(executor_, *plan_node_.left);
     input.open(left(), {argument().batch, argument().row});
     while (const Batch* batch = input.pull()) {
@@ -89,12 +90,12 @@ class HashJoin final : public Operator {
         for (uint32_t i = 0; i < count; ++i) {
           if (!can_match(i)) continue;
           left_rows_.push_back(rows[i]);
-          groups.push_back(groups_[i]);
+          table->groups.push_back(groups_[i]);
         }
         table->rows.add(*batch, left_rows_);
       });
     }
-    table->index(groups);
+    table->index(table->keys.size());
     return table;
   }
 
@@ -115,6 +116,7 @@ class HashJoin final : public Operator {
       }
       return nullptr;
     }
+    if (join_.keeps_left_order) return next_in_left_order();
     while (in_ != nullptr || next_input()) {
       fill();
       if (out_.size > 0) return &out_;
@@ -126,33 +128,75 @@ class HashJoin final : public Operator {
     in_ = right().pull();
     if (in_ == nullptr) return false;
     position_ = given_ = 0;
-    groups_.resize(in_->count());
-    portions_.run(in_->count(), [&](size_t first, size_t count) {
-      find_keys(*in_, in_->rows().subspan(first, count), right_key_.get());
-      table_->keys.find(keys_, static_cast<uint32_t>(count), groups_.data() + first);
-    });
+    probe(*in_);
     return true;
   }
 
+  void probe(const Batch& batch) {
+    groups_.resize(batch.count());
+    portions_.run(batch.count(), [&](size_t first, size_t count) {
+      find_keys(batch, batch.rows().subspan(first, count), right_key_.get());
+      table_->keys.find(keys_, static_cast<uint32_t>(count), groups_.data() + first);
+    });
+  }
+
+  void collect_matches() {
+    matches_ = std::make_unique<JoinTable>(context(), executor_.slot_count(), right_slots_);
+    PipelineReader input(executor_, *plan_node_.right);
+    input.open(right(), argument());
+    while (const Batch* batch = input.pull()) {
+      probe(*batch);
+      const auto rows = batch->rows();
+      right_rows_.clear();
+      for (size_t i = 0; i < rows.size(); ++i) {
+        if (groups_[i] == GroupTable::kNone) continue;
+        right_rows_.push_back(rows[i]);
+        matches_->groups.push_back(groups_[i]);
+      }
+      if (!right_rows_.empty()) matches_->rows.add(*batch, right_rows_);
+    }
+    matches_->index(table_->keys.size());
+    position_ = given_ = 0;
+  }
+
+  Batch* next_in_left_order() {
+    if (matches_ == nullptr) collect_matches();
+    pair_up(table_->groups, *matches_, &left_rows_, &right_rows_);
+    if (left_rows_.empty()) return nullptr;
+    write_pairs(matches_->rows.rows());
+    return &out_;
+  }
+
   void fill() {
-    left_rows_.clear();
-    right_rows_.clear();
+    pair_up(groups_, *table_, &right_rows_, &left_rows_);
     const auto rows = in_->rows();
-    for (; position_ < rows.size(); ++position_, given_ = 0) {
-      const uint32_t group = groups_[position_];
+    for (uint32_t& row : right_rows_) row = rows[row];
+    write_pairs(*in_);
+    if (position_ == rows.size()) in_ = nullptr;
+  }
+
+  // The next batch of pairs: a position in `groups`, and a row of the table that is in that group.
+  void pair_up(const std::vector<uint32_t>& groups, const JoinTable& table, std::vector<uint32_t>* positions,
+               std::vector<uint32_t>* members) {
+    positions->clear();
+    members->clear();
+    for (; position_ < groups.size(); ++position_, given_ = 0) {
+      const uint32_t group = groups[position_];
       if (group == GroupTable::kNone) continue;
-      const uint32_t first = table_->starts[group], count = table_->starts[group + 1] - first;
-      for (; given_ < count && left_rows_.size() < kBatchRows; ++given_) {
-        left_rows_.push_back(table_->members[first + given_]);
-        right_rows_.push_back(rows[position_]);
+      const uint32_t first = table.starts[group], count = table.starts[group + 1] - first;
+      for (; given_ < count && members->size() < kBatchRows; ++given_) {
+        members->push_back(table.members[first + given_]);
+        positions->push_back(position_);
       }
       if (given_ < count) break;
     }
+  }
+
+  void write_pairs(const Batch& right_side) {
     out_.clear_all();
     out_.append(table_->rows.rows(), left_rows_, table_->rows.kept());
     out_.size = 0;
-    out_.append(*in_, right_rows_, right_slots_);
-    if (position_ == rows.size()) in_ = nullptr;
+    out_.append(right_side, right_rows_, right_slots_);
   }
 
   const PlanHashJoin& join_;
@@ -162,6 +206,7 @@ class HashJoin final : public Operator {
   std::vector<Column> keys_;
   Portions portions_;
   std::shared_ptr<const JoinTable> table_;
+  std::unique_ptr<JoinTable> matches_;  // right rows, by the groups of table_
   GraphState built_from_;
   bool probing_ = false;
   Batch* in_ = nullptr;

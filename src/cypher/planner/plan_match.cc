@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cypher/plan/determinism.h"
+#include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/join_order/hints.h"
@@ -15,6 +16,19 @@
 #include "cypher/planner/rewrite/fold.h"
 
 namespace graft::cypher {
+namespace {
+
+// Whether the rows are in an order that the statement has given them, and that its author will rely on.
+bool has_given_order(const PlanNode* n) {
+  for (; n != nullptr; n = n->left) {
+    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kUnwind || n->op == PlanOp::kUnion ||
+        has_trait(*n, OperatorTraits::kExternal) || has_given_order(n->right))
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done) {
   std::vector<Slot> out;
@@ -41,7 +55,7 @@ void MatchBuilder::match(const MatchClause& c, PlanStream* s) {
 }
 
 void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s) {
-  const std::vector<Hint>* hints = options_.optimise ? &c.hints : nullptr;
+  const std::vector<Hint>* hints = options_.uses(Optimisation::kJoinOrder) ? &c.hints : nullptr;
   if (!c.optional) return match_graph(graph, hints, s);
   PlanStream inner;
   inner.bound = s->bound;
@@ -95,10 +109,10 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
 }
 
 void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s) {
-  if (options_.optimise) {
+  if (options_.uses(Optimisation::kConstantFolding)) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
-    distribute_path_predicates(graph, &draft_);
   }
+  if (options_.uses(Optimisation::kPathPruning)) distribute_path_predicates(graph, &draft_);
   if (!planned_as_written(*graph)) estimates_.note_variables(*graph);
   MatchState start;
   start.bound = s->bound;
@@ -119,6 +133,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
     emit_selected(graph, edge, false, &done, s);
   }
   filters(graph, &done.predicates, s, true);
+  builder_.filter(graph->last_predicates, s);
 }
 
 void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s) {
@@ -199,6 +214,8 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
     auto* by_hash = static_cast<PlanHashJoin*>(join);
     std::swap(by_hash->left_key, by_hash->right_key);
     by_hash->keeps_table = is_deterministic(*by_hash->left);
+  } else if (join->op != PlanOp::kCartesianProduct) {
+    static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
   }
   s->bound.insert(right.bound.begin(), right.bound.end());
   draft_.place(s, join, step.rows);
@@ -237,19 +254,22 @@ PlanNode* MatchBuilder::join_apart(QueryGraph* g, std::vector<bool>* predicate_d
 bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s) {
   const LeafChoice& leaf = step.leaf;
   const bool scan = leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
-  if (!options_.optimise || !scan || leaf.edge >= 0 || !s->top || builder_.few_rows_wanted() ||
+  if (!options_.uses(Optimisation::kHashJoins) || !scan || leaf.edge >= 0 || !s->top || builder_.few_rows_wanted() ||
       s->rows * leaf.rows < 1000)
     return false;
   std::vector<bool> done = *predicate_done;
   if (take_equalities(*g, s->bound, {leaf.node}, &done).empty()) return false;
   PlanStream right;
   emit_leaf(*g, step, &right);
+  for (int p : leaf.solved) (*predicate_done)[static_cast<size_t>(p)] = true;
+  filters(g, predicate_done, &right, false);  // they may guard the key
   PlanNode* join = join_apart(g, predicate_done, right, s);
+  GRAFT_CHECK(join->op == PlanOp::kValueHashJoin);
   join->left = s->top;
   join->right = right.top;
-  for (int p : leaf.solved) (*predicate_done)[static_cast<size_t>(p)] = true;
+  static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
   s->bound.insert(leaf.node);
-  draft_.place(s, join, s->rows * leaf.rows * 0.1);
+  draft_.place(s, join, s->rows * right.rows * 0.1);
   return true;
 }
 

@@ -58,7 +58,7 @@ std::vector<JoinPart> parts_apart(const QueryGraph& g, const MatchState& state) 
 MatchState JoinOrder::choose(const QueryGraph& g, MatchState start) {
   start.edge_done.resize(g.edges.size());
   start.predicate_done.resize(g.predicates.size());
-  if (options_.optimise && !planned_as_written(g)) {
+  if (options_.uses(Optimisation::kJoinOrder) && !planned_as_written(g)) {
     MatchState exact = start;
     for (size_t i = 0; i < g.predicates.size(); ++i)
       exact.predicate_done[i] = all_bound(g.predicates[i].needs, start.bound);
@@ -84,7 +84,7 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
       if (part.edges.size() > kExactEdges) return false;
       MatchState after = *state;
       if (!JoinSearch(inputs_, g, *state, part).run(&after)) return false;
-      if (state->has_input || state->runs > 1) consider_apart(g, *state, part, &after);
+      if (inputs_.hash_joins && (state->has_input || state->runs > 1)) consider_apart(g, *state, part, &after);
       after.has_input = true;
       // The next part is found for each row, so the part with the fewest rows comes first
       if (!found || after.rows < best.rows || (after.rows == best.rows && after.cost < best.cost))

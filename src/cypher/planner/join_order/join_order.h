@@ -17,8 +17,8 @@ class JoinOrder {
   JoinOrder(const CardinalityEstimator& estimates, const graph::Catalog& catalog, Arena* arena,
             const PlannerOptions& options, const MatchGoal& goal)
       : options_(options),
-        paths_(estimates, catalog, arena, options.optimise),
-        inputs_{catalog, estimates, paths_, goal, options.shake} {}
+        paths_(estimates, catalog, arena, options.uses(Optimisation::kIndexSeeks)),
+        inputs_{catalog, estimates, paths_, goal, options.shake, options.uses(Optimisation::kHashJoins)} {}
   JoinOrder(const JoinOrder&) = delete;
   JoinOrder& operator=(const JoinOrder&) = delete;
   // start: the bindings before the MATCH, the row count, and the number of executions.

@@ -354,7 +354,7 @@ void JoinSearch::steps(const Table& table, Set set, const Way& way, std::vector<
 
 bool JoinSearch::run(MatchState* state) {
   const bool hinted = inputs_.goal.hints != nullptr && !inputs_.goal.hints->empty();
-  const bool joins = edges_.size() > (hinted ? 0 : 1) && (!inputs_.goal.few_rows || hinted);
+  const bool joins = inputs_.hash_joins && edges_.size() > (hinted ? 0 : 1) && (!inputs_.goal.few_rows || hinted);
   has_lone_ = joins && !start_.bound.empty();
   if (has_lone_) {
     find_leaves(&lone_);

@@ -28,6 +28,7 @@ struct JoinInputs {
   AccessPaths& paths;
   MatchGoal goal;
   uint32_t shake = 0;  // see PlannerOptions
+  bool hash_joins = true;
 
   double shaken(double cost, uint64_t salt) const;
 };

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
@@ -82,7 +83,10 @@ class GraphBuilder {
     scope.insert(graph_.introduced.begin(), graph_.introduced.end());
     for (GraphEdge& edge : graph_.edges) note_needs(&edge);
     for (GraphEdge& edge : selected_) finish_selected(std::move(edge), scope);
-    for (Expr* e : pending_) graph_.predicates.push_back({e, slots_of(e, scope)});
+    for (Expr* e : pending_) {
+      if (is_deterministic(*e)) graph_.predicates.push_back({e, slots_of(e, scope)});
+      else graph_.last_predicates.push_back(e);
+    }
     return std::move(graph_);
   }
 
@@ -334,7 +338,7 @@ bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots) {
 }  // namespace
 
 bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slots) {
-  return g.last_edges.empty() && g.paths.empty() &&
+  return g.last_edges.empty() && g.last_predicates.empty() && g.paths.empty() &&
          std::ranges::all_of(g.edges, [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple && !e.bound; }) &&
          std::ranges::all_of(g.nodes,
                              [&](Slot node) { return slots[static_cast<size_t>(node)].kind == SlotKind::kNode; }) &&

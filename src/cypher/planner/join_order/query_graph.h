@@ -58,6 +58,8 @@ struct QueryGraph {
   // Selected paths whose conditions read other patterns of the MATCH. They are searched after everything else.
   std::vector<GraphEdge> last_edges;
   std::vector<GraphPredicate> predicates;
+  // Those that are not deterministic. They are evaluated once for each whole match, and so serve no seek or join.
+  std::vector<Expr*> last_predicates;
   std::vector<NamedPath> paths;
   SlotSet introduced;  // everything that the match binds
 };
