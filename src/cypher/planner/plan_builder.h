@@ -2,6 +2,7 @@
 
 // Turns the clauses of an analysed statement into operators, in the order in which they are written.
 
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,8 @@ class PlanBuilder {
   void lower_all(std::vector<Expr*>* list, const PlanStream& s);
   void filter(std::vector<Expr*> predicates, PlanStream* s);
   bool few_rows_wanted() const { return few_rows_wanted_; }
+  // Those behind the clause that is being planned. Valid until one of its subqueries is planned.
+  std::span<Clause* const> following_clauses() const { return following_clauses_; }
 
  private:
   // ---- Queries (plan_query.cc)
@@ -77,6 +80,7 @@ class PlanBuilder {
   const ProcedureRegistry& procedures_;
   const PlannerOptions options_;
   MatchBuilder match_;
+  std::span<Clause* const> following_clauses_;
   QueryType type_ = QueryType::kRead;
   bool large_write_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead

@@ -107,6 +107,7 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
     if (estimates_.fixed_graph()) merge_matches(std::span(part.clauses).subspan(i), &draft_);
     if (options_.optimise) push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
+    following_clauses_ = std::span(part.clauses).subspan(i + 1);
     clause(*part.clauses[i], &s, fixed);
   }
   few_rows_wanted_ = before;
