@@ -31,6 +31,7 @@ EntityFinder::EntityFinder(QueryContext& context, SubqueryFactory* subqueries, g
     key_tokens_.emplace_back(LateToken::kPropertyKey, name);
     value_expressions_.push_back(compile(subqueries, context, *value));
   }
+  if (key.seek != nullptr) seek_ = std::make_unique<IndexReader>(context, subqueries, *key.seek);
 }
 
 std::unique_ptr<EntityFinder> EntityFinder::make(QueryContext& context, SubqueryFactory* subqueries,
@@ -48,10 +49,13 @@ const std::vector<uint64_t>* EntityFinder::find(const Frame& frame, uint64_t oth
   for (const uint32_t name : names_) {
     if (rarest_ == graph::kNoToken || count_of(name) < count_of(rarest_)) rarest_ = name;
   }
-  if (keys_.empty()) return nullptr;
+  if (keys_.empty() && seek_ == nullptr) return nullptr;
   const uint64_t most = otherwise_read / kRandomAccessCost + 2;
   const graph::IndexDefinition* index = best_index();
-  if (!(index != nullptr ? find_in_index(*index, most) : find_in_table(otherwise_read, most))) return nullptr;
+  const bool found = (index != nullptr && find_in_index(*index, most)) ||
+                     (seek_ != nullptr && seek_->seeks() <= most && find_by_seek(most)) ||
+                     (index == nullptr && !keys_.empty() && find_in_table(otherwise_read, most));
+  if (!found) return nullptr;
   if (names_.size() > 1) std::erase_if(found_, [&](uint64_t id) { return !has_all_names(id); });
   return &found_;
 }
@@ -62,6 +66,7 @@ EntityFinder::Key EntityFinder::evaluate(const Frame& frame) {
   try {
     if (const Key names = evaluate_names(frame); names != Key::kKnown) return names;
     for (const EvaluatorPtr& value : value_expressions_) values_.push_back(value->eval(frame));
+    if (seek_ != nullptr) seek_->open(frame);
   } catch (const QueryError& error) {
     if (!is_error_of_value(error.code)) throw;
     return Key::kUnknown;  // the filter reports it, if an entity gets that far
@@ -129,6 +134,19 @@ bool EntityFinder::find_in_index(const graph::IndexDefinition& index, uint64_t m
     found_.resize(before + cursor->next(std::span(found_).subspan(before)));
     if (found_.size() == before) return true;
   }
+  return false;
+}
+
+bool EntityFinder::find_by_seek(uint64_t most) {
+  found_.clear();
+  std::vector<uint64_t> ids;
+  for (uint64_t read = 0; read <= most; context_.tick()) {
+    const size_t entries = seek_->read(std::clamp<size_t>(read, 4, kBatchRows), &ids);
+    if (entries == 0) return true;
+    read += entries;
+    found_.insert(found_.end(), ids.begin(), ids.end());
+  }
+  found_.clear();
   return false;
 }
 

@@ -10,6 +10,7 @@
 #include <span>
 #include <vector>
 
+#include "cypher/executor/index_reader.h"
 #include "cypher/executor/key_table.h"
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/entities.h"
@@ -60,6 +61,7 @@ class EntityFinder {
   uint64_t count_of(uint32_t name) const;
   const graph::IndexDefinition* best_index() const;
   bool find_in_index(const graph::IndexDefinition& index, uint64_t most);
+  bool find_by_seek(uint64_t most);
   bool find_in_table(uint64_t otherwise_read, uint64_t most);
   bool has_all_names(uint64_t id) const;
 
@@ -69,7 +71,8 @@ class EntityFinder {
   const uint64_t few_;
   std::vector<LateToken> static_names_, key_tokens_;
   std::vector<EvaluatorPtr> dynamic_names_, value_expressions_;
-  std::map<uint32_t, Table> tables_;  // by label or type
+  std::unique_ptr<IndexReader> seek_;  // null: the key has none
+  std::map<uint32_t, Table> tables_;   // by label or type
 
   // Of the present row
   std::vector<uint32_t> names_;

@@ -15,7 +15,9 @@ OperatorPtr make_binary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kCartesianProduct: return make_cartesian_product(executor, plan);
     case PlanOp::kNodeHashJoin:
     case PlanOp::kValueHashJoin: return make_hash_join(executor, plan);
-    default: return make_union(executor, plan);
+    default:
+      return static_cast<const PlanUnion&>(plan).fallback_of != nullptr ? make_fallback(executor, plan)
+                                                                        : make_union(executor, plan);
   }
 }
 
@@ -34,6 +36,7 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kTop: return make_sort(executor, plan);
     case PlanOp::kSkip:
     case PlanOp::kLimit: return make_limit(executor, plan);
+    case PlanOp::kLimitWithTies: return make_limit_with_ties(executor, plan);
     case PlanOp::kUnwind: return make_unwind(executor, plan);
     case PlanOp::kOptional: return make_optional(executor, plan);
     case PlanOp::kEager: return make_eager(executor, plan);

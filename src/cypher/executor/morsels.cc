@@ -56,6 +56,7 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
   while (const PlanNode* input = streamed_input(*leaf)) leaf = input;
   const bool nodes = leaf->op == PlanOp::kAllNodesScan || leaf->op == PlanOp::kNodeByLabelScan;
   if ((!nodes && leaf->op != PlanOp::kRelationshipScan) || scans_by_dynamic_name(*leaf)) return {};
+  if (nodes && static_cast<const PlanNodeScan*>(leaf)->ordered) return {};
   const std::vector<Token>& names =
       nodes ? static_cast<const PlanNodeScan*>(leaf)->labels : static_cast<const PlanRelationshipScan*>(leaf)->types;
   const graph::EntityKind entity = nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;

@@ -2,6 +2,8 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include <algorithm>
+
 #include "cypher/executor/entity_finder.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/morsels.h"
@@ -12,6 +14,41 @@ namespace graft::cypher {
 
 namespace {
 
+std::unique_ptr<graph::NodeCursor> scan_of_ids(const graph::GraphView& view, graph::LabelId label, graph::IdRange ids) {
+  return label == graph::kNoToken ? view.scan_nodes(ids) : view.scan_nodes(label, ids);
+}
+
+// The nodes below `end` by descending ids, read a block at a time.
+class BackwardScan final : public graph::NodeCursor {
+ public:
+  BackwardScan(QueryContext& context, graph::LabelId label, uint64_t end)
+      : context_(context),
+        label_(label),
+        end_(std::min(end, context.view().meta().next_node_block << graph::kSlotBits)) {
+    context.view().record_label_read(label);  // even if there is no block
+  }
+
+  size_t next(std::span<uint64_t> out) override {
+    while (left_ == 0 && end_ > 0) {
+      context_.tick();
+      const uint64_t begin = (end_ - 1) >> graph::kSlotBits << graph::kSlotBits;
+      const auto cursor = scan_of_ids(context_.view(), label_, {begin, end_});
+      while (const size_t more = cursor->next(std::span(block_).subspan(left_))) left_ += more;
+      end_ = begin;
+    }
+    const size_t n = std::min(left_, out.size());
+    for (size_t i = 0; i < n; ++i) out[i] = block_[--left_];
+    return n;
+  }
+
+ private:
+  QueryContext& context_;
+  const graph::LabelId label_;
+  uint64_t end_;
+  std::vector<uint64_t> block_ = std::vector<uint64_t>(graph::kSlotsPerBlock + 1);  // room to find the cursor's end
+  size_t left_ = 0;
+};
+
 class NodeScan final : public Operator {
  public:
   NodeScan(Executor& executor, const PlanNode& plan)
@@ -19,6 +56,7 @@ class NodeScan final : public Operator {
         scan_(static_cast<const PlanNodeScan&>(plan)),
         out_(make_batch()),
         keep_(slots_but({scan_.node})),
+        first_id_(compile_expression(scan_.first_id)),
         finder_(EntityFinder::make(context(), &executor, plan.lookup, graph::EntityKind::kNode)) {
     for (const Token& label : scan_.labels) labels_.emplace_back(LateToken::kLabel, label.name, label.id);
   }
@@ -79,9 +117,14 @@ class NodeScan final : public Operator {
   }
 
   std::unique_ptr<graph::NodeCursor> open_cursor(graph::LabelId label) {
-    const graph::GraphView& view = context().view();
-    const graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
-    return label == graph::kNoToken ? view.scan_nodes(ids) : view.scan_nodes(label, ids);
+    graph::IdRange ids = argument().morsel == nullptr ? graph::IdRange() : argument().morsel->ids;
+    const graph::Value first = first_id_ == nullptr ? graph::Value() : first_id_->eval(argument_frame());
+    if (first.type() == graph::ValueType::kInteger && first.as_integer() >= 0) {
+      if (scan_.descending) ids.end = static_cast<uint64_t>(first.as_integer()) + 1;
+      else ids.begin = static_cast<uint64_t>(first.as_integer());
+    }
+    if (scan_.descending) return std::make_unique<BackwardScan>(context(), label, ids.end);
+    return scan_of_ids(context().view(), label, ids);
   }
 
   // A node with several of the labels is returned once.
@@ -92,6 +135,7 @@ class NodeScan final : public Operator {
   const PlanNodeScan& scan_;
   Batch out_;
   std::vector<Slot> keep_;
+  EvaluatorPtr first_id_;
   std::unique_ptr<EntityFinder> finder_;  // null: there is no key; else at most one label
   std::vector<LateToken> labels_;
   size_t position_ = 0;

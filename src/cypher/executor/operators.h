@@ -26,6 +26,7 @@ OperatorPtr make_projection(Executor& executor, const PlanNode& plan);
 OperatorPtr make_aggregation(Executor& executor, const PlanNode& plan);
 OperatorPtr make_distinct(Executor& executor, const PlanNode& plan);
 OperatorPtr make_sort(Executor& executor, const PlanNode& plan);
+OperatorPtr make_limit_with_ties(Executor& executor, const PlanNode& plan);
 OperatorPtr make_limit(Executor& executor, const PlanNode& plan);
 OperatorPtr make_unwind(Executor& executor, const PlanNode& plan);
 OperatorPtr make_optional(Executor& executor, const PlanNode& plan);
@@ -45,6 +46,7 @@ OperatorPtr make_merge(Executor& executor, const PlanNode& plan);
 OperatorPtr make_transaction_apply(Executor& executor, const PlanNode& plan);
 OperatorPtr make_cartesian_product(Executor& executor, const PlanNode& plan);
 OperatorPtr make_hash_join(Executor& executor, const PlanNode& plan);
+OperatorPtr make_fallback(Executor& executor, const PlanNode& plan);
 OperatorPtr make_union(Executor& executor, const PlanNode& plan);
 
 }  // namespace graft::cypher

@@ -151,6 +151,7 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kForeach: return static_cast<const PlanForeach&>(node).list == nullptr ? "SubqueryForeach" : "Foreach";
     case PlanOp::kTransactionApply:
       return static_cast<const PlanTransactionApply&>(node).unit ? "TransactionForeach" : "TransactionApply";
+    case PlanOp::kUnion: return static_cast<const PlanUnion&>(node).fallback_of != nullptr ? "Fallback" : "Union";
     default: return std::string(traits_of(node.op).name);
   }
 }
@@ -327,6 +328,7 @@ std::string Describer::details(const PlanNode& node) const {
     }
     case PlanOp::kSkip: return to_text(*static_cast<const PlanLimit&>(node).count);
     case PlanOp::kLimit:
+    case PlanOp::kLimitWithTies:
       return limit_text(*static_cast<const PlanLimit&>(node).count, static_cast<const PlanLimit&>(node).skip);
     case PlanOp::kUnwind:
       return to_text(*static_cast<const PlanUnwind&>(node).list) + " AS " +

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cypher/parser/ast.h"
+#include "cypher/plan/plan.h"
 
 namespace graft::cypher {
 
@@ -19,6 +19,7 @@ struct EntityKey {
   std::vector<std::string> names;                         // labels, or the type: it has all of them
   std::vector<const LabelExpr*> dynamic_names;            // $(...), $all(...), $any(...)
   std::vector<std::pair<std::string, Expr*>> properties;  // each equals a value that is known before the entity
+  const PlanIndexSeek* seek = nullptr;  // finds it by a list, range or prefix; no operator of the plan
 };
 
 struct KeyLookup {
@@ -33,6 +34,8 @@ void each_lookup_expression(const KeyLookup& lookup, Visit&& visit) {
     if (!key->has_value()) continue;
     for (const LabelExpr* name : (*key)->dynamic_names) visit(name->dynamic);
     for (const auto& property : (*key)->properties) visit(property.second);
+    if ((*key)->seek == nullptr) continue;
+    for (const SeekKey& sought : (*key)->seek->keys) each_seek_expression(sought, visit);
   }
 }
 

@@ -35,6 +35,8 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kTop: return {"Top", kNarrows | kNoRepeat | kDrains | kRowsOnly};
     case PlanOp::kSkip: return {"Skip", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
     case PlanOp::kLimit: return {"Limit", kNarrows | kKeepsOrder | kNoRepeat | kRowsOnly};
+    case PlanOp::kLimitWithTies:  // drops only rows that the Top above would drop
+      return {"LimitWithTies", kNarrows | kMapsRows | kNoRepeat | kRowsOnly};
     case PlanOp::kUnwind: return {"Unwind", kStreams};
     case PlanOp::kOptional: return {"Optional", kNarrows | kMapsRows | kNoRepeat};
     case PlanOp::kEager: return {"Eager", kNarrows | kKeepsOrder | kNoRepeat | kDrains};

@@ -57,6 +57,7 @@ enum class PlanOp : uint8_t {
   kTop,
   kSkip,
   kLimit,
+  kLimitWithTies,
   kUnwind,
   kOptional,
   kEager,
@@ -111,6 +112,9 @@ struct PlanNodeScan
   Slot node = kNoSlot;
   std::vector<Token> labels;
   bool hinted = false;  // USING SCAN: the plan starts here at any cost
+  // The operators above rely on the order of the ids. With at most one label, and without a lookup
+  bool ordered = false, descending = false;
+  Expr* first_id = nullptr;  // with `ordered`: nodes before it need not be returned
 };
 // WHERE id(n) = x / elementId(n) IN [...]: a missing or malformed id gives no row. ids: a value; with `many` a list.
 struct PlanIdSeek : PlanNode {  // kNodeByIdSeek, kRelationshipByIdSeek
@@ -134,11 +138,32 @@ enum class SeekKind : uint8_t {
   kBox /* corners lower, upper */,
   kDistance /* centre lower, upper */,  // finds points outside too, which have to be filtered
 };
+struct SeekBound {
+  Expr* value = nullptr;
+  bool upper = false, inclusive = true;
+};
 struct SeekKey {
   SeekKind kind = SeekKind::kEqual;
   Expr* lower = nullptr;  // null: open
   Expr* upper = nullptr;
   bool lower_inclusive = true, upper_inclusive = true;
+  std::vector<SeekBound> further = {};  // of a range or prefix: each narrows it if it can, and is a filter as well
+};
+// Calls visit(Expr*&) for each expression of the key.
+template <class Key, class Visit>
+void each_seek_expression(Key& key, Visit&& visit) {
+  if (key.lower != nullptr) visit(key.lower);
+  if (key.upper != nullptr) visit(key.upper);
+  for (auto& bound : key.further) visit(bound.value);
+}
+// Where, in the ascending order of a seek, the matches belong that its index lacks because they lack a property.
+enum class Unindexed : uint8_t { kNone, kLast, kAnywhere };
+// Of a seek that was chosen for its order. It gives up when it has read its budget, or comes to where unindexed matches
+// may belong. A PlanUnion above then finds the remaining rows by another plan, in any order.
+struct SeekFallback {
+  Slot gave_up = kNoSlot;  // a boolean among the executor's local variables. kNoSlot: the seek never gives up
+  uint64_t budget = 0;     // entries
+  Unindexed unindexed = Unindexed::kNone;
 };
 // Leading keys of an index: equalities (kEqual, kIn), then at most one range, prefix or existence. A null value matches
 // nothing; a range matches only values that are comparable with its bound.
@@ -154,6 +179,7 @@ struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   std::vector<SeekKey> keys;
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
+  SeekFallback fallback;
   Slot from = kNoSlot, to = kNoSlot;
   bool directed = true;
 };
@@ -243,6 +269,14 @@ struct PlanLimit : PlanNode {  // kLimit, kSkip; count is evaluated once, on the
   explicit PlanLimit(PlanOp o) : PlanNode(o) {}
   Expr* count = nullptr;
   Expr* skip = nullptr;  // kLimit: returns this many more rows, for the Skip above
+};
+// Ends an input that is ordered by the keys after count + skip rows, and all that tie with the last of them. It may
+// return more: a Top above has the last word.
+struct PlanLimitWithTies : PlanLimit {
+  PlanLimitWithTies() : PlanLimit(PlanOp::kLimitWithTies) {}
+  std::vector<Expr*> keys;     // none: no rows tie
+  bool counts_groups = false;  // rows that tie count as one
+  Slot gave_up = kNoSlot;      // see SeekFallback; from then on all rows pass
 };
 struct PlanUnwind : PlanNode {  // no row for null, one row for a value that is not a list
   PlanUnwind() : PlanNode(PlanOp::kUnwind) {}
@@ -367,6 +401,9 @@ struct PlanUnion
     : PlanNode {  // left's rows, then right's; both put into slots. UNION without ALL has a Distinct above.
   PlanUnion() : PlanNode(PlanOp::kUnion) {}
   std::vector<Slot> left_slots, right_slots, slots;
+  // Not null: both sides find the same rows, the left one from this seek. The right one runs only if the seek gives up,
+  // and adds the rows of the entities that it has not come to.
+  const PlanIndexSeek* fallback_of = nullptr;
 };
 
 // ---- The whole ----------------------------------------------------------------------------------------------------

@@ -66,15 +66,14 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
   };
   if (node.lookup) each_lookup_expression(*node.lookup, one);
   switch (node.op) {
+    case PlanOp::kAllNodesScan:
+    case PlanOp::kNodeByLabelScan: return one(as<PlanNodeScan>(node).first_id);
     case PlanOp::kNodeByIdSeek:
     case PlanOp::kRelationshipByIdSeek: return one(as<PlanIdSeek>(node).ids);
     case PlanOp::kNodeIndexSeek:
     case PlanOp::kNodeIndexScan:
     case PlanOp::kRelationshipIndexSeek:
-      for (const SeekKey& key : as<PlanIndexSeek>(node).keys) {
-        one(key.lower);
-        one(key.upper);
-      }
+      for (const SeekKey& key : as<PlanIndexSeek>(node).keys) each_seek_expression(key, one);
       return;
     case PlanOp::kExpandAll:
     case PlanOp::kExpandInto:
@@ -91,6 +90,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kDistinct: return items(as<PlanDistinct>(node).grouping);
     case PlanOp::kSort:
     case PlanOp::kTop: one(as<PlanSort>(node).limit); return one(as<PlanSort>(node).skip);
+    case PlanOp::kLimitWithTies: all(as<PlanLimitWithTies>(node).keys); [[fallthrough]];
     case PlanOp::kSkip:
     case PlanOp::kLimit: one(as<PlanLimit>(node).count); return one(as<PlanLimit>(node).skip);
     case PlanOp::kShow: return all(static_cast<const ShowCommand*>(as<PlanShow>(node).command)->names);

@@ -8,7 +8,7 @@
 #include "cypher/plan/plan_draft.h"
 #include "cypher/plan/planner_options.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
-#include "cypher/planner/join_order/match_steps.h"
+#include "cypher/planner/join_order/join_order.h"
 #include "cypher/runtime/execution.h"
 
 namespace graft::cypher {
@@ -37,11 +37,13 @@ class MatchBuilder {
 
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
-  void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s);
+  void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
   double cost_at_stake(const QueryGraph& g, const MatchState& chosen) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
+  void emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
+                    MatchDone* done, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);

@@ -3,8 +3,10 @@
 #include "cypher/planner/match_builder.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
+#include "cypher/functions/registry.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
@@ -26,6 +28,19 @@ bool has_given_order(const PlanNode* n) {
       return true;
   }
   return false;
+}
+
+// `x IS NOT NULL` if the clause only aggregates x, by functions that pass over nulls. Else null.
+const Expr* relevant_to(const Clause& clause, Arena* arena) {
+  if (clause.kind != ClauseKind::kWith && clause.kind != ClauseKind::kReturn) return nullptr;
+  const auto& c = static_cast<const ProjectionClause&>(clause);
+  const auto aggregates_first_value = [&](const ProjectionItem& item) {
+    const Expr* e = item.expression;
+    return e->kind == ExprKind::kFunction && is_aggregation(e) && e->function->built_in && e->children.size() == 1 &&
+           is_deterministic(*e) && same_expression(e->children[0], c.items[0].expression->children[0]);
+  };
+  if (c.items.empty() || !c.order.empty() || !std::ranges::all_of(c.items, aggregates_first_value)) return nullptr;
+  return make_expr(ExprKind::kIsNotNull, c.items[0].expression->children, arena);
 }
 
 }  // namespace
@@ -56,7 +71,14 @@ void MatchBuilder::match(const MatchClause& c, PlanStream* s) {
 
 void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s) {
   const std::vector<Hint>* hints = options_.uses(Optimisation::kJoinOrder) ? &c.hints : nullptr;
-  if (!c.optional) return match_graph(graph, hints, s);
+  if (!c.optional) {
+    const std::span<Clause* const> following = builder_.following_clauses();
+    if (following.empty() || !c.hints.empty() || !graph->last_predicates.empty()) return match_graph(graph, hints, s);
+    graph->relevant_if = relevant_to(*following[0], draft_.arena());
+    const bool may_order = options_.uses(Optimisation::kIndexOrder) && options_.uses(Optimisation::kJoinOrder) &&
+                           !planned_as_written(*graph) && has_at_most_one_row(s->top);
+    return match_graph(graph, hints, s, may_order ? order_wanted_by(following) : WantedOrder());
+  }
   PlanStream inner;
   inner.bound = s->bound;
   inner.runs = s->runs * s->rows;
@@ -108,7 +130,8 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
   return std::max(chosen.cost * chosen.runs, entries);
 }
 
-void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s) {
+void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s,
+                               const WantedOrder& wanted) {
   if (options_.uses(Optimisation::kConstantFolding)) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
   }
@@ -121,12 +144,14 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   start.runs = std::max(s->runs, 1.0);
   choose_known_ends(graph, start);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
-  const MatchState chosen = order.choose(*graph, std::move(start));
+  const MatchState chosen = order.choose(*graph, start);
+  const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
   estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen));
   note_missed_joins(hints, chosen.hints, &notifications_);
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
-  emit_steps(graph, chosen.steps, &done, s);
+  if (ordered) emit_ordered(graph, *ordered, chosen.steps, &done, s);
+  else emit_steps(graph, chosen.steps, &done, s);
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
     filters(graph, &done.predicates, s, false);
@@ -134,6 +159,28 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   }
   filters(graph, &done.predicates, s, true);
   builder_.filter(graph->last_predicates, s);
+}
+
+void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
+                                MatchDone* done, PlanStream* s) {
+  if (!ordered.budget) return emit_steps(g, ordered.steps, done, s);
+  PlanStream first{.bound = s->bound, .runs = s->runs}, second = first;
+  MatchDone second_done = *done;
+  emit_steps(g, ordered.steps, done, &first);
+  emit_steps(g, unordered, &second_done, &second);
+  GRAFT_CHECK(first.bound == second.bound && done->predicates == second_done.predicates);
+  PlanNode* leaf = first.top;
+  while (leaf->left != nullptr) leaf = leaf->left;
+  auto* seek = static_cast<PlanIndexSeek*>(leaf);
+  seek->fallback = {draft_.new_slot(SlotKind::kValue), *ordered.budget, ordered.steps[0].leaf.unindexed};
+  PlanUnion* either = draft_.node<PlanUnion>();
+  either->fallback_of = seek;
+  either->left = first.top;
+  either->right = second.top;
+  std::ranges::set_difference(first.bound, s->bound, std::back_inserter(either->slots));
+  either->left_slots = either->right_slots = either->slots;
+  draft_.place(&first, either, second.rows);
+  apply(first, first.bound, s);
 }
 
 void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s) {
@@ -356,19 +403,9 @@ PlanIndexSeek* MatchBuilder::index_seek_of(const LeafChoice& leaf, const PlanStr
   const bool nodes = leaf.index->entity == graph::EntityKind::kNode;
   const bool scan = leaf.keys.size() == 1 && leaf.keys[0].kind == SeekKind::kExists && nodes;
   PlanIndexSeek* seek = draft_.node<PlanIndexSeek>(scan ? PlanOp::kNodeIndexScan : leaf.op);
-  seek->index = leaf.index->id;
-  seek->unique = leaf.index->unique;
-  seek->index_name = leaf.index->name;
-  seek->index_kind = leaf.index->kind;
-  const uint32_t token = leaf.index->labels_or_types[0];
-  seek->label_or_type = {nodes ? draft_.catalog().label_name(token) : draft_.catalog().type_name(token), token};
-  for (graph::PropertyKeyId key : leaf.index->keys)
-    seek->properties.push_back({draft_.catalog().property_key_name(key), key});
+  set_index(*leaf.index, draft_.catalog(), seek);
   if (!scan) seek->keys = leaf.keys;
-  for (SeekKey& key : seek->keys) {
-    key.lower = builder_.lower(key.lower, s);
-    key.upper = builder_.lower(key.upper, s);
-  }
+  for (SeekKey& key : seek->keys) each_seek_expression(key, [&](Expr*& e) { e = builder_.lower(e, s); });
   return seek;
 }
 

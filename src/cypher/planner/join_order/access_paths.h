@@ -3,14 +3,19 @@
 // Where a pattern can be entered (the access paths of Selinger et al., "Access path selection in a relational database
 // management system", 1979): scans, index seeks, seeks by id, and unions of these.
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "cypher/plan/planner_options.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
 #include "cypher/planner/join_order/match_steps.h"
+#include "cypher/planner/join_order/seek_conditions.h"
 
 namespace graft::cypher {
+
+// Of an entity that an index leads to, relative to one in a scan: that reads pages in their order, on several threads.
+inline constexpr double kIndexOrderCost = 4;
 
 class AccessPaths {
  public:
@@ -25,6 +30,8 @@ class AccessPaths {
   std::vector<LeafChoice> leaves(const QueryGraph& g, const MatchState& state);
   // Those to one node: the best scan first.
   void node_leaves(const QueryGraph& g, Slot node, const MatchState& state, std::vector<LeafChoice>* out);
+  // The share of the entities with its label or type that the index holds.
+  double indexed_share(const graph::IndexDefinition& index) const;
 
  private:
   void relationship_leaves(const QueryGraph& g, int edge, const MatchState& state, std::vector<LeafChoice>* out);
@@ -36,6 +43,9 @@ class AccessPaths {
                     std::vector<LeafChoice>* out) const;
   bool index_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index, const MatchState& state,
                   LeafChoice* leaf) const;
+  std::vector<SeekCondition> conditions_of(const QueryGraph& g, const MatchState& state) const;
+  bool seek_key(const graph::IndexDefinition& index, KeyConditions* conditions, SeekKey* out) const;
+  void estimate_seek(const QueryGraph& g, LeafChoice* leaf) const;
   double sampled_rows(const QueryGraph& g, const LeafChoice& leaf) const;
 
   // ---- Unions (seek_unions.cc)
@@ -48,7 +58,8 @@ class AccessPaths {
   const graph::Catalog& catalog_;
   Arena* arena_;
   bool use_indexes_;
-  int unions_open_ = 0;  // alternatives inside alternatives
+  mutable std::map<const Expr*, std::vector<Expr*>> implied_;  // by predicate
+  int unions_open_ = 0;                                        // alternatives inside alternatives
 };
 
 // Whether the value that a predicate compares with is known before the entity is found.

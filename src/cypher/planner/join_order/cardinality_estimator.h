@@ -33,6 +33,7 @@ class CardinalityEstimator {
       : statistics_(view), catalog_(catalog), knowledge_(knowledge), restricted_(view.access() != nullptr) {}
   const Statistics& statistics() const { return statistics_; }
   bool fixed_graph() const { return knowledge_.fixed_graph; }
+  bool restricted() const { return restricted_; }
   std::vector<CountUsed> take_counts_used() { return statistics_.take_used(); }
   std::vector<SampleUsed> take_samples_used() { return std::move(samples_used_); }
   std::vector<LabelProof> take_proofs_used() { return std::move(proofs_used_); }

@@ -3,13 +3,21 @@
 // The order of a MATCH's steps. The connected parts of its pattern are found one after another, each in the order that
 // costs least (JoinSearch). A pattern with a part that is too large for that is planned greedily.
 
+#include <optional>
 #include <vector>
 
 #include "cypher/planner/join_order/join_search.h"
+#include "cypher/planner/join_order/wanted_order.h"
 
 namespace graft::cypher {
 
 inline constexpr size_t kExactEdges = 10;  // the largest part for JoinSearch
+
+// Steps that find the matches in the order of an ORDER BY, so that its LIMIT ends them early.
+struct OrderedStart {
+  std::vector<MatchStep> steps;
+  std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
+};
 
 // Made for one MATCH.
 class JoinOrder {
@@ -23,10 +31,16 @@ class JoinOrder {
   JoinOrder& operator=(const JoinOrder&) = delete;
   // start: the bindings before the MATCH, the row count, and the number of executions.
   MatchState choose(const QueryGraph& g, MatchState start);
+  // None: `unordered`, which choose() has returned, and a sort cost less (ordered_start.cc).
+  std::optional<OrderedStart> choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
+                                             const MatchState& unordered);
 
  private:
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
+
+  // ---- ordered_start.cc
+  double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
   // ---- greedy_order.cc
   MatchState choose_greedily(const QueryGraph& g, MatchState start);

@@ -99,7 +99,10 @@ void JoinSearch::estimate_nodes() {
     };
     // The labels include those implied by its relationships
     double fewest = inputs_.estimates.nodes_with(inputs_.estimates.labels_of(g_, nodes_[i])) * share_without({});
-    for (const LeafChoice& leaf : leaves) fewest = std::min(fewest, leaf.rows * share_without(leaf.solved));
+    for (LeafChoice& leaf : leaves) {
+      leaf.solved.insert(leaf.solved.end(), leaf.narrowed_by.begin(), leaf.narrowed_by.end());
+      fewest = std::min(fewest, leaf.rows * share_without(leaf.solved));
+    }
     node_rows_[i] = std::max(fewest, kFewest);
   }
   for (int edge : edges_) {  // a bound relationship determines its ends

@@ -22,7 +22,9 @@ struct LeafChoice {
   std::vector<std::string> labels;
   Expr* ids = nullptr;
   bool many = false, element_id = false;
-  std::vector<int> solved;         // predicates that need no filter then
+  std::vector<int> solved;       // predicates that need no filter then
+  std::vector<int> narrowed_by;  // predicates that `rows` accounts for, but that still need their filter
+  Unindexed unindexed = Unindexed::kNone;
   uint32_t hints = 0;              // those of the MATCH that it follows, by bit
   std::vector<LeafChoice> either;  // kUnion: all that one of these finds, each once
 };
@@ -47,6 +49,7 @@ struct MatchState {
   SlotSet bound;
   std::vector<bool> edge_done, predicate_done;
   bool alone = false;      // the rows so far may not be used
+  bool for_order = false;  // indexes are of use even if they do not narrow the search, or lack some matches
   bool has_input = false;  // there are rows already
   double runs = 1;         // how often the plan runs, with other arguments each time
   double rows = 1, cost = 0;

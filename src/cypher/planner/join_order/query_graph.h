@@ -60,6 +60,7 @@ struct QueryGraph {
   std::vector<GraphPredicate> predicates;
   // Those that are not deterministic. They are evaluated once for each whole match, and so serve no seek or join.
   std::vector<Expr*> last_predicates;
+  const Expr* relevant_if = nullptr;  // the next clause ignores matches for which this is not true
   std::vector<NamedPath> paths;
   SlotSet introduced;  // everything that the match binds
 };

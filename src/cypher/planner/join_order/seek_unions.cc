@@ -162,6 +162,7 @@ bool AccessPaths::union_leaf(const QueryGraph& g, const std::vector<QueryGraph>&
     out->cost += 0.5 * out->rows;
   }
   out->solved.clear();
+  out->narrowed_by.clear();
   for (size_t p = 0; p < times_solved.size(); ++p) {
     if (times_solved[p] == static_cast<int>(branches.size())) out->solved.push_back(static_cast<int>(p));
   }

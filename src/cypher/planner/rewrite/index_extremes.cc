@@ -36,7 +36,7 @@ bool passes_order_on(PlanOp op) {
 }
 
 // The seek at the start of the chain, if it can return its entries in the order of the value. Otherwise null.
-PlanIndexSeek* seek_ordered_by(PlanNode* chain, TracedValue value, bool descending) {
+PlanIndexSeek* seek_ordered_by(PlanNode* chain, TracedValue value) {
   PlanNode* n = chain;
   for (; passes_order_on(n->op); n = n->left) {
     if (n->op == PlanOp::kProjection && !value.follow(static_cast<const PlanProjection&>(*n))) return nullptr;
@@ -48,8 +48,7 @@ PlanIndexSeek* seek_ordered_by(PlanNode* chain, TracedValue value, bool descendi
   size_t at = 0;
   while (at < seek->keys.size() && seek->keys[at].kind == SeekKind::kEqual) ++at;
   if (at == seek->properties.size() || seek->properties[at].name != value.property) return nullptr;
-  // A seek by prefix has no upper bound to start from.
-  return descending && at < seek->keys.size() && seek->keys[at].kind == SeekKind::kPrefix ? nullptr : seek;
+  return seek;
 }
 
 // The chain has no operator with a right side.
@@ -74,7 +73,7 @@ bool has_right_side(const PlanNode* chain) {
 }
 
 void keep_first_row(PlanNode** link, const TracedValue& value, bool descending, PlanDraft* draft) {
-  PlanIndexSeek* seek = seek_ordered_by(*link, value, descending);
+  PlanIndexSeek* seek = seek_ordered_by(*link, value);
   seek->ordered = true;
   seek->descending = descending;
   auto* limit = draft->node<PlanLimit>(PlanOp::kLimit);
@@ -141,7 +140,7 @@ void serve_extremes(PlanNode* op, PlanDraft* draft) {
   PlanNode* apply = apply_within_groups(aggregation);
   if (apply == nullptr && !aggregation.grouping.empty()) return;
   PlanNode** link = apply != nullptr ? &apply->right : &op->left;
-  if (seek_ordered_by(*link, value, greatest) == nullptr || (least && greatest && has_right_side(*link))) return;
+  if (seek_ordered_by(*link, value) == nullptr || (least && greatest && has_right_side(*link))) return;
   if (apply != nullptr) move_filters_into(apply, &op->left);
   if (least && greatest) return keep_both_ends(link, value, draft);
   keep_first_row(link, value, greatest, draft);

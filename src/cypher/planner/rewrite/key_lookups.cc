@@ -8,6 +8,7 @@
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/planner/join_order/seek_conditions.h"
 #include "cypher/planner/rewrite/repeatable.h"
 
 namespace graft::cypher {
@@ -108,14 +109,46 @@ class LookupPlanner {
 
   void add_keys(const PlanExpand& expand, const std::vector<Expr*>& predicates, KeyLookup* lookup) const {
     SlotSet found = {expand.relationship};
+    // How much a list or range leaves is found out by trying, which is cheap only for a few rows.
+    const bool from_few = few_ == 0 || expand.left->estimated_rows <= static_cast<double>(few_);
     if (expand.op == PlanOp::kExpandAll) {
       found.insert(expand.to);
       EntityKey node = KeyReader(expand.to, found, {}).read(predicates);
-      if (!node.properties.empty() && pays_in_expansion(node, graph::EntityKind::kNode)) lookup->node = std::move(node);
+      if (from_few) node.seek = seek_for(node, graph::EntityKind::kNode, predicates, found);
+      if (node.seek != nullptr || (!node.properties.empty() && pays_in_expansion(node, graph::EntityKind::kNode)))
+        lookup->node = std::move(node);
     }
     EntityKey relationship = KeyReader(expand.relationship, found, expand.types).read(predicates);
-    if (pays_in_expansion(relationship, graph::EntityKind::kRelationship))
+    if (from_few) relationship.seek = seek_for(relationship, graph::EntityKind::kRelationship, predicates, found);
+    if (relationship.seek != nullptr || pays_in_expansion(relationship, graph::EntityKind::kRelationship))
       lookup->relationship = std::move(relationship);
+  }
+
+  // A seek by a list, or else by a range or prefix, on the last key of an index. Null: there is none.
+  const PlanIndexSeek* seek_for(const EntityKey& key, graph::EntityKind entity, const std::vector<Expr*>& predicates,
+                                const SlotSet& found) const {
+    if (key.names.empty() || !draft_.uses(Optimisation::kIndexSeeks)) return nullptr;
+    std::vector<SeekCondition> all;
+    all.reserve(predicates.size());
+    for (const Expr* e : predicates) all.push_back({e});
+    const PlanIndexSeek* best = nullptr;
+    for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
+      if (index.entity != entity || index.kind != graph::IndexKind::kRange || index.state != graph::IndexState::kOnline)
+        continue;
+      PlanIndexSeek seek(entity == graph::EntityKind::kNode ? PlanOp::kNodeIndexSeek : PlanOp::kRelationshipIndexSeek);
+      set_index(index, draft_.catalog(), &seek);
+      if (std::ranges::count(key.names, seek.label_or_type.name) == 0) continue;
+      const bool sought = std::ranges::all_of(seek.properties, [&](const Token& property) {
+        KeyConditions conditions(all, key.entity, property.name,
+                                 [&](const Expr* e) { return is_repeatable(e) && slots_of(e, found).empty(); });
+        SeekKey* next = &seek.keys.emplace_back();
+        return conditions.by_values(next) || (seek.keys.size() == index.keys.size() && conditions.by_bounds(next));
+      });
+      const SeekKind kind = seek.keys.back().kind;
+      if (sought && kind != SeekKind::kEqual && (best == nullptr || (kind == SeekKind::kIn && is_selective(index))))
+        best = draft_.node<PlanIndexSeek>(std::move(seek));
+    }
+    return best;
   }
 
   // An expansion with a lookup cannot be part of a multiway join. So it gets one only if the key is likely to single

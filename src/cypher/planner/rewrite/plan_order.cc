@@ -1,60 +1,121 @@
 // Rewrites that save a sort or a plan for each row: ORDER BY that an index serves, and optional expansions.
 
 #include <algorithm>
+#include <utility>
 
-#include "base/work_meter.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/planner/join_order/wanted_order.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
+#include "cypher/planner/rewrite/repeatable.h"
 
 namespace graft::cypher {
 namespace {
 
-struct OrderKey {
-  Slot slot = kNoSlot;  // of the value; once it is known to be a property, of the entity
-  std::string property;
+// The leaf that can return the rows of a plan in the order of some keys.
+struct OrderSource {
+  PlanNode* leaf = nullptr;
+  const PlanFilter* filter = nullptr;  // right above it
+  ServedOrder served;                  // no keys: there is no such leaf
 };
 
-// Traces the key back through a projection. False: it is not a property of an entity.
-bool see_through(const PlanProjection& projection, OrderKey* key) {
-  WorkMeter::steps(projection.items.size());
-  for (const SlotExpr& item : projection.items) {
-    if (item.slot != key->slot) continue;
-    const Expr* e = item.expression;
-    if (e->kind == ExprKind::kVariable) {
-      key->slot = e->slot;
-      return true;
+bool is_node_scan(const PlanNode& n) { return n.op == PlanOp::kAllNodesScan || n.op == PlanOp::kNodeByLabelScan; }
+
+bool hands_order_on(const PlanNode& n) {
+  if (n.right != nullptr && may_write(*n.right)) return false;  // the values may have changed since the seek
+  if (n.op == PlanOp::kUnion) return static_cast<const PlanUnion&>(n).fallback_of != nullptr;
+  return has_trait(n, OperatorTraits::kKeepsOrder) || n.op == PlanOp::kDistinct || n.op == PlanOp::kOptional;
+}
+
+OrderSource source_of_order(PlanNode* n, std::vector<OrderKey> keys, const PlanFilter* filter = nullptr) {
+  for (; hands_order_on(*n) && !keys.empty(); n = n->left) {
+    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, &keys);
+    if (n->op == PlanOp::kApply && has_at_most_one_row(n->left)) {
+      if (const OrderSource inner = source_of_order(n->right, keys, filter); inner.served.keys > 0) return inner;
     }
-    if (!key->property.empty() || e->kind != ExprKind::kProperty || e->children[0]->kind != ExprKind::kVariable)
-      return false;
-    *key = {e->children[0]->slot, e->name};
-    return true;
+    filter = n->op == PlanOp::kFilter ? static_cast<const PlanFilter*>(n) : nullptr;
   }
+  if (is_node_scan(*n) && n->lookup == nullptr)
+    return {n, filter, order_of_node_scan(static_cast<const PlanNodeScan*>(n)->node, keys)};
+  if (n->op != PlanOp::kNodeIndexSeek && n->op != PlanOp::kNodeIndexScan && n->op != PlanOp::kRelationshipIndexSeek)
+    return {};
+  return {n, filter, order_of_seek(*static_cast<const PlanIndexSeek*>(n), keys)};
+}
+
+// The x of `id(n) > x`, or of `id(n) < x` for a descending scan. Null: the filter has no such bound.
+Expr* first_id_of(const PlanNodeScan& scan, const PlanFilter& filter) {
+  for (const Expr* e : filter.predicates) {
+    const bool less = is_one_of(e, {ExprKind::kLess, ExprKind::kLessEqual});
+    if (!less && !is_one_of(e, {ExprKind::kGreater, ExprKind::kGreaterEqual})) continue;
+    const size_t side = less == scan.descending ? 0 : 1;
+    Expr* bound = e->children[1 - side];
+    OrderKey key;
+    if (key.follow(*e->children[side]) && order_of_node_scan(scan.node, {&key, 1}).keys > 0 &&
+        is_one_of(bound, {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}) && bound->slot != scan.node)
+      return bound;
+  }
+  return nullptr;
+}
+
+// False: the leaf already serves the opposite order.
+bool impose_order(const OrderSource& source) {
+  const auto direct = [&](auto* leaf) {
+    if (!std::exchange(leaf->ordered, true)) leaf->descending = source.served.descending;
+    return leaf->descending == source.served.descending;
+  };
+  if (!is_node_scan(*source.leaf)) return direct(static_cast<PlanIndexSeek*>(source.leaf));
+  auto* scan = static_cast<PlanNodeScan*>(source.leaf);
+  if (!direct(scan)) return false;
+  scan->hinted = true;  // no multiway join may start elsewhere
+  if (source.filter != nullptr) scan->first_id = first_id_of(*scan, *source.filter);
   return true;
 }
 
-// Whether the seek returns its entries in the order of the keys.
-bool ordered_by(const PlanIndexSeek& seek, const std::vector<OrderKey>& keys, bool descending) {
-  // A text index keeps only the beginning of long strings.
-  if (seek.index_kind == graph::IndexKind::kPoint || seek.index_kind == graph::IndexKind::kText) return false;
-  size_t at = 0, equal = 0;
-  while (equal < seek.keys.size() && seek.keys[equal].kind == SeekKind::kEqual) ++equal;
-  if (descending && equal > 0) return false;
-  for (const OrderKey& key : keys) {
-    if (key.slot != seek.entity || key.property.empty()) return false;
-    while (at < equal && at < seek.properties.size() && seek.properties[at].name != key.property)
-      ++at;  // the same in all entries
-    if (at >= seek.properties.size() || seek.properties[at].name != key.property) return false;
-    ++at;
+// A semi-join reads all of its pattern, which seldom pays for the rows of one page.
+void expect_fewer_runs(PlanNode* n, double share) {
+  for (; hands_order_on(*n); n = n->left) {
+    if (n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply) static_cast<PlanApply*>(n)->runs *= share;
   }
-  // An IN list breaks the order of the following keys, unless it is on the first key of the ORDER BY
-  for (size_t i = 0; i < seek.keys.size(); ++i) {
-    if (seek.keys[i].kind == SeekKind::kIn &&
-        (i != equal || keys[0].property != seek.properties[i].name || (descending && keys.size() > 1)))
-      return false;
+}
+
+// The aggregation whose groups are sorted, for whose input *keys are restated. Null: there is none.
+PlanNode* aggregation_below(const PlanSort& sort, std::vector<OrderKey>* keys) {
+  std::vector<OrderKey> below = *keys;
+  PlanNode* n = sort.left;
+  for (; n->op == PlanOp::kProjection; n = n->left) follow_items(static_cast<const PlanProjection*>(n)->items, &below);
+  if (n->op != PlanOp::kEagerAggregation) return nullptr;
+  follow_items(static_cast<const PlanAggregation*>(n)->grouping, &below);
+  *keys = std::move(below);
+  return n;
+}
+
+Expr* expression_of(const OrderKey& key, Arena* arena) {
+  if (key.access == nullptr) return variable_of(key.slot, arena);
+  Expr* e = arena->make<Expr>(*key.access);
+  e->children = {variable_of(key.slot, arena)};
+  return e;
+}
+
+// Makes a Top of the Sort below a LIMIT that is computed, or stands in a later clause.
+void limit_sort_below(const PlanLimit& limit) {
+  const auto is_constant = [](const Expr* e) {
+    SlotSet slots;
+    collect_slots(e, &slots);
+    return slots.empty() && is_repeatable(e);
+  };
+  Expr* skip = limit.skip;
+  PlanNode* n = limit.left;
+  for (; n->op == PlanOp::kProjection || (n->op == PlanOp::kSkip && skip == nullptr); n = n->left) {
+    if (n->op == PlanOp::kSkip) skip = static_cast<const PlanLimit*>(n)->count;
   }
-  return true;
+  if (n->op != PlanOp::kSort || !is_constant(limit.count) || (skip != nullptr && !is_constant(skip))) return;
+  auto* sort = static_cast<PlanSort*>(n);
+  sort->op = PlanOp::kTop;
+  sort->limit = limit.count;
+  sort->skip = skip;
+  sort->estimated_rows = limit.estimated_rows;
 }
 
 }  // namespace
@@ -87,30 +148,37 @@ void PlanRewriter::optional_expand(PlanNode** link) {
   draft_.replace(link, out, (*link)->left, (*link)->available, (*link)->estimated_rows);
 }
 
-// Removes an ORDER BY whose order an index provides already.
+// Removes an ORDER BY whose order a leaf provides. If it provides only the first keys, or the order of the input of an
+// aggregation, or may give up, the Top stays and its input ends early.
 void PlanRewriter::serve_order(PlanNode** link) {
+  if ((*link)->op == PlanOp::kLimit && draft_.uses(Optimisation::kTopRows))
+    return limit_sort_below(*static_cast<const PlanLimit*>(*link));
   if ((*link)->op != PlanOp::kSort && (*link)->op != PlanOp::kTop) return;
-  const auto* sort = static_cast<const PlanSort*>(*link);
+  auto* sort = static_cast<PlanSort*>(*link);
   std::vector<OrderKey> keys;
-  for (const SortKey& key : sort->keys) {
-    if (key.descending != sort->keys[0].descending) return;
-    keys.push_back({key.slot, ""});
+  keys.reserve(sort->keys.size());
+  for (const SortKey& key : sort->keys) keys.push_back({key.slot, key.descending});
+  PlanNode* grouped = aggregation_below(*sort, &keys);
+  PlanNode** input = grouped != nullptr ? &grouped->left : &sort->left;
+  const OrderSource source = source_of_order(*input, keys);
+  // What is random or meant to fail has to see all rows.
+  if (source.served.keys == 0 || !is_deterministic(*sort->left)) return;
+  const bool scan = is_node_scan(*source.leaf), ties = grouped != nullptr || source.served.keys < sort->keys.size();
+  const Slot gave_up = scan ? kNoSlot : static_cast<const PlanIndexSeek*>(source.leaf)->fallback.gave_up;
+  const bool still_sorts = ties || gave_up != kNoSlot;
+  if ((sort->limit == nullptr && (still_sorts || scan)) || !impose_order(source)) return;
+  expect_fewer_runs(*input, (sort->estimated_rows + 1) / (sort->left->estimated_rows + 1));
+  if (still_sorts) {
+    if (grouped != nullptr) count_below(&grouped, {});  // while nothing stands between it and the pattern
+    auto* limit = draft_.node<PlanLimitWithTies>();
+    limit->count = sort->limit;
+    limit->skip = sort->skip;
+    limit->counts_groups = grouped != nullptr;
+    limit->gave_up = gave_up;
+    for (size_t i = 0; ties && i < source.served.keys; ++i)
+      limit->keys.push_back(expression_of(keys[i], draft_.arena()));
+    return draft_.replace(input, limit, *input, (*input)->available, sort->estimated_rows);
   }
-  PlanNode* n = sort->left;
-  for (; has_trait(*n, OperatorTraits::kKeepsOrder) && n->left; n = n->left) {
-    if (n->right && may_write(*n->right)) return;  // the values may have changed since the seek
-    if (n->op != PlanOp::kProjection) continue;
-    for (OrderKey& key : keys) {
-      if (!see_through(*static_cast<const PlanProjection*>(n), &key)) return;
-    }
-  }
-  if (n->op != PlanOp::kNodeIndexSeek && n->op != PlanOp::kNodeIndexScan && n->op != PlanOp::kRelationshipIndexSeek)
-    return;
-  auto* seek = static_cast<PlanIndexSeek*>(n);
-  const bool descending = sort->keys[0].descending;
-  if ((seek->ordered && seek->descending != descending) || !ordered_by(*seek, keys, descending)) return;
-  seek->ordered = true;
-  seek->descending = descending;
   if (!sort->limit) {
     *link = sort->left;
     return;

@@ -1,0 +1,286 @@
+#include "cypher/executor/index_reader.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "cypher/functions/operators.h"
+
+namespace graft::cypher {
+
+using graph::IndexBound;
+using graph::List;
+using graph::Value;
+using graph::ValueType;
+
+namespace {
+
+bool sorts_before(const Value& a, const Value& b) { return compare_order(a, b) < 0; }
+
+// An equal value that a property can hold, or null. A stored list has only floats or only integers.
+Value storable_equal(const Value& value) {
+  if (is_storable(value)) return compare_equal(value, value) == 1 ? value : Value();  // NaN equals nothing
+  if (value.type() != ValueType::kList || !std::ranges::all_of(value.items(), &Value::is_number)) return {};
+  List floats, integers;
+  for (const Value& item : value.items()) {
+    const double number = item.as_number();
+    floats.push_back(Value::floating(number));
+    const bool converts = item.type() == ValueType::kFloat && number >= -0x1p63 && number < 0x1p63;
+    integers.push_back(converts ? Value::integer(static_cast<int64_t>(number)) : item);
+  }
+  for (const Value& form : {Value::list(std::move(floats)), Value::list(std::move(integers))}) {
+    if (is_storable(form) && compare_equal(form, value) == 1) return form;
+  }
+  return {};
+}
+
+// For `=` a byte array equals the list of its numbers. Returns the one for the other, or null.
+Value other_form_of_bytes(QueryContext& context, const Value& value) {
+  if (value.type() == ValueType::kBytes) return bytes_as_list(context, value);
+  if (value.type() != ValueType::kList) return {};
+  std::string bytes;
+  for (const Value& item : value.items()) {
+    if (!item.is_number() || item.as_number() != std::clamp(std::trunc(item.as_number()), -128.0, 127.0)) return {};
+    bytes.push_back(static_cast<char>(static_cast<int>(item.as_number())));
+  }
+  return Value::bytes(bytes);
+}
+
+// The least byte string above all that start with the prefix; null if there is none.
+Value end_of_prefix(std::string prefix) {
+  while (prefix.ends_with('\xff')) prefix.pop_back();
+  if (prefix.empty()) return {};
+  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  return Value::string(prefix);
+}
+
+bool is_geographic(uint32_t srid) { return srid == 4326 || srid == 4979; }
+
+// How far a circle of this radius extends along x; in degrees of longitude for geographic points.
+double reach_along_x(const graph::Point& centre, double radius) {
+  if (!is_geographic(centre.srid)) return radius;
+  constexpr double kEarthRadius = 6'378'140, kDegree = 3.14159265358979323846 / 180;
+  const double angle = radius / kEarthRadius, latitude = std::abs(centre.y) * kDegree;
+  if (!(angle >= 0) || latitude + angle >= 90 * kDegree) return 360;  // the circle includes a pole
+  return std::asin(std::sin(angle) / std::cos(latitude)) / kDegree * 1.000001 + 1e-9;
+}
+
+class RelationshipIdCursor final : public graph::NodeCursor {
+ public:
+  explicit RelationshipIdCursor(std::unique_ptr<graph::RelationshipCursor> scan) : scan_(std::move(scan)) {}
+  size_t next(std::span<uint64_t> out) override {
+    std::vector<graph::RelationshipCursor::Item> items(out.size());
+    items.resize(scan_->next(items));
+    std::ranges::transform(items, out.begin(), &graph::RelationshipCursor::Item::id);
+    return items.size();
+  }
+
+ private:
+  std::unique_ptr<graph::RelationshipCursor> scan_;
+};
+
+}  // namespace
+
+IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek)
+    : context_(context), seek_(seek), nodes_(seek.op != PlanOp::kRelationshipIndexSeek) {
+  const auto compiled = [&](const Expr* e) { return e == nullptr ? nullptr : compile(subqueries, context, *e); };
+  for (const SeekKey& key : seek.keys) {
+    if (key.kind == SeekKind::kExists) break;  // true of all entries
+    keys_.push_back({compiled(key.lower), compiled(key.upper), {}});
+    for (const SeekBound& bound : key.further) keys_.back().further.push_back(compiled(bound.value));
+    if (key.kind == SeekKind::kEqual || key.kind == SeekKind::kIn) choices_.emplace_back();
+  }
+}
+
+void IndexReader::open(const Frame& frame) {
+  cursor_ = nullptr;
+  more_ = false;
+  for (size_t key = 0; key < choices_.size(); ++key) {
+    if (!evaluate_values(key, frame)) return;
+  }
+  if (has_bounds() && !evaluate_bounds(frame)) return;
+  chosen_.assign(choices_.size(), 0);
+  more_ = index_holds_matches();
+  if (more_) return;
+  exact_keys_ = 0;
+  if (nodes_) cursor_ = context_.view().scan_nodes(seek_.label_or_type.id);
+  else cursor_ = std::make_unique<RelationshipIdCursor>(context_.view().scan_relationships(seek_.label_or_type.id));
+}
+
+bool IndexReader::evaluate_values(size_t key, const Frame& frame) {
+  List& values = choices_[key];
+  values.clear();
+  const auto add = [&](Value value) {
+    context_.tick();
+    if (!value.is_null()) values.push_back(std::move(value));
+  };
+  const Value sought = keys_[key].lower->eval(frame);
+  if (seek_.keys[key].kind == SeekKind::kEqual) {
+    add(storable_equal(sought));
+    add(other_form_of_bytes(context_, sought));
+  } else if (const Value list = coerce_to_list(context_, sought); !list.is_null()) {
+    for (const Value& item : list.items()) add(storable_equal(item));
+  }
+  std::sort(values.begin(), values.end(), sorts_before);
+  values.erase(
+      std::unique(values.begin(), values.end(), [](const Value& a, const Value& b) { return equivalent(a, b); }),
+      values.end());
+  return !values.empty();
+}
+
+bool IndexReader::evaluate_bounds(const Frame& frame) {
+  const SeekKey& planned = seek_.keys.back();
+  const Key& key = keys_.back();
+  lower_ = {key.lower == nullptr ? Value() : key.lower->eval(frame), planned.lower_inclusive};
+  upper_ = {key.upper == nullptr ? Value() : key.upper->eval(frame), planned.upper_inclusive};
+  if ((key.lower != nullptr && lower_.value.is_null()) || (key.upper != nullptr && upper_.value.is_null()))
+    return false;
+  if (planned.kind == SeekKind::kBox || planned.kind == SeekKind::kDistance) return true;
+  if (planned.kind != SeekKind::kRange && lower_.value.type() != ValueType::kString) return false;
+  if (planned.kind == SeekKind::kPrefix) upper_ = {end_of_prefix(std::string(lower_.value.as_string())), false};
+  for (size_t i = 0; i < key.further.size(); ++i) {
+    const SeekBound& further = planned.further[i];
+    const Value value = key.further[i]->eval(frame);
+    if (value.is_null()) return false;
+    Bound& bound = further.upper ? upper_ : lower_;
+    const graph::Comparison place = compare(value, bound.value);
+    if (place == graph::Comparison::kEqual) bound.inclusive &= further.inclusive;
+    if (place == (further.upper ? graph::Comparison::kLess : graph::Comparison::kGreater))
+      bound = {value, further.inclusive};
+  }
+  return true;
+}
+
+// A text or point index holds values of one type, and the type of a parameter is known only now.
+bool IndexReader::index_holds_matches() const {
+  if (seek_.index_kind == graph::IndexKind::kRange) return true;
+  const ValueType held = seek_.index_kind == graph::IndexKind::kText ? ValueType::kString : ValueType::kPoint;
+  const auto is_held = [held](const Value& value) { return value.type() == held; };
+  if (!choices_.empty()) return std::ranges::all_of(choices_[0], is_held);
+  return seek_.keys[0].kind != SeekKind::kRange || is_held(lower_.value) || is_held(upper_.value);
+}
+
+size_t IndexReader::read(size_t most, std::vector<uint64_t>* ids) {
+  for (size_t entries = 0;; open_next_cursor()) {
+    ids->resize(most);
+    if (cursor_ != nullptr) entries = cursor_->next(*ids);
+    ids->resize(entries);
+    for (size_t key = exact_keys_; key < keys_.size(); ++key)
+      std::erase_if(*ids, [&](uint64_t id) { return !matches(key, id); });
+    if (entries > 0 || !more_) return entries;
+  }
+}
+
+void IndexReader::open_next_cursor() {
+  context_.tick();
+  prefix_.clear();
+  for (size_t key = 0; key < choices_.size() && !has_fewer_entries_than_seeks(); ++key)
+    prefix_.push_back(choices_[key][seek_.descending ? choices_[key].size() - 1 - chosen_[key] : chosen_[key]]);
+  exact_keys_ = prefix_.size();
+  if (prefix_.size() < choices_.size() || !has_bounds()) {
+    cursor_ = all_with_prefix();
+  } else if (const SeekKind kind = seek_.keys.back().kind; kind == SeekKind::kBox || kind == SeekKind::kDistance) {
+    cursor_ = points_nearby();
+    ++exact_keys_;  // the predicate is a filter above
+  } else if (kind == SeekKind::kContains || kind == SeekKind::kEndsWith) {
+    cursor_ = context_.view().index_prefix(seek_.index, "");
+  } else {
+    cursor_ = within_bounds();
+    if (kind == SeekKind::kPrefix) ++exact_keys_;
+  }
+  size_t key = prefix_.size();
+  while (key > 0 && ++chosen_[key - 1] == choices_[key - 1].size()) chosen_[--key] = 0;
+  more_ = key > 0;
+}
+
+// Whether to check all entries with prefix_, rather than seek each combination of the later keys: those of two long
+// lists may far outnumber the entries.
+bool IndexReader::has_fewer_entries_than_seeks() const {
+  constexpr size_t kFewSeeks = 16;
+  if (prefix_.empty()) return false;
+  double seeks = 1;
+  for (size_t key = prefix_.size(); key < choices_.size(); ++key) {
+    if (chosen_[key] != 0) return false;  // it was decided at the first combination
+    seeks *= static_cast<double>(choices_[key].size());
+  }
+  if (seeks <= kFewSeeks) return false;
+  const graph::GraphView view = context_.view().unrecorded();
+  const auto cursor = view.index_seek(seek_.index, prefix_);
+  for (std::array<uint64_t, kFewSeeks> ids{}; seeks > 0; context_.tick()) {
+    const size_t entries = cursor->next(ids);
+    if (entries == 0) return true;
+    seeks -= static_cast<double>(entries);
+  }
+  return false;
+}
+
+std::unique_ptr<graph::NodeCursor> IndexReader::all_with_prefix() const {
+  const graph::GraphView& view = context_.view();
+  if (prefix_.empty()) return view.index_range(seek_.index, nullptr, nullptr, seek_.descending);
+  if (!seek_.descending || prefix_.size() == seek_.properties.size()) return view.index_seek(seek_.index, prefix_);
+  const IndexBound lower{prefix_, true}, upper{prefix_, true};
+  return view.index_range(seek_.index, &lower, &upper, true);
+}
+
+std::unique_ptr<graph::NodeCursor> IndexReader::within_bounds() const {
+  IndexBound lower{prefix_, true}, upper{prefix_, true};
+  for (const auto& [bound, out] : {std::pair(&lower_, &lower), std::pair(&upper_, &upper)}) {
+    // A list that cannot be stored is still comparable with stored ones. It has no key, so that end stays open.
+    Value value = bound->value.type() == ValueType::kList ? storable_equal(bound->value) : bound->value;
+    if (value.is_null()) continue;
+    out->values.push_back(std::move(value));
+    out->inclusive = bound->inclusive;
+  }
+  return context_.view().index_range(seek_.index, lower.values.empty() ? nullptr : &lower,
+                                     upper.values.empty() ? nullptr : &upper, seek_.descending);
+}
+
+// Points whose x may match. Null: none can.
+std::unique_ptr<graph::NodeCursor> IndexReader::points_nearby() const {
+  if (lower_.value.type() != ValueType::kPoint) return nullptr;
+  const graph::Point a = lower_.value.as_point();
+  double low, high;
+  if (seek_.keys.back().kind == SeekKind::kBox) {
+    if (upper_.value.type() != ValueType::kPoint || upper_.value.as_point().srid != a.srid) return nullptr;
+    low = a.x;
+    high = upper_.value.as_point().x;
+  } else {
+    if (!upper_.value.is_number()) return nullptr;
+    const double reach = reach_along_x(a, upper_.value.as_number());
+    low = a.x - reach;
+    high = a.x + reach;
+  }
+  const bool wraps = is_geographic(a.srid) && (low > high || low < -180 || high > 180);
+  constexpr double kInfinity = std::numeric_limits<double>::infinity();
+  if (wraps || std::isnan(low) || std::isnan(high)) {
+    low = -kInfinity;
+    high = kInfinity;
+  }
+  IndexBound lower{{Value::point({a.srid, low, -kInfinity, -kInfinity})}, true},
+      upper{{Value::point({a.srid, high, kInfinity, kInfinity})}, true};
+  return context_.view().index_range(seek_.index, &lower, &upper, false);
+}
+
+bool IndexReader::matches(size_t key, uint64_t id) const {
+  const graph::GraphView& view = context_.view();
+  const graph::PropertyKeyId property = seek_.properties[key].id;
+  const Value v = nodes_ ? view.node_property(id, property) : view.relationship_property(id, property);
+  if (key < choices_.size()) return std::binary_search(choices_[key].begin(), choices_[key].end(), v, sorts_before);
+  const SeekKind kind = seek_.keys[key].kind;
+  if (kind == SeekKind::kContains || kind == SeekKind::kEndsWith) {
+    if (v.type() != ValueType::kString) return false;
+    return kind == SeekKind::kContains ? v.as_string().find(lower_.value.as_string()) != std::string_view::npos
+                                       : v.as_string().ends_with(lower_.value.as_string());
+  }
+  const auto holds = [&](const Bound& bound, graph::Comparison wanted) {
+    if (bound.value.is_null()) return true;
+    const graph::Comparison c = compare(v, bound.value);
+    return c == wanted || (bound.inclusive && c == graph::Comparison::kEqual);
+  };
+  return holds(lower_, graph::Comparison::kGreater) && holds(upper_, graph::Comparison::kLess);
+}
+
+}  // namespace graft::cypher

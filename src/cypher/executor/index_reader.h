@@ -1,0 +1,62 @@
+#pragma once
+
+// The entities that a PlanIndexSeek asks for, in the order of its index. Where the index is not exact (a range includes
+// only values that are comparable with its bounds), each entry is checked again.
+
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "cypher/expression/evaluator.h"
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+class IndexReader {
+ public:
+  IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek);
+
+  // Starts over, with the keys' values in this row.
+  void open(const Frame& frame);
+  // Reads at most so many entries, and sets *ids to those that match. Returns how many it has read; 0: the end.
+  size_t read(size_t most, std::vector<uint64_t>* ids);
+  // After open(): how many values of the first key are sought.
+  size_t seeks() const { return choices_.empty() ? 1 : choices_[0].size(); }
+
+ private:
+  struct Key {
+    EvaluatorPtr lower, upper;
+    std::vector<EvaluatorPtr> further;
+  };
+  struct Bound {
+    graph::Value value;  // null: open
+    bool inclusive = true;
+  };
+
+  // False: nothing can match.
+  bool evaluate_values(size_t key, const Frame& frame);
+  bool evaluate_bounds(const Frame& frame);
+  bool has_bounds() const { return choices_.size() < keys_.size(); }
+  bool index_holds_matches() const;
+
+  void open_next_cursor();
+  bool has_fewer_entries_than_seeks() const;
+  std::unique_ptr<graph::NodeCursor> all_with_prefix() const;
+  std::unique_ptr<graph::NodeCursor> within_bounds() const;
+  std::unique_ptr<graph::NodeCursor> points_nearby() const;
+  bool matches(size_t key, uint64_t id) const;
+
+  QueryContext& context_;
+  const PlanIndexSeek& seek_;
+  const bool nodes_;
+  std::vector<Key> keys_;
+  std::vector<graph::List> choices_;  // for each leading key with = or IN: its values, distinct and ascending
+  std::vector<size_t> chosen_;        // the next combination of them
+  Bound lower_, upper_;               // of the key after those
+  bool more_ = false;                 // combinations
+  graph::List prefix_;
+  std::unique_ptr<graph::NodeCursor> cursor_;
+  size_t exact_keys_ = 0;  // the cursor's entries match in so many keys
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,97 @@
+// Starts that provide the order of an ORDER BY ... LIMIT (Selinger's "interesting orders"). Such a plan costs only the
+// share of its work that leads to the first rows.
+
+#include <algorithm>
+#include <cmath>
+
+#include "cypher/planner/join_order/join_order.h"
+#include "cypher/planner/rewrite/repeatable.h"
+
+namespace graft::cypher {
+namespace {
+
+// Without a fallback, an ordered plan that runs to its end may cost so many times the best one.
+constexpr double kMaxRegret = 4;
+constexpr double kFirstEntries = 16;  // a seek reads these in any case
+
+// The plan of a subquery or of a path's conditions can stand in only one place.
+bool can_be_planned_twice(const QueryGraph& g) {
+  return std::ranges::all_of(g.edges, [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
+         std::ranges::all_of(g.predicates, [](const GraphPredicate& p) { return is_repeatable(p.expression); });
+}
+
+bool only_expands_from(const LeafChoice& leaf, const std::vector<MatchStep>& steps) {
+  if (steps.empty() || steps[0].kind != MatchStep::kLeaf) return false;
+  const LeafChoice& first = steps[0].leaf;
+  return first.op == leaf.op && first.index == leaf.index && first.node == leaf.node && first.edge == leaf.edge &&
+         std::all_of(steps.begin() + 1, steps.end(), [](const MatchStep& s) { return s.kind == MatchStep::kExpand; });
+}
+
+}  // namespace
+
+// The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it is not in that order.
+double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted,
+                             double matches) const {
+  double ties = 1;  // entities
+  if (leaf.index == nullptr) {
+    const bool scan = leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
+    if (!scan || order_of_node_scan(leaf.node, wanted.keys).keys == 0) return 0;
+  } else {
+    PlanIndexSeek seek(leaf.op);
+    set_index(*leaf.index, inputs_.catalog, &seek);
+    seek.entity = leaf.edge < 0 ? leaf.node : g.edges[static_cast<size_t>(leaf.edge)].slot;
+    seek.keys = leaf.keys;
+    const ServedOrder served = order_of_seek(seek, wanted.keys);
+    const bool needs_all =
+        leaf.unindexed == Unindexed::kAnywhere || (leaf.unindexed == Unindexed::kLast && served.descending);
+    const bool has_all = !inputs_.estimates.restricted() && paths_.indexed_share(*leaf.index) >= 1;
+    if (served.keys == 0 || (needs_all && !has_all && options_.shake == 0)) return 0;
+    if (wanted.grouped || wanted.more_keys || served.keys < wanted.keys.size()) {
+      const Statistics& statistics = inputs_.estimates.statistics();
+      const double values =
+          std::pow(static_cast<double>(statistics.index_distinct(seek.index)),
+                   static_cast<double>(served.index_keys) / static_cast<double>(seek.properties.size()));
+      ties = static_cast<double>(statistics.index_entries(seek.index)) / std::max(1.0, values);
+    }
+  }
+  return wanted.rows / std::max(1.0, matches) +
+         (kFirstEntries + ties * (wanted.grouped ? wanted.rows : 1)) / std::max(1.0, leaf.rows);
+}
+
+std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
+                                                      const MatchState& unordered) {
+  start.edge_done.resize(g.edges.size());
+  for (const GraphPredicate& p : g.predicates) start.predicate_done.push_back(all_bound(p.needs, start.bound));
+  MatchState for_order = start;
+  for_order.for_order = true;
+  const double sorted_cost = unordered.cost + unordered.rows;
+  double least = sorted_cost;
+  std::optional<OrderedStart> best;
+  for (const LeafChoice& leaf : paths_.leaves(g, for_order)) {
+    const double share = share_read(g, leaf, wanted, unordered.rows);
+    if (share <= 0) continue;
+    if (only_expands_from(leaf, unordered.steps)) {  // the best plan has the order as it is
+      if (share * unordered.cost * kIndexOrderCost > least) continue;
+      least = share * unordered.cost * kIndexOrderCost;
+      best.reset();
+      continue;
+    }
+    MatchState state = start;
+    MatchStep first;
+    first.leaf = leaf;
+    apply_step(g, first, &state);
+    greedy(g, &state);
+    const bool falls_back = leaf.index != nullptr && can_be_planned_twice(g);
+    const bool safe = falls_back || (leaf.unindexed == Unindexed::kNone && state.cost <= kMaxRegret * sorted_cost);
+    const double whole = state.cost * kIndexOrderCost, cost = inputs_.shaken(share * whole, state.steps.size());
+    if (!safe || !only_expands_from(leaf, state.steps) || cost >= least) continue;
+    least = cost;
+    best = OrderedStart{std::move(state.steps), std::nullopt};
+    // It gives up when it has cost as much as the other plan
+    const double entries = std::min(1e18, kFirstEntries + leaf.rows * sorted_cost / whole);
+    if (falls_back) best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
+  }
+  return best;
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,308 @@
+#include "cypher/planner/join_order/seek_conditions.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+
+#include "base/work_meter.h"
+#include "cypher/functions/registry.h"
+#include "cypher/plan/expression_traits.h"
+#include "cypher/planner/join_order/query_graph.h"
+#include "cypher/planner/rewrite/repeatable.h"
+#include "cypher/semantic/analyzer.h"
+
+namespace graft::cypher {
+namespace {
+
+// The comparison with its sides exchanged. None: it is no comparison.
+std::optional<ExprKind> mirrored(ExprKind kind) {
+  switch (kind) {
+    case ExprKind::kEqual: return kind;
+    case ExprKind::kLess: return ExprKind::kGreater;
+    case ExprKind::kLessEqual: return ExprKind::kGreaterEqual;
+    case ExprKind::kGreater: return ExprKind::kLess;
+    case ExprKind::kGreaterEqual: return ExprKind::kLessEqual;
+    default: return std::nullopt;
+  }
+}
+
+bool is_call(const Expr* e, std::string_view name) {
+  return e->kind == ExprKind::kFunction && e->function != nullptr && e->function->name == name;
+}
+
+bool is_literal_of(const Expr* e, graph::ValueType type) {
+  return e->kind == ExprKind::kLiteral && e->literal.type() == type;
+}
+
+// What all strings start with that match the regular expression, as far as that is plain to see.
+std::string_view literal_prefix(std::string_view pattern) {
+  if (pattern.find_first_of("|(\\") != std::string_view::npos) return {};
+  if (pattern.starts_with('^')) pattern.remove_prefix(1);
+  size_t end = pattern.find_first_of(".[]{})*+?^$");
+  if (end == std::string_view::npos || pattern[end] == '.' || pattern[end] == '[') return pattern.substr(0, end);
+  while (end > 0 && (pattern[--end] & 0xC0) == 0x80) {
+  }  // a quantifier may follow the last character
+  return pattern.substr(0, end);
+}
+
+class Implications {
+ public:
+  explicit Implications(Arena* arena) : arena_(arena) {}
+  std::vector<Expr*> take() { return std::move(found_); }
+
+  // e is true.
+  void add(Expr* e) {
+    WorkMeter::steps(1 + e->children.size());
+    found_.push_back(e);
+    if (e->kind == ExprKind::kNot) return add_false(e->children[0]);
+    if (e->kind == ExprKind::kOr) return add_shared_bounds(e);
+    if (e->kind == ExprKind::kAny) return add_any(e);
+    if (e->kind == ExprKind::kAnd) {
+      for (Expr* part : e->children) add(part);
+    }
+    if (!is_value_test(e) && !is_one_of(e, {ExprKind::kIn, ExprKind::kRegexMatch})) return;
+    std::vector<Expr*> sides = e->children;
+    for (Expr*& side : sides) side = with_static_key(side);
+    if (sides != e->children) return add(e->kind, sides);
+    if (sides.size() != 2) return;
+    add_comparison(e->kind, sides[0], sides[1]);
+    const std::optional<ExprKind> kind = mirrored(e->kind);
+    if (kind && sides[0]->kind != sides[1]->kind) add_comparison(*kind, sides[1], sides[0]);
+  }
+
+ private:
+  void add(ExprKind kind, std::vector<Expr*> children) { add(make_expr(kind, std::move(children), arena_)); }
+
+  Expr* literal(graph::Value value) const {
+    Expr* e = make_expr(ExprKind::kLiteral, {}, arena_);
+    e->literal = std::move(value);
+    return e;
+  }
+
+  Expr* with_static_key(Expr* e) const {
+    if (e->kind != ExprKind::kIndex || !is_literal_of(e->children[1], graph::ValueType::kString)) return e;
+    Expr* property = make_expr(ExprKind::kProperty, {e->children[0]}, arena_);
+    property->name = e->children[1]->literal.as_string();
+    return property;
+  }
+
+  // NOT a < b does not imply a >= b: both comparisons are false for NaN.
+  void add_false(Expr* e) {
+    if (e->kind == ExprKind::kNot) add(e->children[0]);
+    if (e->kind == ExprKind::kNotEqual) add(ExprKind::kEqual, e->children);
+    if (e->kind == ExprKind::kIsNull) add(ExprKind::kIsNotNull, e->children);
+    if (e->kind != ExprKind::kOr) return;
+    for (Expr* part : e->children) add_false(part);
+  }
+
+  void add_comparison(ExprKind kind, Expr* a, Expr* b) {
+    if (kind == ExprKind::kIn && b->kind == ExprKind::kList && b->children.size() == 1)
+      add(ExprKind::kEqual, {a, b->children[0]});
+    if (kind == ExprKind::kRegexMatch && is_literal_of(b, graph::ValueType::kString)) {
+      const std::string_view prefix = literal_prefix(b->literal.as_string());
+      if (!prefix.empty()) add(ExprKind::kStartsWith, {a, literal(graph::Value::string(prefix))});
+    }
+    if (mirrored(kind) && a->kind == ExprKind::kList) add_items(kind, a->children, b);
+    if (kind != ExprKind::kEqual || b->kind != ExprKind::kLiteral) return;
+    if (b->literal.type() == graph::ValueType::kBoolean) b->literal.as_boolean() ? add(a) : add_false(a);
+    if (is_call(a, "coalesce") && a->children.size() == 2 && a->children[1]->kind == ExprKind::kLiteral &&
+        compare_equal(a->children[1]->literal, b->literal) != 1)
+      add(kind, {a->children[0], b});
+  }
+
+  // Equal lists agree in all items. Otherwise the first item decides first.
+  void add_items(ExprKind kind, const std::vector<Expr*>& items, const Expr* other) {
+    const bool folded = is_literal_of(other, graph::ValueType::kList);
+    if (!folded && other->kind != ExprKind::kList) return;
+    const size_t shared = std::min(items.size(), folded ? other->literal.items().size() : other->children.size());
+    for (size_t i = 0; i < shared && (i == 0 || kind == ExprKind::kEqual); ++i)
+      add(or_equal(kind), {items[i], folded ? literal(other->literal.items()[i]) : other->children[i]});
+  }
+
+  static ExprKind or_equal(ExprKind kind) {
+    return kind == ExprKind::kLess ? ExprKind::kLessEqual : kind == ExprKind::kGreater ? ExprKind::kGreaterEqual : kind;
+  }
+
+  // any(x IN list WHERE n.k = x)
+  void add_any(const Expr* any) {
+    const Expr* test = any->children[1];
+    for (size_t side = 0; side < 2 && test->kind == ExprKind::kEqual; ++side) {
+      Expr *item = test->children[side], *other = test->children[1 - side];
+      if (item->kind == ExprKind::kVariable && item->slot == any->slot && slots_of(other, {any->slot}).empty())
+        add(ExprKind::kIn, {other, any->children[0]});
+    }
+  }
+
+  void add_shared_bounds(const Expr* either) {
+    std::vector<std::vector<Expr*>> alternatives;
+    for (Expr* alternative : either->children) {
+      Implications implied(arena_);
+      implied.add(alternative);
+      alternatives.push_back(implied.take());
+    }
+    for (const Expr* first : alternatives[0]) {
+      if (!mirrored(first->kind)) continue;
+      for (const ExprKind bound : {ExprKind::kLessEqual, ExprKind::kGreaterEqual}) {
+        const auto has_bound = [&](const std::vector<Expr*>& conditions) {
+          WorkMeter::steps(conditions.size());
+          return std::ranges::any_of(conditions, [&](const Expr* e) { return implies(e, bound, first->children); });
+        };
+        if (implies(first, bound, first->children) && std::ranges::all_of(alternatives, has_bound))
+          found_.push_back(make_expr(bound, first->children, arena_));
+      }
+    }
+  }
+
+  // Whether e implies `sides[0] bound sides[1]`.
+  static bool implies(const Expr* e, ExprKind bound, const std::vector<Expr*>& sides) {
+    const auto fits = [&](ExprKind kind, size_t left) {
+      return (kind == ExprKind::kEqual || or_equal(kind) == bound) && same_expression(e->children[left], sides[0]) &&
+             same_expression(e->children[1 - left], sides[1]);
+    };
+    const std::optional<ExprKind> mirror = mirrored(e->kind);
+    return mirror && (fits(e->kind, 0) || fits(*mirror, 1));
+  }
+
+  Arena* arena_;
+  std::vector<Expr*> found_;
+};
+
+}  // namespace
+
+std::vector<Expr*> implied_conditions(Expr* predicate, Arena* arena) {
+  if (!is_repeatable(predicate)) return {};  // its parts will be evaluated by the seek and by the filter
+  Implications implications(arena);
+  implications.add(predicate);
+  std::vector<Expr*> out = implications.take();
+  std::erase(out, predicate);
+  return out;
+}
+
+bool KeyConditions::is_property(const Expr* e) const {
+  return e->kind == ExprKind::kProperty && e->name == key_ && e->children[0]->kind == ExprKind::kVariable &&
+         e->children[0]->slot == entity_;
+}
+
+Expr* KeyConditions::operand(const SeekCondition& condition, ExprKind kind) const {
+  const Expr* e = condition.expression;
+  if (e->kind == kind && is_property(e->children[0]) && known_(e->children[1])) return e->children[1];
+  return mirrored(e->kind) == kind && is_property(e->children[1]) && known_(e->children[0]) ? e->children[0] : nullptr;
+}
+
+bool KeyConditions::by_first(ExprKind kind, SeekKind seek, SeekKey* out) {
+  for (const SeekCondition& condition : conditions_) {
+    Expr* value = operand(condition, kind);
+    if (value == nullptr) continue;
+    *out = {seek, value};
+    used_ = {condition};
+    return true;
+  }
+  return false;
+}
+
+bool KeyConditions::by_values(SeekKey* out) {
+  const bool equal = by_first(ExprKind::kEqual, SeekKind::kEqual, out);
+  return (equal && !used_[0].implied) || by_first(ExprKind::kIn, SeekKind::kIn, out) || equal;
+}
+
+bool KeyConditions::by_substring(SeekKey* out) {
+  return by_first(ExprKind::kContains, SeekKind::kContains, out) ||
+         by_first(ExprKind::kEndsWith, SeekKind::kEndsWith, out);
+}
+
+bool KeyConditions::by_bounds(SeekKey* out) {
+  *out = {SeekKind::kRange};
+  used_.clear();
+  const bool prefix = by_first(ExprKind::kStartsWith, SeekKind::kPrefix, out);
+  for (const SeekCondition& condition : conditions_) {
+    const Expr* e = condition.expression;
+    if (e->kind == ExprKind::kIsNotNull && is_property(e->children[0])) used_.push_back(condition);
+    for (const ExprKind kind : {ExprKind::kLess, ExprKind::kLessEqual, ExprKind::kGreater, ExprKind::kGreaterEqual}) {
+      const SeekBound bound{operand(condition, kind), kind == ExprKind::kLess || kind == ExprKind::kLessEqual,
+                            kind == ExprKind::kLessEqual || kind == ExprKind::kGreaterEqual};
+      if (bound.value == nullptr) continue;
+      if (Expr*& end = bound.upper ? out->upper : out->lower; end == nullptr && !prefix) {
+        end = bound.value;
+        (bound.upper ? out->upper_inclusive : out->lower_inclusive) = bound.inclusive;
+        used_.push_back(condition);
+      } else if (is_repeatable(bound.value)) {
+        out->further.push_back(bound);
+        used_.push_back({e, condition.predicate, true});
+      }
+    }
+  }
+  if (out->lower == nullptr && out->upper == nullptr) used_.clear();
+  return !used_.empty();
+}
+
+bool KeyConditions::by_existence(SeekKey* out) {
+  *out = {SeekKind::kExists};
+  used_.clear();
+  for (const SeekCondition& condition : conditions_) {
+    const Expr* e = condition.expression;
+    if (!condition.implied && e->kind == ExprKind::kIsNotNull && is_property(e->children[0]))
+      used_.push_back(condition);
+  }
+  return !used_.empty();
+}
+
+bool KeyConditions::by_area(SeekKey* out) const {
+  for (const SeekCondition& condition : conditions_) {
+    const Expr* e = condition.expression;
+    if (is_call(e, "point.withinBBox") && is_property(e->children[0]) && known_(e->children[1]) &&
+        known_(e->children[2])) {
+      *out = {SeekKind::kBox, e->children[1], e->children[2]};
+      return true;
+    }
+    const bool below = is_one_of(e, {ExprKind::kLess, ExprKind::kLessEqual});
+    if (!below && !is_one_of(e, {ExprKind::kGreater, ExprKind::kGreaterEqual})) continue;
+    const Expr* call = e->children[below ? 0 : 1];
+    Expr* bound = e->children[below ? 1 : 0];
+    if (!is_call(call, "point.distance") || !known_(bound)) continue;
+    for (size_t side = 0; side < 2; ++side) {
+      if (!is_property(call->children[side]) || !known_(call->children[1 - side])) continue;
+      *out = {SeekKind::kDistance, call->children[1 - side], bound};
+      return true;
+    }
+  }
+  return false;
+}
+
+bool KeyConditions::is_null_without_property(const Expr* e) const {
+  const bool passes_null_on = (is_value_test(e) && !is_one_of(e, {ExprKind::kIsNull, ExprKind::kIsNotNull})) ||
+                              is_arithmetic(e) ||
+                              is_one_of(e, {ExprKind::kNot, ExprKind::kRegexMatch, ExprKind::kProperty});
+  return is_property(e) || (passes_null_on && std::ranges::any_of(e->children, [&](const Expr* c) {
+                              return is_null_without_property(c);
+                            }));
+}
+
+bool KeyConditions::demands_property(const Expr* e) const {
+  const auto demands = [&](const Expr* part) { return demands_property(part); };
+  switch (e->kind) {
+    case ExprKind::kAnd: return std::ranges::any_of(e->children, demands);
+    case ExprKind::kOr: return std::ranges::all_of(e->children, demands);
+    case ExprKind::kIn: return is_null_without_property(e->children[0]) || is_null_without_property(e->children[1]);
+    case ExprKind::kIsTyped: return e->type->not_null && is_null_without_property(e->children[0]);
+    case ExprKind::kAny:
+    case ExprKind::kIsNotNull: return is_null_without_property(e->children[0]);
+    default: return is_null_without_property(e);
+  }
+}
+
+bool KeyConditions::demand_property() const {
+  return std::ranges::any_of(conditions_, [&](const SeekCondition& c) { return demands_property(c.expression); });
+}
+
+void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalog, PlanIndexSeek* seek) {
+  seek->index = index.id;
+  seek->unique = index.unique;
+  seek->index_name = index.name;
+  seek->index_kind = index.kind;
+  const uint32_t token = index.labels_or_types[0];
+  seek->label_or_type = {
+      index.entity == graph::EntityKind::kNode ? catalog.label_name(token) : catalog.type_name(token), token};
+  for (graph::PropertyKeyId key : index.keys) seek->properties.push_back({catalog.property_key_name(key), key});
+}
+
+}  // namespace graft::cypher

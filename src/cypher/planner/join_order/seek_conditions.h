@@ -1,0 +1,58 @@
+#pragma once
+
+// What predicates say about one property, in the forms that an index can seek.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+// Conditions that are true whenever the predicate is: its plain spelling (`n.k = 1` for `NOT n['k'] <> 1`), and a bound
+// that all its alternatives share (`n.a >= $a` for `n.a > $a OR (n.a = $a AND n.b > $b)`).
+std::vector<Expr*> implied_conditions(Expr* predicate, Arena* arena);
+
+struct SeekCondition {
+  const Expr* expression = nullptr;
+  int predicate = -1;    // the caller's number for it; -1: none
+  bool implied = false;  // by that predicate, which a seek therefore does not replace
+};
+
+class KeyConditions {
+ public:
+  // known: whether a value is known before the entity is found.
+  KeyConditions(const std::vector<SeekCondition>& conditions, Slot entity, std::string key,
+                std::function<bool(const Expr*)> known)
+      : conditions_(conditions), entity_(entity), key_(std::move(key)), known_(std::move(known)) {}
+
+  // Each returns false if no condition fits. Otherwise used() has those that the seek stands for.
+  bool by_values(SeekKey* out);      // = and IN
+  bool by_bounds(SeekKey* out);      // <, > and STARTS WITH
+  bool by_existence(SeekKey* out);   // IS NOT NULL, as written
+  bool by_substring(SeekKey* out);   // CONTAINS and ENDS WITH
+  bool by_area(SeekKey* out) const;  // point.withinBBox() and point.distance(), which still need their filter
+  const std::vector<SeekCondition>& used() const { return used_; }
+  // Whether only an entity with the property can pass.
+  bool demand_property() const;
+
+ private:
+  bool is_property(const Expr* e) const;
+  bool is_null_without_property(const Expr* e) const;
+  bool demands_property(const Expr* e) const;
+  // The value if the condition is `property kind value`, or its mirror image. Else null.
+  Expr* operand(const SeekCondition& condition, ExprKind kind) const;
+  bool by_first(ExprKind kind, SeekKind seek, SeekKey* out);
+
+  const std::vector<SeekCondition>& conditions_;
+  const Slot entity_;
+  const std::string key_;
+  const std::function<bool(const Expr*)> known_;
+  std::vector<SeekCondition> used_;
+};
+
+// Sets all that the seek has to know of its index.
+void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalog, PlanIndexSeek* seek);
+
+}  // namespace graft::cypher

@@ -1,0 +1,134 @@
+#include "cypher/planner/join_order/wanted_order.h"
+
+#include "cypher/functions/registry.h"
+#include "cypher/plan/graph_access.h"
+#include "cypher/plan/operator_traits.h"
+#include "cypher/semantic/analyzer.h"
+
+namespace graft::cypher {
+namespace {
+
+const ProjectionClause* as_projection(const Clause* c) {
+  return c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn ? static_cast<const ProjectionClause*>(c)
+                                                                        : nullptr;
+}
+
+bool forms_groups(const ProjectionClause& c) {
+  return c.distinct ||
+         std::ranges::any_of(c.items, [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
+}
+
+double expected_count(const Expr* count) {
+  constexpr double kUsualPage = 10;
+  if (count == nullptr) return 0;
+  return count->kind == ExprKind::kLiteral && count->literal.is_number() ? count->literal.as_number() : kUsualPage;
+}
+
+// How many rows of the first clause are asked for, by its own LIMIT or a later one. 0: all.
+double rows_asked_for(std::span<Clause* const> clauses) {
+  double skipped = 0;
+  for (const Clause* clause : clauses) {
+    const ProjectionClause* c = as_projection(clause);
+    if (c == nullptr || (clause != clauses[0] && (!c->order.empty() || forms_groups(*c)))) break;
+    skipped += expected_count(c->skip);
+    if (c->limit != nullptr) return skipped + expected_count(c->limit);
+    if (c->where != nullptr) break;
+  }
+  return 0;
+}
+
+}  // namespace
+
+bool OrderKey::follow(const Expr& e) {
+  const bool id = e.kind == ExprKind::kFunction && e.function != nullptr && e.function->name == "id";
+  const bool accesses = access == nullptr && (id || e.kind == ExprKind::kProperty);
+  if (accesses) access = &e;
+  const Expr& variable = accesses ? *e.children[0] : e;
+  slot = variable.slot;
+  return variable.kind == ExprKind::kVariable;
+}
+
+ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys) {
+  ServedOrder out;
+  if (seek.index_kind != graph::IndexKind::kRange) return out;  // the others may have to scan the label
+  const auto pass_constants = [&] {
+    while (out.index_keys < seek.keys.size() && seek.keys[out.index_keys].kind == SeekKind::kEqual) ++out.index_keys;
+  };
+  pass_constants();
+  bool directed = false;
+  for (const OrderKey& key : keys) {
+    if (key.slot != seek.entity || key.access == nullptr || key.access->kind != ExprKind::kProperty) break;
+    const auto at = static_cast<size_t>(std::ranges::find(seek.properties, key.access->name, &Token::name) -
+                                        seek.properties.begin());
+    if (at == seek.properties.size() || at > out.index_keys) break;
+    if (at == out.index_keys) {  // an earlier one is the same in all rows that tie so far
+      if (directed && key.descending != out.descending) break;
+      directed = true;
+      out.descending = key.descending;
+      ++out.index_keys;
+      pass_constants();
+    }
+    ++out.keys;
+  }
+  return out;
+}
+
+ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys) {
+  // Nodes themselves sort by their ids too.
+  if (keys.empty() || keys[0].slot != node ||
+      (keys[0].access != nullptr && keys[0].access->kind == ExprKind::kProperty))
+    return {};
+  return {.keys = 1, .descending = keys[0].descending};
+}
+
+WantedOrder order_wanted_by(std::span<Clause* const> following) {
+  WantedOrder out;
+  std::vector<const ProjectionClause*> passed;
+  for (size_t i = 0; i < following.size(); ++i) {
+    WorkMeter::steps(1);
+    const ProjectionClause* c = as_projection(following[i]);
+    if (c == nullptr) {
+      const ClauseKind kind = following[i]->kind;
+      if (kind != ClauseKind::kMatch && kind != ClauseKind::kUnwind && kind != ClauseKind::kCallSubquery) break;
+      continue;
+    }
+    passed.push_back(c);
+    out.grouped |= forms_groups(*c);
+    if (c->order.empty()) {
+      if (c->limit != nullptr || c->skip != nullptr || (out.grouped && c->where != nullptr)) break;
+      continue;
+    }
+    out.rows = rows_asked_for(following.subspan(i));
+    if (out.rows <= 0) break;
+    for (const SortItem& item : c->order) {
+      OrderKey key{.descending = item.descending};
+      if (!key.follow(*item.expression)) break;
+      out.keys.push_back(key);
+    }
+    for (; !passed.empty(); passed.pop_back()) follow_items(passed.back()->items, &out.keys);
+    out.more_keys = out.keys.size() < c->order.size();
+    break;
+  }
+  return out;
+}
+
+bool has_at_most_one_row(const PlanNode* plan) {
+  for (const PlanNode* n = plan; n != nullptr; n = n->left) {
+    WorkMeter::steps(1);
+    switch (n->op) {
+      case PlanOp::kArgument:
+      case PlanOp::kNodeCountFromCountStore:
+      case PlanOp::kRelationshipCountFromCountStore: return true;
+      case PlanOp::kNodeByIdSeek: return !static_cast<const PlanIdSeek*>(n)->many;
+      case PlanOp::kNodeIndexSeek:
+        return static_cast<const PlanIndexSeek*>(n)->unique && asks_for_one_key(*static_cast<const PlanIndexSeek*>(n));
+      case PlanOp::kEagerAggregation: return static_cast<const PlanAggregation*>(n)->grouping.empty();
+      default:
+        if (n->op == PlanOp::kApply ? !has_at_most_one_row(n->right) : !has_trait(*n, OperatorTraits::kNoRepeat))
+          return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace graft::cypher

@@ -1,0 +1,54 @@
+#pragma once
+
+// The keys of an ORDER BY in terms of a pattern's entities, and how many of them an index or a scan provides.
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "base/work_meter.h"
+#include "cypher/plan/plan.h"
+
+namespace graft::cypher {
+
+// The value in a slot, or a property or the id of the entity in it.
+struct OrderKey {
+  Slot slot = kNoSlot;
+  bool descending = false;
+  const Expr* access = nullptr;  // the property or id(); null: the value itself
+
+  // Restates the key in terms of the expression that gives the slot its value. False: that is not possible.
+  bool follow(const Expr& e);
+};
+
+// Follows the keys through the items of a projection, and drops them from the first one that cannot be followed.
+template <class Item>
+void follow_items(const std::vector<Item>& items, std::vector<OrderKey>* keys) {
+  for (size_t i = 0; i < keys->size(); ++i) {
+    WorkMeter::steps(items.size());
+    const auto item = std::ranges::find(items, (*keys)[i].slot, &Item::slot);
+    if (item != items.end() && !(*keys)[i].follow(*item->expression)) keys->resize(i);
+  }
+}
+
+struct ServedOrder {
+  size_t keys = 0;        // so many leading keys of the ORDER BY
+  size_t index_keys = 0;  // rows that tie in those agree in so many keys of the index
+  bool descending = false;
+};
+ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys);
+ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);
+
+// An ORDER BY ... LIMIT after a MATCH.
+struct WantedOrder {
+  std::vector<OrderKey> keys;  // its leading ones; none: there is no such clause
+  double rows = 0;             // including those skipped; a guess for parameters
+  bool more_keys = false;
+  bool grouped = false;  // by an aggregation or DISTINCT
+};
+WantedOrder order_wanted_by(std::span<Clause* const> following);
+
+// If not, a seek for each of its rows starts its order anew. Null stands for the argument row.
+bool has_at_most_one_row(const PlanNode* plan);
+
+}  // namespace graft::cypher
