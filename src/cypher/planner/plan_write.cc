@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "cypher/planner/plan_builder.h"
 
@@ -12,10 +14,20 @@ void split_labels(const LabelExpr* labels, std::vector<std::string>* names, std:
   for (const LabelExpr* child : labels->children) split_labels(child, names, dynamic);
 }
 
+Slot slot_of_part(const PatternPart& part) { return part.node ? part.node->slot : part.relationship->slot; }
+
+Expr* written_path_value(const PathPattern& path, Arena* arena) {
+  std::vector<Expr*> walk;
+  walk.reserve(path.parts.size());
+  for (const PatternPart* part : path.parts) walk.push_back(variable_of(slot_of_part(*part), arena));
+  return make_expr(ExprKind::kPath, walk, arena);
+}
+
 }  // namespace
 
 void PlanBuilder::created_pattern(const PathPattern& path, std::vector<CreateNodeItem>* nodes,
                                   std::vector<CreateRelationshipItem>* relationships, PlanStream* s, SlotSet* made) {
+  for (const PatternPart* part : path.parts) s->bound.insert(slot_of_part(*part));  // subqueries may name them
   for (size_t i = 0; i < path.parts.size(); ++i) {
     const PatternPart* part = path.parts[i];
     if (const NodePattern* n = part->node) {
@@ -46,11 +58,8 @@ void PlanBuilder::created_pattern(const PathPattern& path, std::vector<CreateNod
 // p = ... of CREATE and MERGE
 void PlanBuilder::path_after_write(const PathPattern& path, PlanStream* s) {
   if (path.slot == kNoSlot) return;
-  std::vector<Expr*> walk;
-  for (const PatternPart* part : path.parts)
-    walk.push_back(variable_of(part->node ? part->node->slot : part->relationship->slot, draft_.arena()));
   PlanProjection* projection = draft_.node<PlanProjection>();
-  projection->items.push_back({path.slot, make_expr(ExprKind::kPath, walk, draft_.arena())});
+  projection->items.push_back({path.slot, written_path_value(path, draft_.arena())});
   s->bound.insert(path.slot);
   draft_.push(s, projection, s->rows);
 }
@@ -80,46 +89,123 @@ void each_created_value(PlanCreate* create, Visit&& visit) {
   }
 }
 
-}  // namespace
-
-// Subqueries see the graph as it was before the clause. So they are computed below it, where a barrier can separate
-// them from it, unless they depend on entities that the clause itself creates.
-void PlanBuilder::subqueries_first(PlanCreate* create, PlanStream* s) {
-  std::vector<Expr**> values;
-  each_created_value(create, [&](Expr*& value) {
-    if (has_subquery(value)) values.push_back(&value);
-  });
-  if (values.empty()) return;
-  SlotSet made;
-  for (const CreateNodeItem& item : create->nodes) made.insert(item.node);
-  for (const CreateRelationshipItem& item : create->relationships) made.insert(item.relationship);
-  for (Slot slot : made) s->bound.erase(slot);
-  PlanProjection* before = draft_.node<PlanProjection>();
+// Computes the values below the writing operator, where a barrier can separate them from it, and replaces them by
+// variables. So they see the graph as it was before the clause.
+void compute_first(const std::vector<Expr**>& values, PlanDraft* draft, PlanStream* s) {
+  draft->leaf_or_top(s);
+  std::vector<SlotExpr> items;
   for (Expr** value : values) {
-    if (!slots_of(*value, made).empty()) continue;
-    const Slot slot = draft_.new_slot(SlotKind::kValue);
-    before->items.push_back({slot, *value});
-    *value = variable_of(slot, draft_.arena());
+    if ((*value)->kind == ExprKind::kVariable) continue;
+    const Slot slot = draft->new_slot(SlotKind::kValue);
+    items.push_back({slot, std::exchange(*value, variable_of(slot, draft->arena()))});
     s->bound.insert(slot);
   }
-  if (!before->items.empty()) draft_.push(s, before, s->rows);
-  s->bound.insert(made.begin(), made.end());
+  if (items.empty()) return;
+  PlanProjection* before = draft->node<PlanProjection>();
+  before->items = std::move(items);
+  draft->push(s, before, s->rows);
 }
 
+// A relationship is created after the nodes of its path.
+void check_nodes_come_first(const PathPattern& path, const Plan& plan) {
+  SlotSet relationships;
+  for (const PatternPart* part : path.parts) {
+    if (part->relationship) relationships.insert(part->relationship->slot);
+    if (!part->node || !part->node->properties || relationships.empty()) continue;
+    const SlotSet read = slots_of(part->node->properties, relationships);
+    if (read.empty()) continue;
+    throw QueryError{
+        ErrorCode::kSyntax,
+        "A node cannot read the relationship `" + plan.slots[static_cast<size_t>(*read.begin())].name +
+            "`, which is created after the nodes of its path. Name the value with WITH, or SET it afterwards",
+        part->node->properties->position};
+  }
+}
+
+// Whether the value reads more of `made` than properties of its nodes, which one operator creates before all else.
+bool needs_whole_pattern(const Expr* e, const SlotSet& made, const Plan& plan) {
+  if (e == nullptr) return false;
+  if (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
+      plan.slots[static_cast<size_t>(e->children[0]->slot)].kind == SlotKind::kNode)
+    return false;
+  if (e->kind == ExprKind::kVariable || e->plan || e->labels) return !slots_of(e, made).empty();
+  return std::ranges::any_of(e->children, [&](const Expr* child) { return needs_whole_pattern(child, made, plan); });
+}
+
+// Patterns of a CREATE that share an operator.
+struct CreateStage {
+  PlanCreate* create;
+  std::vector<const PathPattern*> paths;
+  SlotSet made;
+};
+
+// ON CREATE and ON MATCH run before the row has the path. So they build it: reduce(p = ..., once IN [0] | value)
+std::vector<SetItem> with_path(const PathPattern& path, std::vector<SetItem> items, PlanDraft* draft) {
+  Arena* arena = draft->arena();
+  const auto supply = [&](Expr*& value) {
+    if (value == nullptr || path.slot == kNoSlot || slots_of(value, {path.slot}).empty()) return;
+    Expr* once = make_expr(ExprKind::kList, {integer_literal(0, arena)}, arena);
+    value = make_expr(ExprKind::kReduce, {written_path_value(path, arena), once, value}, arena);
+    value->name = path.variable;
+    value->slot = path.slot;
+    value->slot2 = draft->new_slot(SlotKind::kValue);
+  };
+  for (SetItem& item : items) {
+    for (Expr** value : {&item.target, &item.key_expression, &item.value}) supply(*value);
+    for (Expr*& label : item.dynamic_labels) supply(label);
+  }
+  return items;
+}
+
+// The subqueries that give the list of a FOREACH its elements. Others go row by row, as in Neo4j:
+// FOREACH (x IN CASE WHEN NOT EXISTS { ... } THEN [1] END | CREATE ...) sees what it has created for earlier rows.
+void find_list_sources(Expr** link, std::vector<Expr**>* out) {
+  Expr* e = *link;
+  if (e->plan) return out->push_back(link);
+  if (e->kind != ExprKind::kFunction && e->kind != ExprKind::kAdd) return;
+  for (Expr*& child : e->children) find_list_sources(&child, out);
+}
+
+}  // namespace
+
+// A pattern may read what the patterns before it have created. Other subqueries see the graph as it was before.
 void PlanBuilder::create(const CreateClause& c, PlanStream* s) {
   note_writes(QueryType::kReadWrite);
   if (s->rows > 10000) large_write_ = true;
-  PlanCreate* create = draft_.node<PlanCreate>();
   draft_.leaf_or_top(s);
-  for (const PathPattern* path :
-       c.patterns) {  // a later pattern's properties may use entities that an earlier one creates
+  std::vector<CreateStage> stages;
+  SlotSet all_made;
+  for (const PathPattern* path : c.patterns) {
+    check_nodes_come_first(*path, draft_.plan());
+    PlanCreate own;
     SlotSet made;
-    created_pattern(*path, &create->nodes, &create->relationships, s, &made);
-    s->bound.insert(made.begin(), made.end());
+    created_pattern(*path, &own.nodes, &own.relationships, s, &made);
+    if (path->slot != kNoSlot) made.insert(path->slot);
+    bool apart = stages.empty();
+    each_created_value(&own, [&](const Expr* value) {
+      apart = apart || needs_whole_pattern(value, stages.back().made, draft_.plan());
+    });
+    if (apart) stages.push_back({draft_.node<PlanCreate>(), {}, {}});
+    CreateStage& stage = stages.back();
+    std::ranges::move(own.nodes, std::back_inserter(stage.create->nodes));
+    std::ranges::move(own.relationships, std::back_inserter(stage.create->relationships));
+    stage.paths.push_back(path);
+    for (SlotSet* slots : {&stage.made, &all_made, &s->bound}) slots->insert(made.begin(), made.end());
   }
-  subqueries_first(create, s);
-  draft_.push(s, create, s->rows);
-  for (const PathPattern* path : c.patterns) path_after_write(*path, s);
+  std::vector<Expr**> subqueries;
+  for (const CreateStage& stage : stages) {
+    each_created_value(stage.create, [&](Expr*& value) {
+      if (has_subquery(value) && slots_of(value, all_made).empty()) subqueries.push_back(&value);
+    });
+  }
+  for (Slot slot : all_made) s->bound.erase(slot);
+  compute_first(subqueries, &draft_, s);
+  for (CreateStage& stage : stages) {
+    for (const PathPattern* path : stage.paths) stage.made.erase(path->slot);
+    s->bound.merge(stage.made);
+    draft_.push(s, stage.create, s->rows);
+    for (const PathPattern* path : stage.paths) path_after_write(*path, s);
+  }
 }
 
 std::vector<SetItem> PlanBuilder::lowered(std::vector<SetItem> items, PlanStream* s) {
@@ -136,20 +222,19 @@ void PlanBuilder::merge(const MergeClause& c, PlanStream* s) {
   note_writes(QueryType::kReadWrite);
   draft_.leaf_or_top(s);
   PlanMerge* merge = draft_.node<PlanMerge>();
-  SlotSet made;
-  created_pattern(*c.pattern, &merge->nodes, &merge->relationships, s, &made);
   PlanStream outer;
   outer.bound = s->bound;
+  SlotSet made;
+  created_pattern(*c.pattern, &merge->nodes, &merge->relationships, s, &made);
   // Without a direction, it is matched in both directions and created from left to right
   PathPattern* pattern = draft_.arena()->make<PathPattern>(*c.pattern);
   pattern->slot = kNoSlot;
   PlanStream right = match_.pattern_stream({pattern}, nullptr, outer, true);
   draft_.leaf_or_top(&right);
-  s->bound.insert(made.begin(), made.end());
   merge->left = s->top;
   merge->right = right.top;
-  merge->on_create = lowered(c.on_create, s);
-  merge->on_match = lowered(c.on_match, s);
+  merge->on_create = lowered(with_path(*c.pattern, c.on_create, &draft_), s);
+  merge->on_match = lowered(with_path(*c.pattern, c.on_match, &draft_), s);
   if (s->rows > 10000) large_write_ = true;
   draft_.place(s, merge, std::max(s->rows, 1.0));
   path_after_write(*c.pattern, s);
@@ -159,7 +244,12 @@ void PlanBuilder::set(const std::vector<SetItem>& items, bool remove, PlanStream
   note_writes(QueryType::kReadWrite);
   PlanSet* set = draft_.node<PlanSet>(remove ? PlanOp::kRemove : PlanOp::kSetProperties);
   set->items = lowered(items, s);
-  draft_.leaf_or_top(s);
+  std::vector<Expr**> targets;
+  for (SetItem& item : set->items) {
+    if (remove) targets.push_back(&item.target);
+    if (remove && item.key_expression && has_subquery(item.key_expression)) targets.push_back(&item.key_expression);
+  }
+  compute_first(targets, &draft_, s);
   if (s->rows > 10000) large_write_ = true;
   draft_.push(s, set, s->rows);
 }
@@ -169,7 +259,10 @@ void PlanBuilder::delete_clause(const DeleteClause& c, PlanStream* s) {
   PlanDelete* del = draft_.node<PlanDelete>();
   del->detach = c.detach;
   for (Expr* e : c.expressions) del->expressions.push_back(lower(e, *s));
-  draft_.leaf_or_top(s);
+  std::vector<Expr**> targets;
+  targets.reserve(del->expressions.size());
+  for (Expr*& e : del->expressions) targets.push_back(&e);
+  compute_first(targets, &draft_, s);
   if (s->rows > 10000) large_write_ = true;
   draft_.push(s, del, s->rows);
 }
@@ -179,7 +272,9 @@ void PlanBuilder::foreach_clause(const ForeachClause& c, PlanStream* s, const Sl
   PlanForeach* each = draft_.node<PlanForeach>();
   each->slot = c.slot;
   each->list = lower(c.list, *s);
-  draft_.leaf_or_top(s);
+  std::vector<Expr**> sources;
+  find_list_sources(&each->list, &sources);
+  compute_first(sources, &draft_, s);
   PlanStream inner;
   inner.bound = s->bound;
   inner.bound.insert(c.slot);

@@ -261,8 +261,10 @@ void Analyzer::unwind(UnwindClause* c, Scope* scope) {
 }
 
 void Analyzer::create(const std::vector<PathPattern*>& patterns, Scope* scope) {
-  for (PathPattern* path : patterns) resolve_before(path, *scope, false);
-  for (PathPattern* path : patterns) written_path(path, scope, false);
+  for (PathPattern* path : patterns) {
+    resolve_before(path, *scope, false);
+    written_path(path, scope, false);
+  }
 }
 
 void Analyzer::merge(MergeClause* c, Scope* scope) {
