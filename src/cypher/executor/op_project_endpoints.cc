@@ -18,11 +18,12 @@ class ProjectEndpoints final : public Operator {
   ProjectEndpoints(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
         project_(static_cast<const PlanProjectEndpoints&>(plan)),
+        to_bound_(project_.from == project_.to ? project_.from_bound : project_.to_bound),
         out_(make_batch()),
         types_(project_.types) {
     std::vector<Slot> own;
     if (!project_.from_bound) own.push_back(project_.from);
-    if (!project_.to_bound) own.push_back(project_.to);
+    if (!to_bound_) own.push_back(project_.to);
     keep_ = slots_but(own);
   }
 
@@ -30,6 +31,7 @@ class ProjectEndpoints final : public Operator {
   void start() override {
     left().open(argument());
     in_ = nullptr;
+    all_nodes_ = nullptr;
   }
 
   Batch* next() override {
@@ -45,14 +47,14 @@ class ProjectEndpoints final : public Operator {
     }
   }
 
-  // An input row gives two rows at most.
   void fill() {
     out_.clear_all();
     sources_.clear();
     const auto rows = in_->rows();
-    for (; position_ < rows.size() && sources_.size() < kBatchRows; ++position_) {
+    while (position_ < rows.size() && sources_.size() < kBatchRows) {
       context().tick();
       project_.var_length ? add_list(*in_, rows[position_]) : add_single(*in_, rows[position_]);
+      if (all_nodes_ == nullptr) ++position_;
     }
     out_.append(*in_, sources_, keep_);
     if (position_ == rows.size()) in_ = nullptr;
@@ -81,15 +83,10 @@ class ProjectEndpoints final : public Operator {
     if (list.type() != ValueType::kList) throw_type("List<Relationship>", list);
     const graph::List& items = list.as_list();
     if (items.size() < project_.min || (project_.max.has_value() && items.size() > *project_.max)) return;
-    if (items.empty()) {
-      if (project_.from_bound)
-        emit(batch, row, batch.column(project_.from).node(row), batch.column(project_.from).node(row));
-      else if (project_.to_bound)
-        emit(batch, row, batch.column(project_.to).node(row), batch.column(project_.to).node(row));
-      return;
-    }
+    if (items.empty()) return add_empty(batch, row);
     std::vector<graph::RelationshipRecord> records;
     for (const Value& item : items) {
+      if (item.is_null()) return;
       if (item.type() != ValueType::kRelationship) throw_type("Relationship", item);
       records.push_back(context().view().relationship(item.as_relationship()));
       if (records.back().type == graph::kNoToken || !has_type(records.back().type)) return;
@@ -97,6 +94,21 @@ class ProjectEndpoints final : public Operator {
     NodeId first_end = walk(records, records[0].start), second_end = walk(records, records[0].end);
     if (first_end != graph::kNoId) emit(batch, row, records[0].start, first_end);
     if (second_end != graph::kNoId && records[0].start != records[0].end) emit(batch, row, records[0].end, second_end);
+  }
+
+  // An empty list leads from any node to itself. Unless an end is bound, each call adds the next few of them.
+  void add_empty(const Batch& batch, uint32_t row) {
+    if (project_.from_bound || to_bound_) {
+      const NodeId node = batch.column(project_.from_bound ? project_.from : project_.to).node(row);
+      if (node != graph::kNoId) emit(batch, row, node, node);
+      return;
+    }
+    if (all_nodes_ == nullptr) all_nodes_ = context().view().scan_nodes(graph::IdRange());
+    std::vector<uint64_t> nodes(kBatchRows - sources_.size());
+    nodes.resize(all_nodes_->next(nodes));
+    hit(nodes.size());
+    for (NodeId node : nodes) emit(batch, row, node, node);
+    if (nodes.empty()) all_nodes_ = nullptr;
   }
 
   // The node to which the relationships lead from `at` in the pattern's direction. kNoId: they are not connected that
@@ -113,21 +125,23 @@ class ProjectEndpoints final : public Operator {
 
   void emit(const Batch& batch, uint32_t row, NodeId from, NodeId to) {
     if (project_.from_bound && batch.column(project_.from).node(row) != from) return;
-    if (project_.to_bound && batch.column(project_.to).node(row) != to) return;
+    if (to_bound_ && batch.column(project_.to).node(row) != to) return;
     if (!project_.from_bound && project_.from == project_.to && from != to) return;
     auto at = static_cast<uint32_t>(sources_.size());
     if (!project_.from_bound) out_.column(project_.from).set(at, Value::node(from));
-    if (!project_.to_bound) out_.column(project_.to).set(at, Value::node(to));
+    if (!to_bound_) out_.column(project_.to).set(at, Value::node(to));
     sources_.push_back(row);
   }
 
   const PlanProjectEndpoints& project_;
+  const bool to_bound_;
   Batch out_;
   std::vector<Slot> keep_;
   TypeList types_;
   bool has_types_ = false;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;
+  std::unique_ptr<graph::NodeCursor> all_nodes_;  // not null: the row at position_ has more to give
   std::vector<uint32_t> sources_;
 };
 

@@ -61,7 +61,9 @@ class UniqueRelationships final : public Evaluator {
       if (v.type() == ValueType::kRelationship) {
         seen_.push_back(v.as_relationship());
       } else if (v.type() == ValueType::kList) {
-        for (const Value& item : v.as_list()) seen_.push_back(item.as_relationship());
+        for (const Value& item : v.as_list()) {
+          if (item.type() == ValueType::kRelationship) seen_.push_back(item.as_relationship());
+        }
       }
     }
     std::sort(seen_.begin(), seen_.end());

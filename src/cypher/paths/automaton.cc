@@ -28,6 +28,11 @@ Quantifier rounds_within_limits(const PathSegment& segment, const QueryContext& 
 
 }  // namespace
 
+bool is_condition_error(const QueryError& error) {
+  return error.code == ErrorCode::kType || error.code == ErrorCode::kArithmetic || error.code == ErrorCode::kArgument ||
+         error.code == ErrorCode::kSyntax;
+}
+
 PathAutomaton::PathAutomaton(SearchContext* search, const SearchPattern& pattern)
     : search_(*search),
       pattern_(pattern),
@@ -126,6 +131,7 @@ bool PathAutomaton::round_holds(uint32_t segment, const Route& route) const {
 
 bool PathAutomaton::path_holds(const Route& route) const {
   if (read_at_end_.empty()) return true;
+  search_.work += route.relationships.size();
   bind_results(pattern_, route, read_at_end_, search_.frame.locals);
   for (size_t i = 0; i < segments_.size(); ++i) {
     const Predicate& late = segments_[i].late;

@@ -67,7 +67,7 @@ void BreadthFirst::expand_next() {
     context.tick();
     visit.node = nodes_[i];
     visit.relationship = relationships_[i];
-    if (blocked_ != nullptr && (*blocked_)(visit.relationship)) continue;
+    if (blocked_ != nullptr && (*blocked_)(visit.relationship, visit.node)) continue;
     if (automaton_.may_take(step, from.node, visit.relationship, visit.node)) add(visit);
   }
 }
@@ -111,7 +111,8 @@ inline bool BreadthFirst::insert(Visit* visit) {
   }
   // An earlier use of the relationship touches this node, so it cannot lie before the node's first visit
   if (first_depth != kNone && visit->exact && visit->relationship != graph::kNoId && automaton_.pattern().trail &&
-      includes_from_depth(visit->parent, visit->relationship, first_depth))
+      (automaton_.pattern().acyclic ? passes_from_depth(visit->parent, visit->node, first_depth)
+                                    : includes_from_depth(visit->parent, visit->relationship, first_depth)))
     visit->exact = 0;
   table_[at] = size();
   visits_.push_back(*visit);
@@ -137,6 +138,14 @@ bool BreadthFirst::includes_from_depth(uint32_t index, graph::RelationshipId rel
   for (uint32_t at = index; at != kNone && visits_[at].depth >= depth; at = visits_[at].parent) {
     automaton_.context().tick();
     if (visits_[at].relationship == relationship) return true;
+  }
+  return false;
+}
+
+bool BreadthFirst::passes_from_depth(uint32_t index, graph::NodeId node, uint32_t depth) const {
+  for (uint32_t at = index; at != kNone && visits_[at].depth >= depth; at = visits_[at].parent) {
+    automaton_.context().tick();
+    if (visits_[at].node == node) return true;
   }
   return false;
 }

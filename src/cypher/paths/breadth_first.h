@@ -24,11 +24,11 @@ class BreadthFirst {
     uint32_t depth;
     uint32_t rounds;
     uint32_t step : 31;
-    uint32_t exact : 1;  // the walk to it keeps the lower bounds and, in a trail, has no relationship twice
+    uint32_t exact : 1;  // the walk to it keeps the lower bounds and repeats nothing that must not appear twice
 
     ProductState state() const { return {node, {step, rounds, 0}}; }
   };
-  using Blocked = std::function<bool(graph::RelationshipId)>;
+  using Blocked = std::function<bool(graph::RelationshipId, graph::NodeId behind)>;
   static constexpr uint32_t kNone = ~uint32_t{0};
 
   explicit BreadthFirst(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
@@ -73,6 +73,7 @@ class BreadthFirst {
   bool reaches_as_much(const Visit& known, const Visit& visit) const;
   bool may_leave_segment(const Visit& visit) const;
   bool includes_from_depth(uint32_t index, graph::RelationshipId relationship, uint32_t depth) const;
+  bool passes_from_depth(uint32_t index, graph::NodeId node, uint32_t depth) const;
   void resize(size_t slots);
   void prefetch();
 

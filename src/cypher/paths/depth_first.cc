@@ -29,8 +29,8 @@ void DepthFirst::start(const Task& task) {
   push({{task.origin, {}}, graph::kNoId, Move::kOrigin}, kNoLink, Level::kEndSegment);
 }
 
-SearchProgress DepthFirst::next() {
-  for (int moves = 0; moves < kMovesPerPause; ++moves) {
+SearchProgress DepthFirst::next(uint64_t until) {
+  for (int moves = 0; moves < kMovesPerPause && automaton_.search().work < until; ++moves) {
     automaton_.context().tick();
     Move move;
     uint32_t link = kNoLink;
@@ -53,9 +53,26 @@ SearchProgress DepthFirst::next() {
     }
     if (task_.distances != nullptr && work - last_progress_ > patience_ && automaton_.pattern().trail) leave_dead_end();
   }
-  const size_t held = levels_.size() * (sizeof(Level) + 48) + nodes_.size() * 16 + links_.size() * (sizeof(Link) + 16);
+  const size_t held = held_bytes();
   if (held > charged_) memory_.charge(held - std::exchange(charged_, held));
   return SearchProgress::kPaused;
+}
+
+size_t DepthFirst::held_bytes() const {
+  return levels_.size() * (sizeof(Level) + 48) + nodes_.size() * 16 + links_.size() * (sizeof(Link) + 16);
+}
+
+void DepthFirst::trace(uint32_t kept, Route* route) const {
+  std::vector<const Move*> moves(size_t{links_[kept].level} + 1);
+  for (uint32_t at = kept; at != kNoLink; at = links_[at].parent) moves[links_[at].level] = &links_[at].move;
+  route->clear();
+  for (const Move* move : moves) {
+    automaton_.context().tick();
+    if (move->kind == Move::kHop) route->relationships.push_back(move->relationship);
+    if (move->kind == Move::kEndSegment) route->segment_ends.push_back(route->end());
+    else route->nodes.push_back(move->state.node);
+  }
+  route->segment_ends.push_back(route->end());
 }
 
 // ---- The stack ----------------------------------------------------------------------------------------------------
@@ -81,6 +98,7 @@ inline bool DepthFirst::next_move(Level* level, Move* move) {
     }
   }
   level->stage = Level::kHops;
+  if (automaton_.pattern().acyclic && state.node == task_.goal) return false;  // it could not come back
   if (level->depth < task_.max_length && place.hops < step.pattern->hops.max.value_or(kUnbounded))
     automaton_.expand(state, &nodes_, &relationships_);
   return next_hop(level, move);
@@ -94,7 +112,7 @@ inline bool DepthFirst::next_hop(Level* level, Move* move) {
     const graph::NodeId node = nodes_[level->next];
     const graph::RelationshipId relationship = relationships_[level->next++];
     if (automaton_.pattern().trail && position_of(relationship) != kNotOnRoute) continue;
-    if (automaton_.pattern().acyclic && is_on_route(node)) continue;
+    if (automaton_.pattern().acyclic && position_of_node(node) != kNotOnRoute) continue;
     if (!automaton_.may_take(step, state.node, relationship, node)) continue;
     const Place& p = state.place;
     const Place after = step.segment->nested ? Place{p.step, p.rounds, p.hops + 1} : automaton_.after_step(p);
@@ -114,23 +132,27 @@ inline bool DepthFirst::take(const Move& move, uint32_t link) {
     defer(move, estimate);
     return false;
   }
-  push(move, link, end ? Level::kSpent : Level::kEndSegment);
-  bool holds = true;
-  if (end) {
+  bool holds = push(move, link, end ? Level::kSpent : Level::kEndSegment);
+  if (holds && end) {
     holds = automaton_.path_holds(route_);
-  } else if ((move.kind == Move::kHop || move.kind == Move::kEndStep) && automaton_.between_rounds(place)) {
+  } else if (holds && ends_round(move)) {
     holds = automaton_.round_holds(automaton_.step(place.step).segment_index, route_);
   }
   if (!holds) pop();
   return holds;
 }
 
-inline void DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage) {
+inline bool DepthFirst::ends_round(const Move& move) const {
+  return (move.kind == Move::kHop || move.kind == Move::kEndStep) && automaton_.between_rounds(move.state.place);
+}
+
+// False: a reduction refuses the move, which is on the stack nevertheless.
+inline bool DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage) {
   const Route::Mark end = route_.end();
   switch (move.kind) {
     case Move::kHop:
       if (end.hops >= kScannedHops && automaton_.pattern().trail) positions_.emplace(move.relationship, end.hops);
-      if (end.hops >= kScannedHops && automaton_.pattern().acyclic) route_nodes_.insert(move.state.node);
+      if (end.hops >= kScannedHops && automaton_.pattern().acyclic) route_nodes_.emplace(move.state.node, end.hops + 1);
       route_.relationships.push_back(move.relationship);
       [[fallthrough]];
     case Move::kOrigin: route_.nodes.push_back(move.state.node); break;
@@ -138,6 +160,8 @@ inline void DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage
     case Move::kEndSegment: route_.segment_ends.push_back(end); break;
   }
   levels_.push_back({move, nodes_.size(), nodes_.size(), route_.end().hops, link, stage});
+  return accumulators_.empty() ||
+         accumulators_.advance(levels_.size() - 1, route_, move.kind == Move::kHop, ends_round(move));
 }
 
 inline void DepthFirst::pop() {
@@ -169,21 +193,28 @@ inline uint32_t DepthFirst::position_of(graph::RelationshipId relationship) cons
   return found == positions_.end() ? kNotOnRoute : found->second;
 }
 
-inline bool DepthFirst::is_on_route(graph::NodeId node) const {
-  const auto scanned = route_.nodes.begin() + std::min(route_.end().hops, kScannedHops) + 1;
-  return std::find(route_.nodes.begin(), scanned, node) != scanned || route_nodes_.contains(node);
+inline uint32_t DepthFirst::position_of_node(graph::NodeId node) const {
+  for (uint32_t i = 0; i <= std::min(route_.end().hops, kScannedHops); ++i) {
+    if (route_.nodes[i] == node) return i;
+  }
+  const auto found = route_nodes_.find(node);
+  return found == route_nodes_.end() ? kNotOnRoute : found->second;
 }
 
 // ---- Moves that are put off ---------------------------------------------------------------------------------------
 
 void DepthFirst::defer(const Move& move, uint64_t estimate) {
   if (estimate > task_.max_length) return;
-  size_t linked = levels_.size();
+  deferred_.push({estimate, add_link(move, link_levels(levels_.size()), levels_.size())});
+}
+
+// Gives links to so many levels from the bottom, and returns the last.
+uint32_t DepthFirst::link_levels(size_t count) {
+  size_t linked = count;
   while (linked > 0 && levels_[linked - 1].link == kNoLink) --linked;
   uint32_t parent = linked == 0 ? kNoLink : levels_[linked - 1].link;
-  for (; linked < levels_.size(); ++linked)
-    parent = levels_[linked].link = add_link(levels_[linked].move, parent, linked);
-  deferred_.push({estimate, add_link(move, parent, levels_.size())});
+  for (; linked < count; ++linked) parent = levels_[linked].link = add_link(levels_[linked].move, parent, linked);
+  return parent;
 }
 
 uint32_t DepthFirst::add_link(const Move& move, uint32_t parent, size_t level) {
@@ -217,7 +248,9 @@ bool DepthFirst::restore_prefix(uint32_t link) {
 // A lower bound for the paths that begin with the stack up to this level. It does not fall from one level to the next.
 uint64_t DepthFirst::length_without_reuse(size_t level) {
   const uint32_t depth = levels_[level].depth;
-  const BreadthFirst::Blocked used = [&](graph::RelationshipId id) { return position_of(id) < depth; };
+  const BreadthFirst::Blocked used = [&](graph::RelationshipId id, graph::NodeId node) {
+    return (automaton_.pattern().acyclic ? position_of_node(node) : position_of(id)) < depth;
+  };
   const uint64_t rest = task_.distances->remaining(levels_[level].move.state, used, task_.max_length - depth);
   return rest == kUnbounded ? kUnbounded : depth + rest;
 }

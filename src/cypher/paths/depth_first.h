@@ -10,12 +10,12 @@
 // such a part.
 
 #include <absl/container/flat_hash_map.h>
-#include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
 #include <queue>
 #include <vector>
 
+#include "cypher/paths/accumulators.h"
 #include "cypher/paths/distances.h"
 
 namespace graft::cypher {
@@ -33,12 +33,18 @@ class DepthFirst {
     uint64_t max_length = kUnbounded;
   };
 
-  explicit DepthFirst(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
+  explicit DepthFirst(PathAutomaton* automaton)
+      : automaton_(*automaton), memory_(automaton->context()), accumulators_(*automaton) {}
   void start(const Task& task);
-  SearchProgress next();
+  // Pauses at the latest when SearchContext::work has reached `until`.
+  SearchProgress next(uint64_t until = kUnbounded);
   const Route& route() const { return route_; }  // after kFound
   // Paths that are longer than the present one are not wanted.
   void stop_at_this_length() { task_.max_length = route_.relationships.size(); }
+  // After kFound: keeps the route, in space that it shares with other kept ones, and returns a number for trace().
+  uint32_t keep_route() { return link_levels(levels_.size() - 1); }
+  void trace(uint32_t kept, Route* route) const;  // not for nested patterns
+  size_t held_bytes() const;
 
  private:
   static constexpr uint32_t kNoLink = ~uint32_t{0};
@@ -55,7 +61,7 @@ class DepthFirst {
     uint32_t depth, link;
     Stage stage;
   };
-  // A move that is put off, or one on the way to it.
+  // A move that is put off, one on the way to it, or one of a kept route.
   struct Link {
     Move move;
     uint32_t parent, level;
@@ -73,12 +79,14 @@ class DepthFirst {
   bool next_move(Level* level, Move* move);
   bool next_hop(Level* level, Move* move);
   bool take(const Move& move, uint32_t link);
-  void push(const Move& move, uint32_t link, Level::Stage stage);
+  bool ends_round(const Move& move) const;
+  bool push(const Move& move, uint32_t link, Level::Stage stage);
   void pop();
   uint32_t position_of(graph::RelationshipId relationship) const;
-  bool is_on_route(graph::NodeId node) const;
+  uint32_t position_of_node(graph::NodeId node) const;
 
   void defer(const Move& move, uint64_t estimate);
+  uint32_t link_levels(size_t count);
   uint32_t add_link(const Move& move, uint32_t parent, size_t level);
   bool restore_prefix(uint32_t link);
   uint64_t length_without_reuse(size_t level);
@@ -86,13 +94,14 @@ class DepthFirst {
 
   PathAutomaton& automaton_;
   MemoryAccount memory_;
+  Accumulators accumulators_;
   Task task_;
   Route route_;
   std::vector<Level> levels_;
   size_t spent_ = 0;  // levels at the bottom that are only the way to a move that was put off
   std::vector<uint64_t> nodes_, relationships_;                     // the neighbours of all levels
   absl::flat_hash_map<graph::RelationshipId, uint32_t> positions_;  // in the route, but for its first few
-  absl::flat_hash_set<graph::NodeId> route_nodes_;                  // likewise, if the pattern is acyclic
+  absl::flat_hash_map<graph::NodeId, uint32_t> route_nodes_;        // likewise, if the pattern is acyclic
   std::vector<Link> links_;
   std::priority_queue<Deferred> deferred_;
   std::vector<uint32_t> prefix_;

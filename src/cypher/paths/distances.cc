@@ -43,11 +43,12 @@ bool Distances::trace(const Meeting& meeting, Route* route) {
     route->segment_ends.push_back({length - tail_.segment_ends[i].hops, 0});
   route->segment_ends.push_back({length, 0});
   if (!forward_.automaton().pattern().trail) return true;
-  std::sort(tail_.relationships.begin(), tail_.relationships.end());
-  return std::none_of(route->relationships.begin(), route->relationships.begin() + head.depth,
-                      [&](graph::RelationshipId id) {
-                        return std::binary_search(tail_.relationships.begin(), tail_.relationships.end(), id);
-                      });
+  const bool acyclic = forward_.automaton().pattern().acyclic;
+  const std::vector<uint64_t>& all = acyclic ? route->nodes : route->relationships;
+  std::vector<uint64_t>& behind = acyclic ? tail_.nodes : tail_.relationships;
+  std::sort(behind.begin(), behind.end());
+  return std::none_of(all.begin(), all.begin() + head.depth,
+                      [&](uint64_t id) { return std::binary_search(behind.begin(), behind.end(), id); });
 }
 
 uint64_t Distances::estimate(const ProductState& state, uint64_t depth, uint64_t bound) {

@@ -20,7 +20,7 @@ class Distances {
   // Begins with both ends known. None: there is no walk of at most max_length.
   std::optional<Meeting> start_between(graph::NodeId from, graph::NodeId to, uint64_t max_length);
   BreadthFirst& tree() { return forward_; }
-  // The walk through the meeting. False if it is no match of the pattern's bounds, or no trail where one is wanted.
+  // The walk through the meeting. False if it is no match of the pattern's bounds, or repeats what it must not.
   bool trace(const Meeting& meeting, Route* route);
 
   // A lower bound of the length of a path that has reached `state` of the backward automaton after `depth`

@@ -19,7 +19,8 @@ PathSearch::PathSearch(SearchContext* search, const SearchPattern& forward, cons
       onward_(&forward_),
       back_(&backward_),
       from_tree_(&forward_, &backward_),
-      to_tree_(&backward_, &forward_) {
+      to_tree_(&backward_, &forward_),
+      table_(&forward_) {
   const auto wants = [&](Slot slot) { return slot != kNoSlot && wanted[static_cast<size_t>(slot)]; };
   int variable = 0;
   bool lengths = false;
@@ -46,6 +47,8 @@ void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection
   found_ = 0;
   source_ = &onward_;
   tree_ = nullptr;
+  table_ends_.reset();
+  if (selection.kind != PathSelection::kAll) table_.start(from, to, selection);
   // If any one path will do and no end is refused, the first that the depth-first search comes upon is the cheapest.
   const SearchPattern& pattern = forward_.pattern();
   const bool any = selection.one_end && pattern.segments.size() == 1 && pattern.junctions[1].conditions.empty();
@@ -72,7 +75,7 @@ bool PathSearch::one_path_is_enough() const {
 }
 
 uint64_t PathSearch::max_length_to(graph::NodeId to) const {
-  return to == from_ && !selection_.round_trips ? 0 : max_length_;
+  return to == from_ && (!selection_.round_trips || forward_.pattern().acyclic) ? 0 : max_length_;
 }
 
 bool PathSearch::is_match(const BreadthFirst& tree, uint32_t visit) const {
@@ -95,12 +98,16 @@ bool PathSearch::answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId e
 }
 
 void PathSearch::start_between(graph::NodeId to) {
-  const bool keeps_trees = one_path_is_enough() && !forward_.pattern().reads_row && to != from_;
+  const bool keeps_trees =
+      one_path_is_enough() && !forward_.pattern().reads_row && to != from_ && !forward_.context().options().row_by_row;
   if (keeps_trees && (answer_from(&from_tree_, from_, to) || answer_from(&to_tree_, to, from_))) return;
+  if (table_.is_complete()) return read_table();
   const uint64_t before = forward_.search().work;
   const std::optional<Meeting> meeting = distances_.start_between(from_, to, max_length_to(to));
-  from_tree_.earn(forward_.search().work - before);
-  to_tree_.earn(forward_.search().work - before);
+  const uint64_t work = forward_.search().work - before;
+  from_tree_.earn(work);
+  to_tree_.earn(work);
+  if (keeps_trees && !forward_.search().excluded.empty()) table_.earn(work);  // a tree knows no way around them
   if (!meeting) {
     phase_ = Phase::kDone;
   } else if (selection_.kind == PathSelection::kAll) {
@@ -109,6 +116,7 @@ void PathSearch::start_between(graph::NodeId to) {
     phase_ = Phase::kListing;
   } else if (one_path_is_enough() && distances_.trace(*meeting, &route_)) {
     source_ = nullptr;
+    found_length_ = meeting->length;
     phase_ = Phase::kOnePath;
   } else {
     start_selecting(to, meeting->length);
@@ -118,6 +126,7 @@ void PathSearch::start_between(graph::NodeId to) {
 void PathSearch::start_selecting(graph::NodeId to, uint64_t shortest_walk) {
   back_.start({to, from_, &distances_, std::max(shortest_walk, min_length_), max_length_to(to)});
   source_ = &back_;
+  given_is_complete_ = true;
   phase_ = Phase::kSelecting;
 }
 
@@ -127,7 +136,8 @@ SearchProgress PathSearch::next() {
     switch (phase_) {
       case Phase::kDone: return SearchProgress::kDone;
       case Phase::kOnePath: phase_ = Phase::kDone; return SearchProgress::kFound;
-      case Phase::kFindingEnds: progress = next_end(); break;
+      case Phase::kFindingEnds: progress = table_.is_complete() ? next_end_of_table() : next_end(); break;
+      case Phase::kReadingTable: progress = next_of_table(); break;
       case Phase::kSelecting: progress = next_selected(); break;
       case Phase::kListing:
         progress = source_->next();
@@ -163,32 +173,114 @@ std::optional<SearchProgress> PathSearch::next_end() {
     return SearchProgress::kFound;
   }
   if (tree.exhausted()) return SearchProgress::kDone;
+  const bool relaxed = !local_ || !tree.next().exact;  // a listing may never come here
+  const uint64_t before = forward_.search().work;
   tree.expand_next();
+  if (relaxed) table_.earn(forward_.search().work - before);
   return SearchProgress::kPaused;
 }
 
 std::optional<SearchProgress> PathSearch::next_selected() {
-  const SearchProgress progress = source_->next();
+  constexpr uint64_t kWorkPerTurn = 64;
+  if (table_.is_complete() && given_is_complete_) {
+    read_table();
+    return std::nullopt;
+  }
+  const uint64_t before = forward_.search().work;
+  const SearchProgress progress = source_->next(before + kWorkPerTurn);
+  if (!nested_) table_.earn(forward_.search().work - before);
   if (progress == SearchProgress::kDone) {
     phase_ = after_end();
     return std::nullopt;
   }
   if (progress == SearchProgress::kPaused) return progress;
-  const uint64_t length = source_->route().relationships.size();
+  note_given(source_->route());
+  if (count_selected(source_->route().relationships.size())) source_->stop_at_this_length();
+  return progress;
+}
+
+// True: no longer path is wanted.
+bool PathSearch::count_selected(uint64_t length) {
   const bool groups = selection_.kind == PathSelection::kShortestGroups;
   if (!groups || found_ == 0 || length != found_length_) ++found_;
   found_length_ = length;
-  if (found_ < selection_.count) return progress;
-  if (groups) source_->stop_at_this_length();
-  else phase_ = after_end();
-  return progress;
+  if (found_ == selection_.count && !groups) phase_ = after_end();
+  return found_ == selection_.count;
 }
+
+// ---- From the table -----------------------------------------------------------------------------------------------
+
+void PathSearch::note_given(const Route& backward) {
+  const uint32_t length = backward.end().hops;
+  if (found_ == 0 || length != found_length_) given_.clear();
+  given_is_complete_ = given_.size() < kMaxGiven;
+  if (!given_is_complete_) return;
+  given_.insert(given_.end(), backward.relationships.rbegin(), backward.relationships.rend());
+  for (size_t i = backward.segment_ends.size(); i-- > 0;) given_.push_back(length - backward.segment_begin(i).hops);
+}
+
+bool PathSearch::was_given(const Route& route) const {
+  const size_t length = route.relationships.size(), segments = route.segment_ends.size();
+  for (std::span<const uint64_t> rest = given_; !rest.empty(); rest = rest.subspan(length + segments)) {
+    if (std::ranges::equal(route.relationships, rest.first(length)) &&
+        std::ranges::equal(route.segment_ends, rest.subspan(length, segments), {}, &Route::Mark::hops))
+      return true;
+  }
+  return false;
+}
+
+void PathSearch::read_table() {
+  table_paths_ = table_.paths_to(end_);
+  source_ = nullptr;
+  tree_ = nullptr;
+  phase_ = Phase::kReadingTable;
+}
+
+std::optional<SearchProgress> PathSearch::next_end_of_table() {
+  if (!table_ends_) {
+    std::vector<graph::NodeId> ends = table_.ends();
+    std::erase_if(ends, [&](graph::NodeId end) {  // those that next_end() has dealt with
+      return distances_.tree().nearest_match(backward_, {end, {}}) < next_visit_;
+    });
+    table_ends_.emplace(ends.rbegin(), ends.rend());
+  }
+  if (table_ends_->empty()) return SearchProgress::kDone;
+  end_ = table_ends_->back();
+  table_ends_->pop_back();
+  found_ = 0;
+  read_table();
+  return std::nullopt;
+}
+
+std::optional<SearchProgress> PathSearch::next_of_table() {
+  SearchContext& search = forward_.search();
+  const auto is_excluded = [&](graph::RelationshipId id) { return std::ranges::binary_search(search.excluded, id); };
+  while (!table_paths_.empty()) {
+    const PathTable::Path path = table_paths_.front();
+    table_paths_ = table_paths_.subspan(1);
+    if (found_ > 0 && path.length < found_length_) continue;
+    if (found_ == selection_.count && path.length > found_length_) break;
+    if (found_ == 0 || path.length > found_length_) given_.clear();
+    // Tracing every path would make the ends of a chain quadratic
+    if (!lengths_only_ || !given_.empty() || !search.excluded.empty()) {
+      ++search.work;
+      table_.trace(path, &route_);
+      if (was_given(route_) || std::ranges::any_of(route_.relationships, is_excluded)) continue;
+    }
+    count_selected(path.length);
+    return SearchProgress::kFound;
+  }
+  phase_ = after_end();
+  return std::nullopt;
+}
+
+// ---- Results ------------------------------------------------------------------------------------------------------
 
 void PathSearch::bind() {
   graph::Value* locals = forward_.search().frame.locals;
   if (source_ != nullptr)
     return bind_results((source_ == &back_ ? backward_ : forward_).pattern(), source_->route(), wanted_, locals);
-  if (tree_ != nullptr && lengths_only_) return bind_visit();
+  if (lengths_only_) return bind_lengths(tree_ != nullptr ? (*tree_)[visit_].depth : found_length_);
   if (tree_ != nullptr) {
     tree_->trace(visit_, &route_);
     route_.segment_ends.push_back(route_.end());
@@ -197,8 +289,8 @@ void PathSearch::bind() {
 }
 
 // Without going back through the tree, which would make the ends of a chain quadratic.
-void PathSearch::bind_visit() {
-  const uint64_t beyond_min = (*tree_)[visit_].depth - min_length_;
+void PathSearch::bind_lengths(uint64_t total) {
+  const uint64_t beyond_min = total - min_length_;
   for (const PathSegment& segment : forward_.pattern().segments) {
     if (segment.length == kNoSlot) continue;
     const uint64_t length = segment.rounds.min * segment.steps.size() + (segment.has_fixed_length() ? 0 : beyond_min);

@@ -3,15 +3,17 @@
 // The one search behind variable lengths, quantified patterns, shortestPath() and the selectors. All paths from a node
 // are listed depth first. Everything else begins breadth first, from both ends if both are known; where one path to an
 // end is enough and the walk found is a match, that is all. Otherwise a depth-first search goes back from the end,
-// along the distances. See docs/adr/0019-path-search.md.
+// along the distances, until a table of all paths turns out to be cheaper. See docs/adr/0019-path-search.md.
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "cypher/paths/depth_first.h"
 #include "cypher/paths/kept_tree.h"
 #include "cypher/paths/path_selection.h"
+#include "cypher/paths/path_table.h"
 
 namespace graft::cypher {
 
@@ -30,7 +32,7 @@ class PathSearch {
   void bind();  // puts the wanted results into the locals
 
  private:
-  enum class Phase : uint8_t { kListing, kFindingEnds, kSelecting, kOnePath, kDone };
+  enum class Phase : uint8_t { kListing, kFindingEnds, kSelecting, kReadingTable, kOnePath, kDone };
   bool one_path_is_enough() const;
   bool is_match(const BreadthFirst& tree, uint32_t visit) const;
   bool answer_from(KeptTree* kept, graph::NodeId root, graph::NodeId end);
@@ -39,7 +41,13 @@ class PathSearch {
   uint64_t max_length_to(graph::NodeId to) const;
   std::optional<SearchProgress> next_end();
   std::optional<SearchProgress> next_selected();
-  void bind_visit();
+  bool count_selected(uint64_t length);
+  void note_given(const Route& backward);
+  bool was_given(const Route& route) const;
+  void read_table();
+  std::optional<SearchProgress> next_end_of_table();
+  std::optional<SearchProgress> next_of_table();
+  void bind_lengths(uint64_t total);
   Phase after_end() const {
     return open_end_ && !(selection_.one_end && found_ > 0) ? Phase::kFindingEnds : Phase::kDone;
   }
@@ -52,6 +60,7 @@ class PathSearch {
   Distances distances_;
   DepthFirst onward_, back_;
   KeptTree from_tree_, to_tree_;
+  PathTable table_;
 
   PathSelection selection_;
   graph::NodeId from_ = graph::kNoId, end_ = graph::kNoId;
@@ -59,6 +68,13 @@ class PathSearch {
   Phase phase_ = Phase::kDone;
   uint32_t next_visit_ = 0;
   uint64_t found_ = 0, found_length_ = 0;  // paths or groups to this end
+  // The paths of found_length_ that back_ has given, which the table must not give again: for each its relationships
+  // and the ends of its segments. When there are too many, back_ has to finish this end.
+  static constexpr size_t kMaxGiven = 4096;
+  std::vector<uint64_t> given_;
+  bool given_is_complete_ = true;
+  std::span<const PathTable::Path> table_paths_;          // still to read, to this end
+  std::optional<std::vector<graph::NodeId>> table_ends_;  // still to read, from the back
   // The present result is that of a depth-first search, or a visit of a tree, or else route_.
   DepthFirst* source_ = nullptr;
   const BreadthFirst* tree_ = nullptr;

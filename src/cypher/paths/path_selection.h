@@ -11,6 +11,10 @@ struct PathSelection {
   uint64_t count = 1;
   bool one_end = false;     // any one end is enough
   bool round_trips = true;  // false: between a node and itself there is at most the empty path
+  // The search does this much work for each unit that it spends on listing all paths instead (path_table.h).
+  uint32_t work_per_listing = 8;
+
+  bool operator==(const PathSelection&) const = default;
 };
 
 }  // namespace graft::cypher

@@ -35,7 +35,8 @@ bool SearchPattern::is_nested() const {
 }
 
 bool SearchPattern::has_local_conditions_only() const {
-  return path_conditions.empty() && std::all_of(segments.begin(), segments.end(), [](const PathSegment& segment) {
+  return path_conditions.empty() && reductions.empty() &&
+         std::all_of(segments.begin(), segments.end(), [](const PathSegment& segment) {
            return segment.round_conditions.empty() && segment.late_conditions.empty();
          });
 }
@@ -79,6 +80,9 @@ SearchPattern mirrored(SearchPattern pattern) {
   std::reverse(pattern.segments.begin(), pattern.segments.end());
   std::reverse(pattern.junctions.begin(), pattern.junctions.end());
   for (PathSegment& segment : pattern.segments) segment = mirrored(std::move(segment));
+  const size_t last = pattern.segments.size() - 1;
+  for (PathReduction& r : pattern.reductions)
+    r.first_segment = last - std::exchange(r.last_segment, last - r.first_segment);
   pattern.reversed = !pattern.reversed;
   return pattern;
 }

@@ -67,20 +67,33 @@ struct PathJunction {
   std::vector<Expr*> conditions;  // local
 };
 
+// An allReduce() over a list that grows with the path: once it fails, it fails for every continuation. The depth-first
+// search only prunes by it; the predicate itself still has to be applied to complete paths.
+struct PathReduction {
+  enum Over : uint8_t { kRelationships, kNodes /* behind each relationship */, kRounds };
+  Over over = kRelationships;
+  size_t first_segment = 0, last_segment = 0;
+  Slot of_round = kNoSlot;       // kRounds: the variable whose values are the elements
+  std::vector<Expr*> condition;  // the one call; its list is not evaluated
+};
+
 struct SearchPattern {
   std::vector<PathSegment> segments;
   std::vector<PathJunction> junctions;
   Slot path = kNoSlot;  // for path_conditions
   bool reversed = false;
   std::vector<Expr*> path_conditions;  // read anything of a complete path
-  bool reads_row = false;              // in a condition
-  bool trail = true;                   // no relationship appears twice
-  bool acyclic = false;  // a path with a node twice need not be followed: a condition refuses it in the end
+  std::vector<PathReduction> reductions;
+  bool reads_row = false;  // in a condition
+  bool trail = true;       // no relationship appears twice
+  bool acyclic = false;    // no node appears twice
 
   // In relationships; kUnbounded if there is no bound, or it is too large to count.
   uint64_t min_length() const;
   uint64_t max_length() const;
   bool is_nested() const;
+  // Whether the search meets the elements in the order of their list.
+  bool prunes_by(const PathReduction& reduction) const { return !segments[reduction.first_segment].reversed; }
   bool has_local_conditions_only() const;
   std::vector<Slot> variables() const;
   std::vector<Expr*> conditions() const;
@@ -97,6 +110,7 @@ void each_condition_list(Pattern& pattern, F&& each) {
   }
   for (auto& junction : pattern.junctions) each(junction.conditions);
   each(pattern.path_conditions);
+  for (auto& reduction : pattern.reductions) each(reduction.condition);
 }
 
 // The same paths, from their other end.

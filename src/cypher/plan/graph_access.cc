@@ -272,7 +272,12 @@ void AccessReader::Collector::operation(const PlanNode& op) {
         for (const PathStep& each : segment.steps) types(each.types, &out_.other.reads);
       }
       return;
-    case PlanOp::kProjectEndpoints: out_.other.reads.existence = true; return;
+    case PlanOp::kProjectEndpoints: {
+      const auto& ends = node_as<PlanProjectEndpoints>(op);
+      out_.other.reads.existence = true;
+      out_.other.reads.all_nodes |= ends.min == 0 && !ends.from_bound;  // an empty list fits any node
+      return;
+    }
     case PlanOp::kMultiwayJoin:
       for (const MultiwayStep& each : node_as<PlanMultiwayJoin>(op).steps) step(each);
       for (const auto& branches : node_as<PlanMultiwayJoin>(op).branches) {

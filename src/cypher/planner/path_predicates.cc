@@ -6,6 +6,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/planner/rewrite/fold.h"
 
 namespace graft::cypher {
@@ -44,13 +45,23 @@ bool repeats_one_relationship(const GraphEdge& e) {
   return e.kind == EdgeKind::kVarLength && !e.bound;
 }
 
+// None if the expression is no named path of the graph.
+std::span<const GraphEdge> edges_of_path(const Expr* e, const QueryGraph& g) {
+  if (e == nullptr || e->kind != ExprKind::kVariable) return {};
+  WorkMeter::steps(g.paths.size());
+  const auto path = std::ranges::find(g.paths, e->slot, &NamedPath::slot);
+  if (path == g.paths.end()) return {};
+  return std::span(g.edges).subspan(path->first_edge, path->edges);
+}
+
 class Distributor {
  public:
   Distributor(QueryGraph* g, PlanDraft* draft) : g_(*g), draft_(*draft), arena_(draft->arena()) {}
 
   void run() {
     for (GraphPredicate& p : std::exchange(g_.predicates, {})) {
-      if (!split(p) && !narrow(p.expression)) g_.predicates.push_back(std::move(p));
+      if (!is_deterministic(*p.expression) || (!split(p) && !narrow(p.expression)))
+        g_.predicates.push_back(std::move(p));
     }
   }
 
@@ -200,7 +211,32 @@ std::optional<Measure> measure_of(const Expr* e, const PlanDraft& draft) {
   return Measure{of->slot, of_nodes != nullptr ? 1 : 0};
 }
 
+std::optional<ReducedList> reduced_list_of(const Expr* e, const QueryGraph& g) {
+  if (e->kind != ExprKind::kReduce || e->children.size() < 4 || !is_deterministic(*e)) return std::nullopt;
+  const Expr* list = e->children[1];
+  if (const auto edges = edges_of_path(argument_of_call(list, "nodes"), g); !edges.empty())
+    return ReducedList{PathReduction::kNodes, edges};
+  if (const auto edges = edges_of_path(argument_of_call(list, "relationships"), g); !edges.empty())
+    return ReducedList{PathReduction::kRelationships, edges};
+  if (list->kind != ExprKind::kVariable) return std::nullopt;
+  WorkMeter::steps(g.edges.size());
+  for (const GraphEdge& edge : g.edges) {
+    if (edge.kind == EdgeKind::kVarLength && edge.slot == list->slot)
+      return ReducedList{PathReduction::kRelationships, {&edge, 1}};
+    if (edge.kind != EdgeKind::kQuantified) continue;
+    for (const auto& [element, group] : edge.quantified->groups) {
+      if (group == list->slot) return ReducedList{PathReduction::kRounds, {&edge, 1}, element};
+    }
+  }
+  return std::nullopt;
+}
+
+std::span<const GraphEdge> acyclic_edges_of(const Expr* e, const QueryGraph& g) {
+  return edges_of_path(e->function == &acyclic_test() ? e->children[0] : nullptr, g);
+}
+
 void distribute_path_predicates(QueryGraph* g, PlanDraft* draft) {
+  if (!draft->uses(Optimisation::kPathPruning)) return;
   if (std::all_of(g->edges.begin(), g->edges.end(), [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
       g->last_edges.empty())
     return;

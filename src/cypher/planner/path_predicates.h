@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "cypher/planner/join_order/query_graph.h"
 
@@ -27,6 +28,16 @@ struct Measure {
   int64_t plus;
 };
 std::optional<Measure> measure_of(const Expr* e, const PlanDraft& draft);
+
+// An allReduce() whose list comes from the pattern: that of one edge, or the nodes or relationships of a named path.
+struct ReducedList {
+  PathReduction::Over over;
+  std::span<const GraphEdge> edges;
+  Slot of_round = kNoSlot;
+};
+std::optional<ReducedList> reduced_list_of(const Expr* e, const QueryGraph& g);
+// The edges of the path, if the expression is the test that ACYCLIC stands for. Else none.
+std::span<const GraphEdge> acyclic_edges_of(const Expr* e, const QueryGraph& g);
 
 // Splits tests of all nodes or relationships of a named path into one for each of its parts, and turns comparisons of a
 // length with a number into the bounds of the quantifier.

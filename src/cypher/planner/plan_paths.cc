@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
+#include "base/work_meter.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/join_order.h"
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/search_builder.h"
+#include "cypher/planner/step_predicates.h"
 
 namespace graft::cypher {
 
@@ -41,19 +44,38 @@ bool is_read_on_the_way(const GraphEdge& e, Slot end) {
                      [&](const GraphEdge& part) { return read_by_steps(part).contains(end); });
 }
 
+// Whether an allReduce() could prune the search for this edge.
+bool is_reduced(const QueryGraph& g, const GraphEdge& e) {
+  WorkMeter::steps(g.predicates.size());
+  return std::ranges::any_of(g.predicates, [&](const GraphPredicate& p) {
+    const std::optional<ReducedList> list = reduced_list_of(p.expression, g);
+    return list && &list->edges.front() <= &e && &e <= &list->edges.back();
+  });
+}
+
+// Between known ends the depth-first search runs backwards, and a reduction prunes only in the order of its list.
+void turn_for_reductions(PlanPathSearch* search) {
+  const SearchPattern& pattern = search->pattern;
+  if (!search->to_is_bound || pattern.reductions.empty()) return;
+  const SearchPattern& walked = pattern.is_nested() ? pattern : search->backward;
+  if (walked.prunes_by(walked.reductions[0])) return;
+  std::swap(search->from, search->to);
+  std::swap(search->pattern, search->backward);
+}
+
 PathSelection selection_of(const PathPattern& path) {
   const bool groups = path.selector == PathSelector::kAllShortest || path.selector == PathSelector::kShortestGroups ||
                       path.selector == PathSelector::kAllShortestPathsFunction;
   return {.kind = groups ? PathSelection::kShortestGroups : PathSelection::kShortest,
-          .round_trips = !is_path_function(path) && path.mode != PathMode::kAcyclic};
+          .round_trips = !is_path_function(path)};
 }
 
 bool reads_only(const GraphPredicate& p, const SlotSet& bound, const SlotSet& more) {
   return std::all_of(p.needs.begin(), p.needs.end(), [&](Slot s) { return bound.contains(s) || more.contains(s); });
 }
 
-// Whether the search should go on with this step. If the step has to avoid the search's relationships, it would need
-// their list for every row, and so every path.
+// Whether the search should go on with this step. If the step has to avoid the search's relationships or nodes, it
+// would need their list for every row, and so every path.
 bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& builder, const std::vector<bool>& run,
                const SlotSet& bound) {
   if (step.kind != MatchStep::kExpand || bound.contains(builder.end())) return false;
@@ -61,10 +83,11 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
   if (e.bound || e.kind == EdgeKind::kSelected || (step.reversed ? e.to : e.from) != builder.end() ||
       builder.has_node(step.reversed ? e.from : e.to))
     return false;
+  if (e.acyclic_path != builder.acyclic_path()) return false;
   const SlotSet reads = read_by_steps(e);
-  return !unique_with(g, step.edge, run).empty() && std::none_of(reads.begin(), reads.end(), [&](Slot slot) {
-    return g.introduced.contains(slot) && !bound.contains(slot);
-  });
+  return (e.acyclic_path != nullptr || !unique_with(g, step.edge, run).empty()) &&
+         std::none_of(reads.begin(), reads.end(),
+                      [&](Slot slot) { return g.introduced.contains(slot) && !bound.contains(slot); });
 }
 
 }  // namespace
@@ -72,13 +95,14 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
 // A search from both ends visits about the square root of what one from a single end does, but is one for each pair.
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
   constexpr double kKeyRows = 4;
+  lift_step_predicates(g, start.bound, &draft_);
   for (GraphEdge& e : g->edges) {
     const bool selected = e.kind == EdgeKind::kSelected;
     e.needs_both_ends = selected && has_nested_length(e);
-    if (e.needs_both_ends || !options_.optimise || !is_searched(e) || planned_as_written(*g) ||
+    if (e.needs_both_ends || !draft_.uses(Optimisation::kPathPruning) || !is_searched(e) || planned_as_written(*g) ||
         e.length.max.value_or(kUnbounded) <= 2)
       continue;
-    AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), true);
+    AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), draft_.uses(Optimisation::kIndexSeeks));
     const auto nodes = static_cast<double>(estimates_.statistics().node_count());
     const double few = selected ? std::max(kKeyRows, std::sqrt(nodes)) : kKeyRows;
     const auto known = [&](Slot node) {
@@ -88,7 +112,8 @@ void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
       std::vector<LeafChoice> leaves;
       paths.node_leaves(*g, node, state, &leaves);
       // Without an index nothing is known about a property, but it is mostly a key that people compare
-      if (leaves.size() == 1) return selected && (leaves[0].rows <= few || has_equality(*g, node));
+      if (leaves.size() == 1)
+        return (selected || is_reduced(*g, e)) && (leaves[0].rows <= few || has_equality(*g, node));
       return std::any_of(leaves.begin(), leaves.end(), [&](const LeafChoice& leaf) { return leaf.rows <= few; });
     };
     const bool from = known(e.from), to = known(e.to);
@@ -107,20 +132,27 @@ void MatchBuilder::emit_search(QueryGraph* g, std::span<const MatchStep> steps, 
   SearchBuilder builder(&draft_, s->bound, steps[0].reversed ? first.to : first.from, first.unique);
   std::vector<bool> run(g->edges.size());
   SlotSet others;
+  const bool prunes = draft_.uses(Optimisation::kPathPruning);
   size_t taken = 0;
   do {
     const MatchStep& step = steps[taken++];
     builder.add(g->edges[static_cast<size_t>(step.edge)], step.reversed);
     run[static_cast<size_t>(step.edge)] = true;
     for (Slot slot : unique_with(*g, step.edge, done->edges)) others.insert(slot);
-  } while (options_.optimise && taken < steps.size() && continues(*g, steps[taken], builder, run, s->bound));
+  } while (prunes && taken < steps.size() && continues(*g, steps[taken], builder, run, s->bound));
   builder.close();
   builder.search()->unique_with.assign(others.begin(), others.end());
   for (const MatchStep& step : steps.first(taken)) done->edges[static_cast<size_t>(step.edge)] = true;
-  for (size_t i = 0; i < g->predicates.size() && options_.optimise; ++i) {
+  for (size_t i = 0; i < g->predicates.size() && prunes; ++i) {
     const GraphPredicate& p = g->predicates[i];
-    if (!done->predicates[i] && reads_only(p, s->bound, builder.own()))
+    if (done->predicates[i]) continue;
+    builder.prune_by(p, *g);
+    if (std::optional<std::vector<Expr*>> on_row = builder.take_acyclic(p, *g)) {
+      builder_.filter(std::move(*on_row), s);
+      done->predicates[i] = true;
+    } else if (reads_only(p, s->bound, builder.own())) {
       done->predicates[i] = builder.take_if_local(p.expression);
+    }
   }
   push_search(&builder, s);
 }
@@ -131,7 +163,10 @@ void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reverse
   for (size_t i = 0; i < path.edges.size(); ++i)
     builder.add(path.edges[reversed ? path.edges.size() - 1 - i : i], reversed);
   builder.close(e.path->slot, reversed);
-  for (const GraphPredicate& p : path.predicates) builder.take(p.expression);
+  for (const GraphPredicate& p : path.predicates) {
+    if (draft_.uses(Optimisation::kPathPruning)) builder.prune_by(p, path);
+    if (!builder.take_acyclic(p, path)) builder.take(p.expression);
+  }
   PlanPathSearch* search = builder.search();
   // Other predicates of the MATCH apply after the selection. For those on the end that makes no difference.
   for (size_t i = 0; i < g->predicates.size(); ++i) {
@@ -141,6 +176,7 @@ void MatchBuilder::emit_selected(QueryGraph* g, const GraphEdge& e, bool reverse
   }
   search->spelling = is_path_function(*e.path) ? PlanPathSearch::kFunction : PlanPathSearch::kSelector;
   search->selection = selection_of(*e.path);
+  if (options_.shake != 0) search->selection.work_per_listing = 1;
   search->count = builder_.lower(e.path->count, *s);
   push_search(&builder, s);
   emit_paths(path, s);
@@ -156,6 +192,7 @@ void MatchBuilder::push_search(SearchBuilder* builder, PlanStream* s) {
   search->pattern.reads_row =
       std::any_of(reads.begin(), reads.end(), [&](Slot slot) { return s->bound.contains(slot); });
   search->backward = mirrored(search->pattern);
+  turn_for_reductions(search);
   draft_.leaf_or_top(s);
   s->bound.insert(builder->results().begin(), builder->results().end());
   draft_.push(s, search, s->rows * (search->to_is_bound ? 1 : 10));

@@ -18,6 +18,7 @@ namespace {
 
 struct RandomPattern {
   std::string text;                      // from (a) to (b)
+  std::string mode;                      // empty, or "ACYCLIC "
   std::string where;                     // about the path p and its parts; may be empty
   std::vector<std::string> identifiers;  // expressions that tell the matches of one path apart
   std::vector<std::string> inner;        // properties of single nodes and relationships between the ends
@@ -61,6 +62,9 @@ class RandomPaths {
                    "length(p) <= " + number(4),
                    number(4) + " = size(nodes(p))",
                    "length(p) % 2 = 1",
+                   "allReduce(t = 0, e IN relationships(p) | 2 * t + e.w, t < 7)",
+                   "allReduce(t = a.id, n IN nodes(p) | n.id - t, t <> 2)",
+                   "allReduce(t = 0, n IN nodes(p) | t + 1, t <= b.id)",
                    "a.x < b.x",
                    "b:A",
                    "NOT (b)-->()"};
@@ -73,9 +77,13 @@ class RandomPaths {
         p.inner.push_back("m" + n + ".id");
         conditions_.insert(conditions_.end(), {"m" + n + ".x > 0", "m" + n + ".x < b.x", "m" + n + " <> a"});
       }
+      const std::string other = number(parts);  // a part on either side
+      elsewhere_ = pick({"a.x", "b.x", "length(p) - 2", other == "0" ? "a.x" : "m" + other + ".x",
+                         other == n ? "b.x" : "size([] + r" + other + ")"});
       add_part(n, i > 0 || parts > 1, &p);
       p.one_variable_length &= parts == 1;
     }
+    if (below(4) == 0) p.mode = "ACYCLIC ";
     p.text += "(b" + end_filter() + ")";
     for (int i = below(2) * (1 + below(2)); i > 0; --i)
       p.where += (p.where.empty() ? " WHERE " : " AND ") + pick(conditions_);
@@ -105,14 +113,15 @@ class RandomPaths {
     p->bounded &= range != "*" && range != "+" && !range.ends_with("..") && !range.ends_with(",}");
     p->one_variable_length = kind < 3;
     if (kind < 3) {
-      p->text += hop(r, range + (below(6) == 0 ? " {w: 1}" : ""));
+      p->text += hop(r, range + (below(6) == 0 ? " {w: " + pick({"1", elsewhere_}) + "}" : ""));
     } else if (kind < 5) {
-      p->text +=
-          "((" + u + pick({"", "", ":A"}) + ")" + hop(r) + "(" + v + ")" +
-          pick({"", "", " WHERE " + r + ".w > 0", " WHERE " + u + ".x <= " + v + ".x", " WHERE " + v + ".x >= a.x"}) +
-          ")" + range;
+      p->text += "((" + u + pick({"", "", ":A"}) + ")" + hop(r) + "(" + v + ")" +
+                 pick({"", "", " WHERE " + r + ".w > 0", " WHERE " + u + ".x <= " + v + ".x",
+                       " WHERE " + v + ".x >= " + elsewhere_}) +
+                 ")" + range;
       p->identifiers.push_back("[n IN " + v + " | n.id]");
       conditions_.push_back("none(n IN " + u + " WHERE n.x = 0)");
+      conditions_.push_back("allReduce(t = 0, n IN " + pick({u, v}) + " | 2 * t + n.id, t < 9)");
     } else {
       const bool nested = kind == 6 && below(2) == 0;
       p->text += "((" + u + ")" + hop(r) + "(" + v + ")" + hop(s, nested ? "*0..2" : "") + "(" +
@@ -123,11 +132,13 @@ class RandomPaths {
       p->identifiers.push_back("[n IN " + u + " | n.id]");
     }
     p->identifiers.push_back("[e IN " + r + " | e.id]");
-    conditions_.insert(conditions_.end(), {"all(e IN " + r + " WHERE e.w < 3)", "size(" + r + ") < 3"});
+    conditions_.insert(conditions_.end(), {"all(e IN " + r + " WHERE e.w < 3)", "size(" + r + ") < 3",
+                                           "allReduce(t = 1, e IN " + r + " | e.id - t, t < 4)"});
   }
 
   std::mt19937 random_;
   int nodes_ = 0;
+  std::string elsewhere_;  // a number that the present part may read
   std::vector<std::string> conditions_;
 };
 
@@ -150,6 +161,13 @@ class RandomPathSearch : public testing::Test {
     return out;
   }
 
+  static int64_t hits_of(const PlanDescription& plan) {
+    int64_t hits = 0;
+    for (const auto& [name, value] : plan.arguments) hits += name == "DbHits" ? value.as_integer() : 0;
+    for (const PlanDescription& child : plan.children) hits += hits_of(child);
+    return hits;
+  }
+
   // Which paths of the last length are taken is free.
   static void expect_selection(const Matches& all, Matches given, size_t count, bool groups) {
     for (const auto& [ends, by_length] : all) {
@@ -170,9 +188,10 @@ class RandomPathSearch : public testing::Test {
   void check_selector(RandomPaths& random, InProcessDatabase& database, const std::string& mode, const RandomPattern& p,
                       Matches all) {
     const size_t count = 1 + static_cast<size_t>(random.below(2) * random.below(4));
-    const bool groups = random.below(2) == 0, function = p.one_variable_length && count == 1 && random.below(2) == 0;
-    std::string match = "MATCH " + mode + "p = SHORTEST " + std::to_string(count) + (groups ? " GROUPS (" : " (") +
-                        p.text + p.where + ")";
+    const bool groups = random.below(2) == 0,
+               function = p.mode.empty() && p.one_variable_length && count == 1 && random.below(2) == 0;
+    std::string match = "MATCH " + mode + "p = SHORTEST " + std::to_string(count) + " " + p.mode +
+                        (groups ? "GROUPS (" : "(") + p.text + p.where + ")";
     if (function) {
       match = "MATCH " + mode + "p = " + (groups ? "allShortestPaths(" : "shortestPath(") + p.text + ")" + p.where;
       for (auto& [ends, by_length] : all) {  // these functions know no round trips
@@ -186,7 +205,7 @@ class RandomPathSearch : public testing::Test {
 
   // A statement that needs few of the paths.
   static std::string question(RandomPaths& random, const std::string& mode, const RandomPattern& p) {
-    const std::string match = "MATCH " + mode + "p = " + p.text + p.where,
+    const std::string match = "MATCH " + mode + "p = " + p.mode + p.text + p.where,
                       before = random.pick({"", "", "MATCH (a), (b) "});
     const std::string inner = p.inner.empty() ? "b.x" : random.pick(p.inner);
     return random.pick({
@@ -203,17 +222,17 @@ class RandomPathSearch : public testing::Test {
         "MATCH (a) WHERE NOT EXISTS { " + match + " } RETURN a.id",
         "MATCH (a) OPTIONAL " + match + " RETURN a.id, b.id, min(length(p))",
         match + " RETURN b.id AS x UNION " + match + " RETURN a.id AS x",
-        "MATCH " + mode + "p = " + p.text + ", (a)-[t]-(c)" + p.where + " RETURN DISTINCT b.id, t.id",
+        "MATCH " + mode + "p = " + p.mode + p.text + ", (a)-[t]-(c)" + p.where + " RETURN DISTINCT b.id, t.id",
     });
   }
 
   void check_pattern(RandomPaths& random, InProcessDatabase& plain, InProcessDatabase& database) {
     const RandomPattern p = random.pattern();
-    const std::string mode =
-        p.bounded && p.identifiers.size() <= 2 && p.text.find('5') == std::string::npos && random.below(4) == 0
-            ? "REPEATABLE ELEMENTS "
-            : "";
-    const std::string match = "MATCH " + mode + "p = " + p.text + p.where;
+    const std::string mode = p.mode.empty() && p.bounded && p.identifiers.size() <= 2 &&
+                                     p.text.find('5') == std::string::npos && random.below(4) == 0
+                                 ? "REPEATABLE ELEMENTS "
+                                 : "";
+    const std::string match = "MATCH " + mode + "p = " + p.mode + p.text + p.where;
     SCOPED_TRACE(match);
     const Matches all = matches_of(plain, match, p);
     with_matches_ += all.empty() ? 0 : 1;
@@ -221,9 +240,12 @@ class RandomPathSearch : public testing::Test {
     for (int i = 0; i < 2; ++i) {
       check_selector(random, i == 0 && random.below(4) == 0 ? plain : database, mode, p, all);
       const std::string text = question(random, mode, p);
-      const auto wanted = plain.run(text), given = database.run(text);
+      const auto wanted = plain.run("PROFILE " + text), given = database.run("PROFILE " + text);
       ASSERT_TRUE(wanted.ok() && given.ok()) << text << "\n" << (given.ok() ? wanted : given).error().message;
       ASSERT_EQ(rows_of(*given, false), rows_of(*wanted, false)) << text;
+      ASSERT_LE(hits_of(given->profile.value_or(PlanDescription())),
+                8 * hits_of(wanted->profile.value_or(PlanDescription())) + 2000)
+          << text;
     }
   }
 

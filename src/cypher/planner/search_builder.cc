@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/work_meter.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/planner/path_predicates.h"
 
 namespace graft::cypher {
@@ -56,8 +58,8 @@ PathStep SearchBuilder::step_of(const GraphEdge& e) {
 
 void SearchBuilder::add(const GraphEdge& e, bool reversed) {
   SearchPattern& pattern = search_->pattern;
-  acyclic_path_ = pattern.segments.empty() || e.acyclic_path == acyclic_path_ ? e.acyclic_path : nullptr;
-  pattern.acyclic = acyclic_path_ != nullptr;
+  GRAFT_CHECK(edges_.empty() || e.acyclic_path == acyclic_path());
+  pattern.acyclic = e.acyclic_path != nullptr;
   PathSegment segment = e.kind == EdgeKind::kQuantified ? quantified(e) : PathSegment{.steps = {step_of(e)}};
   segment.rounds = e.length;
   segment.limits = e.limits;
@@ -68,6 +70,7 @@ void SearchBuilder::add(const GraphEdge& e, bool reversed) {
   for (Expr* predicate : e.step_predicates) round_predicates_.push_back({pattern.segments.size(), predicate});
   pattern.segments.push_back(reversed ? mirrored(std::move(segment)) : std::move(segment));
   pattern.junctions.push_back({reversed ? e.from : e.to, {}});
+  edges_.push_back(&e);
   nodes_.insert(end());
   results_.insert({end(), e.slot});
   results_.insert(e.binds.begin(), e.binds.end());
@@ -140,6 +143,7 @@ void SearchBuilder::take_for_rounds(PathSegment* segment, Expr* predicate) {
 
 bool SearchBuilder::take_if_local(Expr* predicate) {
   WorkMeter::steps(own_.size());
+  if (!is_deterministic(*predicate)) return false;  // it is evaluated once for each path
   if (take_element_test(predicate)) return true;
   const SlotSet reads = own_reads(predicate);
   if (reads.empty()) return false;
@@ -188,6 +192,81 @@ bool SearchBuilder::take_element_test(const Expr* predicate) {
     }
   }
   return taken;
+}
+
+// ---- Predicates on a path of which the search may find only a part ------------------------------------------------
+
+SearchBuilder::Overlap SearchBuilder::first_overlap(std::span<const GraphEdge> path) const {
+  const std::vector<PathSegment>& segments = search_->pattern.segments;
+  for (size_t first = 0; first < path.size(); ++first) {
+    WorkMeter::steps(edges_.size());
+    const auto at = static_cast<size_t>(std::ranges::find(edges_, &path[first]) - edges_.begin());
+    if (at == edges_.size()) continue;
+    const bool reversed = segments[at].reversed;
+    const size_t most = std::min(path.size() - first, reversed ? at + 1 : edges_.size() - at);
+    size_t count = 1;
+    for (; count < most; ++count) {
+      const size_t next = reversed ? at - count : at + count;
+      if (edges_[next] != &path[first + count] || segments[next].reversed != reversed) break;
+    }
+    return {first, count, reversed ? at + 1 - count : at};
+  }
+  return {};
+}
+
+// The rest of the path may be single relationships between known nodes, which every step then has to avoid.
+std::optional<std::vector<Expr*>> SearchBuilder::take_acyclic(const GraphPredicate& p, const QueryGraph& g) {
+  const std::span<const GraphEdge> path = acyclic_edges_of(p.expression, g);
+  const Overlap overlap = first_overlap(path);
+  if (overlap.count != edges_.size()) return std::nullopt;
+  GRAFT_CHECK(search_->pattern.acyclic);
+  Arena* arena = draft_.arena();
+  std::vector<Expr*> known = {variable_of(search_->from, arena)}, on_row;
+  const auto is_new = [&](Slot node) {
+    WorkMeter::steps(known.size());
+    Expr* in = make_expr(ExprKind::kIn, {variable_of(node, arena), make_expr(ExprKind::kList, known, arena)}, arena);
+    return make_expr(ExprKind::kNot, {in}, arena);
+  };
+  for (size_t i = 0; i < path.size(); ++i) {
+    if (i >= overlap.first_edge && i < overlap.first_edge + overlap.count) continue;
+    const Slot node = i < overlap.first_edge ? path[i].from : path[i].to;
+    if (path[i].kind != EdgeKind::kSimple || !bound_.contains(node)) return std::nullopt;
+    on_row.push_back(is_new(node));
+    known.push_back(variable_of(node, arena));
+  }
+  if (on_row.empty()) return on_row;
+  const Slot reached = draft_.new_slot(SlotKind::kNode);
+  for (PathSegment& segment : search_->pattern.segments) {
+    for (PathStep& step : segment.steps) {
+      step.to.push_back(reached);
+      step.conditions.push_back(is_new(reached));
+    }
+  }
+  return on_row;
+}
+
+void SearchBuilder::prune_by(const GraphPredicate& p, const QueryGraph& g) {
+  const std::optional<ReducedList> list = reduced_list_of(p.expression, g);
+  const Overlap overlap = list ? first_overlap(list->edges) : Overlap();
+  if (!list || overlap.count == 0) return;
+  Arena* arena = draft_.arena();
+  Expr* call = arena->make<Expr>(*p.expression);
+  for (const Expr* part : {call->children[0], call->children[2], call->children[3]}) {
+    if (!all_bound(slots_of(part, p.needs), bound_)) return;
+  }
+  const bool nodes = list->over == PathReduction::kNodes;
+  if (nodes || overlap.first_edge > 0) {  // the accumulator begins with the part of the path that the row has
+    std::vector<Expr*> walk = {variable_of(list->edges[0].from, arena)};
+    for (const GraphEdge& e : list->edges.first(overlap.first_edge))
+      walk.insert(walk.end(), {variable_of(e.slot, arena), variable_of(e.to, arena)});
+    if (!std::ranges::all_of(walk, [&](const Expr* e) { return bound_.contains(e->slot); })) return;
+    Expr* so_far = arena->make<Expr>(*call);
+    so_far->children.pop_back();
+    so_far->children[1] = call_of(nodes ? "nodes" : "relationships", make_expr(ExprKind::kPath, walk, arena), arena);
+    call->children[0] = so_far;
+  }
+  search_->pattern.reductions.push_back(
+      {list->over, overlap.first_segment, overlap.first_segment + overlap.count - 1, list->of_round, {call}});
 }
 
 }  // namespace graft::cypher

@@ -2,6 +2,8 @@
 
 // Makes the SearchPattern of a run of edges, and gives each predicate the earliest place at which it can be tested.
 
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "cypher/plan/path_search.h"
@@ -17,6 +19,7 @@ class SearchBuilder {
   // First the edges, each from the end of the one before. reversed: against the direction in which it is written.
   void add(const GraphEdge& e, bool reversed);
   Slot end() const { return search_->pattern.junctions.back().node; }
+  const PathPattern* acyclic_path() const { return edges_[0]->acyclic_path; }  // the same for all edges
   bool has_node(Slot node) const { return nodes_.contains(node); }
   // path: the variable of the whole, if conditions may read it.
   void close(Slot path = kNoSlot, bool reversed = false);
@@ -25,6 +28,11 @@ class SearchBuilder {
   const SlotSet& own() const { return own_; }
   bool take_if_local(Expr* predicate);
   void take(Expr* predicate);
+  // These two take any predicate of `g`, the graph that has the edges.
+  // If the search can ensure what ACYCLIC asks for: the predicates on the input row that are left of it.
+  std::optional<std::vector<Expr*>> take_acyclic(const GraphPredicate& p, const QueryGraph& g);
+  // Lets an allReduce() prune the search. The predicate still has to be applied.
+  void prune_by(const GraphPredicate& p, const QueryGraph& g);
 
   PlanPathSearch* search() const { return search_; }
   const SlotSet& results() const { return results_; }  // what the search adds to the row
@@ -34,6 +42,11 @@ class SearchBuilder {
     size_t segment;
     Expr* predicate;
   };
+  // Neighbouring edges of a path that are neighbouring segments, in the same order or in the opposite one.
+  struct Overlap {
+    size_t first_edge = 0, count = 0, first_segment = 0;
+  };
+  Overlap first_overlap(std::span<const GraphEdge> path) const;
   PathStep step_of(const GraphEdge& e);
   PathSegment quantified(const GraphEdge& e);
   Slot second_name(Slot slot, std::vector<Expr*>* conditions);
@@ -44,7 +57,7 @@ class SearchBuilder {
   PlanDraft& draft_;
   const SlotSet& bound_;
   PlanPathSearch* search_;
-  const PathPattern* acyclic_path_ = nullptr;  // that all edges are parts of
+  std::vector<const GraphEdge*> edges_;  // by segment
   SlotSet nodes_, own_, results_;
   std::vector<RoundPredicate> round_predicates_;  // until close()
   std::vector<Expr*> equalities_;

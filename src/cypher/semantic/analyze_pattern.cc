@@ -172,8 +172,6 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
     }
   }
   declare_path(part->inner, &inner, &inside, true, repeatable);
-  resolve_path(part->inner, inner);
-  if (part->where) predicate(part->where, inner, "a quantified path pattern");
   for (PatternPart* p : part->inner->parts) {
     if (p->kind == PatternPartKind::kNode && !p->node->variable.empty()) {
       const Slot slot = p->node->slot;
@@ -191,6 +189,19 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
   }
   if (!part->inner->variable.empty())
     declare_group(part, part->inner->slot, part->inner->variable, SlotKind::kValue, scope, here, part->inner->position);
+}
+
+void Analyzer::resolve_quantified(PatternPart* part, Scope scope) {
+  WorkMeter::steps(scope.size());
+  for (const auto& group : part->groups) {
+    const SlotInfo& element = out_.slots[static_cast<size_t>(group.first)];
+    scope[element.name] = {group.first, element.kind == SlotKind::kNode           ? type_of(kNodeMask)
+                                        : element.kind == SlotKind::kRelationship ? type_of(kRelationshipMask)
+                                        : element.kind == SlotKind::kPath         ? type_of(kPathMask)
+                                                                          : type_of(kListMask, kRelationshipMask)};
+  }
+  resolve_path(part->inner, scope);
+  if (part->where) predicate(part->where, scope, "a quantified path pattern");
 }
 
 void Analyzer::resolve_labels(LabelExpr* labels, const Scope& scope) {
@@ -211,6 +222,7 @@ void Analyzer::resolve_properties(Expr* properties, const Scope& scope, bool par
 
 void Analyzer::resolve_path(PathPattern* path, const Scope& scope) {
   for (PatternPart* part : path->parts) {
+    if (part->kind == PatternPartKind::kQuantified) resolve_quantified(part, scope);
     if (NodePattern* node = part->node) {
       resolve_labels(node->labels, scope);
       resolve_properties(node->properties, scope, false);
@@ -263,12 +275,12 @@ bool has_pattern_or_query(const Expr* e) {
 
 }  // namespace
 
-// MERGE (a {k: 1})-[:T]->(b {k: a.k}) is Cypher 5's.
-bool Analyzer::may_read_own_pattern(const NodePattern& node) const {
-  return language_ == LanguageVersion::kCypher5 && !has_pattern_or_query(node.properties);
+// MERGE (a {k: 1})-[:T]->(b {k: a.k}) is Cypher 5's. Such properties are resolved after the whole pattern.
+bool Analyzer::may_read_own_pattern(const Expr* properties) const {
+  return language_ == LanguageVersion::kCypher5 && !has_pattern_or_query(properties);
 }
 
-// Resolves the parts that must not use the clause's own variables: the labels of its nodes and, in MERGE, some of
+// Resolves the parts that must not use the path's own variables: the labels of its nodes and, in MERGE, some of
 // their properties. (A copy of the scope for each clause would make long statements take quadratic time.)
 void Analyzer::resolve_before(PathPattern* path, const Scope& scope, bool merge) {
   for (PatternPart* part : path->parts) {
@@ -276,7 +288,7 @@ void Analyzer::resolve_before(PathPattern* path, const Scope& scope, bool merge)
     if (!node || (!node->variable.empty() && scope.contains(node->variable)) || !plain_conjunction(node->labels))
       continue;
     resolve_labels(node->labels, scope);
-    if (merge && !may_read_own_pattern(*node)) resolve_properties(node->properties, scope, false);
+    if (merge && !may_read_own_pattern(node->properties)) resolve_properties(node->properties, scope, false);
   }
 }
 
@@ -299,8 +311,7 @@ void Analyzer::written_node(NodePattern* node, Scope* scope, bool alone, bool me
     node->bound = true;
     return;
   }
-  if (!merge || may_read_own_pattern(*node)) resolve_properties(node->properties, *scope, !merge);
-  if (merge) drop_repeated_keys(node->properties);
+  if (!merge) resolve_properties(node->properties, *scope, true);
   node->slot = new_slot(node->variable, SlotKind::kNode);
   if (!node->variable.empty()) declare(scope, node->variable, node->slot, type_of(kNodeMask), node->position);
 }
@@ -318,8 +329,7 @@ void Analyzer::written_relationship(RelationshipPattern* r, Scope* scope, bool m
   if (!merge && r->direction == graph::Direction::kBoth)
     fail("Only directed relationships are supported in CREATE", r->start);
   resolve_labels(r->types, *scope);
-  resolve_properties(r->properties, *scope, !merge);
-  if (merge) drop_repeated_keys(r->properties);
+  if (!merge || !may_read_own_pattern(r->properties)) resolve_properties(r->properties, *scope, !merge);
   r->slot = new_slot(r->variable, SlotKind::kRelationship);
   if (!r->variable.empty()) declare(scope, r->variable, r->slot, type_of(kRelationshipMask), r->position);
 }
@@ -341,6 +351,12 @@ void Analyzer::written_path(PathPattern* path, Scope* scope, bool merge) {
     } else {
       written_relationship(part->relationship, scope, merge);
     }
+  }
+  for (size_t i = 0; merge && i < path->parts.size(); ++i) {
+    const PatternPart& part = *path->parts[i];
+    Expr* properties = part.node ? part.node->properties : part.relationship->properties;
+    if (may_read_own_pattern(properties)) resolve_properties(properties, *scope, false);
+    drop_repeated_keys(properties);
   }
   if (!path->variable.empty()) {
     path->slot = new_slot(path->variable, SlotKind::kPath);

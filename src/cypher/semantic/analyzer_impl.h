@@ -134,6 +134,7 @@ class Analyzer {
   void declare_group(PatternPart* part, Slot inner, const std::string& name, SlotKind kind, Scope* scope,
                      std::set<std::string>* here, Position position);
   void resolve_path(PathPattern* path, const Scope& scope);
+  void resolve_quantified(PatternPart* part, Scope scope);
   void resolve_labels(LabelExpr* labels, const Scope& scope);
   void resolve_properties(Expr* properties, const Scope& scope, bool parameter_allowed);
   void resolve_before(PathPattern* path, const Scope& scope, bool merge);
@@ -141,7 +142,7 @@ class Analyzer {
   void written_node(NodePattern* node, Scope* scope, bool alone, bool merge);
   void written_relationship(RelationshipPattern* r, Scope* scope, bool merge);
   void resolve_mode(PathPattern* path, bool repeatable);
-  bool may_read_own_pattern(const NodePattern& node) const;
+  bool may_read_own_pattern(const Expr* properties) const;
   void check_selector(const PathPattern& path, bool alone, bool repeatable);
 
   // ---- Expressions (analyze_expression.cc)

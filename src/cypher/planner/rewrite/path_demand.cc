@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/demand.h"
@@ -32,6 +33,7 @@ bool is_fixed(const SearchPattern& pattern) {
 bool may_select(const PlanPathSearch& search, const Demand& demand) {
   const SearchPattern& pattern = search.pattern;
   if (search.selection.kind != PathSelection::kAll || pattern.is_nested() || is_fixed(pattern)) return false;
+  if (!std::ranges::all_of(pattern.conditions(), [](const Expr* e) { return is_deterministic(*e); })) return false;
   SlotSet results = path_results(search);
   if (share_a_slot(results, demand.observed)) return false;
   // The shortest path has the least sum of all lengths, but not the least of any other result
@@ -53,6 +55,7 @@ void select_shortest(PlanPathSearch* search, const Demand& demand) {
   results.insert(search->to);
   search->selection.kind = PathSelection::kShortest;
   search->selection.one_end = !demand.observed.contains(search->to) && !share_a_slot(results, demand.least);
+  search->selection.work_per_listing = 2;  // the listing that this replaces must not have been much cheaper
   search->count = demand.count;
 }
 
@@ -72,7 +75,7 @@ void split_off_steps(PlanPathSearch* tail, PlanDraft* draft) {
   SearchPattern& pattern = tail->pattern;
   auto kept = static_cast<ptrdiff_t>(pattern.segments.size());
   while (kept > 0 && pattern.segments[static_cast<size_t>(kept) - 1].single) --kept;
-  if (kept == 0 || !pattern.segments.back().single || !pattern.has_local_conditions_only()) return;
+  if (kept == 0 || !pattern.segments.back().single || pattern.acyclic || !pattern.has_local_conditions_only()) return;
   auto* head = draft->node<PlanPathSearch>(*tail);
   head->pattern.segments.resize(static_cast<size_t>(kept));
   head->pattern.junctions.resize(static_cast<size_t>(kept) + 1);

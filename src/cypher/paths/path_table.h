@@ -1,0 +1,70 @@
+#pragma once
+
+// The paths from one node, by their ends. A search for each end can cost far more than listing all paths once: beside a
+// hub, each of them reads the hub again. Which is cheaper cannot be known beforehand, so the listing runs alongside, on
+// a share of the work that the searches have done. If it finishes first, it answers for them.
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "cypher/paths/depth_first.h"
+#include "cypher/paths/path_selection.h"
+
+namespace graft::cypher {
+
+// Not for nested patterns.
+class PathTable {
+ public:
+  struct Path {
+    uint32_t length, route;
+  };
+
+  explicit PathTable(PathAutomaton* automaton) : automaton_(*automaton) {}
+  // For each row. Rows with a known end share the table as long as they have the same start, unless conditions read
+  // them. It then has paths with the row's excluded relationships too.
+  void start(graph::NodeId from, graph::NodeId to, const PathSelection& selection);
+  // Goes on listing, in return for work that a search has done. Gives up if the table takes too much memory.
+  void earn(uint64_t work);
+  bool is_complete() const { return state_ == State::kComplete; }
+
+  // Once it is complete:
+  std::vector<graph::NodeId> ends() const;                  // the nearest first
+  std::span<const Path> paths_to(graph::NodeId end) const;  // the shortest first; at least those that are selected
+  void trace(const Path& path, Route* route) const { listing_->trace(path.route, route); }
+
+ private:
+  enum class State : uint8_t { kIdle, kListing, kComplete, kGivenUp };
+  struct Contents {
+    graph::NodeId from = graph::kNoId, to = graph::kNoId;
+    PathSelection selection;
+    std::pair<const graph::GraphView*, size_t> graph_state;
+    bool operator==(const Contents&) const = default;
+  };
+  struct End {
+    absl::InlinedVector<Path, 2> paths;
+    uint32_t too_long = ~uint32_t{0};  // no further path of this length or more is selected
+    uint32_t trimmed = 0;              // how many the last trim() has left
+  };
+  void list(uint64_t until);
+  void add(const Route& route);
+  void trim(End* end) const;
+  void clear(State state);
+
+  PathAutomaton& automaton_;
+  Contents contents_;
+  bool shared_ = false;
+  State state_ = State::kIdle;
+  // In the searches' work. Small statements never begin to list. A debt, as after reading a hub, passes to the next
+  // row.
+  int64_t credit_ = -128;
+  std::unique_ptr<DepthFirst> listing_;
+  absl::flat_hash_map<graph::NodeId, End> ends_;
+};
+
+}  // namespace graft::cypher
