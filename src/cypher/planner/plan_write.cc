@@ -2,6 +2,7 @@
 #include <iterator>
 #include <utility>
 
+#include "cypher/plan/determinism.h"
 #include "cypher/planner/plan_builder.h"
 
 namespace graft::cypher {
@@ -139,6 +140,19 @@ struct CreateStage {
   SlotSet made;
 };
 
+// MERGE has to create the values that it has looked for, so these are computed only once for a row.
+std::vector<Expr**> random_properties(const PathPattern& path, const SlotSet& made) {
+  std::vector<Expr**> values;
+  for (const PatternPart* part : path.parts) {
+    Expr* map = part->node ? part->node->properties : part->relationship->properties;
+    if (map == nullptr) continue;
+    for (Expr*& value : map->children) {
+      if (!is_deterministic(*value) && !has_subquery(value) && slots_of(value, made).empty()) values.push_back(&value);
+    }
+  }
+  return values;
+}
+
 // ON CREATE and ON MATCH run before the row has the path. So they build it: reduce(p = ..., once IN [0] | value)
 std::vector<SetItem> with_path(const PathPattern& path, std::vector<SetItem> items, PlanDraft* draft) {
   Arena* arena = draft->arena();
@@ -222,15 +236,18 @@ void PlanBuilder::merge(const MergeClause& c, PlanStream* s) {
   note_writes(QueryType::kReadWrite);
   draft_.leaf_or_top(s);
   PlanMerge* merge = draft_.node<PlanMerge>();
-  PlanStream outer;
-  outer.bound = s->bound;
   SlotSet made;
   created_pattern(*c.pattern, &merge->nodes, &merge->relationships, s, &made);
+  for (Slot slot : made) s->bound.erase(slot);
+  compute_first(random_properties(*c.pattern, made), &draft_, s);
+  PlanStream outer;
+  outer.bound = s->bound;
   // Without a direction, it is matched in both directions and created from left to right
   PathPattern* pattern = draft_.arena()->make<PathPattern>(*c.pattern);
   pattern->slot = kNoSlot;
   PlanStream right = match_.pattern_stream({pattern}, nullptr, outer, true);
   draft_.leaf_or_top(&right);
+  s->bound.insert(made.begin(), made.end());
   merge->left = s->top;
   merge->right = right.top;
   merge->on_create = lowered(with_path(*c.pattern, c.on_create, &draft_), s);

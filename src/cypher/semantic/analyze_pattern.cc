@@ -12,11 +12,22 @@ void Analyzer::read_patterns(const std::vector<PathPattern*>& patterns, Scope* s
   std::set<std::string> here;
   for (PathPattern* path : patterns) {
     check_selector(*path, patterns.size() == 1, repeatable);
-    declare_path(path, scope, &here, allow_new, repeatable);
+    declare_path(path, scope, &here, allow_new);
+    if (!repeatable) check_relationships_differ(*path);
   }
   for (PathPattern* path : patterns) {
     resolve_path(path, *scope);
     resolve_mode(path, repeatable);
+  }
+}
+
+// openCypher asks for this error within a path. Across paths, or inside a quantifier, the pattern just has no match.
+void Analyzer::check_relationships_differ(const PathPattern& path) {
+  std::set<std::string_view> seen;
+  for (const PatternPart* part : path.parts) {
+    const RelationshipPattern* r = part->relationship;
+    if (r != nullptr && !r->bound && !r->variable.empty() && !seen.insert(r->variable).second)
+      fail("Cannot use the same relationship variable '" + r->variable + "' for multiple relationships", r->position);
   }
 }
 
@@ -57,15 +68,14 @@ void Analyzer::check_selector(const PathPattern& path, bool alone, bool repeatab
          path.position);
 }
 
-void Analyzer::declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new,
-                            bool repeatable) {
+void Analyzer::declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new) {
   for (PatternPart* part : path->parts) {
     if (part->kind == PatternPartKind::kNode) {
       declare_node(part->node, scope, here, allow_new);
     } else if (part->kind == PatternPartKind::kRelationship) {
-      declare_relationship(part->relationship, scope, here, allow_new, repeatable);
+      declare_relationship(part->relationship, scope, here, allow_new);
     } else {
-      declare_quantified(part, scope, here, repeatable);
+      declare_quantified(part, scope, here);
     }
   }
   if (!path->variable.empty()) path->slot = new_slot(path->variable, SlotKind::kPath);
@@ -108,8 +118,7 @@ void Analyzer::declare_node(NodePattern* node, Scope* scope, std::set<std::strin
   here->insert(node->variable);
 }
 
-void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new,
-                                    bool repeatable) {
+void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new) {
   if (r->var_length && r->length.max && *r->length.max < r->length.min) {
     // An empty range matches nothing; it is not an error.
   }
@@ -127,8 +136,6 @@ void Analyzer::declare_relationship(RelationshipPattern* r, Scope* scope, std::s
                       (!r->var_length || (it->second.type.element & kRelationshipMask) != 0);
     if (!fits) fail(type_conflict(r->variable, name, it->second.type), r->position);
     r->bound = !here->contains(r->variable);
-    if (!r->bound && !repeatable)
-      fail("Cannot use the same relationship variable '" + r->variable + "' for multiple relationships", r->position);
     r->slot = r->bound ? it->second.slot : new_slot("", kind);
     if (!r->bound) r->same_as = it->second.slot;
     return;
@@ -155,7 +162,7 @@ void Analyzer::declare_group(PatternPart* part, Slot inner, const std::string& n
 }
 
 // Inside a quantified path, each variable is a single entity per repetition; outside, it is the list of them.
-void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here, bool repeatable) {
+void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here) {
   Scope inner = *scope;
   WorkMeter::steps(inner.size());
   std::set<std::string> inside;
@@ -171,7 +178,7 @@ void Analyzer::declare_quantified(PatternPart* part, Scope* scope, std::set<std:
            part->inner->position);
     }
   }
-  declare_path(part->inner, &inner, &inside, true, repeatable);
+  declare_path(part->inner, &inner, &inside, true);
   for (PatternPart* p : part->inner->parts) {
     if (p->kind == PatternPartKind::kNode && !p->node->variable.empty()) {
       const Slot slot = p->node->slot;

@@ -126,11 +126,10 @@ class Analyzer {
   // ---- Patterns (analyze_pattern.cc)
   // Declares new variables, then resolves properties and predicates. allow_new: false: no new variables are allowed.
   void read_patterns(const std::vector<PathPattern*>& patterns, Scope* scope, bool allow_new, bool repeatable = false);
-  void declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new, bool repeatable);
+  void declare_path(PathPattern* path, Scope* scope, std::set<std::string>* here, bool allow_new);
   void declare_node(NodePattern* node, Scope* scope, std::set<std::string>* here, bool allow_new);
-  void declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new,
-                            bool repeatable);
-  void declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here, bool repeatable);
+  void declare_relationship(RelationshipPattern* r, Scope* scope, std::set<std::string>* here, bool allow_new);
+  void declare_quantified(PatternPart* part, Scope* scope, std::set<std::string>* here);
   void declare_group(PatternPart* part, Slot inner, const std::string& name, SlotKind kind, Scope* scope,
                      std::set<std::string>* here, Position position);
   void resolve_path(PathPattern* path, const Scope& scope);
@@ -143,6 +142,7 @@ class Analyzer {
   void written_relationship(RelationshipPattern* r, Scope* scope, bool merge);
   void resolve_mode(PathPattern* path, bool repeatable);
   bool may_read_own_pattern(const Expr* properties) const;
+  static void check_relationships_differ(const PathPattern& path);
   void check_selector(const PathPattern& path, bool alone, bool repeatable);
 
   // ---- Expressions (analyze_expression.cc)
