@@ -167,6 +167,7 @@ class RandomPathSearch : public testing::Test {
     for (const PlanDescription& child : plan.children) hits += hits_of(child);
     return hits;
   }
+  static int64_t hits_of(const QueryAnswer& answer) { return hits_of(answer.profile.value_or(PlanDescription())); }
 
   // Which paths of the last length are taken is free.
   static void expect_selection(const Matches& all, Matches given, size_t count, bool groups) {
@@ -226,7 +227,8 @@ class RandomPathSearch : public testing::Test {
     });
   }
 
-  void check_pattern(RandomPaths& random, InProcessDatabase& plain, InProcessDatabase& database) {
+  void check_pattern(RandomPaths& random, InProcessDatabase& plain, InProcessDatabase& unpruned,
+                     InProcessDatabase& database) {
     const RandomPattern p = random.pattern();
     const std::string mode = p.mode.empty() && p.bounded && p.identifiers.size() <= 2 &&
                                      p.text.find('5') == std::string::npos && random.below(4) == 0
@@ -240,12 +242,13 @@ class RandomPathSearch : public testing::Test {
     for (int i = 0; i < 2; ++i) {
       check_selector(random, i == 0 && random.below(4) == 0 ? plain : database, mode, p, all);
       const std::string text = question(random, mode, p);
-      const auto wanted = plain.run("PROFILE " + text), given = database.run("PROFILE " + text);
+      const auto wanted = plain.run(text), given = database.run("PROFILE " + text);
       ASSERT_TRUE(wanted.ok() && given.ok()) << text << "\n" << (given.ok() ? wanted : given).error().message;
       ASSERT_EQ(rows_of(*given, false), rows_of(*wanted, false)) << text;
-      ASSERT_LE(hits_of(given->profile.value_or(PlanDescription())),
-                8 * hits_of(wanted->profile.value_or(PlanDescription())) + 2000)
-          << text;
+      constexpr int64_t kFewHits = 500;
+      if (const int64_t hits = hits_of(*given); hits > kFewHits) {
+        ASSERT_LE(hits, kFewHits + 6 * hits_of(unpruned.run("PROFILE " + text).value())) << text;
+      }
     }
   }
 
@@ -257,15 +260,16 @@ TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
   const uint32_t first = test_setting("GRAFT_PATH_SEED", 1U), graphs = test_setting("GRAFT_PATH_GRAPHS", 60U);
   for (uint32_t seed = first; seed < first + graphs && !HasFailure(); ++seed) {
     RandomPaths random(seed);
-    InProcessDatabase plain(PlannerOptions{.optimise = false}),
-        optimised(PlannerOptions{.shake = seed % 3 == 0 ? seed : 0});
+    const uint32_t shake = seed % 3 == 0 ? seed : 0;
+    InProcessDatabase plain(PlannerOptions{.optimise = false}), optimised(PlannerOptions{.shake = shake}),
+        unpruned(PlannerOptions{.disabled = PlannerOptions::bit(Optimisation::kPathPruning), .shake = shake});
     const std::string graph = random.graph();
     SCOPED_TRACE("seed " + std::to_string(seed) + ": " + graph);
-    for (InProcessDatabase* database : {&plain, &optimised}) {
+    for (InProcessDatabase* database : {&plain, &unpruned, &optimised}) {
       ASSERT_TRUE(database->run("CREATE INDEX FOR (n:N) ON (n.id)").ok());
       ASSERT_TRUE(database->run(graph).ok());
     }
-    for (uint32_t i = 0; i < kPatternsPerGraph && !HasFailure(); ++i) check_pattern(random, plain, optimised);
+    for (uint32_t i = 0; i < kPatternsPerGraph && !HasFailure(); ++i) check_pattern(random, plain, unpruned, optimised);
   }
   EXPECT_GE(with_matches_, graphs * kPatternsPerGraph / 5);
 }
