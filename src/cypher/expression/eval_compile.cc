@@ -172,6 +172,7 @@ EvaluatorPtr compile(SubqueryFactory* subqueries, QueryContext& context, const E
 int truth(const Value& value) {
   if (value.type() == ValueType::kBoolean) return value.as_boolean() ? 1 : 0;
   if (value.is_null()) return -1;
+  if (value.type() == ValueType::kList) return value.list_size() > 0 ? 1 : 0;  // as in Neo4j
   throw_type("Boolean", value);
 }
 
@@ -179,7 +180,7 @@ Value from_truth(int t) { return t < 0 ? Value() : Value::boolean(t != 0); }
 
 void to_booleans(Column* column) {
   if (column->form() == Column::Form::kBooleans) return;
-  for (const Value& value : column->box()) truth(value);
+  for (Value& value : column->box()) value = from_truth(truth(value));
   column->unbox();
   if (column->form() == Column::Form::kBooleans) return;
   const uint32_t nulls = column->size();
