@@ -3,9 +3,10 @@
 //   ... RETURN x NEXT B           ... WITH x B
 //   ... CREATE () NEXT B          ... CREATE () WITH count(*) B
 //   ... RETURN x NEXT A UNION B   ... WITH collect([x]) AS t CALL (t) { UNWIND t ... A UNION UNWIND t ... B } RETURN
-//   ... WHEN c THEN A ELSE B          UNWIND [CASE WHEN c THEN 0 ELSE 1 END] AS i
-//                                 CALL (*) { FILTER i = 0 CALL (*) { A } RETURN ... UNION ALL FILTER i = 1 ... } RETURN
-//                                 ...
+//   ... WHEN c THEN A ELSE B      CALL (*) {
+//                                   UNWIND [CASE WHEN c THEN 0 ELSE 1 END] AS i
+//                                   CALL (*) { FILTER i = 0 CALL (*) { A } RETURN ... UNION ALL FILTER i = 1 ... }
+//                                 RETURN ... } RETURN ...
 //
 // So each part of a UNION gets the whole table, while WHEN decides and runs for each row by itself. The added clauses
 // are made with their slots, and their own variables never enter a scope.
@@ -200,8 +201,15 @@ void Analyzer::append_conditional(const SingleQuery& part, QueryRole end, Chain*
   all->union_all.assign(all->parts.size() - 1, true);
   all->union_positions.assign(all->union_all.size(), position);
   union_columns(all);
-  chain->clauses.push_back(choose);
-  append_call(all, end, chain);
+  // Inside a call, the conditions see what the branches have written for earlier rows
+  Chain row{{choose}, {}, imported, chain->role};
+  append_call(all, end, &row);
+  Query* for_row = arena_->make<Query>();
+  for_row->position = position;
+  for_row->parts = {arena_->make<SingleQuery>()};
+  for_row->parts[0]->clauses = std::move(row.clauses);
+  union_columns(for_row);
+  append_call(for_row, end, chain);
 }
 
 // CALL (*) { q } RETURN the columns of q, which is resolved.
