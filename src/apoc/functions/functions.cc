@@ -70,8 +70,9 @@ void add_type_functions(FunctionTable& t) {
            "The types of all properties, by name.", kReadsProperties, true);
   t.scalar("apoc.meta.cypher.isType(value :: ANY, type :: STRING) :: BOOLEAN", "Scalar", apoc_is_type,
            "Whether apoc.meta.cypher.type gives this type.", kPure, true);
+  // Volatile, since it is called for its failure: no plan may spare a call, or add one.
   t.scalar("apoc.util.validatePredicate(predicate :: BOOLEAN, message :: STRING, params :: LIST<ANY>) :: BOOLEAN",
-           "Predicate", apoc_validate, "Fails with the message if the predicate is true; else true.", kPure, true);
+           "Predicate", apoc_validate, "Fails with the message if the predicate is true; else true.", kVolatile, true);
   t.scalar("apoc.version() :: STRING", "Scalar", apoc_version, "The version of APOC whose functions these are.");
 }
 

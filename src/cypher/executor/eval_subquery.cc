@@ -26,7 +26,8 @@ class Subquery final : public Evaluator {
       locals_.push_back(compiler.is_local(slot));
     }
     if (has_locals_) argument_ = Batch(executor_.slot_count());
-    once_ = e.arguments.empty() && is_deterministic(*e.plan);
+    may_skip_rows_ = !compiler.context().options().row_by_row && is_deterministic(*e.plan);
+    once_ = may_skip_rows_ && e.arguments.empty();
   }
 
   // A subquery that reads nothing of the row has the same answer throughout a version.
@@ -38,10 +39,21 @@ class Subquery final : public Evaluator {
     }
     return answer_;
   }
-  void only_compared_with(int64_t n) override { enough_ = count_above(n); }
+  void only_compared_with(int64_t n) override {
+    if (may_skip_rows_) enough_ = count_above(n);
+  }
 
  private:
   Value run(const Frame& frame) {
+    try {
+      return run_plan(frame);
+    } catch (const QueryError&) {
+      plan_ = nullptr;  // further rows may follow (data_error.h), and must not meet a half-built table
+      throw;
+    }
+  }
+
+  Value run_plan(const Frame& frame) {
     if (plan_ == nullptr) plan_ = make_operator(executor_, *expression_.plan);
     plan_->open(argument_of(frame));
     switch (expression_.kind) {
@@ -100,7 +112,7 @@ class Subquery final : public Evaluator {
 
   Executor& executor_;
   const Expr& expression_;
-  bool has_locals_ = false, once_ = false;
+  bool has_locals_ = false, may_skip_rows_ = false, once_ = false;
   const graph::GraphView* answered_for_ = nullptr;
   Value answer_;
   uint64_t enough_ = UINT64_MAX;
@@ -112,15 +124,15 @@ class Subquery final : public Evaluator {
 // COUNT { (n)-[:T]->() }: the length of a neighbour list.
 class Degree final : public Evaluator {
  public:
-  Degree(Compiler& compiler, const MultiwayEdge& edge)
-      : reader_(compiler.context(), edge), local_(compiler.is_local(edge.from)) {}
+  Degree(Executor& executor, Compiler& compiler, const PlanNode& plan, const MultiwayEdge& edge)
+      : executor_(executor), plan_(plan), reader_(compiler.context(), edge), local_(compiler.is_local(edge.from)) {}
 
   Value eval(const Frame& frame) override {
-    reader_.resolve();
+    begin(1);
     return count(frame, frame.row);
   }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
-    reader_.resolve();
+    begin(rows.size());
     ids_.clear();
     for (uint32_t row : rows) ids_.push_back(node_of(frame, row));
     reader_.degrees(ids_, {out->set_words(Column::Form::kIntegers, rows.size()), rows.size()}, enough_);
@@ -128,6 +140,10 @@ class Degree final : public Evaluator {
   void only_compared_with(int64_t n) override { enough_ = count_above(n); }
 
  private:
+  void begin(size_t rows) {
+    reader_.resolve();
+    if (executor_.profiling()) executor_.counters(plan_).hits += rows;
+  }
   graph::NodeId node_of(const Frame& frame, uint32_t row) const {
     const Slot slot = reader_.edge.from;
     if (!local_) return frame.batch->column(slot).node(row);
@@ -137,6 +153,8 @@ class Degree final : public Evaluator {
     return Value::integer(static_cast<int64_t>(reader_.degree(node_of(frame, row), enough_)));
   }
 
+  Executor& executor_;
+  const PlanNode& plan_;
   ListReader reader_;
   bool local_;
   uint64_t enough_ = UINT64_MAX;
@@ -159,7 +177,7 @@ const MultiwayEdge* plain_degree(const Expr& e) {
 }  // namespace
 
 EvaluatorPtr Executor::make_subquery(Compiler& compiler, const Expr& e) {
-  if (const MultiwayEdge* edge = plain_degree(e)) return std::make_unique<Degree>(compiler, *edge);
+  if (const MultiwayEdge* edge = plain_degree(e)) return std::make_unique<Degree>(*this, compiler, *e.plan, *edge);
   return std::make_unique<Subquery>(*this, compiler, e);
 }
 

@@ -112,7 +112,7 @@ class PlainTest {
 class SemiApply final : public Operator {
  public:
   SemiApply(Executor& executor, const PlanNode& plan) : Operator(executor, plan) {
-    if (PlainTest::covers(*plan.right))
+    if (!context().options().row_by_row && PlainTest::covers(*plan.right))
       test_ = std::make_unique<PlainTest>(context(), static_cast<const PlanExpand&>(*plan.right));
   }
 

@@ -1,5 +1,8 @@
+#include <utility>
+
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
+#include "cypher/plan/failure.h"
 
 namespace graft::cypher {
 
@@ -37,8 +40,50 @@ class Filter final : public Operator {
   std::vector<uint32_t> rows_, portion_;
 };
 
+// Raises the errors that predicates below have deferred (planner/rewrite/deferred_errors.h). It costs nothing per row
+// as long as there are none.
+class RecheckFilter final : public Operator {
+ public:
+  RecheckFilter(Executor& executor, const PlanNode& plan, const Expr& recheck)
+      : Operator(executor, plan), recheck_(recheck) {}
+
+ private:
+  void start() override {
+    left().open(argument());
+    if (argument().morsel == nullptr) listed_ = false;
+  }
+
+  Batch* next() override {
+    Batch* batch = left().pull();
+    if (batch == nullptr || !context().has_deferred_error()) return batch;
+    if (recheck_.plan != nullptr) {
+      if (!std::exchange(listed_, true)) list_matches();
+      return batch;
+    }
+    if (check_ == nullptr) check_ = compile_expression(&recheck_);
+    check_->eval_rows(frame(*batch), batch->rows(), &values_);
+    return batch;
+  }
+
+  void list_matches() {
+    if (listing_ == nullptr) listing_ = make_operator(executor_, *recheck_.plan);
+    listing_->open({argument().batch, argument().row});
+    while (listing_->pull() != nullptr) {
+    }
+  }
+
+  const Expr& recheck_;
+  EvaluatorPtr check_;
+  Column values_;
+  OperatorPtr listing_;
+  bool listed_ = false;
+};
+
 }  // namespace
 
-OperatorPtr make_filter(Executor& executor, const PlanNode& plan) { return std::make_unique<Filter>(executor, plan); }
+OperatorPtr make_filter(Executor& executor, const PlanNode& plan) {
+  if (const Expr* recheck = recheck_of(plan)) return std::make_unique<RecheckFilter>(executor, plan, *recheck);
+  return std::make_unique<Filter>(executor, plan);
+}
 
 }  // namespace graft::cypher

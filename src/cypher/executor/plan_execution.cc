@@ -1,8 +1,12 @@
 #include "cypher/executor/plan_execution.h"
 
+#include <set>
+
 #include "base/check.h"
 #include "cypher/executor/executor.h"
 #include "cypher/plan/describe.h"
+#include "cypher/plan/failure.h"
+#include "cypher/plan/plan_slots.h"
 #include "env/fiber.h"
 #include "env/memory_shortage.h"
 #include "env/running_statement.h"
@@ -12,6 +16,41 @@ namespace graft::cypher {
 using graph::Value;
 
 namespace {
+
+// The plans inside expressions are not shown, so their work counts for the operator that evaluates them.
+class SubqueryWork {
+ public:
+  explicit SubqueryWork(Executor& executor) : executor_(executor) { mark_shown(executor.plan().root); }
+
+  void add(const PlanNode& node, OperatorCounters* sum) {
+    if (const Expr* recheck = recheck_of(node)) return add_tree(recheck->plan, sum);  // its children are a filter's
+    each_expression(node, [&](const Expr* e) { add(e, sum); });
+  }
+
+ private:
+  void mark_shown(const PlanNode* top) {
+    for (const PlanNode* n = top; n != nullptr; n = n->left) {
+      counted_.insert(n);
+      mark_shown(n->right);
+    }
+  }
+  void add(const Expr* e, OperatorCounters* sum) {
+    if (e == nullptr) return;
+    add_tree(e->plan, sum);
+    for (const Expr* child : e->children) add(child, sum);
+  }
+  void add_tree(const PlanNode* top, OperatorCounters* sum) {
+    for (const PlanNode* n = top; n != nullptr && counted_.insert(n).second; n = n->left) {
+      sum->hits += executor_.counters(*n).hits;
+      sum->time += executor_.counters(*n).time;
+      add(*n, sum);
+      add_tree(n->right, sum);
+    }
+  }
+
+  Executor& executor_;
+  std::set<const PlanNode*> counted_;
+};
 
 class PlanExecution final : public Execution {
  public:
@@ -58,9 +97,11 @@ class PlanExecution final : public Execution {
   PlanDescription profile() const override {
     auto& executor = const_cast<Executor&>(executor_);  // counters are only read
     const bool restricted = executor.context().view().access() != nullptr;
+    SubqueryWork subqueries(executor);
     return describe_plan(executor.plan(), !restricted, [&](const PlanNode& node, PlanDescription* description) {
       if (!executor.profiling()) return;
-      const OperatorCounters& counters = executor.counters(node);
+      OperatorCounters counters = executor.counters(node);
+      subqueries.add(node, &counters);
       description->arguments.emplace_back("Rows", Value::integer(static_cast<int64_t>(counters.rows)));
       description->arguments.emplace_back("DbHits", Value::integer(static_cast<int64_t>(counters.hits)));
       description->arguments.emplace_back("Time", Value::integer(counters.time.count()));

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "cypher/expression/data_error.h"
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/mentions.h"
 
 namespace graft::cypher {
 
@@ -10,22 +12,35 @@ using graph::Value;
 
 namespace {
 
-// AND and OR: the absorbing value decides at once; otherwise null wins.
+// AND and OR: the absorbing value decides at once; otherwise an error wins, and then null.
 class Junction final : public Evaluator {
  public:
-  Junction(std::vector<EvaluatorPtr> children, int absorbing) : children_(std::move(children)), absorbing_(absorbing) {}
+  Junction(Compiler& compiler, const Expr& e)
+      : children_(compiler.compile_all(e.children)),
+        absorbing_(e.kind == ExprKind::kOr ? 1 : 0),
+        is_volatile_(has_volatile_call(&e)) {}
 
   Value eval(const Frame& frame) override {
+    HeldError error;
     bool unknown = false;
     for (const EvaluatorPtr& child : children_) {
-      int t = truth(child->eval(frame));
+      int t = -1;
+      error.attempt([&] { t = truth(child->eval(frame)); });
       if (t == absorbing_) return Value::boolean(absorbing_ != 0);
       if (t < 0) unknown = true;
     }
+    error.throw_if_any();
     return unknown ? Value() : Value::boolean(absorbing_ == 0);
   }
 
+  // A batch that fails is repeated row by row, which must not call a volatile function twice.
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    if (is_volatile_ || !HeldError().attempt([&] { eval_batch(frame, rows, out); }))
+      Evaluator::eval_rows(frame, rows, out);
+  }
+
+ private:
+  void eval_batch(const Frame& frame, std::span<const uint32_t> rows, Column* out) {
     const auto absorbing = static_cast<uint64_t>(absorbing_);
     std::fill_n(out->set_words(Column::Form::kBooleans, rows.size()), rows.size(), absorbing);
     open_.start(rows);
@@ -43,11 +58,25 @@ class Junction final : public Evaluator {
     for (const uint32_t place : open_.places()) out->words()[place] = absorbing ^ 1;
   }
 
- private:
   std::vector<EvaluatorPtr> children_;
   int absorbing_;
+  bool is_volatile_;
   UndecidedRows open_;
   Column part_;
+};
+
+class Recheck final : public Evaluator {
+ public:
+  explicit Recheck(std::vector<EvaluatorPtr> predicates) : predicates_(std::move(predicates)) {}
+  Value eval(const Frame& frame) override {
+    if (frame.context.has_deferred_error()) {
+      for (const EvaluatorPtr& predicate : predicates_) truth(predicate->eval(frame));
+    }
+    return Value::boolean(true);
+  }
+
+ private:
+  std::vector<EvaluatorPtr> predicates_;
 };
 
 class Xor final : public Evaluator {
@@ -105,8 +134,9 @@ class IsNull final : public Evaluator {
 
 EvaluatorPtr make_boolean(Compiler& compiler, const Expr& e) {
   switch (e.kind) {
-    case ExprKind::kAnd: return std::make_unique<Junction>(compiler.compile_all(e.children), 0);
-    case ExprKind::kOr: return std::make_unique<Junction>(compiler.compile_all(e.children), 1);
+    case ExprKind::kAnd:
+    case ExprKind::kOr: return std::make_unique<Junction>(compiler, e);
+    case ExprKind::kRecheck: return std::make_unique<Recheck>(compiler.compile_all(e.children));
     case ExprKind::kXor: return std::make_unique<Xor>(compiler.compile_all(e.children));
     case ExprKind::kNot: return std::make_unique<Not>(compiler.compile(*e.children[0]));
     default: return std::make_unique<IsNull>(compiler.compile(*e.children[0]), e.kind == ExprKind::kIsNull);

@@ -33,10 +33,12 @@ std::string type_words(TypeMask mask) {
 
 class Call final : public Evaluator {
  public:
-  Call(const FunctionInfo& function, std::vector<EvaluatorPtr> arguments, Position position)
+  Call(const FunctionInfo& function, std::vector<EvaluatorPtr> arguments, Position position, bool keeps_results)
       : function_(function), arguments_(std::move(arguments)), position_(position) {
-    is_view_ = function.name == "tail" || function.name == "range";
-    invariant_ = function.effects.stability != Stability::kNever && !arguments_.empty() &&
+    // Such a result costs nothing to make, and keeping it would prevent appending in place
+    const bool is_view = function.name == "tail" || function.name == "range";
+    remembers_ = keeps_results && !is_view;
+    invariant_ = keeps_results && function.effects.stability != Stability::kNever && !arguments_.empty() &&
                  std::all_of(arguments_.begin(), arguments_.end(),
                              [](const EvaluatorPtr& a) { return a->constant() != nullptr; });
   }
@@ -106,7 +108,7 @@ class Call final : public Evaluator {
   void remember(const Values& values, const Value& result) {
     constexpr size_t kWorthKeeping = 64;
     const bool keep = function_.effects.stability == Stability::kForever && result.type() == ValueType::kList &&
-                      result.list_size() >= kWorthKeeping && !is_view_;
+                      result.list_size() >= kWorthKeeping && remembers_;
     if (!keep && last_values_.empty()) return;
     last_values_ = keep ? values : Values();
     last_result_ = keep ? result : Value();
@@ -151,7 +153,7 @@ class Call final : public Evaluator {
   Position position_;
   bool invariant_ = false;  // the same for every row: called when the first row needs it, and again after a write
   std::optional<GraphState> known_in_;  // what value_ was read from
-  bool is_view_ = false;  // the result costs nothing to make, and keeping it would prevent appending in place
+  bool remembers_ = false;
   Value value_;
   Values last_values_;  // the arguments of last_result_; empty: there is none
   Value last_result_;
@@ -197,7 +199,8 @@ EvaluatorPtr make_call(Compiler& compiler, const Expr& e) {
     throw QueryError{ErrorCode::kSyntax, "The aggregation " + function->name + "() cannot be used here", e.position};
   }
   if (function->name == "coalesce") return std::make_unique<Coalesce>(compiler.compile_all(e.children));
-  return std::make_unique<Call>(*function, compiler.compile_all(e.children), e.position);
+  return std::make_unique<Call>(*function, compiler.compile_all(e.children), e.position,
+                                !compiler.context().options().row_by_row);
 }
 
 }  // namespace graft::cypher

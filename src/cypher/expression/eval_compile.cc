@@ -2,8 +2,10 @@
 #include <numeric>
 
 #include "cypher/expression/accumulator.h"
+#include "cypher/expression/data_error.h"
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
+#include "cypher/expression/mentions.h"
 
 namespace graft::cypher {
 
@@ -121,6 +123,7 @@ EvaluatorPtr Compiler::dispatch(const Expr& e) {
     case ExprKind::kList:
     case ExprKind::kMap:
     case ExprKind::kMapProjection: return make_constructor(*this, e);
+    case ExprKind::kRecheck:
     case ExprKind::kAnd:
     case ExprKind::kOr:
     case ExprKind::kXor:
@@ -190,23 +193,43 @@ void to_booleans(Column* column) {
 
 Predicate::Predicate(SubqueryFactory* subqueries, QueryContext& context, const std::vector<Expr*>& conjuncts,
                      const std::vector<Slot>& locals) {
-  for (const Expr* e : conjuncts) conjuncts_.push_back(compile(subqueries, context, *e, locals));
+  for (const Expr* e : conjuncts)
+    conjuncts_.push_back({compile(subqueries, context, *e, locals), e->defers_errors, !has_volatile_call(e)});
 }
 
-bool Predicate::holds(const Frame& frame) const {
-  for (const EvaluatorPtr& conjunct : conjuncts_) {
-    if (truth(conjunct->eval(frame)) != 1) return false;
+bool Predicate::all_hold(std::span<const Conjunct> conjuncts, const Frame& frame) {
+  HeldError own, deferred;
+  bool defers = false;
+  for (const Conjunct& conjunct : conjuncts) {
+    bool accepts = true;
+    defers |= !(conjunct.defers_errors ? deferred : own).attempt([&] {
+      accepts = truth(conjunct.evaluator->eval(frame)) == 1;
+    });
+    if (!accepts) return false;
   }
+  own.throw_if_any();
+  if (defers) frame.context.note_deferred_error();
   return true;
 }
 
+bool Predicate::holds(const Frame& frame) const { return all_hold(conjuncts_, frame); }
+
 void Predicate::filter(const Frame& frame, std::vector<uint32_t>* rows) const {
-  for (const EvaluatorPtr& conjunct : conjuncts_) {
-    if (rows->empty()) return;
-    conjunct->eval_rows(frame, *rows, &values_);
+  std::span<const Conjunct> rest = conjuncts_;
+  const auto filter_batch = [&] {
+    rest[0].evaluator->eval_rows(frame, *rows, &values_);
     to_booleans(&values_);
     rows->resize(keep_true_rows(values_, *rows));
+  };
+  for (; !rest.empty() && !rows->empty(); rest = rest.subspan(1)) {
+    if (rest.size() == 1 && !rest[0].defers_errors) return filter_batch();  // nothing is left that could decide
+    if (!rest[0].in_batches || !HeldError().attempt(filter_batch)) break;
   }
+  if (rest.empty()) return;
+  std::erase_if(*rows, [&](uint32_t row) {
+    QueryContext::tick();
+    return !all_hold(rest, {frame.context, frame.batch, row, frame.locals});
+  });
 }
 
 }  // namespace graft::cypher

@@ -54,6 +54,7 @@ EvaluatorPtr compile(SubqueryFactory* subqueries, QueryContext& context, const E
                      std::vector<Slot> locals = {});
 
 // A predicate over rows, which keeps those for which it is true. Throws kType for values other than booleans and null.
+// A conjunct's data error counts only for a row that all others accept (data_error.h).
 class Predicate {
  public:
   Predicate() = default;
@@ -64,7 +65,14 @@ class Predicate {
   void filter(const Frame& frame, std::vector<uint32_t>* rows) const;
 
  private:
-  std::vector<EvaluatorPtr> conjuncts_;
+  struct Conjunct {
+    EvaluatorPtr evaluator;
+    bool defers_errors = false;
+    bool in_batches = true;  // false: volatile, so a batch that fails could not be repeated row by row
+  };
+  static bool all_hold(std::span<const Conjunct> conjuncts, const Frame& frame);
+
+  std::vector<Conjunct> conjuncts_;
   mutable Column values_;
 };
 

@@ -114,7 +114,8 @@ Value ItemSet::contains(const Value& item, std::span<const Value> list) {
 }
 
 Value ListSearch::contains(const Value& item, const Value& list) {
-  if (list.type() != ValueType::kList || list.list_size() < kShort || list.as_range() != nullptr)
+  if (list.type() != ValueType::kList || list.list_size() < kShort || list.as_range() != nullptr ||
+      context_.options().row_by_row)
     return in_list(context_, item, list);
   const std::span<const Value> items = list.items();
   std::unique_ptr<ItemSet>* known = known_.find(list, list.address());

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -172,6 +173,7 @@ enum class ExprKind : uint8_t {
   kUniqueRelationships,  // children: variables of relationships or lists of relationships: true if no relationship
                          // appears twice
   kHasType,              // children[0] is a relationship whose type satisfies labels
+  kRecheck,              // true, or the error that one of its children has deferred: planner/rewrite/deferred_errors.h
 };
 
 struct Expr {
@@ -182,6 +184,7 @@ struct Expr {
   bool all_properties = false;  // kMapProjection
   bool wants_list = false;      // kPatternExpression, kShortestPath (allShortestPaths)
   bool parenthesised = false;
+  bool defers_errors = false;  // as a conjunct of a filter: a row on which it fails passes, until a kRecheck
   Position position;
   uint32_t height = 1;  // of the tree below
   std::string name, name2;
@@ -194,6 +197,8 @@ struct Expr {
   TypeExpr* type = nullptr;
   PathPattern* pattern = nullptr;  // kPatternComprehension, kPatternExpression, kShortestPath
   Query* query = nullptr;          // kExists, kCountSubquery, kCollectSubquery
+  // With pattern or query, which analysis rewrites: the tokens in a normal form (parser/spelling.h)
+  std::span<const std::string> spelling;
   // Resolved
   const FunctionInfo* function = nullptr;
   PlanNode* plan = nullptr;     // runs with the row as its argument

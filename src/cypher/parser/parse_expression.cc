@@ -226,7 +226,8 @@ Expr* Parser::unary() {
 
 Expr* Parser::postfix() {
   const uint32_t outside = std::exchange(tallest_, 0);
-  Expr* operand = postfix_on(is_symbol("-") && token(1).kind == TokenKind::kInteger ? negative_number() : atom());
+  Expr* operand =
+      postfix_on(is_symbol("-") && token(1).kind == TokenKind::kInteger ? negative_number() : spelled_atom());
   tallest_ = std::max(tallest_, outside);
   return operand;
 }

@@ -84,7 +84,8 @@ std::string Parser::expect_name(const char* what) {
     expected(what);
     unexpected();
   }
-  const LexToken& t = tokens_[next_++];
+  LexToken& t = tokens_[next_++];
+  t.read_as_name = true;
   const std::string_view name = t.kind == TokenKind::kEscaped ? std::string_view(t.value) : t.raw;
   names_.insert(name);
   return std::string(name);

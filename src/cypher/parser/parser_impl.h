@@ -162,6 +162,7 @@ class Parser {
   Expr* postfix_on(Expr* subject);
   Expr* bracket(Expr* subject);
   Expr* atom();
+  Expr* spelled_atom();  // sets Expr::spelling too (spelling.cc)
   Expr* number(bool negative);
   Expr* negative_number();
   Expr* parenthesised();
@@ -256,6 +257,7 @@ class Parser {
   std::string_view text_;
   Arena* arena_;
   std::vector<LexToken> tokens_;
+  std::vector<std::string>* spellings_ = nullptr;  // by token, in the arena; null until one is needed
   size_t next_ = 0;
   size_t repeated_ = 0;
   int depth_ = 0;

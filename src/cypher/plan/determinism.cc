@@ -22,18 +22,24 @@ bool is_deterministic(const Expr& e, Functions among) {
   const FunctionInfo* function = e.kind == ExprKind::kFunction ? e.function : nullptr;
   const bool counts = function != nullptr && (among == Functions::kAll || function->built_in);
   if (counts && function->effects.stability == Stability::kNever) return false;
-  if (e.plan != nullptr && !is_deterministic(*e.plan)) return false;
+  if (e.kind == ExprKind::kRecheck) return true;  // only deterministic predicates defer their errors
+  if (e.plan != nullptr) return is_deterministic(*e.plan);
+  if (among == Functions::kAll && (e.pattern != nullptr || e.query != nullptr)) return !has_volatile_call(&e);
   return has_deterministic_names(e.labels, among) && std::ranges::all_of(e.children, [&](const Expr* child) {
            return child == nullptr || is_deterministic(*child, among);
          });
 }
 
+bool has_deterministic_expressions(const PlanNode& node) {
+  bool same = true;
+  each_expression(node, [&](const Expr* e) { same &= is_deterministic(*e); });
+  return same;
+}
+
 bool is_deterministic(const PlanNode& plan) {
   for (const PlanNode* n = &plan; n != nullptr; n = n->left) {
     if (has_trait(*n, OperatorTraits::kWrites | OperatorTraits::kExternal)) return false;
-    bool same = true;
-    each_expression(*n, [&](const Expr* e) { same &= is_deterministic(*e); });
-    if (!same || (n->right != nullptr && !is_deterministic(*n->right))) return false;
+    if (!has_deterministic_expressions(*n) || (n->right != nullptr && !is_deterministic(*n->right))) return false;
   }
   return true;
 }

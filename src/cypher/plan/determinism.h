@@ -10,8 +10,10 @@ namespace graft::cypher {
 
 enum class Functions : uint8_t { kAll, kBuiltIn };
 
-// Subqueries count once they are planned. among: the functions that count.
+// among: the functions that count. With kBuiltIn, subqueries count only once they are planned.
 bool is_deterministic(const Expr& e, Functions among = Functions::kAll);
+// Of the operator alone.
+bool has_deterministic_expressions(const PlanNode& node);
 // The plan only reads, and all its expressions are deterministic.
 bool is_deterministic(const PlanNode& plan);
 

@@ -146,6 +146,7 @@ std::string to_text(const Expr& e) {
     case ExprKind::kCollectSubquery: return "COLLECT { ... }";
     case ExprKind::kShortestPath: return e.wants_list ? "allShortestPaths(...)" : "shortestPath(...)";
     case ExprKind::kPath: return "path(" + joined(e.children, ", ") + ")";
+    case ExprKind::kRecheck: return "deferred errors";
     case ExprKind::kUniqueRelationships: return "unique(" + joined(e.children, ", ") + ")";
     default: return "";
   }

@@ -36,7 +36,8 @@ bool has_parameters(const SampledFilter& filter) {
 }  // namespace
 
 bool is_worth_sampling(const PlannedStatement& from_counts, const PlannerOptions& options) {
-  return options.optimise && from_counts.cost_at_stake > (options.shake != 0 ? 0 : kCostOfSampling);
+  return options.uses(Optimisation::kSampling) &&
+         from_counts.cost_at_stake > (options.shake != 0 ? 0 : kCostOfSampling);
 }
 
 PlannedStatement plan_with_samples(const std::function<PlannedStatement()>& plan, FilterSampler* sampler) {

@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/describe.h"
+#include "cypher/plan/determinism.h"
+#include "cypher/plan/expression_traits.h"
+#include "cypher/plan/failure.h"
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
+#include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/fold.h"
 
 namespace graft::cypher {
@@ -29,12 +34,29 @@ bool harmless(const Expr* e) {
          (e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable);
 }
 
+// head(list), list[2], list[..3]: how many items of a subquery's list are read. 0: unknown, or there is no such list.
+int64_t items_read(const Expr& e) {
+  const Expr* list = e.children.empty() ? nullptr : e.children[0];
+  if (list == nullptr || list->plan != nullptr ||
+      !is_one_of(list, {ExprKind::kPatternComprehension, ExprKind::kCollectSubquery}))
+    return 0;
+  const auto position = [](const Expr* at) -> int64_t {  // negative: unknown, or from the end
+    const bool known =
+        at != nullptr && at->kind == ExprKind::kLiteral && at->literal.type() == graph::ValueType::kInteger;
+    return known && at->literal.as_integer() < INT64_MAX ? at->literal.as_integer() : -1;
+  };
+  if (e.kind == ExprKind::kIndex) return std::max<int64_t>(position(e.children[1]) + 1, 0);
+  if (e.kind == ExprKind::kSlice && (e.children[1] == nullptr || position(e.children[1]) >= 0))
+    return std::max<int64_t>(position(e.children[2]), 0);
+  return e.function == builtin_function("head") || e.function == builtin_function("isEmpty") ? 1 : 0;
+}
+
 }  // namespace
 
 // size([(a)-->(b) WHERE p | x]) is COUNT { (a)-->(b) WHERE p }: no list is made.
 Expr* PlanBuilder::size_as_count(Expr* e) {
-  const bool size = options_.optimise && e->kind == ExprKind::kFunction && e->function && e->function->name == "size" &&
-                    e->children.size() == 1;
+  const bool size = draft_.uses(Optimisation::kSubqueries) && e->kind == ExprKind::kFunction && e->function &&
+                    e->function->name == "size" && e->children.size() == 1;
   if (!size || e->children[0]->kind != ExprKind::kPatternComprehension) return e;
   const Expr* list = e->children[0];
   if (list->plan || list->pattern->slot != kNoSlot || !harmless(list->children[1])) return e;
@@ -46,7 +68,8 @@ Expr* PlanBuilder::size_as_count(Expr* e) {
 
 // length(p), size(relationships(p)) and the like, if the row has that number. Else null.
 Expr* PlanBuilder::known_length(Expr* e, const PlanStream& s) {
-  const std::optional<Measure> measure = options_.optimise ? measure_of(e, draft_) : std::nullopt;
+  const std::optional<Measure> measure =
+      draft_.uses(Optimisation::kLateProjection) ? measure_of(e, draft_) : std::nullopt;
   if (!measure || !s.bound.contains(draft_.length_of(measure->of))) return nullptr;
   Expr* length = variable_of(draft_.length_of(measure->of), draft_.arena());
   length->name = to_text(*e);
@@ -57,8 +80,8 @@ Expr* PlanBuilder::known_length(Expr* e, const PlanStream& s) {
 
 // COUNT { ... } > 0 only asks whether there is a row. *negated: it asks whether there is none.
 Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
-  if (!options_.optimise || e->children.size() != 2 || !e->children[1] || e->children[1]->kind != ExprKind::kLiteral ||
-      e->children[1]->literal.type() != graph::ValueType::kInteger)
+  if (!draft_.uses(Optimisation::kSubqueries) || e->children.size() != 2 || !e->children[1] ||
+      e->children[1]->kind != ExprKind::kLiteral || e->children[1]->literal.type() != graph::ValueType::kInteger)
     return nullptr;
   const int64_t n = e->children[1]->literal.as_integer();
   const bool some = (e->kind == ExprKind::kGreater && n == 0) || (e->kind == ExprKind::kGreaterEqual && n == 1) ||
@@ -66,7 +89,7 @@ Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
   const bool none = (e->kind == ExprKind::kEqual && n == 0) || (e->kind == ExprKind::kLess && n == 1) ||
                     (e->kind == ExprKind::kLessEqual && n == 0);
   const Expr* count = some || none ? size_as_count(e->children[0]) : nullptr;
-  if (!count || count->kind != ExprKind::kCountSubquery || count->plan) return nullptr;
+  if (!count || count->kind != ExprKind::kCountSubquery || count->plan || has_volatile_call(count)) return nullptr;
   *negated = none;
   Expr* exists = draft_.arena()->make<Expr>(*count);
   exists->kind = ExprKind::kExists;
@@ -83,6 +106,9 @@ Expr* PlanBuilder::lower(Expr* e, const PlanStream& s) {
     lower_subquery(e, s);
     return e;
   }
+  if (const int64_t most = items_read(*e);
+      most > 0 && draft_.uses(Optimisation::kLateProjection) && !has_volatile_call(e))
+    lower_subquery(e->children[0], s, integer_literal(most, draft_.arena()));
   // A local variable is visible only after its list. But since no two variables share a slot, all children may see it.
   const SlotSet saved = locals_;
   if (e->kind != ExprKind::kVariable && e->slot != kNoSlot) locals_.insert(e->slot);
@@ -90,10 +116,16 @@ Expr* PlanBuilder::lower(Expr* e, const PlanStream& s) {
   for (Expr*& child : e->children) child = lower(child, s);
   lower_labels(e->labels, s);
   locals_ = saved;
-  return options_.optimise ? fold_top(e, draft_.arena()) : e;
+  return draft_.uses(Optimisation::kConstantFolding) ? fold_top(e, draft_.arena()) : e;
 }
 
-void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s) {
+PlanStream PlanBuilder::pattern_of(const Expr& e, Expr* where, const PlanStream& outer) {
+  PlanStream s = match_.pattern_stream({e.pattern}, where, outer, true);
+  defer_errors(&s.top, nullptr, &draft_);
+  return s;
+}
+
+void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s, Expr* most) {
   SlotSet scope = s.bound;
   scope.insert(locals_.begin(), locals_.end());
   const SlotSet needed = slots_of(e, scope);
@@ -106,10 +138,17 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s) {
   const bool few = std::exchange(few_rows_wanted_, one_row);
   draft_.begin_subplan();
   PlanStream inner;
+  const auto limit_rows = [&] {
+    if (most == nullptr) return;
+    auto* limit = draft_.node<PlanLimit>(PlanOp::kLimit);
+    limit->count = most;
+    draft_.push(&inner, limit, std::min(inner.rows, static_cast<double>(most->literal.as_integer())));
+  };
   switch (e->kind) {
-    case ExprKind::kPatternExpression: inner = match_.pattern_stream({e->pattern}, nullptr, outer, true); break;
+    case ExprKind::kPatternExpression: inner = pattern_of(*e, nullptr, outer); break;
     case ExprKind::kPatternComprehension: {
-      inner = match_.pattern_stream({e->pattern}, e->children[0], outer, true);
+      inner = pattern_of(*e, e->children[0], outer);
+      limit_rows();
       PlanProjection* projection = draft_.node<PlanProjection>();
       projection->items.push_back({e->slot, lower(e->children[1], inner)});
       inner.bound.insert(e->slot);
@@ -117,15 +156,16 @@ void PlanBuilder::lower_subquery(Expr* e, const PlanStream& s) {
       break;
     }
     case ExprKind::kShortestPath:
-      inner = match_.pattern_stream({e->pattern}, nullptr, outer, true);
+      inner = pattern_of(*e, nullptr, outer);
       e->slot = e->pattern->slot;
       break;
     default:
       if (e->pattern) {
-        inner = match_.pattern_stream({e->pattern}, e->children[0], outer, true);
+        inner = pattern_of(*e, e->children[0], outer);
         break;
       }
       inner = query(*e->query, outer, needed);
+      limit_rows();
       if (e->kind == ExprKind::kCollectSubquery) e->slot = e->query->slots[0];
       break;
   }
@@ -149,46 +189,52 @@ int predicate_cost(const Expr* e) {
 
 }  // namespace
 
+void PlanBuilder::where(Expr* predicate, PlanStream* s) {
+  std::vector<Expr*> conjuncts;
+  split_conjunction(predicate, &conjuncts);
+  const PlanNode* input = s->top;
+  filter(std::move(conjuncts), s);
+  defer_errors(&s->top, input, &draft_);
+}
+
+// Volatile predicates come last and as written, so that every plan calls them for the same rows.
 void PlanBuilder::filter(std::vector<Expr*> predicates, PlanStream* s) {
-  std::vector<Expr*> plain;
+  std::vector<Expr*> plain, last;
   std::vector<std::pair<Expr*, bool>> semi;  // EXISTS and patterns as SemiApply; true: NOT
-  for (Expr* e : predicates) {
-    bool negated = e->kind == ExprKind::kNot, none = false;
-    Expr* inner = negated ? e->children[0] : e;
-    if (Expr* exists = count_as_exists(inner, &none)) {
-      inner = exists;
-      negated ^= none;
-    }
-    if (inner->kind == ExprKind::kPatternExpression || inner->kind == ExprKind::kExists) {
-      semi.emplace_back(inner, negated);
-    } else {
-      Expr* lowered = lower(e, *s);
-      const bool known = options_.optimise && lowered->kind == ExprKind::kLiteral;
-      if (known && lowered->literal.type() == graph::ValueType::kBoolean && lowered->literal.as_boolean())
-        continue;  // always true
-      plain.push_back(lowered);
-    }
+  for (Expr* written : predicates) {
+    Expr* e = lower(written, *s);
+    if (e->kind == ExprKind::kLiteral && graph::identical(e->literal, graph::Value::boolean(true))) continue;
+    bool negated = false;
+    Expr* inner = e;
+    for (; inner->kind == ExprKind::kNot; inner = inner->children[0]) negated = !negated;
+    const bool exists = is_one_of(inner, {ExprKind::kPatternExpression, ExprKind::kExists});
+    if (!is_deterministic(*e)) last.push_back(e);
+    else if (exists && !may_fail(*inner, draft_.plan().slots)) semi.emplace_back(inner, negated);
+    else plain.push_back(e);  // only a filter can hold an error back
   }
-  if (plain.empty() && semi.empty()) return;
-  draft_.leaf_or_top(s);
-  if (!plain.empty()) {
-    std::stable_sort(plain.begin(), plain.end(),
-                     [](const Expr* a, const Expr* b) { return predicate_cost(a) < predicate_cost(b); });
-    PlanFilter* filter = draft_.node<PlanFilter>();
-    const double rows = s->rows * estimates_.selectivity(plain);
-    filter->predicates = std::move(plain);
-    draft_.push(s, filter, rows);
-  }
-  for (auto& [e, negated] : semi) {
-    lower(e, *s);
-    PlanApply* apply = draft_.node<PlanApply>(negated ? PlanOp::kAntiSemiApply : PlanOp::kSemiApply);
-    apply->left = s->top;
-    apply->right = e->plan;
-    if (!few_rows_wanted_) match_.offer_semi_join(*e, *s, apply);
-    // As if matches fell on rows at random. They seldom do, so neither answer is taken to be certain
-    const double some = std::clamp(1 - std::exp(-e->plan->estimated_rows), 0.001, 0.9);
-    draft_.place(s, apply, s->rows * (negated ? 1 - some : some));
-  }
+  if (draft_.uses(Optimisation::kPredicateOrder)) std::ranges::stable_sort(plain, {}, predicate_cost);
+  if (!semi.empty()) push_filter(std::exchange(plain, {}), s);
+  for (const auto& [e, negated] : semi) semi_apply(*e, negated, s);
+  plain.insert(plain.end(), last.begin(), last.end());
+  push_filter(std::move(plain), s);
+}
+
+void PlanBuilder::push_filter(std::vector<Expr*> lowered, PlanStream* s) {
+  if (lowered.empty()) return;
+  PlanFilter* filter = draft_.node<PlanFilter>();
+  const double rows = s->rows * estimates_.selectivity(lowered);
+  filter->predicates = std::move(lowered);
+  draft_.push(s, filter, rows);
+}
+
+void PlanBuilder::semi_apply(const Expr& exists, bool negated, PlanStream* s) {
+  PlanApply* apply = draft_.node<PlanApply>(negated ? PlanOp::kAntiSemiApply : PlanOp::kSemiApply);
+  apply->left = draft_.leaf_or_top(s);
+  apply->right = exists.plan;
+  if (!few_rows_wanted_) match_.offer_semi_join(exists, *s, apply);
+  // As if matches fell on rows at random. They seldom do, so neither answer is taken to be certain
+  const double some = std::clamp(1 - std::exp(-exists.plan->estimated_rows), 0.001, 0.9);
+  draft_.place(s, apply, s->rows * (negated ? 1 - some : some));
 }
 
 }  // namespace graft::cypher

@@ -16,11 +16,7 @@ class PlanBuilder {
  public:
   PlanBuilder(PlanDraft* draft, CardinalityEstimator* estimates, const ProcedureRegistry& procedures,
               const PlannerOptions& options)
-      : draft_(*draft),
-        estimates_(*estimates),
-        procedures_(procedures),
-        options_(options),
-        match_(this, draft, estimates, options) {}
+      : draft_(*draft), estimates_(*estimates), procedures_(procedures), match_(this, draft, estimates, options) {}
   // Sets the root of the draft. Of the result, `plan` and `counts_used` are left to the caller.
   PlannedStatement build(const Statement& statement);
 
@@ -54,7 +50,10 @@ class PlanBuilder {
                  SlotSet* projected);
   Expr* replace_aggregations(Expr* e, const std::vector<SlotExpr>& keys, std::vector<SlotExpr>* aggregations);
   void order_and_page(const ProjectionClause& c, const std::vector<Expr*>& order, PlanStream* s, const SlotSet& keep);
-  bool count_store(const ProjectionClause& c, PlanStream* s);
+  void project(const std::vector<SlotExpr>& items, PlanStream* s);
+  void project_and_page(const ProjectionClause& c, const std::vector<Expr*>& order, PlanStream* s,
+                        const SlotSet& projected);
+  bool count_store(const PlanAggregation& aggregation, PlanStream* s);
 
   // ---- Writes (plan_write.cc)
   void create(const CreateClause& c, PlanStream* s);
@@ -73,12 +72,16 @@ class PlanBuilder {
   Expr* known_length(Expr* e, const PlanStream& s);
   Expr* count_as_exists(Expr* e, bool* negated);
   void lower_labels(LabelExpr* labels, const PlanStream& s);
-  void lower_subquery(Expr* e, const PlanStream& s);
+  // most: of a list, only so many items are read; null: all.
+  void lower_subquery(Expr* e, const PlanStream& s, Expr* most = nullptr);
+  PlanStream pattern_of(const Expr& e, Expr* where, const PlanStream& outer);
+  void where(Expr* predicate, PlanStream* s);  // of a clause other than MATCH; may be null
+  void push_filter(std::vector<Expr*> lowered, PlanStream* s);
+  void semi_apply(const Expr& exists, bool negated, PlanStream* s);
 
   PlanDraft& draft_;
   CardinalityEstimator& estimates_;
   const ProcedureRegistry& procedures_;
-  const PlannerOptions options_;
   MatchBuilder match_;
   std::span<Clause* const> following_clauses_;
   QueryType type_ = QueryType::kRead;

@@ -32,6 +32,16 @@ void keep_grouped_variables(const Expr* e, const SlotSet& bound, const SlotSet& 
   }
 }
 
+// The items that do more than pass a variable on.
+std::vector<SlotExpr> computed_items(const ProjectionClause& c) {
+  std::vector<SlotExpr> items;
+  for (const ProjectionItem& item : c.items) {
+    if (item.expression->kind != ExprKind::kVariable || item.expression->slot != item.slot)
+      items.push_back({item.slot, item.expression});
+  }
+  return items;
+}
+
 }  // namespace
 
 // Replaces aggregations by slots, and expressions that equal a grouping key by the key's slot.
@@ -88,13 +98,42 @@ void PlanBuilder::aggregate(const ProjectionClause& c, std::vector<Expr*>* order
   for (const SlotExpr& item : aggregation->grouping) bound.insert(item.slot);
   for (const SlotExpr& item : aggregation->aggregations) bound.insert(item.slot);
   s->bound = std::move(bound);
-  draft_.push(s, aggregation, aggregation->grouping.empty() ? 1 : std::sqrt(s->rows));
-  if (!after->items.empty()) {
-    for (SlotExpr& item : after->items) item.expression = lower(item.expression, *s);
-    for (const SlotExpr& item : after->items) s->bound.insert(item.slot);
-    draft_.push(s, after, s->rows);
-  }
+  if (!count_store(*aggregation, s))
+    draft_.push(s, aggregation, aggregation->grouping.empty() ? 1 : std::sqrt(s->rows));
+  project(after->items, s);
   *projected = s->bound;
+}
+
+void PlanBuilder::project(const std::vector<SlotExpr>& items, PlanStream* s) {
+  draft_.leaf_or_top(s);
+  if (items.empty()) return;
+  PlanProjection* projection = draft_.node<PlanProjection>();
+  for (const SlotExpr& item : items) projection->items.push_back({item.slot, lower(item.expression, *s)});
+  for (const SlotExpr& item : items) s->bound.insert(item.slot);
+  draft_.push(s, projection, s->rows);
+}
+
+// Columns that ORDER BY does not read are computed only for the rows that SKIP and LIMIT leave. For a volatile column
+// that is part of the meaning, and no optimisation.
+void PlanBuilder::project_and_page(const ProjectionClause& c, const std::vector<Expr*>& order, PlanStream* s,
+                                   const SlotSet& projected) {
+  SlotSet sorted_by, keep = projected;
+  for (const Expr* e : order) collect_slots(e, &sorted_by);
+  std::vector<SlotExpr> early, late;
+  for (const SlotExpr& item : computed_items(c)) {
+    const bool waits = (c.limit != nullptr || c.skip != nullptr) && !sorted_by.contains(item.slot) &&
+                       (draft_.uses(Optimisation::kLateProjection) || has_volatile_call(item.expression));
+    (waits ? late : early).push_back(item);
+    if (!waits) continue;
+    keep.erase(item.slot);
+    for (Slot slot : slots_of(item.expression, s->bound)) {
+      keep.insert(slot);
+      if (s->bound.contains(draft_.length_of(slot))) keep.insert(draft_.length_of(slot));
+    }
+  }
+  project(early, s);
+  order_and_page(c, order, s, keep);
+  project(late, s);
 }
 
 void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const SlotSet& fixed) {
@@ -112,23 +151,10 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
     if (!aggregating && !c.distinct && c.kind == ClauseKind::kWith && s->bound.contains(length))
       projected.insert(length);
   }
-  // Rows that are not returned need not be computed
-  const bool page_first = options_.optimise && !aggregating && !c.distinct && order.empty();
   SlotSet ignored;
-  if (aggregating) {
-    if (!count_store(c, s)) aggregate(c, &order, s, fixed, &ignored);
-  } else {
-    if (page_first) order_and_page(c, order, s, projected);
-    PlanProjection* projection = draft_.node<PlanProjection>();
-    for (const ProjectionItem& item : c.items) {
-      const bool passes = item.expression->kind == ExprKind::kVariable && item.expression->slot == item.slot;
-      if (!passes) projection->items.push_back({item.slot, lower(item.expression, *s)});
-    }
-    draft_.leaf_or_top(s);
-    // ORDER BY and WHERE may still need variables that are not projected
-    s->bound.insert(projected.begin(), projected.end());
-    if (!projection->items.empty()) draft_.push(s, projection, s->rows);
-  }
+  if (aggregating) aggregate(c, &order, s, fixed, &ignored);
+  else if (c.distinct) project(computed_items(c), s);
+  else project_and_page(c, order, s, projected);
   if (c.distinct) {
     PlanDistinct* distinct = draft_.node<PlanDistinct>();
     for (const ProjectionItem& item : c.items)
@@ -136,12 +162,8 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
     s->bound = projected;
     draft_.push(s, distinct, s->rows);
   }
-  if (!page_first) order_and_page(c, order, s, projected);
-  if (c.where) {
-    std::vector<Expr*> conjuncts;
-    split_conjunction(c.where, &conjuncts);
-    filter(conjuncts, s);
-  }
+  if (aggregating || c.distinct) order_and_page(c, order, s, projected);
+  where(c.where, s);
   // The scope ends here
   s->bound = projected;
   if (s->top) s->top->available.assign(projected.begin(), projected.end());
@@ -150,10 +172,13 @@ void PlanBuilder::projection(const ProjectionClause& c, PlanStream* s, const Slo
 void PlanBuilder::order_and_page(const ProjectionClause& c, const std::vector<Expr*>& order, PlanStream* s,
                                  const SlotSet& keep) {
   const auto constant = [](const Expr* e) { return e->kind == ExprKind::kLiteral || e->kind == ExprKind::kParameter; };
-  const auto folded = [&](Expr* e) { return options_.optimise ? fold(e, draft_.arena()) : e; };
+  const auto folded = [&](Expr* e) {
+    return draft_.uses(Optimisation::kConstantFolding) ? fold(e, draft_.arena()) : e;
+  };
   Expr* skip = folded(c.skip);
   Expr* most = folded(c.limit);
-  const bool top = !order.empty() && most && constant(most) && (!skip || constant(skip)) && options_.optimise;
+  const bool top =
+      !order.empty() && most && constant(most) && (!skip || constant(skip)) && draft_.uses(Optimisation::kTopRows);
   const auto expected = [](const Expr* e) {
     return e->kind == ExprKind::kLiteral && e->literal.type() == graph::ValueType::kInteger
                ? static_cast<double>(e->literal.as_integer())
@@ -200,9 +225,10 @@ void PlanBuilder::order_and_page(const ProjectionClause& c, const std::vector<Ex
 }
 
 // MATCH (n:L) RETURN count(*), MATCH ()-[:T]->() RETURN count(*): the counts are kept with the graph.
-bool PlanBuilder::count_store(const ProjectionClause& c, PlanStream* s) {
-  if (c.items.size() != 1 || !is_aggregation(c.items[0].expression) || !s->top || s->top->left) return false;
-  const Expr* e = c.items[0].expression;
+bool PlanBuilder::count_store(const PlanAggregation& aggregation, PlanStream* s) {
+  if (!draft_.uses(Optimisation::kCountStore) || !aggregation.grouping.empty() || aggregation.aggregations.size() != 1)
+    return false;
+  const Expr* e = aggregation.aggregations[0].expression;
   if (e->distinct || (e->kind == ExprKind::kFunction &&
                       (e->function->aggregate != AggregateKind::kCount || e->children[0]->kind != ExprKind::kVariable)))
     return false;
@@ -220,9 +246,7 @@ bool PlanBuilder::count_store(const ProjectionClause& c, PlanStream* s) {
     count->types = scan->types;
   }
   if (!count) return false;
-  count->count = c.items[0].slot;
-  s->top = nullptr;
-  s->bound.insert(count->count);
+  count->count = aggregation.aggregations[0].slot;
   draft_.place(s, count, 1);
   return true;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
 #include "cypher/procedures/registry.h"
@@ -105,8 +106,10 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
   const bool before = few_rows_wanted_;
   for (size_t i = 0; i < part.clauses.size(); ++i) {
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
-    if (estimates_.fixed_graph()) merge_matches(std::span(part.clauses).subspan(i), &draft_);
-    if (options_.optimise) push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
+    if (estimates_.fixed_graph() && draft_.uses(Optimisation::kJoinOrder))
+      merge_matches(std::span(part.clauses).subspan(i), &draft_);
+    if (draft_.uses(Optimisation::kPredicatePushdown))
+      push_down_predicates(std::span(part.clauses).subspan(i), s.bound, &draft_);
     following_clauses_ = std::span(part.clauses).subspan(i + 1);
     clause(*part.clauses[i], &s, fixed);
   }
@@ -119,7 +122,11 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
   switch (c.kind) {
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;
-    case ClauseKind::kMatch: return match_.match(static_cast<const MatchClause&>(c), s);
+    case ClauseKind::kMatch: {
+      const PlanNode* input = s->top;
+      match_.match(static_cast<const MatchClause&>(c), s);
+      return defer_errors(&s->top, input, &draft_);
+    }
     case ClauseKind::kUnwind: return unwind(static_cast<const UnwindClause&>(c), s);
     case ClauseKind::kWith:
     case ClauseKind::kReturn: return projection(static_cast<const ProjectionClause&>(c), s, fixed);
@@ -186,7 +193,7 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
     draft_.leaf_or_top(&inner);
     inner.bound.insert(nulls.begin(), nulls.end());
     draft_.push(&inner, call, inner.rows * 10);
-    if (c.where) filter({c.where}, &inner);
+    where(c.where, &inner);
     PlanOptional* optional = draft_.node<PlanOptional>();
     optional->nulls.assign(nulls.begin(), nulls.end());
     draft_.push(&inner, optional, inner.rows);
@@ -199,7 +206,7 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
   }
   s->bound.insert(nulls.begin(), nulls.end());
   draft_.push(s, call, call->is_void ? s->rows : s->rows * 10);
-  if (c.where) filter({c.where}, s);
+  where(c.where, s);
 }
 
 void PlanBuilder::call_subquery(const CallSubqueryClause& c, PlanStream* s, const SlotSet& fixed) {
@@ -253,7 +260,7 @@ void PlanBuilder::show(ShowCommand* c, PlanStream* s, const SlotSet& fixed) {
     s->bound.insert(item.slot);
   }
   draft_.push_leaf(s, leaf, s->rows * 10);
-  if (c->where) filter({c->where}, s);
+  where(c->where, s);
   if (c->yield_projection) projection(*c->yield_projection, s, fixed);
 }
 

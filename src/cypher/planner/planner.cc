@@ -13,10 +13,8 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog(), options);
   CardinalityEstimator estimates(view, draft.catalog(), knowledge);
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options).build(statement);
-  if (options.optimise) {
-    add_key_lookups(&draft, estimates.statistics(), options);
-    PlanRewriter(&draft, estimates).run();
-  }
+  if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
+  if (options.optimise) PlanRewriter(&draft, estimates).run();
   EagerAnalysis(&draft.plan(), options.entity_parameters).run();
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();

@@ -24,7 +24,7 @@ const MatchClause* sole_match(const Query& query) {
 }  // namespace
 
 void MatchBuilder::offer_semi_join(const Expr& exists, const PlanStream& s, PlanApply* apply) {
-  if (!estimates_.fixed_graph() || exists.arguments.size() != 1) return;
+  if (!draft_.uses(Optimisation::kSubqueries) || !estimates_.fixed_graph() || exists.arguments.size() != 1) return;
   const Slot key = exists.arguments[0];
   const MatchClause* match = exists.query != nullptr ? sole_match(*exists.query) : nullptr;
   if (match == nullptr && exists.pattern == nullptr) return;

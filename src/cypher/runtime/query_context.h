@@ -140,6 +140,10 @@ class QueryContext {
   // Transfers this many bytes to another owner.
   void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }
 
+  // Whether a predicate has let a row pass instead of failing, on any of the statement's threads: Expr::defers_errors.
+  void note_deferred_error() { statement_.deferred_error_.store(true); }
+  bool has_deferred_error() const { return statement_.deferred_error_.load(); }
+
   // Entities that this statement has deleted. They are still values, but have no properties or labels.
   void mark_deleted_node(graph::NodeId id);
   void mark_deleted_relationship(graph::RelationshipId id, graph::TypeId type);
@@ -173,6 +177,7 @@ class QueryContext {
   env::Duration deadline_{0};
   env::Duration statement_time_{0};
   std::atomic<int> cancelled_{kNotCancelled};
+  std::atomic<bool> deferred_error_{false};
   size_t charged_ = 0;
   uint64_t long_bytes_ = 0;
   size_t heap_held_ = 0;             // when it last left a thread

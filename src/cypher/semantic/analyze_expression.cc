@@ -7,6 +7,7 @@
 
 #include "base/edit_distance.h"
 #include "base/work_meter.h"
+#include "cypher/parser/spelling.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
@@ -61,13 +62,11 @@ bool same_labels(const LabelExpr* a, const LabelExpr* b) {
   return std::equal(a->children.begin(), a->children.end(), b->children.begin(), b->children.end(), same_labels);
 }
 
-}  // namespace
-
-bool same_expression(const Expr* a, const Expr* b) {
+bool same_tree(const Expr* a, const Expr* b, bool as_written) {
   WorkMeter::steps(1);
   if (a == b) return true;
-  if (!a || !b || a->kind != b->kind || a->distinct != b->distinct || a->pattern || b->pattern || a->query || b->query)
-    return false;
+  if (!a || !b || a->kind != b->kind || a->distinct != b->distinct) return false;
+  if (a->pattern || b->pattern || a->query || b->query) return as_written && same_spelling(*a, *b);
   const bool name_differs = a->kind == ExprKind::kFunction || a->kind == ExprKind::kCountStar
                                 ? !absl::EqualsIgnoreCase(a->name, b->name)
                                 : a->name != b->name;
@@ -78,8 +77,14 @@ bool same_expression(const Expr* a, const Expr* b) {
   if (a->kind == ExprKind::kLiteral && !graph::identical(a->literal, b->literal)) return false;
   if (!same_labels(a->labels, b->labels)) return false;
   if ((a->type != nullptr) != (b->type != nullptr) || (a->type && to_text(*a->type) != to_text(*b->type))) return false;
-  return std::equal(a->children.begin(), a->children.end(), b->children.begin(), b->children.end(), same_expression);
+  return std::ranges::equal(a->children, b->children,
+                            [&](const Expr* x, const Expr* y) { return same_tree(x, y, as_written); });
 }
+
+}  // namespace
+
+bool same_expression(const Expr* a, const Expr* b) { return same_tree(a, b, false); }
+bool same_as_written(const Expr* a, const Expr* b) { return same_tree(a, b, true); }
 
 std::string nearest_name(std::string_view name, const std::vector<std::string>& known) {
   const std::string wanted = absl::AsciiStrToLower(std::string(name));
@@ -256,6 +261,7 @@ Type Analyzer::expression(Expr* e, const Scope& scope, const Context& context) {
     case ExprKind::kCountSubquery:
     case ExprKind::kCollectSubquery: return subquery(e, scope);
     case ExprKind::kPath:
+    case ExprKind::kRecheck:
     case ExprKind::kUniqueRelationships:
     case ExprKind::kHasType: return {};
   }

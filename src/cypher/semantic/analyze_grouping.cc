@@ -6,13 +6,14 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/parser/spelling.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
 namespace {
 
 void add_once(Expr* e, std::vector<Expr*>* list) {
-  if (std::none_of(list->begin(), list->end(), [&](const Expr* known) { return same_expression(known, e); }))
+  if (std::none_of(list->begin(), list->end(), [&](const Expr* known) { return same_as_written(known, e); }))
     list->push_back(e);
 }
 
@@ -30,6 +31,8 @@ const ProjectionItem* item_named(const ProjectionClause& c, const std::string& n
 
 bool reads_beyond_columns(const Expr* e, const ProjectionClause& c) {
   if (e == nullptr) return false;
+  const auto is_other = [&](std::string_view name) { return item_named(c, std::string(name)) == nullptr; };
+  if (std::ranges::any_of(names_in_spelling(*e), is_other)) return true;
   if (e->kind == ExprKind::kVariable) return item_named(c, e->name) == nullptr;
   return std::any_of(e->children.begin(), e->children.end(),
                      [&](const Expr* child) { return reads_beyond_columns(child, c); });
@@ -69,7 +72,7 @@ bool Analyzer::aggregates_further(const ProjectionClause& c) const {
   for (const SortItem& item : c.order) add_aggregations(item.expression, procedures_, &aggregations);
   const auto is_further = [&](const Expr* e) {
     return std::none_of(c.items.begin(), c.items.end(),
-                        [&](const ProjectionItem& item) { return same_expression(item.expression, e); }) &&
+                        [&](const ProjectionItem& item) { return same_as_written(item.expression, e); }) &&
            (language_ == LanguageVersion::kCypher25 || reads_beyond_columns(e, c));
   };
   return std::any_of(aggregations.begin(), aggregations.end(), is_further) &&

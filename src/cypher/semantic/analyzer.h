@@ -35,6 +35,8 @@ Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& pr
 bool contains_aggregation(const Expr* e);
 // Whether the trees are equal in kinds, names and constants. Patterns and subqueries never are.
 bool same_expression(const Expr* a, const Expr* b);
+// The same, but patterns and subqueries are equal if they are written alike, whatever their names refer to.
+bool same_as_written(const Expr* a, const Expr* b);
 // The known name closest to `name`, or empty if none is near.
 std::string nearest_name(std::string_view name, const std::vector<std::string>& known);
 bool is_aggregation(const Expr* e);

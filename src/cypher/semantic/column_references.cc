@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/parser/spelling.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -15,6 +16,8 @@ bool mentions_any(const Expr* e, const VariableNames& names) {
   if (e == nullptr || names.empty()) return false;
   WorkMeter::steps(1);
   if (e->kind == ExprKind::kVariable) return names.contains(e->name);
+  if (std::ranges::any_of(names_in_spelling(*e), [&](std::string_view name) { return names.contains(name); }))
+    return true;
   return std::any_of(e->children.begin(), e->children.end(),
                      [&](const Expr* child) { return mentions_any(child, names); });
 }
@@ -93,7 +96,7 @@ class ColumnReferences {
     if (variable && (kept_.contains(e->name) || redefined_.contains(e->name))) return nullptr;
     WorkMeter::steps(items_.size());
     for (const ProjectionItem* item : items_) {
-      if (!same_expression(e, item->expression) || locals_.contains(item->name) || mentions_any(e, locals_)) continue;
+      if (!same_as_written(e, item->expression) || locals_.contains(item->name) || mentions_any(e, locals_)) continue;
       // As in Neo4j, the x of WITH x + 1 AS x WHERE x + 1 = 3 is the new one, but that of ORDER BY x + 1 is not.
       if (whole || contains_aggregation(item->expression) || !mentions_any(e, redefined_)) return item;
     }

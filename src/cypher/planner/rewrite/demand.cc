@@ -67,12 +67,6 @@ Demand through_projection(const PlanProjection& projection, Demand demand) {
   return demand;
 }
 
-bool has_random_expression(const PlanNode& n) {
-  bool random = false;
-  each_expression(n, [&](const Expr* e) { random |= !is_deterministic(*e); });
-  return random;
-}
-
 Demand through_operator(const PlanNode& n, Demand demand) {
   // The columns of a union's sides have other slots, all of which count as observed
   const bool passes = has_trait(n, OperatorTraits::kMapsRows) || (n.op == PlanOp::kUnion && demand.least.empty());
@@ -86,7 +80,7 @@ Demand through_operator(const PlanNode& n, Demand demand) {
 Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
   const bool source = n.op == PlanOp::kDistinct || n.op == PlanOp::kEagerAggregation || n.op == PlanOp::kTop ||
                       n.op == PlanOp::kLimit || n.op == PlanOp::kEmptyResult;
-  if ((above.every_row && !source) || has_random_expression(n)) return {};
+  if ((above.every_row && !source) || !has_deterministic_expressions(n)) return {};
   switch (n.op) {
     case PlanOp::kEmptyResult: return Demand::one_row();
     case PlanOp::kDistinct: {

@@ -24,6 +24,7 @@ bool ends_early(const Clause* clause) {
 void merge_matches(std::span<Clause* const> clauses, PlanDraft* draft) {
   MatchClause* first = plain_match(clauses[0]);
   if (first == nullptr || clauses.size() < 2 || plain_match(clauses[1]) == nullptr) return;
+  if (has_volatile_call(first)) return;
   const QueryGraph own = make_query_graph(first->patterns, nullptr, true, {}, draft);
   const auto is_single = [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; };
   if (!own.last_edges.empty() || !std::ranges::all_of(own.edges, is_single)) return;

@@ -113,6 +113,10 @@ class Taker {
   }
 
   bool take_predicate(Expr* e) {
+    if (e->kind == ExprKind::kRecheck && e->plan == nullptr) {
+      out_.rechecked.insert(out_.rechecked.end(), e->children.begin(), e->children.end());
+      return true;
+    }
     if (!is_repeatable(e)) return false;
     if (e->kind == ExprKind::kUniqueRelationships) {
       for (const Expr* child : e->children) {

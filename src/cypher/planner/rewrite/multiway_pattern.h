@@ -39,7 +39,8 @@ struct MultiwayPattern {
   std::vector<std::pair<Slot, Slot>> differs;
   std::vector<PatternTest> tests;
   std::vector<PatternPredicate> predicates;
-  double rows = 0;  // the highest estimate of an operator in the chain
+  std::vector<Expr*> rechecked;  // the predicates of the chain's rechecks (deferred_errors.h)
+  double rows = 0;               // the highest estimate of an operator in the chain
 
   bool binds(Slot slot) const;  // a node or relationship of the chain
   bool binds_node(Slot slot) const;

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <tuple>
 
+#include "cypher/plan/determinism.h"
+#include "cypher/plan/failure.h"
+#include "cypher/plan/plan_slots.h"
+#include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/plan_cost.h"
 
 namespace graft::cypher {
@@ -44,7 +48,29 @@ bool starts_free(const MultiwayPattern& p, Slot start) {
          std::none_of(p.tests.begin(), p.tests.end(), [&](const PatternTest& t) { return both(t.from, t.to); });
 }
 
+// Whether the chain can still run once a join has replaced it: no rewrite changes an input of this form.
+bool can_be_listed_again(const MultiwayPattern& p) {
+  const PlanNode* leaf = p.bottom;
+  if (leaf == nullptr) return true;
+  while (leaf->op == PlanOp::kFilter) leaf = leaf->left;
+  return leaf->left == nullptr && is_deterministic(*p.bottom);
+}
+
 }  // namespace
+
+// The join evaluates predicates on other rows than the chain. Returns the slots that are needed with its recheck.
+SlotSet MultiwayRewriter::defer_errors_of(MultiwayPattern* p, bool counts, SlotSet needed) {
+  for (PatternPredicate& predicate : p->predicates) {
+    if (predicate.expression->defers_errors || !may_fail(*predicate.expression, draft_.plan().slots)) continue;
+    predicate.expression = draft_.node<Expr>(*predicate.expression);
+    predicate.expression->defers_errors = true;
+    p->rechecked.push_back(predicate.expression);
+  }
+  if (!counts || !can_be_listed_again(*p)) {
+    for (const Expr* e : p->rechecked) collect_slots(e, &needed);
+  }
+  return needed;
+}
 
 // Orders all nodes from `start` on so that each has an edge to an earlier one. Nodes that close cycles come first, then
 // needed ones, then those that leave the fewest rows.
@@ -80,33 +106,38 @@ std::vector<Slot> MultiwayRewriter::nodes_from(const MultiwayPattern& p, Slot st
 
 // Compares the chain with joins that go on from its input, and with joins from a scan of each of its nodes.
 std::optional<double> MultiwayRewriter::count(PlanNode** link, const SlotSet& needed, Slot* weight, double less_than) {
+  if (!draft_.uses(Optimisation::kMultiwayJoins)) return std::nullopt;
   const MultiwayPattern* best = nullptr;
+  SlotSet read, best_read;
   MultiwayOrder best_order;
   MultiwayCost best_cost{std::min(less_than / kStepCost, cost_of_pattern(**link) + kNegligible)};
   const auto consider = [&](const MultiwayPattern& p, Slot start) {
-    MultiwayOrder order = order_multiway(p, nodes_from(p, start, needed), needed);
+    MultiwayOrder order = order_multiway(p, nodes_from(p, start, read), read);
     if (std::ranges::count(order.bound, false) == 0) return;
-    const MultiwayCost cost = cost_of_multiway(p, order, needed, estimates_);
+    const MultiwayCost cost = cost_of_multiway(p, order, read, estimates_);
     if (cost.steps >= best_cost.steps) return;
     best = &p;
+    best_read = read;
     best_order = std::move(order);
     best_cost = cost;
   };
   MultiwayPattern as_it_is, with_scan;
   constexpr size_t kMaxNodes = 40;
   if (take_pattern_apart(*link, false, &as_it_is) && as_it_is.nodes.size() <= kMaxNodes) {
-    mark_read(needed, &as_it_is);
+    read = defer_errors_of(&as_it_is, true, needed);
+    mark_read(read, &as_it_is);
     consider(as_it_is, kNoSlot);
   }
   if (take_pattern_apart(*link, true, &with_scan) && with_scan.nodes.size() <= kMaxNodes) {
-    mark_read(needed, &with_scan);
+    read = defer_errors_of(&with_scan, true, needed);
+    mark_read(read, &with_scan);
     for (Slot start : with_scan.nodes) {
       if (starts_free(with_scan, start)) consider(with_scan, start);
     }
   }
   if (best == nullptr) return std::nullopt;
   *weight = draft_.new_slot(SlotKind::kValue);
-  emit(link, *best, best_order, needed, best_cost.rows, *weight);
+  emit(link, *best, best_order, best_read, best_cost.rows, *weight);
   return best_cost.steps;
 }
 
@@ -156,11 +187,24 @@ void MultiwayRewriter::emit(PlanNode** link, MultiwayPattern pattern, const Mult
   build_multiway(pattern, order, needed, join);
   join->weight = weight;
   if (weight != kNoSlot) available.push_back(weight);
-  draft_.replace(link, join, bottom, std::move(available), std::max(1.0, rows));
+  // A later clause of the chain may have ended the scope of what the recheck reads
+  SlotSet slots(available.begin(), available.end());
+  const bool lists = weight != kNoSlot && can_be_listed_again(pattern);
+  for (const Expr* e : lists ? std::vector<Expr*>() : pattern.rechecked) collect_slots(e, &slots);
+  PlanNode* chain = *link;
+  draft_.replace(link, join, bottom, {slots.begin(), slots.end()}, std::max(1.0, rows));
+  if (pattern.rechecked.empty()) return;
+  if (!lists) return add_recheck(link, pattern.rechecked, nullptr, &draft_);
+  add_recheck(link, {}, chain, &draft_);
+  SlotSet reads;
+  add_reads_of_tree(chain, &reads);
+  std::erase_if(reads, [&](Slot slot) { return pattern.binds(slot); });
+  static_cast<PlanFilter*>(*link)->predicates[0]->arguments.assign(reads.begin(), reads.end());
 }
 
 // The alternative to a hash join is also considered.
 void MultiwayRewriter::intersect(PlanNode** link, const SlotSet& needed) {
+  if (!draft_.uses(Optimisation::kMultiwayJoins)) return;
   PlanNode** join_link = hash_join_below(link);
   PlanNode* join = join_link ? *join_link : nullptr;
   const double cost = join ? hash_join_of(join)->cost : kAnyCost;
@@ -174,12 +218,13 @@ bool MultiwayRewriter::intersect_chain(PlanNode** link, const SlotSet& needed, d
       p.nodes.size() > 40 || p.rows < kNegligible)
     return false;
   // A row per match is needed: every node is bound and nothing is counted
-  SlotSet all = needed;
+  const SlotSet read = defer_errors_of(&p, false, needed);
+  SlotSet all = read;
   all.insert(p.nodes.begin(), p.nodes.end());
-  mark_read(needed, &p);
+  mark_read(read, &p);
   const MultiwayOrder order = order_multiway(p, nodes_from(p, kNoSlot, all), all);
   if (order.nodes.empty() || cost_of_multiway(p, order, all, estimates_).steps * kStepCost >= less_than) return false;
-  emit(link, p, order, needed, (*link)->estimated_rows, kNoSlot);
+  emit(link, p, order, read, (*link)->estimated_rows, kNoSlot);
   return true;
 }
 

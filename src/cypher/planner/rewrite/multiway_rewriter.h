@@ -27,6 +27,7 @@ class MultiwayRewriter {
  private:
   bool intersect_chain(PlanNode** link, const SlotSet& needed, double less_than);
   std::vector<Slot> nodes_from(const MultiwayPattern& p, Slot start, const SlotSet& needed) const;
+  SlotSet defer_errors_of(MultiwayPattern* p, bool counts, SlotSet needed);
   PlanNode* start_of(MultiwayPattern* p, Slot start);
   void emit(PlanNode** link, MultiwayPattern pattern, const MultiwayOrder& order, const SlotSet& needed, double rows,
             Slot weight);

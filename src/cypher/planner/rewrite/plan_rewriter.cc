@@ -5,6 +5,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/rewrite/index_extremes.h"
@@ -15,8 +16,9 @@ namespace {
 
 SlotSet set_of(const std::vector<Slot>& slots) { return {slots.begin(), slots.end()}; }
 
+// Stops at a volatile one, which has to see each row.
 PlanNode** skip_projections(PlanNode** link, SlotSet* reads) {
-  while ((*link)->op == PlanOp::kProjection) {
+  while ((*link)->op == PlanOp::kProjection && has_deterministic_expressions(**link)) {
     add_reads(**link, reads);
     link = &(*link)->left;
   }
@@ -32,31 +34,47 @@ bool drop_unread_paths(PlanNode** link, const SlotSet& needed) {
   return projection->items.empty();
 }
 
+// An OPTIONAL MATCH that nothing reads only repeats rows. True: that does not matter, and *link is the operator below.
+bool drop_unread_optional(PlanNode** link, const SlotSet& needed, const Demand& demand) {
+  const PlanNode& apply = **link;
+  if (demand.every_row || demand.count != nullptr || apply.op != PlanOp::kApply || apply.right->op != PlanOp::kOptional)
+    return false;
+  const auto is_needed = [&](Slot slot) { return needed.contains(slot); };
+  if (std::ranges::any_of(static_cast<const PlanOptional*>(apply.right)->nulls, is_needed) ||
+      !is_deterministic(*apply.right))
+    return false;
+  *link = apply.left;
+  return true;
+}
+
 }  // namespace
 
 void PlanRewriter::run() { rewrite(&draft_.plan().root, SlotSet{}); }
 
 void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
   bool in_chain = false;
-  for (PlanNode** n = link; *n; n = &(*n)->left) {
+  for (PlanNode** n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
     while (unnest(n)) {
     }
   }
   while (*link != nullptr) {
     WorkMeter::steps(needed.size() + (*link)->available.size());
-    run_once(link);
-    serve_order(link);
-    serve_extremes(*link, &draft_);
-    optional_expand(link);
-    while (drop_unread_paths(link, needed)) {
+    if (draft_.uses(Optimisation::kLateProjection) &&
+        (drop_unread_paths(link, needed) || drop_unread_optional(link, needed, demand)))
+      continue;
+    if (draft_.uses(Optimisation::kSubqueries)) run_once(link);
+    if (draft_.uses(Optimisation::kIndexOrder)) {
+      serve_order(link);
+      serve_extremes(*link, &draft_);
     }
-    meet_demand(link, demand, &draft_);
+    if (draft_.uses(Optimisation::kSubqueries)) optional_expand(link);
+    if (draft_.uses(Optimisation::kPathPruning)) meet_demand(link, demand, &draft_);
     if ((*link)->op == PlanOp::kEagerAggregation || (*link)->op == PlanOp::kDistinct) count_below(link, needed);
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
     in_chain = is_chain_operator(**link);
     PlanNode* n = *link;
-    drop_proved_labels(n, estimates_);
+    if (draft_.uses(Optimisation::kProvedLabels)) drop_proved_labels(n, estimates_);
     if (n->op == PlanOp::kFilter && static_cast<const PlanFilter*>(n)->predicates.empty()) {
       *link = n->left;
       continue;
@@ -95,7 +113,7 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
     for (Expr* child : e->children) {
       if (child) visit(child);
     }
-    if (!e->plan || !rewritten_.insert(e).second) return;
+    if (!e->plan || e->kind == ExprKind::kRecheck || !rewritten_.insert(e).second) return;
     if (e->kind == ExprKind::kCountSubquery) {
       e->slot = kNoSlot;
       SlotSet nothing;
@@ -117,6 +135,7 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
 
 // Below an aggregation or DISTINCT, binds only the nodes that it reads and counts the rest of the pattern.
 void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
+  if (!has_deterministic_expressions(**top)) return;
   auto* aggregation = (*top)->op == PlanOp::kEagerAggregation ? static_cast<PlanAggregation*>(*top) : nullptr;
   SlotSet reads;
   PlanNode** link = skip_projections(&(*top)->left, &reads);
@@ -129,7 +148,7 @@ void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
   if (join) *join_link = hash_join_of(join)->instead;
   if (!is_chain_operator(**link) && !(aggregation && (*link)->op == PlanOp::kRelationshipScan)) return keep_join();
   if (aggregation) count_rows(*link, aggregation);
-  if (aggregation && count_from_store(top, *link)) return;
+  if (aggregation && draft_.uses(Optimisation::kCountStore) && count_from_store(top, *link)) return;
   if (!is_chain_operator(**link)) return keep_join();
   add_reads(**top, &reads);
   if (!aggregation) reads.insert(needed.begin(), needed.end());
@@ -172,7 +191,8 @@ bool PlanRewriter::count_from_store(PlanNode** top, PlanNode* chain) {
   for (auto& [node, list] : p.labels) {
     const graph::Direction direction = node == e.from ? e.direction : graph::reversed(e.direction);
     std::erase_if(list, [&](const Token& label) {
-      const bool proved = labels > 1 && estimates_.proves_label(label.name, e.types, direction);
+      const bool proved = labels > 1 && draft_.uses(Optimisation::kProvedLabels) &&
+                          estimates_.proves_label(label.name, e.types, direction);
       labels -= proved ? 1 : 0;
       return proved;
     });

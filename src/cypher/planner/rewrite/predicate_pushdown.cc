@@ -27,6 +27,14 @@ void find_aggregations(const Expr* e, std::vector<const Expr*>* out) {
   for (const Expr* child : e->children) find_aggregations(child, out);
 }
 
+// The volatile conjuncts of a WHERE are evaluated last, so the others may move.
+bool is_volatile_in_filter_only(const Clause& clause) {
+  if (clause.kind != ClauseKind::kWith) return false;
+  ProjectionClause unfiltered = static_cast<const ProjectionClause&>(clause);
+  unfiltered.where = nullptr;
+  return !has_volatile_call(&unfiltered);
+}
+
 class PredicatePushdown {
  public:
   PredicatePushdown(MatchClause* match, const SlotSet& bound, PlanDraft* draft)
@@ -50,7 +58,7 @@ class PredicatePushdown {
   void run(std::span<Clause* const> later) {
     const size_t written = predicates_.size();
     for (Clause* clause : later) {
-      if (!pass(clause)) break;
+      if (!pass(clause) || has_volatile_call(clause)) break;
     }
     if (predicates_.size() > written) match_.where = conjunction(predicates_);
   }
@@ -58,6 +66,7 @@ class PredicatePushdown {
  private:
   // Takes what it can of the clause. False: no predicate can move across it.
   bool pass(Clause* clause) {
+    if (has_volatile_call(clause) && !is_volatile_in_filter_only(*clause)) return false;  // it has to see each row
     if (clause->kind == ClauseKind::kWith || clause->kind == ClauseKind::kReturn)
       return pass_projection(static_cast<ProjectionClause*>(clause));
     if (match_.optional) return false;
@@ -230,6 +239,7 @@ class PredicatePushdown {
 
 void push_down_predicates(std::span<Clause* const> clauses, const SlotSet& bound, PlanDraft* draft) {
   if (clauses[0]->kind != ClauseKind::kMatch || static_cast<const MatchClause*>(clauses[0])->patterns.empty()) return;
+  if (has_volatile_call(clauses[0])) return;
   PredicatePushdown(static_cast<MatchClause*>(clauses[0]), bound, draft)
       .run(clauses.subspan(1, std::min(clauses.size() - 1, kMaxClausesPassed)));
 }

@@ -60,7 +60,7 @@ bool PlanRewriter::unnest(PlanNode** link) {
 void PlanRewriter::choose_semi_join(PlanApply* apply) {
   PlanNode* joined = std::exchange(apply->instead, nullptr);
   if (joined == nullptr) return;
-  if (apply->right->op == PlanOp::kFilter) {
+  if (apply->right->op == PlanOp::kFilter && draft_.uses(Optimisation::kProvedLabels)) {
     drop_proved_labels(apply->right, estimates_);
     if (static_cast<const PlanFilter*>(apply->right)->predicates.empty()) apply->right = apply->right->left;
   }

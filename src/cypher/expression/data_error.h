@@ -1,0 +1,51 @@
+#pragma once
+
+// Cypher leaves open in which order the parts of AND, OR and WHERE are evaluated. So that the order changes no answer,
+// an error that a row's values cause counts only if no other part decides that row.
+
+#include <exception>
+
+#include "base/error.h"
+#include "cypher/parser/position.h"
+
+namespace graft::cypher {
+
+// Not so: limits, termination, missing rights and faults of the server.
+inline bool is_data_error(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kType:
+    case ErrorCode::kArgument:
+    case ErrorCode::kInvalidArgument:
+    case ErrorCode::kArithmetic:
+    case ErrorCode::kSyntax:    // of a date in a string
+    case ErrorCode::kSemantic:  // of a regular expression
+    case ErrorCode::kEntityNotFound:
+    case ErrorCode::kProcedureCallFailed: return true;
+    default: return false;
+  }
+}
+
+// Holds the first data error back until it is known to count.
+class HeldError {
+ public:
+  // False: `work` has failed with a data error. Other errors are thrown.
+  template <class Work>
+  bool attempt(const Work& work) {
+    try {
+      work();
+      return true;
+    } catch (const QueryError& error) {
+      if (!is_data_error(error.code)) throw;
+      if (!first_) first_ = std::current_exception();
+      return false;
+    }
+  }
+  void throw_if_any() const {
+    if (first_) std::rethrow_exception(first_);
+  }
+
+ private:
+  std::exception_ptr first_;
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,75 @@
+#include "cypher/planner/rewrite/deferred_errors.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "cypher/plan/determinism.h"
+#include "cypher/plan/failure.h"
+#include "cypher/plan/path_search.h"
+#include "cypher/planner/join_order/query_graph.h"
+
+namespace graft::cypher {
+namespace {
+
+class EarlyPredicates {
+ public:
+  EarlyPredicates(const PlanNode* input, const std::vector<SlotInfo>& slots) : slots_(slots), seen_{input, nullptr} {}
+
+  void visit(const PlanNode* top) {
+    for (const PlanNode* n = top; seen_.insert(n).second; n = n->left) {
+      if (n->op == PlanOp::kFilter) add(static_cast<const PlanFilter*>(n)->predicates);
+      if (n->op == PlanOp::kPathSearch) add_of_search(static_cast<const PlanPathSearch&>(*n));
+      if (n->op == PlanOp::kNodeHashJoin) visit(static_cast<const PlanHashJoin*>(n)->instead);
+      if (n->op != PlanOp::kSemiApply && n->op != PlanOp::kAntiSemiApply) visit(n->right);
+    }
+  }
+  const std::vector<Expr*>& found() const { return found_; }
+
+ private:
+  // The conditions on nodes that the rows will have, unless they take part in choosing among the paths to one end.
+  void add_of_search(const PlanPathSearch& search) {
+    for (const PathJunction& junction : search.pattern.junctions) {
+      if (search.selection.kind != PathSelection::kAll && junction.node != search.to) continue;
+      for (Expr* e : junction.conditions) {
+        if (!slots_of(e, {junction.node}).empty()) add({e});
+      }
+    }
+  }
+
+  void add(const std::vector<Expr*>& predicates) {
+    for (Expr* e : predicates) {
+      if (!may_fail(*e, slots_) || !is_deterministic(*e) || !added_.insert(e).second) continue;
+      e->defers_errors = true;
+      found_.push_back(e);
+    }
+  }
+
+  const std::vector<SlotInfo>& slots_;
+  std::set<const PlanNode*> seen_;
+  std::set<const Expr*> added_;
+  std::vector<Expr*> found_;
+};
+
+}  // namespace
+
+void defer_errors(PlanNode** top, const PlanNode* input, PlanDraft* draft) {
+  if (*top == input) return;
+  if ((*top)->op == PlanOp::kApply && (*top)->left == input && (*top)->right->op == PlanOp::kOptional)
+    top = &(*top)->right;
+  if ((*top)->op == PlanOp::kOptional) top = &(*top)->left;
+  const PlanNode* last = *top;
+  while (last != input && last->op == PlanOp::kProjection) last = last->left;  // of named paths
+  EarlyPredicates early(input, draft->plan().slots);
+  early.visit(last != input && last->op == PlanOp::kFilter ? last->left : last);  // the last filter sees whole rows
+  if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);
+}
+
+void add_recheck(PlanNode** top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft) {
+  auto* filter = draft->node<PlanFilter>();
+  filter->predicates = {make_expr(ExprKind::kRecheck, std::move(predicates), draft->arena())};
+  filter->predicates[0]->plan = listing;
+  draft->replace(top, filter, *top, (*top)->available, (*top)->estimated_rows);
+}
+
+}  // namespace graft::cypher
