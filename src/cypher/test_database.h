@@ -91,6 +91,7 @@ class InProcessDatabase {
 
   const std::shared_ptr<ProcedureRegistry>& procedures() { return procedures_; }
   QueryEngine& engine() { return *engine_; }
+  void set_planner(PlannerOptions options) { engine_ = QueryEngine::create(procedures_, options); }
   storage::Store& store() { return *store_; }
   graph::GraphView view() { return graph::GraphView(store_->applied()); }
   // The options of every statement, apart from its parameters.

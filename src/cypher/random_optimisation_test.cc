@@ -1,0 +1,172 @@
+// No optimisation changes an answer. Each random statement runs without any, with all, with all but one, and with
+// random costs. Rows, errors, the resulting graph and the calls of a volatile function have to be the same, except that
+// a plan may avoid the error in a value that the answer does not need.
+//
+// GRAFT_OPTIMISATION_STATEMENTS sets their number, GRAFT_OPTIMISATION_SEED the first seed.
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cypher/expression/data_error.h"
+#include "cypher/procedures/registry.h"
+#include "cypher/test_database.h"
+#include "cypher/test_random_evaluations.h"
+#include "cypher/test_random_queries.h"
+#include "env/posix/thread_runner.h"
+#include "testing/setting.h"
+
+namespace graft::cypher {
+namespace {
+
+class RandomOptimisations : public testing::Test {
+ protected:
+  using Statement = RandomEvaluations::Statement;
+  struct Switches {
+    std::string name;
+    PlannerOptions planner;
+    bool row_by_row = false, threads = false;
+  };
+  struct Observed {
+    std::optional<Error> error;
+    std::vector<std::string> rows, graph;
+    int64_t calls = 0, hits = 0;
+  };
+
+  RandomOptimisations() {
+    functions_.scalar(
+        "test.tick() :: INTEGER", "Scalar",
+        [](QueryContext&, std::span<const graph::Value>) { return graph::Value::integer(++calls_); },
+        "Counts its calls.", kVolatile);
+  }
+  ~RandomOptimisations() override { helpers_.stop(); }
+
+  static std::vector<Switches> variants(uint32_t seed) {
+    std::vector<Switches> all = {{.name = "all"},
+                                 {.name = "row by row", .row_by_row = true},
+                                 {.name = "threads", .threads = true},
+                                 {.name = "random costs", .planner = {.shake = seed}}};
+    for (uint32_t i = 0; i <= static_cast<uint32_t>(Optimisation::kLast); ++i) {
+      // On so small a graph, only random costs lead to samples and hash joins
+      all.push_back({.name = "without optimisation " + std::to_string(i),
+                     .planner = {.disabled = 1U << i, .shake = (seed + i) % 2 * (seed + i / 2)}});
+    }
+    return all;
+  }
+
+  static int64_t hits_in(const PlanDescription& plan) {
+    int64_t hits = 0;
+    for (const auto& [name, value] : plan.arguments) hits += name == "DbHits" ? value.as_integer() : 0;
+    for (const PlanDescription& child : plan.children) hits += hits_in(child);
+    return hits;
+  }
+
+  Observed run(InProcessDatabase& database, const Statement& statement, const Switches& switches) {
+    database.set_planner(switches.planner);
+    database.options().row_by_row = switches.row_by_row;
+    database.options().morsel_rows = switches.threads ? 8 : uint64_t{1} << 60;
+    database.options().processors = switches.threads ? &processors_ : nullptr;
+    calls_ = 0;
+    if (statement.writes) database.begin();
+    const auto answer = database.run("PROFILE " + statement.text);
+    if (!answer.ok()) return {.error = answer.error()};
+    Observed result{.rows = rows_of(*answer, statement.ordered),
+                    .calls = calls_,
+                    .hits = hits_in(answer->profile.value_or(PlanDescription()))};
+    if (!statement.writes) return result;
+    result.graph = rows_of(database.run("MATCH (n) RETURN labels(n), properties(n), COUNT { (n)--() }").value(), false);
+    database.rollback();
+    return result;
+  }
+
+  static void expect_same(const Statement& statement, const Observed& given, const Observed& plain) {
+    if (plain.error) {
+      ASSERT_TRUE(is_data_error(plain.error->code)) << plain.error->message;
+      const bool is_meant = plain.error->code == ErrorCode::kProcedureCallFailed;
+      ASSERT_TRUE(given.error || !(is_meant || statement.needs_all_values)) << plain.error->message;
+      return;
+    }
+    ASSERT_FALSE(given.error) << given.error.value_or(Error()).message;
+    ASSERT_EQ(given.rows, plain.rows);
+    ASSERT_EQ(given.graph, plain.graph);
+    ASSERT_EQ(given.calls, plain.calls);
+  }
+
+  void compare(InProcessDatabase& database, const Statement& statement, uint32_t seed) {
+    const Observed plain = run(database, statement, {.planner = {.optimise = false}, .row_by_row = true});
+    failed_ += plain.error ? 1 : 0;
+    with_rows_ += plain.rows.empty() ? 0 : 1;
+    with_calls_ += plain.calls > 0 ? 1 : 0;
+    const int before = differences();
+    for (const Switches& switches : variants(seed)) {
+      SCOPED_TRACE("seed " + std::to_string(seed) + ", " + switches.name + ": " + statement.text);
+      const Observed given = run(database, statement, switches);
+      expect_same(statement, given, plain);
+      if (!plain.error && switches.planner.shake == 0) {
+        EXPECT_LE(given.hits, 4 * plain.hits + 100);
+      }
+      if (differences() > before) return;
+    }
+  }
+
+  static int differences() {
+    return testing::UnitTest::GetInstance()->current_test_info()->result()->total_part_count();
+  }
+
+  static constexpr int kMaxDifferences = 30;
+  static inline std::atomic<int64_t> calls_{0};
+  const uint32_t first_ = test_setting("GRAFT_OPTIMISATION_SEED", 1U);
+  const uint32_t count_ = test_setting("GRAFT_OPTIMISATION_STATEMENTS", 500U);
+  FunctionTable functions_;
+  env::PosixClock clock_;
+  env::ThreadRunner helpers_{"helper", 2};
+  env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
+  uint32_t failed_ = 0, with_rows_ = 0, with_calls_ = 0;
+};
+
+TEST_F(RandomOptimisations, KeepGuardsErrorsCallsAndWrites) {
+  InProcessDatabase database;
+  database.procedures()->add_library({.functions = &functions_});
+  for (const std::string& text : RandomEvaluations::graph()) ASSERT_TRUE(database.run(text).ok()) << text;
+  for (uint32_t seed = first_; seed < first_ + count_ && differences() < kMaxDifferences; ++seed) {
+    const Statement statement = RandomEvaluations(seed).next();
+    EXPECT_TRUE(database.run("EXPLAIN " + statement.text).ok()) << statement.text;
+    compare(database, statement, seed);
+  }
+  EXPECT_GE(with_rows_, count_ / 3);
+  EXPECT_GE(with_calls_, count_ / 8);
+  EXPECT_GE(failed_, count_ / 20);
+}
+
+TEST_F(RandomOptimisations, WorkIncludesSubqueriesInExpressions) {
+  InProcessDatabase database;
+  ASSERT_TRUE(database.run("CREATE (g:G) WITH g UNWIND range(1, 100) AS i CREATE (g)-[:T]->()").ok());
+  EXPECT_GE(run(database, {.text = "MATCH (g:G) RETURN [(g)-->(n) | COUNT { (n)--() }]"}, {}).hits, 200);
+}
+
+TEST_F(RandomOptimisations, NoGuardHidesALimit) {
+  InProcessDatabase database;
+  database.set_limits(std::chrono::minutes(5), uint64_t{1} << 20);
+  const Observed given =
+      run(database, {.text = "UNWIND [10000000] AS n RETURN [i IN range(1, n) | i] = [] OR n > 0"}, {});
+  EXPECT_EQ(given.error.value_or(Error()).code, ErrorCode::kQueryMemory);
+}
+
+TEST_F(RandomOptimisations, KeepTheMatchesOfPatterns) {
+  for (uint32_t seed = first_; seed <= first_ + count_ / 50 && !HasFailure(); ++seed) {
+    RandomQueries random(seed);
+    InProcessDatabase database;
+    for (const std::string& text : random.graph()) ASSERT_TRUE(database.run(text).ok()) << text;
+    for (int i = 0; i < 15; ++i) {
+      const std::string text = random.query();
+      compare(database, {.text = text, .ordered = text.find("ORDER BY a") != std::string::npos}, seed);
+    }
+  }
+  EXPECT_GE(with_rows_, count_ / 20);
+}
+
+}  // namespace
+}  // namespace graft::cypher
