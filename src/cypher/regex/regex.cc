@@ -8,14 +8,18 @@
 #include <exception>
 #include <functional>
 #include <list>
+#include <optional>
 #include <span>
 #include <utility>
 
 #include "base/utf8.h"
+#include "cypher/regex/alphabet.h"
+#include "cypher/regex/regex_cache.h"
 #include "cypher/regex/regex_search.h"
 #include "cypher/regex/regex_study.h"
 #include "cypher/regex/regex_tree.h"
 #include "cypher/regex/write_regex.h"
+#include "env/heap.h"
 
 namespace graft::cypher {
 
@@ -43,7 +47,14 @@ class LinearMatcher {
     re2::RE2::Options options;
     options.set_log_errors(false);
     if (context.options().brief) options.set_max_mem(kBriefProgramBytes);
-    auto matcher = std::make_unique<LinearMatcher>(pattern_for_re2(tree, captures), options);
+    std::optional<ReducedAlphabet> alphabet = ReducedAlphabet::of(tree);
+    RegexNode reduced;
+    if (alphabet) {
+      reduced = tree;
+      alphabet->reduce(&reduced);
+    }
+    auto matcher = std::make_unique<LinearMatcher>(pattern_for_re2(alphabet ? reduced : tree, captures), options);
+    matcher->alphabet_ = std::move(alphabet);
     if (matcher->regex_.error_code() == re2::RE2::ErrorPatternTooLarge) context.refuse_briefly();
     context.check();
     return matcher->regex_.ok() ? std::move(matcher) : nullptr;
@@ -58,9 +69,12 @@ class LinearMatcher {
   void run(QueryContext& context, std::string_view text, const Work& work,
            const std::function<void()>& also_stop = nullptr) const {
     if (cost(text) > kMaxBriefly) context.refuse_briefly();
-    if (cost(text) <= kMaxAtOnce && !also_stop) return work(text);
+    const bool at_once = cost(text) <= kMaxAtOnce && !also_stop;
+    if (at_once && (!alphabet_ || traits_of(text, kNonAsciiText) == 0)) return work(text);
     context.room_for(text.size());
     std::string copy(text);
+    if (alphabet_) alphabet_->translate(&copy);
+    if (at_once) return work(copy);
     context.run_stoppable([&] { work(copy); },
                           [&] {
                             std::memset(copy.data(), 0xFF, copy.size());
@@ -111,13 +125,14 @@ class LinearMatcher {
   size_t cost(std::string_view text) const { return text.size() * static_cast<size_t>(regex_.ProgramSize()); }
 
   re2::RE2 regex_;
+  std::optional<ReducedAlphabet> alphabet_;  // of regex_
 };
 
 class BacktrackingMatcher {
  public:
   // Throws RegexRefusal.
   BacktrackingMatcher(QueryContext& context, const RegexNode& tree) {
-    context.refuse_briefly();  // ICU asks too seldom whether to go on
+    context.refuse_briefly();
     UErrorCode status = U_ZERO_ERROR;
     matcher_ = std::make_unique<icu::RegexMatcher>(icu::UnicodeString::fromUTF8(pattern_for_icu(tree)), 0, status);
     context.check();
@@ -125,8 +140,6 @@ class BacktrackingMatcher {
     if (status == U_REGEX_LOOK_BEHIND_LIMIT) throw RegexRefusal{"a look-behind needs a greatest length"};
     if (status == U_REGEX_NUMBER_TOO_BIG) throw RegexRefusal{"a count may be at most 16,777,215"};
     if (U_FAILURE(status)) throw RegexRefusal{"the pattern is too large or nested too deeply"};
-    matcher_->setStackLimit(static_cast<int32_t>(std::min(context.options().memory_budget_bytes, kMaxStackBytes)),
-                            status);
     matcher_->setMatchCallback(&BacktrackingMatcher::may_go_on, this, status);
   }
 
@@ -172,12 +185,16 @@ class BacktrackingMatcher {
 
  private:
   void load(QueryContext& context, std::string_view text) {
+    context.refuse_briefly();  // ICU asks too seldom whether to go on
     context.room_for(text.size() * sizeof(char16_t));
     if (text.size() > kMaxStackBytes) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
     text_ = icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
     if (text_.isBogus()) throw std::bad_alloc();
     context_ = &context;
     matcher_->reset(text_);
+    UErrorCode status = U_ZERO_ERROR;
+    matcher_->setStackLimit(static_cast<int32_t>(std::min(context.options().memory_budget_bytes, kMaxStackBytes)),
+                            status);
   }
 
   // Where each UTF-16 unit of the loaded text begins in UTF-8, and where it ends. Empty: the two are the same.
@@ -263,14 +280,15 @@ class JavaRegex final : public Regex {
     return linear != nullptr ? linear->matches(context, text) : backtracking_for(context, text).matches(context, text);
   }
 
-  RegexMatches find_all(QueryContext& context, std::string_view text) {
-    if (text.data() == nullptr) text = "";  // to RE2 a null pointer is a group that took no part
+  const RegexGroups& groups() const { return groups_; }
+
+  // As RegexMatches::bounds.
+  std::vector<int32_t> find_all(QueryContext& context, std::string_view text) {
     const uint32_t groups = groups_.count + 1;
     const LinearMatcher* linear = text.size() < INT32_MAX ? linear_for(text) : nullptr;
-    return {text, groups, groups_.names,
-            linear != nullptr && !study_.empty_rounds
-                ? linear->find_all(context, text, groups)
-                : backtracking_for(context, text).find_all(context, text, static_cast<int32_t>(groups), linear)};
+    return linear != nullptr && !study_.empty_rounds
+               ? linear->find_all(context, text, groups)
+               : backtracking_for(context, text).find_all(context, text, static_cast<int32_t>(groups), linear);
   }
 
  private:
@@ -297,10 +315,71 @@ class JavaRegex final : public Regex {
   std::unique_ptr<BacktrackingMatcher> backtracking_;  // null: none has needed it yet
 };
 
+// A JavaRegex on loan from the cache.
+class CachedRegex final : public Regex {
+ public:
+  // As JavaRegex.
+  CachedRegex(QueryContext& context, std::string_view pattern, bool whole) {
+    context.room_for(pattern.size());
+    const auto take = [&](char room) {
+      return RegexCache::of_process().take(std::string{whole ? 'w' : 's', room}.append(pattern));
+    };
+    entry_ = take('+');
+    // What a brief run compiles has too little room for its automaton to serve a long one.
+    if (entry_.regex == nullptr && context.options().brief) entry_ = take('-');
+    if (entry_.regex != nullptr) return;
+    entry_.bytes = entry_.key.size();
+    use([&] { entry_.regex = std::make_unique<JavaRegex>(context, pattern, whole); });
+  }
+  ~CachedRegex() override {
+    if (intact_) RegexCache::of_process().put(std::move(entry_));
+  }
+
+  const std::string& pattern() const override { return entry_.regex->pattern(); }
+
+  bool matches(QueryContext& context, std::string_view text) override {
+    bool matched = false;
+    use([&] { matched = entry_.regex->matches(context, text); });
+    return matched;
+  }
+
+  RegexMatches find_all(QueryContext& context, std::string_view text) {
+    if (text.data() == nullptr) text = "";  // to RE2 a null pointer is a group that took no part
+    auto& regex = static_cast<JavaRegex&>(*entry_.regex);
+    RegexMatches found{text, size_t{regex.groups().count} + 1, regex.groups().names, {}};
+    use([&] { found.bounds = regex.find_all(context, text); });
+    grow(-static_cast<int64_t>(found.bounds.capacity() * sizeof(int32_t)));
+    return found;
+  }
+
+ private:
+  // Matchers grow while they work, and neither library tells by how much.
+  template <class Work>
+  void use(const Work& work) {
+    const int64_t before = env::thread_heap_bytes();
+    try {
+      work();
+    } catch (const std::bad_alloc&) {
+      intact_ = false;
+      throw;
+    } catch (...) {
+      grow(env::thread_heap_bytes() - before);
+      throw;
+    }
+    grow(env::thread_heap_bytes() - before);
+  }
+  void grow(int64_t bytes) {
+    entry_.bytes = static_cast<size_t>(std::max<int64_t>(static_cast<int64_t>(entry_.bytes) + bytes, 0));
+  }
+
+  RegexCache::Entry entry_;
+  bool intact_ = true;  // false: an exception may have passed through a library
+};
+
 }  // namespace
 
 struct CompiledSearches {
-  std::list<std::unique_ptr<Regex>> recent;  // each a JavaRegex for find_all(), the last used first
+  std::list<std::unique_ptr<Regex>> recent;  // each a CachedRegex for find_all(), the last used first
 };
 
 RegexMatches find_matches(QueryContext& context, std::string_view text, std::string_view pattern) {
@@ -312,18 +391,18 @@ RegexMatches find_matches(QueryContext& context, std::string_view text, std::str
     recent.splice(recent.begin(), recent, known);
   } else {
     try {
-      recent.push_front(std::make_unique<JavaRegex>(context, pattern, false));
+      recent.push_front(std::make_unique<CachedRegex>(context, pattern, false));
     } catch (const RegexRefusal& refusal) {
       throw_error(invalid_regex(refusal.why, pattern));
     }
     if (recent.size() > kKept) recent.pop_back();
   }
-  return static_cast<JavaRegex&>(*recent.front()).find_all(context, text);
+  return static_cast<CachedRegex&>(*recent.front()).find_all(context, text);
 }
 
 Result<std::unique_ptr<Regex>> Regex::compile(QueryContext& context, std::string_view pattern) {
   try {
-    return std::unique_ptr<Regex>(std::make_unique<JavaRegex>(context, pattern, true));
+    return std::unique_ptr<Regex>(std::make_unique<CachedRegex>(context, pattern, true));
   } catch (const RegexRefusal& refusal) {
     return invalid_regex(refusal.why, pattern);
   }

@@ -16,6 +16,7 @@ namespace graft::cypher {
 // Used by one thread at a time.
 class Regex {
  public:
+  // Cheap for a pattern that was used lately (regex_cache.h).
   // kSemantic: the pattern is invalid or not supported; the message says why. Throws at the statement's limits.
   static Result<std::unique_ptr<Regex>> compile(QueryContext& context, std::string_view pattern);
   virtual ~Regex() = default;

@@ -4,6 +4,9 @@
 
 #include <random>
 
+#include "cypher/regex/alphabet.h"
+#include "cypher/regex/regex_cache.h"
+#include "cypher/regex/write_regex.h"
 #include "env/posix/clock.h"
 
 namespace graft::cypher {
@@ -77,6 +80,57 @@ TEST_F(RegexSearch, PlacesWithoutAMatchTakeNoBacktracking) {
       EXPECT_EQ(replace_matches(context_, "éab" + run + " ab", pattern, "-"), "é-" + run + " -") << pattern;
     }
   }
+}
+
+TEST_F(RegexSearch, AReducedAlphabetChangesNoMatch) {
+  for (int i = 0; i < 40; ++i) {
+    std::string pattern, text;
+    for (int part = 0; part < 3; ++part) {
+      pattern += "(" + pick({"\\p{L}", "\\P{L}", "\\p{Lu}", "\\p{N}", "\\p{IsHan}", "é", "[^中]", ".", "𝐀|\\R"}) + ")";
+      pattern += pick({"", "", "+", "{1,2}"});
+    }
+    for (int j = 0; j < 300; ++j)
+      text +=
+          pick({"a", "1", "é", "è", "Ж", "×", "٣", "中", "文", "€", "\u2028", "\uE000", "𝐀", "𠀀", "😀", "\U0010FFFF"});
+    ASSERT_EQ(bounds(text, pattern), bounds(text, "(?=)" + pattern)) << pattern;
+  }
+}
+
+TEST_F(RegexSearch, AReducedAlphabetMakesLargeClassesSmall) {
+  RegexNode tree = parse_regex(context_, "[\\p{L}\\p{N} ]{1,255}");
+  EXPECT_GT(pattern_for_re2(tree, false).size(), 10'000U);
+  if (const auto alphabet = ReducedAlphabet::of(tree)) alphabet->reduce(&tree);
+  EXPECT_LT(pattern_for_re2(tree, false).size(), 100U);
+}
+
+TEST_F(RegexSearch, PatternsAreCompiledOnceForAllStatements) {
+  const auto run_statement = [&] {
+    QueryContext context(nullptr, nullptr, options_with(clock_));
+    const QueryContext::Stretch stretch(context);
+    for (int i = 0; i < 40; ++i) {
+      const std::string text = "a" + std::to_string(i), pattern = (i % 2 == 0 ? "(a)" : "(?=a)(a)") + text.substr(1);
+      EXPECT_TRUE(unwrap(Regex::compile(context, pattern))->matches(context, text));
+      EXPECT_EQ(replace_matches(context, "-" + text, pattern, "$1"), "-a");
+    }
+  };
+  run_statement();
+  const uint64_t misses = RegexCache::of_process().misses();
+  run_statement();
+  EXPECT_EQ(RegexCache::of_process().misses(), misses);
+}
+
+TEST_F(RegexSearch, TheCacheIsBoundedInEntriesAndBytes) {
+  const auto kept_of = [&](std::string_view keys, size_t bytes_each) {
+    RegexCache cache(6, 100);
+    for (const char key : keys) cache.put({{key}, unwrap(Regex::compile(context_, "a")), bytes_each});
+    std::string kept;
+    for (const char key : keys)
+      if (cache.take({key}).regex != nullptr) kept += key;
+    return kept;
+  };
+  EXPECT_EQ(kept_of("abcdefgh", 1), "cdefgh");
+  EXPECT_EQ(kept_of("aaaabb", 25), "aabb");
+  EXPECT_EQ(kept_of("a", 26), "");
 }
 
 }  // namespace
