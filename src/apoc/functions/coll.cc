@@ -71,7 +71,9 @@ Value paired(QueryContext& context, Arguments first, Arguments second, int64_t o
   }
   return make_list(std::move(out));
 }
-Value coll_pairs(QueryContext& context, Arguments args) { return paired(context, args[0].items(), args[0].items(), 1); }
+Value coll_pairs(QueryContext& context, Arguments args) {
+  return args[0].list_size() < 2 ? Value::list({}) : paired(context, args[0].items(), args[0].items(), 1);
+}
 Value coll_pairs_min(QueryContext& context, Arguments args) {
   const Arguments items = args[0].items();
   return paired(context, items.first(items.empty() ? 0 : items.size() - 1), items, 1);

@@ -63,25 +63,43 @@ Value coll_sort_multi(QueryContext& context, Arguments args) {
   return sorted.slice(static_cast<size_t>(skip), static_cast<size_t>(end));
 }
 
+// A text that ICU sorts as Java sorts the given one. Java has another order of punctuation, and takes blanks and
+// hyphens for accents: they count only where the letters are equal.
+std::string for_collation(QueryContext& context, std::string_view text) {
+  constexpr std::string_view kJavaOrder = R"(_,;:!?/.`^~'"()[]{}@$*\&#%+<=>|)";
+  constexpr std::string_view kIcuOrder = R"(_,;:!?.'"()[]{}@*/\&#%`^+<=>|~$)";
+  static_assert(kJavaOrder.size() == kIcuOrder.size());
+  constexpr std::string_view kFirstAccent = "\u0332", kLateAccent = "\u0323";
+  constexpr size_t kComparedBytes = size_t{1} << 16;  // a comparison cannot be interrupted
+  std::string out;
+  for (const char c : text.substr(0, kComparedBytes)) {
+    context.tick();
+    if (c == ' ' || (c >= '\t' && c <= '\r')) out += kFirstAccent;
+    else if (c == '-') out += kLateAccent;
+    else if (const size_t place = kJavaOrder.find(c); place != std::string_view::npos) out += kIcuOrder[place];
+    else out += c;
+  }
+  return out;
+}
+
 Value coll_sort_text(QueryContext& context, Arguments args) {
   const Value language = option_of(value_at(args, 1), "locale");
   const std::string name(language.is_null() ? "en" : string_argument(language).substr(0, ULOC_FULLNAME_CAPACITY));
   UErrorCode status = U_ZERO_ERROR;
   const std::unique_ptr<icu::Collator> collator(icu::Collator::createInstance(icu::Locale(name.c_str()), status));
   if (U_FAILURE(status)) throw_error(ErrorCode::kArgument, "'" + name + "' is not a locale such as de or en_US");
-  // As in Java, spaces and hyphens count only where the letters are equal.
-  collator->setAttribute(UCOL_ALTERNATE_HANDLING, UCOL_SHIFTED, status);
-  collator->setAttribute(UCOL_STRENGTH, UCOL_QUATERNARY, status);
-  List out = copy_of(context, items_of(args[0]));
-  const auto piece = [&](const Value& text) {
-    constexpr size_t kComparedBytes = size_t{1} << 16;  // the comparison cannot be interrupted
-    const std::string_view begin = string_argument(text).substr(0, kComparedBytes);
-    context.reads(begin.size());
-    return icu::StringPiece(begin.data(), static_cast<int32_t>(begin.size()));
-  };
-  sort_stably(context, &out, [&](const Value& a, const Value& b) {
-    return collator->compareUTF8(piece(a), piece(b), status) == UCOL_LESS;
+  if (items_of(args[0]).size() == 1) return args[0];
+  std::vector<std::pair<std::string, Value>> keyed;
+  for (const Value& text : items_of(args[0])) {
+    context.tick();
+    keyed.emplace_back(for_collation(context, string_argument(text)), text);
+  }
+  sort_stably(context, &keyed, [&](const auto& a, const auto& b) {
+    context.reads(a.first.size() + b.first.size());
+    return collator->compareUTF8(a.first, b.first, status) == UCOL_LESS;
   });
+  List out;
+  for (auto& entry : keyed) push(context, std::move(entry.second), &out);
   return Value::list(std::move(out));
 }
 

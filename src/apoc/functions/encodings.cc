@@ -10,6 +10,7 @@
 
 #include "apoc/functions/helpers.h"
 #include "base/utf8.h"
+#include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher::apoc {
@@ -115,14 +116,28 @@ Value text_bytes(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
-// Of the values' texts, one after the other; null is empty.
+// Java's text, but at any depth null is empty, bytes are a list, and keys are sorted.
+std::string digested_text(QueryContext& context, const Value& value) {
+  const auto item = [&](const Value& v) {
+    if (v.is_null()) return Value::string("");
+    if (v.type() == ValueType::kString) return v;
+    if (v.type() == ValueType::kList || v.type() == ValueType::kBytes) return bytes_as_list(context, v);
+    if (v.type() != ValueType::kMap) return Value::string(java_text(context, v));
+    Map entries = v.as_map();
+    sort_stably(context, &entries, [](const auto& a, const auto& b) { return a.first < b.first; });
+    return Value::map(std::move(entries));
+  };
+  return nested_text(context, value, {", ", [](const std::string& key) { return key + "="; }, item});
+}
+
+// Of the values' texts, one after the other.
 template <const EVP_MD* (*algorithm)()>
 Value util_digest(QueryContext& context, Arguments args) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   bool ok = state != nullptr && EVP_DigestInit_ex(state.get(), algorithm(), nullptr) == 1;
   for (const Value& item : args[0].items()) {
     context.tick();
-    const std::string text = item.is_null() ? "" : java_text(context, item);
+    const std::string text = digested_text(context, item);
     ok = ok && EVP_DigestUpdate(state.get(), text.data(), text.size()) == 1;
   }
   unsigned char digest[EVP_MAX_MD_SIZE];

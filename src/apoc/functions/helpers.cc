@@ -4,8 +4,21 @@
 #include "cypher/functions/made_entities.h"
 #include "cypher/functions/unicode.h"
 #include "graph/read/virtual_counts.h"
+#include "graph/value/calendar.h"
 
 namespace graft::cypher::apoc {
+namespace {
+
+// Java writes the fraction of a second with 3, 6 or 9 digits.
+Value with_java_fraction(std::string time) {
+  if (const size_t point = time.find('.'); point != std::string::npos) {
+    const size_t end = std::min(time.find_first_not_of("0123456789", point + 1), time.size());
+    time.insert(end, (9 - (end - point - 1)) % 3, '0');
+  }
+  return Value::string(time);
+}
+
+}  // namespace
 
 void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions) {
   for (const Function& f : functions) {
@@ -118,6 +131,10 @@ std::string java_text(QueryContext& context, const Value& value) {
       case ValueType::kList:
       case ValueType::kMap: return v;
       case ValueType::kNode: return Value::string("Node[" + std::to_string(static_cast<int64_t>(v.as_node())) + "]");
+      case ValueType::kLocalTime: return with_java_fraction(graph::iso_text(v.as_local_time()));
+      case ValueType::kTime: return with_java_fraction(graph::iso_text(v.as_time()));
+      case ValueType::kLocalDateTime: return with_java_fraction(graph::iso_text(v.as_local_date_time()));
+      case ValueType::kDateTime: return with_java_fraction(graph::iso_text(v.as_date_time()));
       default: return Value::string(graph::to_text(v));
     }
   };

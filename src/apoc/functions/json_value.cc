@@ -12,7 +12,6 @@
 #include "cypher/functions/entities.h"
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/unicode.h"
-#include "graph/value/calendar.h"
 #include "graph/value/json_text.h"
 #include "graph/value/vector.h"
 
@@ -178,11 +177,7 @@ class JsonOfValue {
       case ValueType::kPath: return open(path_elements(value.as_path()));
       case ValueType::kPoint: return open(point(value.as_point()));
       case ValueType::kVector: return open(Value::list(value.as_vector().coordinates()));
-      case ValueType::kLocalTime: return quoted(graph::iso_text(value.as_local_time()));
-      case ValueType::kTime: return quoted(graph::iso_text(value.as_time()));
-      case ValueType::kLocalDateTime: return quoted(graph::iso_text(value.as_local_date_time()));
-      case ValueType::kDateTime: return quoted(graph::iso_text(value.as_date_time()));
-      default: return quoted(graph::to_text(value));
+      default: return quoted(apoc::java_text(context_, value));
     }
   }
 

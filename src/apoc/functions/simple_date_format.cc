@@ -142,13 +142,20 @@ class InstantReader {
     const int64_t hour = hour_.value_or(half_hour_ + (afternoon_ ? 12 : 0));
     const int64_t local = days * graph::kSecondsPerDay + hour * 3600 + minute_ * 60 + second_;
     int64_t out = 0;
-    if (__builtin_mul_overflow(offset_ ? local - *offset_ : at_local(zone, local, 0).seconds, 1000, &out) ||
+    if (__builtin_mul_overflow(offset_ ? local - *offset_ : last_instant(zone, local), 1000, &out) ||
         __builtin_add_overflow(out, millis_, &out))
       return std::nullopt;
     return out;
   }
 
  private:
+  // Of an hour that comes twice SimpleDateFormat takes the second, unlike Cypher.
+  static int64_t last_instant(const Zone& zone, int64_t local) {
+    const int64_t first = at_local(zone, local, 0).seconds;
+    const int32_t later_offset = offset_at_instant(zone, first + graph::kSecondsPerDay);
+    return offset_at_instant(zone, local - later_offset) == later_offset ? local - later_offset : first;
+  }
+
   static bool is_number(const FormatLetters& part) {
     if (part.letter == 'M' || part.letter == 'L') return part.width < 3;
     return part.letter != 0 && std::string_view("GEazZX").find(part.letter) == std::string_view::npos;

@@ -44,16 +44,27 @@ struct PropertyRules {
 
 // ---- apoc.meta.data -----------------------------------------------------------------------------------------------
 
+// Labels or types in the order of their making, as APOC lists them.
+template <class Described>
+auto by_token(const std::map<std::string, Described>& by_name) {
+  std::map<uint32_t, std::pair<const std::string&, const Described&>> ordered;
+  WorkMeter::steps(by_name.size());
+  for (const auto& [name, described] : by_name) ordered.try_emplace(described.id, name, described);
+  return ordered;
+}
+
 class MetaData {
  public:
   MetaData(const graph::GraphView& view, const GraphSummary& summary) : view_(view), summary_(summary) {}
 
   std::vector<Row> rows() {
-    for (const auto& [name, type] : summary_.types) {
+    for (const auto& entry : by_token(summary_.types)) {
+      const auto& [name, type] = entry.second;
       for (const auto& [start, ends] : type.ends) add_relationships(name, start, type, start, ends, "relationship");
       add_properties(name, EntityKind::kRelationship, type.id, type.properties, "relationship", {});
     }
-    for (const auto& [name, label] : summary_.labels) {
+    for (const auto& entry : by_token(summary_.labels)) {
+      const auto& [name, label] = entry.second;
       WorkMeter::steps(summary_.types.size());
       for (const auto& [type_name, type] : summary_.types) {
         const auto ends = type.ends.find(name);

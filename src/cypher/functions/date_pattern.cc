@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::string_view kLetters = "yuMLdDEaHhKkmsSnXxZVzGQqYwWecFANO";
 // Only in the patterns below: f is a fraction with its point, as long as needed, or nothing; g an offset, or GMT; r the
-// name of a region.
-constexpr std::string_view kOwnLetters = "yuMLdDEaHhKkmsSnXxZVzfgr";
+// name of a region; i a week date of ISO 8601.
+constexpr std::string_view kOwnLetters = "yuMLdDEaHhKkmsSnXxZVzfgri";
 
 // Java's names and those of Elasticsearch, without its weeks. Prefixed with strict_, the latter mean the same here.
 constexpr std::pair<std::string_view, std::string_view> kNames[] = {
@@ -21,6 +21,10 @@ constexpr std::pair<std::string_view, std::string_view> kNames[] = {
     {"basic_date_time_no_millis", "yyyyMMdd'T'HHmmssZ"},
     {"basic_iso_date", "yyyyMMdd[XX]"},
     {"basic_ordinal_date", "yyyyDDD"},
+    {"basic_ordinal_date_time", "yyyyDDD'T'HHmmss.SSSZ"},
+    {"basic_ordinal_date_time_no_millis", "yyyyDDD'T'HHmmssZ"},
+    {"basic_t_time", "'T'HHmmss.SSSZ"},
+    {"basic_t_time_no_millis", "'T'HHmmssZ"},
     {"basic_time", "HHmmss.SSSZ"},
     {"basic_time_no_millis", "HHmmssZ"},
     {"date", "yyyy-MM-dd"},
@@ -30,8 +34,8 @@ constexpr std::pair<std::string_view, std::string_view> kNames[] = {
     {"date_hour_minute_second_fraction", "yyyy-MM-dd'T'HH:mm:ss.SSS"},
     {"date_hour_minute_second_millis", "yyyy-MM-dd'T'HH:mm:ss.SSS"},
     {"date_optional_time", "yyyy-MM-dd['T'HH:mm[:ssf][XXX]]"},
-    {"date_time", "yyyy-MM-dd'T'HH:mm:ss.SSSXXX"},
-    {"date_time_no_millis", "yyyy-MM-dd'T'HH:mm:ssXXX"},
+    {"date_time", "yyyy-MM-dd'T'HH:mm:ss.SSSZ"},
+    {"date_time_no_millis", "yyyy-MM-dd'T'HH:mm:ssZ"},
     {"hour", "HH"},
     {"hour_minute", "HH:mm"},
     {"hour_minute_second", "HH:mm:ss"},
@@ -48,11 +52,16 @@ constexpr std::pair<std::string_view, std::string_view> kNames[] = {
     {"iso_offset_time", "HH:mm[:ssf]XXX"},
     {"iso_ordinal_date", "yyyy-DDD[XXX]"},
     {"iso_time", "HH:mm[:ssf][XXX]"},
+    {"iso_week_date", "i[XXX]"},
     {"iso_zoned_date_time", "yyyy-MM-dd'T'HH:mm[:ssf]XXX['['r']']"},
     {"ordinal_date", "yyyy-DDD"},
+    {"ordinal_date_time", "yyyy-DDD'T'HH:mm:ss.SSSZ"},
+    {"ordinal_date_time_no_millis", "yyyy-DDD'T'HH:mm:ssZ"},
     {"rfc_1123_date_time", "[EEE, ]d MMM yyyy HH:mm[:ss] g"},
-    {"time", "HH:mm:ss.SSSXXX"},
-    {"time_no_millis", "HH:mm:ssXXX"},
+    {"t_time", "'T'HH:mm:ss.SSSZ"},
+    {"t_time_no_millis", "'T'HH:mm:ssZ"},
+    {"time", "HH:mm:ss.SSSZ"},
+    {"time_no_millis", "HH:mm:ssZ"},
     {"year", "yyyy"},
     {"year_month", "yyyy-MM"},
     {"year_month_day", "yyyy-MM-dd"},

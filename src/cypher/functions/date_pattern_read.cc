@@ -60,6 +60,7 @@ class DatePattern::Reader {
       case 'L': return part.width > 2 ? name(kMonthNames, part.width, &f.month) : number(part.width, 2, &f.month);
       case 'd': return number(part.width, 2, &f.day);
       case 'D': return number(part.width, 3, &state_.day_of_year);
+      case 'i': return read_week_date();
       case 'E': {
         std::optional<int> ignored;
         return name(kDayNames, part.width, &ignored);
@@ -108,6 +109,18 @@ class DatePattern::Reader {
     if (!number(width, 9, &year)) return false;
     state_.fields.year = *year + (width == 2 ? 2000 : 0);
     return true;
+  }
+
+  bool read_week_date() {
+    std::optional<int> year, week, day;
+    if (!number(4, 4, &year) || !literal("-W") || !number(2, 2, &week) || !literal("-") || !number(1, 1, &day))
+      return false;
+    const int64_t days = graph::days_from_week_date(year.value_or(0), week.value_or(0), day.value_or(0));
+    const graph::CivilDate date = graph::civil_from_days(days);
+    state_.fields.year = date.year;
+    state_.fields.month = date.month;
+    state_.fields.day = date.day;
+    return graph::week_date_from_days(days).week == week;
   }
 
   bool fraction(size_t least, size_t most) {

@@ -107,6 +107,7 @@ class DatePattern::Writer {
       case 'W':
       case 'e':
       case 'c':
+      case 'i':
       case 'F': return calendar_field(part);
       case 'O':
       case 'X':
@@ -134,6 +135,11 @@ class DatePattern::Writer {
       case 'G':
         if (part.width == 4) return name(*f_.year > 0 ? "Anno Domini" : "Before Christ", 4);
         return name(*f_.year > 0 ? "AD" : "BC", part.width);
+      case 'i': {
+        const graph::WeekDate iso = graph::week_date_from_days(days);
+        out_ += fmt::format("{:04}-W{:02}-{}", iso.week_year, iso.week, iso.day);
+        return true;
+      }
       case 'Y': return number(part.width, part.width == 2 ? week_year % 100 : week_year);
       case 'w': return number(part.width, (saturday - graph::days_from_civil(week_year, 1, 1)) / 7 + 1);
       case 'W': return number(part.width, (saturday - days + *f_.day - 1) / 7 + 1);
