@@ -5,6 +5,7 @@
 
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/legacy_indexes.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
 #include "tugraph/label_description.h"
@@ -35,18 +36,25 @@ std::string label_or_type_name(const graph::Catalog& catalog, EntityKind entity,
   return entity == EntityKind::kNode ? catalog.label_name(token) : catalog.type_name(token);
 }
 
+constexpr int kFieldColumns = 5;
+
+std::vector<Row> field_rows(const graph::Catalog& catalog, const graph::IndexDefinition& index) {
+  std::vector<Row> rows;
+  for (uint32_t token : index.labels_or_types) {
+    for (graph::PropertyKeyId key : index.keys) {
+      rows.push_back({text(label_or_type_name(catalog, index.entity, token)), text(catalog.property_key_name(key)),
+                      text(index.entity == EntityKind::kNode ? "vertex" : "edge"), Value::boolean(index.unique),
+                      Value::boolean(graph::is_pair_unique(index))});
+    }
+  }
+  return rows;
+}
+
 std::vector<Row> index_rows(const graph::Catalog& catalog, std::string_view only_label) {
   std::vector<Row> rows;
   for (const graph::IndexDefinition& index : catalog.indexes()) {
-    for (uint32_t token : index.labels_or_types) {
-      std::string label = label_or_type_name(catalog, index.entity, token);
-      if (!only_label.empty() && label != only_label) continue;
-      for (graph::PropertyKeyId key : index.keys) {
-        rows.push_back({text(label), text(catalog.property_key_name(key)),
-                        text(index.entity == EntityKind::kNode ? "vertex" : "edge"), Value::boolean(index.unique),
-                        Value::boolean(graph::is_pair_unique(index))});
-      }
-    }
+    for (Row& row : field_rows(catalog, index))
+      if (only_label.empty() || row[0].as_string() == only_label) rows.push_back(std::move(row));
   }
   return rows;
 }
@@ -54,6 +62,24 @@ std::vector<Row> index_rows(const graph::Catalog& catalog, std::string_view only
 std::unique_ptr<ProcedureRows> indexes(const ProcedureCall& call) {
   return make_rows(index_rows(view_of(call).catalog(), ""));
 }
+
+// A statement that yields only Neo4j's columns expects Neo4j's rows: one for each index.
+std::unique_ptr<ProcedureRows> indexes_with_legacy_columns(const ProcedureCall& call) {
+  const bool by_field =
+      call.yielded == nullptr || std::count(call.yielded->begin(), call.yielded->begin() + kFieldColumns, true) > 0;
+  const graph::Catalog& catalog = view_of(call).catalog();
+  std::vector<Row> rows;
+  for (const graph::IndexDefinition& index : catalog.indexes()) {
+    call.query.tick();
+    const Row legacy = legacy_index_row(view_of(call), index);
+    for (Row& row : by_field ? field_rows(catalog, index) : std::vector<Row>{Row(kFieldColumns)}) {
+      row.insert(row.end(), legacy.begin(), legacy.end());
+      rows.push_back(std::move(row));
+    }
+  }
+  return make_rows(std::move(rows));
+}
+
 std::unique_ptr<ProcedureRows> label_indexes(const ProcedureCall& call) {
   std::string kind = to_lower(call.arguments[1].as_string());
   if (kind != "vertex" && kind != "edge")
@@ -190,7 +216,15 @@ void add_catalog_procedures(ProcedureRegistry& r) {
                                              {"label_type", "STRING"},
                                              {"unique", "BOOLEAN"},
                                              {"pair_unique", "BOOLEAN"}};
-  r.add_reading("db.indexes", {}, index_columns, "All indexes, a row for each field.", indexes);
+  if (r.dialect() == Dialect::kTuGraph) {
+    r.add_reading("db.indexes", {}, index_columns, "All indexes, a row for each field.", indexes);
+  } else {
+    for (const ProcedureOutput& column : legacy_index_columns()) index_columns.push_back(column);
+    r.add_reading(
+        "db.indexes", {}, index_columns,
+        "All indexes, a row for each field; a row for each index if only Neo4j 4's columns, from id on, are yielded.",
+        indexes_with_legacy_columns);
+  }
   r.add_reading("db.listLabelIndexes",
                 {{"label_name", "STRING", {}}, {"label_type", "STRING", Value::string("vertex")}},
                 {{"label", "STRING"}, {"field", "STRING"}, {"unique", "BOOLEAN"}, {"pair_unique", "BOOLEAN"}},

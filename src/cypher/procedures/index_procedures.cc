@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/legacy_indexes.h"
 #include "cypher/runtime/query_context.h"
 
 namespace graft::cypher {
@@ -67,6 +68,7 @@ void add_index_procedures(ProcedureRegistry& r) {
   add("db.resampleOutdatedIndexes", {}, false, "Schedule resampling of all outdated indexes.", nothing_to_sample);
   add("db.prepareForReplanning", {seconds}, false, "Counts are exact at all times here: there is nothing to prepare.",
       nothing_to_sample);
+  add_legacy_index_procedures(r);
 }
 
 }  // namespace graft::cypher
