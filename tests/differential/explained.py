@@ -212,11 +212,6 @@ EXPLAINED = [
     ),
     ("components of fractions of durations", "as above", _one_apart),
     ("three signs", "accepted by Graft", _only_peer_fails(r"expected a number")),
-    (
-        "point.distance() of a value that is not a point",
-        "null in Neo4j, a type error in Graft",
-        _only_graft_fails(r"expected Point"),
-    ),
     ("n['']", "null in Graft: there is no such property", _only_peer_fails(r"^'' is not a valid token name")),
     ("epochSeconds before 1970", "rounded down by Graft; Neo4j rounds towards 1970", _epoch_seconds),
     (

@@ -1,7 +1,8 @@
 // Functions on entities and single values.
 #include <algorithm>
-#include <set>
+#include <compare>
 #include <string>
+#include <tuple>
 
 #include <fmt/core.h>
 
@@ -148,45 +149,66 @@ size_t type_rank(ValueType t) {
   return rank;
 }
 
-// Lists are ordered by their element types.
-std::vector<size_t> type_order(const Value& v) {
-  std::vector<size_t> order{type_rank(v.type())};
-  if (v.type() != ValueType::kList) return order;
-  WorkMeter::steps(v.as_list().size());
-  std::set<std::vector<size_t>> inner;
-  for (const Value& e : v.as_list()) inner.insert(type_order(e));
-  for (const auto& o : inner) order.insert(order.end(), o.begin(), o.end());
-  return order;
-}
-
-std::string type_text(const Value& v) {
-  if (v.is_null()) return "NULL";
-  std::string text(kTypeNames[type_rank(v.type())].second);
-  if (v.type() == ValueType::kVector) text = v.as_vector().type_text();
-  if (v.type() == ValueType::kList) {
-    std::vector<std::pair<std::vector<size_t>, std::string>> inner;
-    for (const Value& e : v.as_list()) inner.emplace_back(type_order(e), type_text(e));
-    std::sort(inner.begin(), inner.end());
-    inner.erase(std::unique(inner.begin(), inner.end()), inner.end());
-    // A null among the elements makes the other types nullable instead of adding a type.
-    bool nullable = inner.size() > 1 && inner[0].second == "NULL";
-    if (nullable) inner.erase(inner.begin());
-    std::string names;
-    for (auto& [rank, name] : inner) {
-      if (nullable && name.ends_with(" NOT NULL")) name.resize(name.size() - 9);
-      names += (names.empty() ? "" : " | ") + name;
+// The most precise type of a value that is not null.
+struct ExactType {
+  explicit ExactType(const Value& v)
+      : rank(type_rank(v.type())),
+        name(v.type() == ValueType::kVector ? v.as_vector().type_text() : std::string(kTypeNames[rank].second)) {
+    if (v.type() != ValueType::kList) return;
+    for (const Value& item : v.as_list()) {
+      WorkMeter::steps(1);
+      if (item.is_null()) holds_null = true;
+      else add_element(ExactType(item));
     }
-    text += "<" + (names.empty() ? "NOTHING" : names) + ">";
+    std::ranges::sort(elements, [](const ExactType& a, const ExactType& b) { return std::is_lt(order(a, b)); });
   }
-  return text + " NOT NULL";
-}
+
+  void add_element(ExactType type) {
+    if (allows_element(type)) return;
+    std::erase_if(elements, [&](const ExactType& known) { return type.covers(known); });
+    elements.push_back(std::move(type));
+  }
+  bool allows_element(const ExactType& type) const {
+    return std::ranges::any_of(elements, [&](const ExactType& known) { return known.covers(type); });
+  }
+  // Whether each value of the other type has this one too.
+  bool covers(const ExactType& other) const {
+    WorkMeter::steps(1);
+    return name == other.name && (holds_null || !other.holds_null) &&
+           std::ranges::all_of(other.elements, [&](const ExactType& type) { return allows_element(type); });
+  }
+
+  // Lists are ordered by their element types, those of a union last.
+  static std::strong_ordering order(const ExactType& a, const ExactType& b) {
+    const auto key = [](const ExactType& t) {
+      return std::tuple(t.rank, std::string_view(t.name), t.elements.size() > 1);
+    };
+    if (key(a) != key(b)) return key(a) <=> key(b);
+    return std::lexicographical_compare_three_way(a.elements.begin(), a.elements.end(), b.elements.begin(),
+                                                  b.elements.end(), order);
+  }
+
+  // A null among the elements makes the other types nullable instead of adding a type.
+  std::string text(bool nullable) const {
+    std::string inner;
+    for (const ExactType& type : elements) inner += (inner.empty() ? "" : " | ") + type.text(holds_null);
+    if (inner.empty()) inner = holds_null ? "NULL" : "NOTHING";
+    return (kTypeNames[rank].first == ValueType::kList ? name + "<" + inner + ">" : name) +
+           (nullable ? "" : " NOT NULL");
+  }
+
+  size_t rank;
+  std::string name;
+  std::vector<ExactType> elements;  // of a list; none covers another
+  bool holds_null = false;
+};
 
 Value value_type(QueryContext& context, Arguments args) { return Value::string(value_type_text(context, args[0])); }
 
 }  // namespace
 
 std::string value_type_text(QueryContext& context, const Value& value) {
-  return type_text(bytes_as_list(context, value));
+  return value.is_null() ? "NULL" : ExactType(bytes_as_list(context, value)).text(false);
 }
 
 void add_scalar_functions(FunctionTable& t) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cypher/functions/entities.h"
+#include "cypher/functions/field_name.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/unicode.h"
 
@@ -43,16 +44,25 @@ const Crs& crs_named(std::string_view name) {
                                         "': use cartesian, cartesian-3D, WGS-84 or WGS-84-3D");
 }
 
+// In its usual spelling. Empty: points have no such field.
+std::string_view field_named(std::string_view key) {
+  for (const std::string_view field : {"x", "y", "z", "longitude", "latitude", "height", "crs", "srid"})
+    if (names_field(key, field)) return field;
+  return {};
+}
+
 struct Coordinates {
   std::optional<double> x, y, z;
   bool geographic = false;
   const Crs* given = nullptr;
 };
 
-// false: an entry is null.
-bool read_coordinates(const graph::Map& map, Coordinates* out) {
-  for (const auto& [key, value] : map) {
+// false: an entry is null. any_case: Latitude stands for latitude, unless that is there too.
+bool read_coordinates(const Value& map, bool any_case, Coordinates* out) {
+  for (const auto& [written, value] : map.as_map()) {
     if (value.is_null()) return false;
+    const std::string_view key = field_named(written);
+    if (key.empty() || (key != written && (!any_case || map.find(key) != nullptr))) continue;
     if (key == "crs" || key == "srid") {
       out->given =
           key == "crs" ? &crs_named(string_argument(value)) : &crs_of(static_cast<uint32_t>(integer_argument(value)));
@@ -61,9 +71,7 @@ bool read_coordinates(const graph::Map& map, Coordinates* out) {
     bool geographic = key == "longitude" || key == "latitude" || key == "height";
     std::optional<double>* target = key == "x" || key == "longitude"  ? &out->x
                                     : key == "y" || key == "latitude" ? &out->y
-                                    : key == "z" || key == "height"   ? &out->z
-                                                                      : nullptr;
-    if (target == nullptr) continue;
+                                                                      : &out->z;
     *target = number_argument(value);
     out->geographic |= geographic;
   }
@@ -81,7 +89,7 @@ void fit_to_globe(Point* p) {
 Value make_point(QueryContext& context, Arguments args) {
   const Value map = properties_of(context, args[0]);
   Coordinates c;
-  if (!read_coordinates(map.as_map(), &c)) return Value();
+  if (!read_coordinates(map, args[0].type() == ValueType::kMap, &c)) return Value();
   if (!c.x || !c.y) throw_error(ErrorCode::kArgument, "A point needs x and y, or longitude and latitude");
   const Crs& crs = c.given ? *c.given : c.geographic ? crs_of(c.z ? 4979 : 4326) : crs_of(c.z ? 9157 : 7203);
   if (c.geographic && !crs.geographic)
@@ -126,7 +134,8 @@ Value within_box(QueryContext&, Arguments args) {
 
 }  // namespace
 
-Value point_component(const Point& p, std::string_view key) {
+Value point_component(const Point& p, std::string_view written) {
+  const std::string_view key = field_named(written);
   const Crs& crs = crs_of(p.srid);
   if (key == "x" || (key == "longitude" && crs.geographic)) return Value::floating(p.x);
   if (key == "y" || (key == "latitude" && crs.geographic)) return Value::floating(p.y);
@@ -134,20 +143,21 @@ Value point_component(const Point& p, std::string_view key) {
   if (key == "crs") return Value::string(crs.name);
   if (key == "srid") return Value::integer(p.srid);
   throw_error(ErrorCode::kArgument,
-              "A point in " + std::string(crs.name) + " has no component '" + std::string(key) + "'");
+              "A point in " + std::string(crs.name) + " has no component '" + std::string(written) + "'");
 }
 
 void add_spatial_functions(FunctionTable& t) {
   t.scalar("point(input :: MAP | NODE | RELATIONSHIP) :: POINT", "Spatial", make_point,
            "Makes a point from the coordinates in a map or in properties.", kReadsProperties);
   for (const char* name :
-       {"point.distance(from :: POINT, to :: POINT) :: FLOAT", "distance(from :: POINT, to :: POINT) :: FLOAT"}) {
+       {"point.distance(from :: ANY, to :: ANY) :: FLOAT", "distance(from :: ANY, to :: ANY) :: FLOAT"}) {
     t.scalar(
         name, "Spatial", distance,
-        "The distance between two points of one system: in metres on the globe, else in the unit of the coordinates.");
+        "The distance between two points of one system: in metres on the globe, else in the unit of the coordinates. "
+        "Null for other values.");
   }
-  t.scalar("point.withinBBox(point :: POINT, lowerLeft :: POINT, upperRight :: POINT) :: BOOLEAN", "Spatial",
-           within_box, "True for a point inside or on a box.");
+  t.scalar("point.withinBBox(point :: ANY, lowerLeft :: ANY, upperRight :: ANY) :: BOOLEAN", "Spatial", within_box,
+           "True for a point inside or on a box. Null for values that are not points.");
 }
 
 }  // namespace graft::cypher

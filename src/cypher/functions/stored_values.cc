@@ -34,8 +34,11 @@ Value stored_value(const Value& value, std::string_view key) {
                                       (has_null ? "lists that hold null cannot be stored in properties"
                                                 : "a list in a property must hold values of one simple type"));
   }
-  throw_error(ErrorCode::kType, "Property values can only be of primitive types or lists of them: property `" +
-                                    std::string(key) + "` is a " + std::string(graph::type_name(value.type())));
+  // Clients look for Neo4j's words.
+  const char* entries = value.type() != ValueType::kMap ? "" : value.as_map().empty() ? "{}" : "{...}";
+  throw_error(ErrorCode::kType, "Property values can only be of primitive types or arrays thereof. Encountered: " +
+                                    std::string(graph::type_name(value.type())) + entries + ". The property is `" +
+                                    std::string(key) + "`.");
 }
 
 graph::PropertyList to_properties(QueryContext& context, const Value& map) {

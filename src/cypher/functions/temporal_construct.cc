@@ -1,6 +1,7 @@
 // Construction and truncation of temporal values.
 #include <string>
 
+#include "cypher/functions/field_name.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/temporal_fields.h"
 #include "cypher/functions/temporal_parse.h"
@@ -41,7 +42,7 @@ Value convert(ValueType type, const Value& v) {
   return put_together(type, parts);
 }
 
-bool names_only_zone(const Map& map) { return map.size() == 1 && map[0].first == "timezone"; }
+bool names_only_zone(const Map& map) { return map.size() == 1 && names_field(map[0].first, "timezone"); }
 
 }  // namespace
 
@@ -143,8 +144,8 @@ TemporalParts truncate_parts(ValueType type, std::string_view unit, const Value&
 Map with_kept_subseconds(std::string_view unit, const Map& map, int64_t nanos_of_day) {
   bool finer_micro = false, finer_nano = false;
   for (const auto& entry : map) {
-    finer_micro |= entry.first == "microsecond";
-    finer_nano |= entry.first == "nanosecond";
+    finer_micro |= names_field(entry.first, "microsecond");
+    finer_nano |= names_field(entry.first, "nanosecond");
   }
   Map fields = map;
   if ((unit == "millisecond" && (finer_micro || finer_nano)) || (unit == "microsecond" && finer_nano)) {

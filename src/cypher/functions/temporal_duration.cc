@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "cypher/functions/field_name.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/functions/temporal_parse.h"
 #include "cypher/functions/temporal_zone.h"
@@ -102,7 +103,7 @@ Value duration_from_map(const graph::Map& map) {
   for (const auto& [key, value] : map) {
     const UnitOfMap* unit = nullptr;
     for (const UnitOfMap& u : kUnits) {
-      if (u.key == key) unit = &u;
+      if (names_field(key, u.key)) unit = &u;
     }
     if (unit == nullptr) throw QueryError{ErrorCode::kArgument, "duration() has no component '" + key + "'", {}};
     if (value.is_null()) return Value();

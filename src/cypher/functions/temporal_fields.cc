@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "cypher/functions/field_name.h"
 #include "cypher/functions/temporal.h"
 #include "cypher/parser/position.h"
 #include "graph/value/calendar.h"
@@ -77,7 +78,7 @@ int64_t integer_field(std::string_view key, const Value& v) {
 
 bool set_number(MapFields* out, std::string_view key, const Value& v) {
   for (int f = 0; f < kFieldCount; ++f) {
-    if (kFields[f].key != key && !(f == kDayOfWeek && key == "weekDay")) continue;
+    if (!names_field(key, kFields[f].key) && !(f == kDayOfWeek && names_field(key, "weekDay"))) continue;
     int64_t n = integer_field(key, v);
     if (n < kFields[f].low || n > kFields[f].high) {
       bad_argument("Invalid value for " + std::string(key) + ": " + std::to_string(n) + " (it must be " +
@@ -109,17 +110,17 @@ bool read_map(ValueType type, const Map& map, MapFields* out) {
   for (const auto& [key, value] : map) {
     if (value.is_null()) return false;
     bool known = true;
-    if (key == "timezone" && has_zone(type)) {
+    if (names_field(key, "timezone") && has_zone(type)) {
       set_zone(out, value);
-    } else if (key == "date" && date) {
+    } else if (names_field(key, "date") && date) {
       out->date = temporal_field(key, value, true, false);
-    } else if (key == "time" && time) {
+    } else if (names_field(key, "time") && time) {
       out->time = temporal_field(key, value, false, true);
-    } else if (key == "datetime" && date && time) {
+    } else if (names_field(key, "datetime") && date && time) {
       out->datetime = temporal_field(key, value, true, true);
-    } else if (key == "epochSeconds" && date && time) {
+    } else if (names_field(key, "epochSeconds") && date && time) {
       out->epoch_seconds = integer_field(key, value);
-    } else if (key == "epochMillis" && date && time) {
+    } else if (names_field(key, "epochMillis") && date && time) {
       out->epoch_millis = integer_field(key, value);
     } else {
       known = set_number(out, key, value);

@@ -120,8 +120,9 @@ EntityCounts count_all_databases(const storage::VersionRef& version) {
 }
 
 Error no_such_database(std::string_view name) {
-  return {ErrorCode::kDatabaseNotFound, fmt::format("There is no database '{}': SHOW DATABASES lists those that exist.",
-                                                    abbreviated(name, kLongestShownName))};
+  // Clients compare the whole message with Neo4j's.
+  return {ErrorCode::kDatabaseNotFound,
+          fmt::format("Database does not exist. Database name: '{}'.", abbreviated(name, kLongestShownName))};
 }
 
 Error dropped_database() {

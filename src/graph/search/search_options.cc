@@ -31,7 +31,8 @@ Error unknown_key(std::string_view key, IndexKind kind) {
 
 Result<Value> complete_fulltext(const Map& written) {
   Value analyzer = Value::string(kDefaultAnalyzer), eventual = Value::boolean(false);
-  for (const auto& [key, value] : written) {
+  for (const auto& [spelling, value] : written) {
+    const std::string key = absl::AsciiStrToLower(spelling);
     if (key == kAnalyzerKey) {
       if (value.type() != ValueType::kString)
         return bad_option("`fulltext.analyzer` must be a string, not " + to_text(value));
@@ -44,7 +45,7 @@ Result<Value> complete_fulltext(const Map& written) {
         return bad_option("`fulltext.eventually_consistent` must be a boolean, not " + to_text(value));
       eventual = value;
     } else {
-      return unknown_key(key, IndexKind::kFulltext);
+      return unknown_key(spelling, IndexKind::kFulltext);
     }
   }
   return Value::map({{std::string(kAnalyzerKey), analyzer}, {std::string(kConsistencyKey), eventual}});
@@ -75,7 +76,8 @@ Result<Value> complete_vector(const Map& written) {
   Map without_default;
   Value dimensions, similarity = Value::string("COSINE"), links = Value::integer(16), effort = Value::integer(100),
                     quantized = Value::boolean(true);
-  for (const auto& [key, value] : written) {
+  for (const auto& [spelling, value] : written) {
+    const std::string key = absl::AsciiStrToLower(spelling);
     if (key == kDimensionsKey) {
       GRAFT_TRY(check_count(key, value, kMaxVectorDimensions));
       dimensions = value;
@@ -100,7 +102,7 @@ Result<Value> complete_vector(const Map& written) {
                           to_text(value));
       similarity = Value::string(name == "cosine" ? "COSINE" : name == "euclidean" ? "EUCLIDEAN" : "INNER_PRODUCT");
     } else {
-      return unknown_key(key, IndexKind::kVector);
+      return unknown_key(spelling, IndexKind::kVector);
     }
   }
   Map complete{{std::string(kEffortKey), effort},
@@ -129,10 +131,10 @@ Result<Value> complete_options(IndexKind kind, const Value& written) {
   if (!written.is_null()) {
     if (written.type() != ValueType::kMap) return bad_option("OPTIONS must be a map, not " + to_text(written));
     for (const auto& [key, value] : written.as_map()) {
-      if (key == "indexConfig") {
+      if (absl::AsciiStrToLower(key) == "indexconfig") {
         if (value.type() != ValueType::kMap) return bad_option("indexConfig must be a map, not " + to_text(value));
         config = value.as_map();
-      } else if (key == "indexProvider") {
+      } else if (absl::AsciiStrToLower(key) == "indexprovider") {
         bool known =
             value.type() == ValueType::kString &&
             (value.as_string() == provider || (kind == IndexKind::kVector && value.as_string() == "vector-1.0"));

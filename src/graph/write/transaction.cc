@@ -20,6 +20,7 @@ constexpr uint64_t WriteCounters::* kCounts[] = {
 };
 
 Status check_name_length(std::string_view what, std::string_view name) {
+  if (name.empty()) return Error{ErrorCode::kArgument, fmt::format("The name of a {} cannot be empty.", what)};
   constexpr size_t kMost = GraphTransaction::kMaxNameCharacters;
   const auto starts_character = [](char c) { return !is_utf8_continuation(c); };
   // A character has at most 4 bytes.
