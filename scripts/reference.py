@@ -23,6 +23,9 @@ HEAD = """\
 a procedure's columns follow `) ::`. A procedure of mode `READ` changes nothing, `WRITE` changes data, `SCHEMA` the
 schema, and `DBMS` concerns the server. `admin` marks those that need `EXECUTE ADMIN PROCEDURES`; others may need
 [further privileges](users.md).
+
+Each procedure of a [graph algorithm](algorithms.md) also has a form `NAME.estimate(graphNameOrConfiguration,
+algoConfiguration)`. It gives the memory that the call needs, in the columns of `gds.graph.project.estimate`.
 """
 
 Row = dict[str, Any]
@@ -64,7 +67,8 @@ def reference(server: Server) -> str:
     def listed(what: str) -> list[Row]:
         return sorted(server.query(f"SHOW {what} YIELD *"), key=lambda row: (row["name"].lower(), row["signature"]))
 
-    procedures = section("Procedures", ["procedure", "mode", "meaning"], procedure_groups(listed("PROCEDURES")))
+    shown = [row for row in listed("PROCEDURES") if ".estimate(graphNameOrConfiguration " not in row["signature"]]
+    procedures = section("Procedures", ["procedure", "mode", "meaning"], procedure_groups(shown))
     functions = section("Functions", ["function", "meaning"], function_groups(listed("FUNCTIONS")))
     return "\n".join([HEAD, *procedures, *functions])
 

@@ -5,15 +5,19 @@
 #include <bit>
 #include <cmath>
 #include <map>
+#include <numeric>
 #include <set>
 
 #include "algorithms/centrality.h"
 #include "algorithms/communities.h"
 #include "algorithms/components.h"
 #include "algorithms/embeddings.h"
+#include "algorithms/kmeans.h"
 #include "algorithms/paths.h"
 #include "algorithms/similarity.h"
+#include "algorithms/trees.h"
 #include "algorithms/triangles.h"
+#include "algorithms/walks.h"
 #include "env/posix/clock.h"
 #include "env/posix/thread_runner.h"
 
@@ -266,6 +270,111 @@ TEST_P(OnRandomGraphs, SimilarNeighbourhoodsAreTheBestOfAllPairs) {
       EXPECT_EQ(actual, expected);
     }
   }
+}
+
+TEST_P(OnRandomGraphs, CutsAreWhatSplitsAComponent) {
+  const auto parts_without = [&](size_t edge, Node node) {
+    DisjointSets sets(kNodes);
+    for (size_t e = 0; e < edges_.sources.size(); ++e) {
+      if (e != edge && edges_.sources[e] != node && edges_.targets[e] != node)
+        sets.unite(edges_.sources[e], edges_.targets[e]);
+    }
+    std::vector<Node> parts = std::move(sets).roots();
+    return number_parts(&parts) - (node == kNoNode ? 0 : 1);
+  };
+  const size_t none = edges_.sources.size();
+  const Node whole = parts_without(none, kNoNode);
+  const Cuts cuts = find_cuts(undirected_.graph());
+  for (Node v = 0; v < kNodes; ++v) EXPECT_EQ(cuts.articulates[v] == 1, parts_without(none, v) > whole) << v;
+  std::multiset<std::pair<Node, Node>> bridges;
+  for (size_t e = 0; e < none; ++e) {
+    if (parts_without(e, kNoNode) > whole) bridges.emplace(std::minmax(edges_.sources[e], edges_.targets[e]));
+  }
+  EXPECT_EQ(std::multiset(cuts.bridges.begin(), cuts.bridges.end()), bridges);
+}
+
+TEST_P(OnRandomGraphs, ListedTrianglesAreTheCountedOnesAndNeighboursDifferInColour) {
+  Workers workers;
+  const Graph g = undirected_.graph();
+  TriangleCursor cursor(workers, g, kNodes);
+  std::vector<int64_t> counts(kNodes);
+  for (std::array<Node, 3> corners{}; cursor.next(&corners);) {
+    for (const Node v : corners) ++counts[v];
+  }
+  EXPECT_EQ(counts, count_triangles(workers, g));
+  const std::vector<Node> colours = greedy_colours(g);
+  for (Node v = 0; v < kNodes; ++v) {
+    EXPECT_LE(colours[v], g.degree(v));
+    for (const Node w : neighbour_set(g, v)) EXPECT_NE(colours[v], colours[w]);
+  }
+}
+
+TEST_P(OnRandomGraphs, BellmanFordFindsDistancesOrNegativeCycles) {
+  EdgeList edges = edges_;
+  edges.columns = {tabulate<double>(edges.sources.size(), [](size_t e) { return e % 7 == 0 ? -2 : 3; })};
+  const Adjacency lists = from_edges(kNodes, edges, false);
+  for (Node source = 0; source < 10; ++source) {
+    std::vector<double> distance(kNodes, kFar), before;
+    distance[source] = 0;
+    for (Node round = 0; round <= kNodes; ++round) {
+      before = distance;
+      for (Node v = 0; v < kNodes; ++v)
+        lists.graph().for_edges(v, [&](Node w, double x) { distance[w] = std::min(distance[w], distance[v] + x); });
+    }
+    const PathForest found = bellman_ford(lists.graph(), source);
+    ASSERT_EQ(found.negative_cycles, before != distance);
+    EXPECT_TRUE(found.negative_cycles || std::ssize(found.ends) + std::ranges::count(distance, kFar) == kNodes);
+    for (const Node v : found.ends) {
+      const Path path = found.path_to(v);
+      EXPECT_EQ(path.nodes.front(), found.negative_cycles ? v : source);
+      EXPECT_TRUE(found.negative_cycles ? path.costs.back() < 0 : path.costs.back() == distance[v]);
+    }
+  }
+}
+
+TEST_P(OnRandomGraphs, SteinerTreesLieBetweenShortestPathsAndSpanningTrees) {
+  const Graph g = undirected_.graph();
+  const auto total = [](const Forest& tree) { return std::accumulate(tree.weight.begin(), tree.weight.end(), 0.0); };
+  const std::vector<double> distance = all_distances(g)[0];
+  for (Node v = 0; v < kNodes; ++v)
+    EXPECT_EQ(total(steiner_tree(g, 0, {&v, 1}, false)), distance[v] == kFar ? 0 : distance[v]);
+  EXPECT_EQ(total(steiner_tree(g, 0, all_nodes(kNodes), false)), total(spanning_tree(g, 0, false)));
+  const std::vector<Node> some{3, 9, 20, 21, 40, 55, 69};
+  const Forest plain = steiner_tree(directed_.graph(), 0, some, false),
+               rerouted = steiner_tree(directed_.graph(), 0, some, true);
+  EXPECT_LE(total(rerouted), total(plain));
+  for (const Node v : some) EXPECT_EQ(rerouted.has(v) && rerouted.path_to(v).nodes[0] == 0, plain.has(v));
+}
+
+TEST_P(OnRandomGraphs, ASampleHasItsShareOfEachStratum) {
+  const std::vector<Node> strata = tabulate<Node>(kNodes, [](size_t v) { return v < 20; });
+  const Sample sample =
+      sample_by_walks(directed_.graph(), {5}, strata, {.ratio = 0.5, .avoid_common_neighbours = GetParam() % 3 == 0});
+  EXPECT_EQ(std::set(sample.nodes.begin(), sample.nodes.end()).size(), 35U);
+  EXPECT_EQ(std::ranges::count_if(sample.nodes, [](Node v) { return v < 20; }), 10);
+  EXPECT_TRUE(std::ranges::binary_search(sample.nodes, 5U));
+}
+
+TEST(KMeans, FindsSeparateClusters) {
+  Workers workers;
+  SplitMix random(1, 0);
+  const Points points{
+      1, tabulate<double>(600, [&](size_t v) { return static_cast<double>(v % 5 * 100) + random.fraction(); })};
+  const Clusters found = k_means(workers, points, {.k = 5, .restarts = 2, .spread = true});
+  for (Node v = 0; v < points.size(); ++v) EXPECT_EQ(found.of[v], found.of[v % 5]);
+  EXPECT_NEAR(found.mean_distance, 0.25, 0.05);
+}
+
+TEST(FilteredNeighbours, AreFoundByDescentAmongManyTargets) {
+  constexpr Node kCount = 2100;
+  Workers workers;
+  const Column places = Column::of(tabulate<double>(kCount, [](size_t v) { return v; }));
+  const Feature feature{&places};
+  const Matches found = nearest_neighbours(workers, kCount, {&feature, 1}, {.per_node = 1},
+                                           {.targets = tabulate<bool>(kCount, [](size_t v) { return v % 2 == 0; })});
+  EXPECT_GT(found.iterations, 0);
+  ASSERT_EQ(found.lists.targets.size(), kCount);
+  for (Node v = 1; v < kCount; ++v) EXPECT_EQ(found.lists.targets[v], (v - 1) / 2 * 2);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, OnRandomGraphs, testing::Range<uint64_t>(0, 8));

@@ -3,6 +3,7 @@
 #include <boost/graph/astar_search.hpp>
 #include <boost/graph/core_numbers.hpp>
 #include <boost/graph/dijkstra_shortest_paths_no_color_map.hpp>
+#include <boost/graph/sequential_vertex_coloring.hpp>
 #include <boost/graph/strong_components.hpp>
 #include <boost/iterator/counting_iterator.hpp>
 #include <boost/iterator/transform_iterator.hpp>
@@ -23,9 +24,9 @@ struct EdgeFrom {
   Edge operator()(uint64_t position) const { return {from, position}; }
 };
 
-// Models VertexListGraph and IncidenceGraph.
+// Models VertexListGraph, IncidenceGraph and AdjacencyGraph.
 struct BoostGraph {
-  struct traversal_category : boost::vertex_list_graph_tag, boost::incidence_graph_tag {};
+  struct traversal_category : boost::vertex_list_graph_tag, boost::incidence_graph_tag, boost::adjacency_graph_tag {};
   using vertex_descriptor = Node;
   using edge_descriptor = Edge;
   using directed_category = boost::directed_tag;
@@ -33,6 +34,7 @@ struct BoostGraph {
   using vertex_iterator = boost::counting_iterator<Node>;
   using out_edge_iterator =
       boost::transform_iterator<EdgeFrom, boost::counting_iterator<uint64_t, boost::use_default, int64_t>, Edge, Edge>;
+  using adjacency_iterator = std::span<const Node>::iterator;
   using vertices_size_type = size_t;
   using degree_size_type = uint64_t;
   static Node null_vertex() { return kNoNode; }
@@ -50,6 +52,10 @@ inline auto out_edges(Node v, const BoostGraph& g) {
   WorkMeter::steps(g.graph.degree(v) + 1);
   return std::pair(BoostGraph::out_edge_iterator(g.graph.offsets[v], {v}),
                    BoostGraph::out_edge_iterator(g.graph.offsets[v + 1], {v}));
+}
+inline auto adjacent_vertices(Node v, const BoostGraph& g) {
+  const std::span<const Node> list = g.graph.neighbours(v);
+  return std::pair(list.begin(), list.end());
 }
 inline Node source(const Edge& e, const BoostGraph&) { return e.from; }
 inline Node target(const Edge& e, const BoostGraph& g) { return g.graph.targets[e.position]; }
@@ -140,6 +146,12 @@ std::vector<uint64_t> core_numbers(const Graph& graph) {
   adapter::BoostGraph adapted{graph};
   if (!core.empty()) boost::core_numbers(adapted, core.data());
   return core;
+}
+
+std::vector<Node> greedy_colours(const Graph& graph) {
+  std::vector<Node> colour = filled<Node>(graph.nodes());
+  if (!colour.empty()) boost::sequential_vertex_coloring(adapter::BoostGraph{graph}, adapter::Index(), colour.data());
+  return colour;
 }
 
 }  // namespace graft::algorithms

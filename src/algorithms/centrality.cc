@@ -302,4 +302,32 @@ std::vector<double> closeness(Workers& workers, const Graph& graph, Closeness ki
   });
 }
 
+// Each step multiplies by A + shift * I. The shift keeps the scores of an acyclic graph from vanishing, and shrinks by
+// the factor by which the scores would grow. That gives GDS's scores after any number of iterations.
+Ranks eigenvector(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options) {
+  constexpr double kLeastShift = 1e-100;
+  const Node nodes = graph.nodes();
+  const std::vector<double> total = graph.weights.empty() ? filled<double>(nodes, 1) : weighted_degrees(workers, graph);
+  std::vector<double> next = filled<double>(nodes, options.sources.empty() ? 1 : 0), shares = filled<double>(nodes);
+  for (const Node source : options.sources) next[source] = 1;
+  double shift = std::accumulate(next.begin(), next.end(), 0.0);
+  Ranks ranks{filled<double>(nodes)};
+  while (true) {
+    WorkMeter::steps(size_t{nodes} + 1);
+    const double length = std::sqrt(std::inner_product(next.begin(), next.end(), next.begin(), 0.0));
+    ranks.converged = true;
+    for (Node v = 0; v < nodes; ++v) {
+      const double score = next[v] / length;
+      ranks.converged &= std::abs(score - std::exchange(ranks.scores[v], score)) <= options.tolerance;
+      shares[v] = total[v] == 0 ? 0 : score / total[v];
+    }
+    if (ranks.converged || ++ranks.iterations == options.iterations) return ranks;
+    shift = std::max(shift / length, kLeastShift);
+    workers.for_chunks(nodes, kChunkNodes, [&](const Chunk& chunk) {
+      pull_shares(incoming, chunk, shares, [&](Node v, double sum) { next[v] = shift * ranks.scores[v] + sum; });
+    });
+    workers.progress(static_cast<double>(ranks.iterations) / static_cast<double>(options.iterations));
+  }
+}
+
 }  // namespace graft::algorithms

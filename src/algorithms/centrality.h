@@ -36,6 +36,10 @@ struct Ranks {
 };
 Ranks page_rank(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options);
 
+// Bonacich 1972, by power iteration; the scores have length 1. Weights count as shares of their source's total. Of the
+// options it takes the iterations, the tolerance and the sources.
+Ranks eigenvector(Workers& workers, const Graph& graph, const Graph& incoming, const PageRankOptions& options);
+
 // Brandes 2001, over the shortest paths that start at `sources`. Parallel relationships are different paths. In an
 // undirected graph each path counts from both its ends.
 std::vector<double> betweenness(Workers& workers, const Graph& graph, std::span<const Node> sources);

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "algorithms/graph.h"
@@ -68,6 +69,16 @@ std::vector<Node> strong_components(const Graph& graph);
 // Of an undirected graph: the largest k for which the node is in a subgraph whose degrees are all at least k (Batagelj
 // and Zaversnik 2003). In boost_graph.cc.
 std::vector<uint64_t> core_numbers(const Graph& graph);
+
+// Of an undirected graph: each node in turn takes the lowest number that no neighbour has. In boost_graph.cc.
+std::vector<Node> greedy_colours(const Graph& graph);
+
+// What splits a component of an undirected graph if it is taken away (Hopcroft and Tarjan 1973).
+struct Cuts {
+  std::vector<std::pair<Node, Node>> bridges;  // the smaller node first
+  std::vector<int64_t> articulates;            // by node: 1 for an articulation point, else 0
+};
+Cuts find_cuts(const Graph& graph);
 
 // Numbers the parts from 0, in the order of their first nodes, and returns how many there are. Their present names must
 // be below the number of nodes.

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <numeric>
 
+#include "algorithms/walks.h"
+
 namespace graft::algorithms {
 namespace {
 
@@ -79,60 +81,6 @@ VectorRows first_vectors(Workers& workers, const Graph& graph, std::span<const u
   return vectors;
 }
 
-// A walk depends on its number alone, so it can be made again instead of being kept.
-class BiasedWalks {
- public:
-  BiasedWalks(const Graph& graph, const Node2VecOptions& options)
-      : graph_(graph), options_(options), running_(filled<double>(graph.weights.size())) {
-    for (Node v = 0; v < graph.nodes() && !running_.empty(); ++v) {
-      WorkMeter::steps(graph.degree(v) + 1);
-      std::partial_sum(graph.weights.data() + graph.offsets[v], graph.weights.data() + graph.offsets[v + 1],
-                       running_.data() + graph.offsets[v]);
-    }
-  }
-
-  void walk(uint64_t round, Node start, std::vector<Node>* nodes) const {
-    SplitMix random(options_.seed, round << 32 | start);
-    nodes->assign(1, start);
-    while (nodes->size() < options_.walk_length) {
-      const Node next = step(nodes->size() < 2 ? kNoNode : (*nodes)[nodes->size() - 2], nodes->back(), &random);
-      if (next == kNoNode) return;
-      nodes->push_back(next);
-    }
-  }
-
- private:
-  std::span<const Node> list(Node v) const { return graph_.targets.subspan(graph_.offsets[v], graph_.degree(v)); }
-
-  Node any_neighbour(Node v, SplitMix* random) const {
-    WorkMeter::steps(8);
-    if (graph_.degree(v) == 0) return kNoNode;
-    if (running_.empty()) return list(v)[random->next() % graph_.degree(v)];
-    const std::span<const double> sums(running_.data() + graph_.offsets[v], graph_.degree(v));
-    const auto found = std::ranges::upper_bound(sums, random->fraction() * sums.back());
-    return found == sums.end() ? kNoNode : list(v)[static_cast<size_t>(found - sums.begin())];
-  }
-
-  // By rejection (Yang et al. 2019). The tries are limited, since extreme factors may leave only unlikely neighbours.
-  Node step(Node previous, Node v, SplitMix* random) const {
-    constexpr int kTries = 100;
-    const double back = 1 / options_.return_factor, away = 1 / options_.in_out_factor;
-    for (int tries = 1;; ++tries) {
-      const Node next = any_neighbour(v, random);
-      if (next == kNoNode || previous == kNoNode || tries == kTries) return next;
-      const double bar = random->fraction() * std::max({back, away, 1.0});
-      if (next == previous
-              ? bar < back
-              : bar < std::min(away, 1.0) || bar < (std::ranges::binary_search(list(previous), next) ? 1 : away))
-        return next;
-    }
-  }
-
-  const Graph graph_;
-  const Node2VecOptions& options_;
-  std::vector<double> running_;  // sums of the weights within each list
-};
-
 // Nodes are dealt into shards, and the pairs of some thousand walks into buckets by the shards of their two nodes.
 // Buckets that share no shard are trained at the same time (Lerer et al. 2019), so no two threads touch one vector.
 class SkipGram {
@@ -142,7 +90,7 @@ class SkipGram {
         options_(options),
         nodes_(graph.nodes()),
         shards_(std::clamp<Node>(nodes_ / 256, 1, 16)),
-        walks_(graph, options),
+        walks_(graph, {options.walk_length, options.return_factor, options.in_out_factor, options.seed}),
         centres_(nodes_, options.dimension),
         contexts_(nodes_, options.dimension) {
     for (Node v = 0; v < nodes_; ++v) {

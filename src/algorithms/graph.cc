@@ -1,5 +1,7 @@
 #include "algorithms/graph.h"
 
+#include <cmath>
+#include <limits>
 #include <numeric>
 
 namespace graft::algorithms {
@@ -44,7 +46,15 @@ void merge_runs(std::span<T> items, std::vector<T>* scratch) {
   }
 }
 
+// A missing value becomes one that does not change the aggregate.
+double or_neutral(Aggregation how, double value) {
+  constexpr double kInfinity = std::numeric_limits<double>::infinity();
+  if (!std::isnan(value) || how == Aggregation::kFirst) return value;
+  return how == Aggregation::kSum ? 0 : how == Aggregation::kMin ? kInfinity : -kInfinity;
+}
+
 double aggregate(Aggregation how, double so_far, double next) {
+  next = or_neutral(how, next);
   switch (how) {
     case Aggregation::kFirst: return so_far;
     case Aggregation::kSum: return so_far + next;
@@ -126,7 +136,7 @@ void Adjacency::merge_parallel(std::span<const Aggregation> how) {
           columns[c][kept - 1] = aggregate(how[c], columns[c][kept - 1], columns[c][from]);
         continue;
       }
-      for (std::vector<double>& column : columns) column[kept] = column[from];
+      for (size_t c = 0; c < columns.size(); ++c) columns[c][kept] = or_neutral(how[c], columns[c][from]);
       targets[kept++] = targets[from];
     }
     offsets[v] = kept;

@@ -16,23 +16,24 @@ namespace graft::algorithms {
 struct Graph {
   std::span<const uint64_t> offsets;  // one more than there are nodes
   std::span<const Node> targets;
-  std::span<const double> weights;  // empty: all are 1. Kernels need them finite and not negative.
+  std::span<const double> weights;  // empty: all are 1. Finite, and for most kernels not negative.
 
   Node nodes() const { return static_cast<Node>(offsets.size() - 1); }
   uint64_t degree(Node v) const { return offsets[v + 1] - offsets[v]; }
   double weight(uint64_t edge) const { return weights.empty() ? 1 : weights[edge]; }
+  std::span<const Node> list(Node v) const { return targets.subspan(offsets[v], degree(v)); }
   // These count the steps of reading the list.
   std::span<const Node> neighbours(Node v) const {
     WorkMeter::steps(degree(v) + 1);
-    return targets.subspan(offsets[v], degree(v));
+    return list(v);
   }
   void for_edges(Node v, const auto& visit) const {  // visit(target, weight)
-    const std::span<const Node> list = neighbours(v);
+    const std::span<const Node> ends = neighbours(v);
     if (weights.empty()) {
-      for (const Node target : list) visit(target, 1.0);
+      for (const Node target : ends) visit(target, 1.0);
     } else {
       const double* weight = weights.data() + offsets[v];
-      for (const Node target : list) visit(target, *weight++);
+      for (const Node target : ends) visit(target, *weight++);
     }
   }
 };
@@ -53,7 +54,7 @@ struct Adjacency {
 
   void end_list() { offsets.push_back(targets.size()); }
   void sort_lists();  // stable; fast for lists that consist of a few sorted runs
-  // Of sorted lists: makes one of all entries with the same neighbour. how: for each column.
+  // Of sorted lists: makes one of all entries with the same neighbour. how: for each column. NaN is left out.
   void merge_parallel(std::span<const Aggregation> how);
 };
 

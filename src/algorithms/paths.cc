@@ -4,6 +4,8 @@
 #include <limits>
 #include <set>
 
+#include "base/check.h"
+
 namespace graft::algorithms {
 namespace {
 
@@ -116,6 +118,33 @@ std::vector<Node> traverse(const Graph& graph, Traversal order, Node source, std
     }
   }
   return visited;
+}
+
+Adjacency collapse_paths(Workers& workers, std::span<const Graph> steps, bool loops) {
+  GRAFT_CHECK(!steps.empty());
+  const Node nodes = steps[0].nodes();
+  PerThread<std::vector<Node>> marks(workers);
+  return build_lists(workers, nodes, 256, 0, 0, [&](const Chunk& chunk, Adjacency* part) {
+    std::vector<Node>& seen_by = marks.get(chunk);
+    if (seen_by.empty()) seen_by = filled<Node>(nodes, kNoNode);
+    std::vector<Node> level, next;
+    for (Node source = chunk.begin; source < chunk.end; ++source) {
+      if (!loops) seen_by[source] = source;
+      level.assign(1, source);
+      for (size_t i = 0; i < steps.size() && !level.empty(); ++i) {
+        next.clear();
+        for (const Node v : level) {
+          for (const Node w : steps[i].neighbours(v)) {
+            if (std::exchange(seen_by[w], source) != source) next.push_back(w);
+          }
+        }
+        level.swap(next);
+      }
+      part->targets.insert(part->targets.end(), level.begin(), level.end());
+      part->end_list();
+    }
+    part->sort_lists();
+  });
 }
 
 }  // namespace graft::algorithms

@@ -1,6 +1,6 @@
 #pragma once
 
-// Shortest paths and traversals, each on one thread.
+// Shortest paths and traversals. A search runs on one thread.
 
 #include <functional>
 #include <span>
@@ -52,5 +52,9 @@ std::vector<Path> shortest_simple_paths(Workers& workers, const Graph& graph, No
 enum class Traversal : uint8_t { kBreadthFirst, kDepthFirst };
 std::vector<Node> traverse(const Graph& graph, Traversal order, Node source, std::span<const Node> targets,
                            uint64_t max_depth);
+
+// For each node, those that a breadth-first search first reaches in its last step. Step i follows steps[i].
+// loops: the search may return to its source, once.
+Adjacency collapse_paths(Workers& workers, std::span<const Graph> steps, bool loops);
 
 }  // namespace graft::algorithms

@@ -76,13 +76,21 @@ void keep_best(std::vector<ScoredNode>* best, uint64_t most, const ScoredNode& o
 
 class NeighbourDescent {
  public:
-  NeighbourDescent(Workers& workers, Node nodes, std::span<const Feature> features, const NearestOptions& options)
+  NeighbourDescent(Workers& workers, Node nodes, std::span<const Feature> features, const NearestOptions& options,
+                   const PairFilter& filter)
       : workers_(workers),
         nodes_(nodes),
         features_(features),
         options_(options),
+        filter_(filter),
+        targets_(all_nodes(nodes)),
         width_(std::min<uint64_t>(std::max(options.per_node, kMinWidth), nodes - 1)),
         lists_(filled<ScoredNode>(nodes * width_, {.node = kNoNode})) {
+    std::erase_if(targets_, [&](Node v) { return !filter.is_target(v); });
+    const uint64_t sources = nodes - static_cast<uint64_t>(std::ranges::count(filter.sources, false));
+    // Also if there are too few targets to fill a list.
+    exact_ = (sources < nodes || targets_.size() < nodes) &&
+             sources * targets_.size() <= nodes * std::max(kComparisonsPerNode, width_);
     for (const Feature& feature : features) {
       const Column& column = *feature.column;
       std::vector<double>& values =
@@ -105,11 +113,13 @@ class NeighbourDescent {
   }
 
   std::span<ScoredNode> list(Node v) { return {lists_.data() + v * width_, width_}; }
+  bool exact() const { return exact_; }  // the first iteration compares all pairs, and may leave lists partly empty
   uint64_t width() const { return width_; }
   uint64_t comparisons() const { return comparisons_; }
 
  private:
-  static constexpr uint64_t kMinWidth = 16;  // shorter lists get stuck far from the nearest nodes
+  static constexpr uint64_t kMinWidth = 16;              // shorter lists get stuck far from the nearest nodes
+  static constexpr uint64_t kComparisonsPerNode = 1024;  // about what a descent takes
 
   struct Scratch {
     explicit Scratch(Node nodes) : tried_by(filled<Node>(nodes, kNoNode)) {}
@@ -143,6 +153,7 @@ class NeighbourDescent {
   }
 
   uint64_t improve_list(Node v, const Graph& links, uint64_t iteration, Scratch* scratch) {
+    if (exact_ && !filter_.is_source(v)) return 0;
     std::vector<ScoredNode>& best = scratch->best;
     best.clear();
     scratch->tried_by[v] = v;
@@ -154,7 +165,7 @@ class NeighbourDescent {
     uint64_t compared = 0;
     const auto offer = [&](Node w) {
       WorkMeter::steps(1);
-      if (std::exchange(scratch->tried_by[w], v) == v) return;
+      if (std::exchange(scratch->tried_by[w], v) == v || !filter_.is_target(w)) return;
       ++compared;
       keep_best(&best, width_, {score(v, w), w});
     };
@@ -165,7 +176,9 @@ class NeighbourDescent {
       });
     });
     SplitMix random(options_.seed, iteration << 32 | v);
-    for (uint64_t i = 0; i < options_.random_joins || best.size() < width_; ++i) offer(random.below(nodes_));
+    if (exact_) std::ranges::for_each(targets_, offer);
+    for (uint64_t i = 0; !exact_ && (i < options_.random_joins || best.size() < width_); ++i)
+      offer(targets_[random.below(static_cast<Node>(targets_.size()))]);
     std::sort_heap(best.begin(), best.end());
     std::ranges::copy(best, list(v).begin());
     comparisons_ += compared;
@@ -188,6 +201,9 @@ class NeighbourDescent {
   const Node nodes_;
   const std::span<const Feature> features_;
   const NearestOptions& options_;
+  const PairFilter& filter_;
+  std::vector<Node> targets_;
+  bool exact_ = false;
   const uint64_t width_;
   std::vector<ScoredNode> lists_;
   std::vector<std::vector<double>> values_;  // by feature, prepared
@@ -202,7 +218,8 @@ double similarity(Metric metric, std::vector<double> a, std::vector<double> b) {
   return compare_prepared(metric, a, b);
 }
 
-Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options) {
+Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options,
+                               const PairFilter& filter) {
   const Node nodes = graph.nodes();
   const bool cosine = options.metric == Metric::kCosine, weighted = !graph.weights.empty();
   std::vector<double> size = filled<double>(nodes);
@@ -228,6 +245,8 @@ Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const Neigh
   const Graph out = simple.graph(), in = reverse.graph();
   std::vector<Node> compared = all_nodes(nodes);
   std::erase_if(compared, [&](Node v) { return out.degree(v) == 0; });
+  const auto sources = std::ranges::count_if(compared, [&](Node v) { return filter.is_source(v); });
+  std::erase_if(compared, [&](Node v) { return !filter.is_target(v); });
 
   const double sign = options.least_similar ? -1 : 1;
   const auto match = [&](Node v, Tally& common, std::vector<ScoredNode>* best) {
@@ -239,7 +258,8 @@ Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const Neigh
     });
     const auto offer = [&](Node w, double sum) {
       const double score = from_common(options.metric, sum, size[v], size[w]);
-      if (w != v && score >= options.cutoff) keep_best(best, options.per_node, {sign * score, w});
+      if (w != v && score >= options.cutoff && filter.is_target(w))
+        keep_best(best, options.per_node, {sign * score, w});
     };
     // All nodes with nothing in common are equally good, so the first few are enough.
     uint64_t strangers = 0;
@@ -251,12 +271,12 @@ Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const Neigh
     common.drain(offer);
   };
   PerThread<Tally> tallies(workers);
-  Matches result{.nodes_compared = compared.size()};
+  Matches result{.nodes_compared = static_cast<uint64_t>(sources)};
   result.lists = build_lists(workers, nodes, 64, 1, 0, [&](const Chunk& chunk, Adjacency* part) {
     std::vector<ScoredNode> best;
     for (Node v = chunk.begin; v < chunk.end; ++v) {
       best.clear();
-      if (out.degree(v) > 0) match(v, tallies.get(chunk, nodes), &best);
+      if (out.degree(v) > 0 && filter.is_source(v)) match(v, tallies.get(chunk, nodes), &best);
       std::sort_heap(best.begin(), best.end());
       for (const ScoredNode& found : best) {
         part->targets.push_back(found.node);
@@ -270,14 +290,14 @@ Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const Neigh
 }
 
 Matches nearest_neighbours(Workers& workers, Node nodes, std::span<const Feature> features,
-                           const NearestOptions& options) {
+                           const NearestOptions& options, const PairFilter& filter) {
   Matches result{.nodes_compared = nodes, .converged = true};
   result.lists.columns.resize(1);
   if (nodes == 0) return result;
-  NeighbourDescent descent(workers, nodes, features, options);
+  NeighbourDescent descent(workers, nodes, features, options, filter);
   const double all = static_cast<double>(nodes) * static_cast<double>(descent.width());
   descent.improve(0);
-  for (result.converged = false; !result.converged && result.iterations < options.iterations;) {
+  for (result.converged = descent.exact(); !result.converged && result.iterations < options.iterations;) {
     const auto changes = static_cast<double>(descent.improve(static_cast<uint64_t>(++result.iterations)));
     result.converged = changes <= options.min_change * all;
     workers.progress(result.converged ? 1 : 1 - changes / all);
@@ -286,7 +306,7 @@ Matches nearest_neighbours(Workers& workers, Node nodes, std::span<const Feature
   for (Node v = 0; v < nodes; ++v) {
     WorkMeter::steps(descent.width() + 1);
     for (const ScoredNode& found : descent.list(v).first(std::min(options.per_node, descent.width()))) {
-      if (found.score < options.cutoff) break;
+      if (found.node == kNoNode || found.score < options.cutoff || !filter.is_source(v)) break;
       result.lists.targets.push_back(found.node);
       result.lists.columns[0].push_back(found.score);
     }

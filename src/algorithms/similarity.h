@@ -21,6 +21,13 @@ enum class Metric : uint8_t {
 // Of two lists: as multisets for the first two metrics, else as vectors of equal length. 0 where it is not defined.
 double similarity(Metric metric, std::vector<double> a, std::vector<double> b);
 
+// Which nodes get matches, and which may be one. By node; empty: all.
+struct PairFilter {
+  std::vector<bool> sources, targets;
+  bool is_source(Node v) const { return sources.empty() || sources[v]; }
+  bool is_target(Node v) const { return targets.empty() || targets[v]; }
+};
+
 // By common neighbours. Loops are ignored, and of parallel relationships the first counts.
 struct NeighbourhoodOptions {
   Metric metric = Metric::kJaccard;  // or kOverlap, kCosine
@@ -35,10 +42,11 @@ struct Matches {
   int64_t iterations = 0;
   bool converged = false;
 };
-Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options);
+Matches similar_neighbourhoods(Workers& workers, const Graph& graph, const NeighbourhoodOptions& options,
+                               const PairFilter& filter = {});
 
 // By properties: the mean similarity of the features, each scaled to lie between 0 and 1. Approximate, by NN-descent
-// (Dong, Charikar and Li 2011).
+// (Dong, Charikar and Li 2011); exact if a filter leaves few pairs.
 struct Feature {
   const Column* column = nullptr;  // without missing values; for kCosine, kEuclidean and kPearson of equal lengths
   Metric metric = Metric::kEuclidean;
@@ -53,6 +61,6 @@ struct NearestOptions {
   uint64_t seed = 0;
 };
 Matches nearest_neighbours(Workers& workers, Node nodes, std::span<const Feature> features,
-                           const NearestOptions& options);
+                           const NearestOptions& options, const PairFilter& filter = {});
 
 }  // namespace graft::algorithms

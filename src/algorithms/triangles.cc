@@ -1,6 +1,7 @@
 #include "algorithms/triangles.h"
 
 #include <atomic>
+#include <iterator>
 
 namespace graft::algorithms {
 namespace {
@@ -103,6 +104,22 @@ std::vector<int64_t> count_triangles(Workers& workers, const Graph& graph, uint6
     if (graph.degree(v) > max_degree) counts[v] = -1;
   }
   return counts;
+}
+
+TriangleCursor::TriangleCursor(Workers& workers, const Graph& graph, uint64_t max_degree)
+    : lists_(toward_higher_degree(workers, graph, max_degree)) {}
+
+bool TriangleCursor::next(std::array<Node, 3>* corners) {
+  const Graph up = lists_.graph();
+  for (; thirds_.empty(); ++edge_) {
+    if (edge_ == up.targets.size()) return false;
+    while (up.offsets[first_ + 1] == edge_) ++first_;
+    std::ranges::set_intersection(up.neighbours(first_), up.neighbours(up.targets[edge_]), std::back_inserter(thirds_));
+  }
+  *corners = {first_, up.targets[edge_ - 1], thirds_.back()};
+  thirds_.pop_back();
+  std::ranges::sort(*corners);
+  return true;
 }
 
 std::vector<double> clustering_coefficients(const Graph& graph, std::span<const int64_t> triangles) {

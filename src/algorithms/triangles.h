@@ -2,6 +2,7 @@
 
 // Triangles. Loops are ignored, and parallel relationships count as one.
 
+#include <array>
 #include <limits>
 #include <vector>
 
@@ -12,6 +13,19 @@ namespace graft::algorithms {
 // By node, in an undirected graph. Nodes with a degree above max_degree are left out, and get -1.
 std::vector<int64_t> count_triangles(Workers& workers, const Graph& graph,
                                      uint64_t max_degree = std::numeric_limits<uint64_t>::max());
+
+// The triangles of an undirected graph, found as they are asked for. max_degree: as above.
+class TriangleCursor {
+ public:
+  TriangleCursor(Workers& workers, const Graph& graph, uint64_t max_degree);
+  bool next(std::array<Node, 3>* corners);  // sorted. False: there are no more
+
+ private:
+  const Adjacency lists_;
+  Node first_ = 0;
+  uint64_t edge_ = 0;         // behind the side at hand
+  std::vector<Node> thirds_;  // the corners opposite to it
+};
 
 // The share of the pairs of a node's neighbours that are connected, in an undirected graph.
 std::vector<double> clustering_coefficients(const Graph& graph, std::span<const int64_t> triangles);

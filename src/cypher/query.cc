@@ -248,6 +248,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     options.procedures = procedures_.get();
     options.nested = this;
     options.language = prepared.language();
+    options.statement = prepared.text();
     for (const Library& library : procedures_->libraries()) {
       if (library.convert_parameter == nullptr) continue;
       for (auto& [name, value] : options.parameters) value = library.convert_parameter(value);

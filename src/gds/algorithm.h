@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gds/operation.h"
@@ -13,13 +14,17 @@
 
 namespace graft::cypher::gds {
 
+enum class Mode : uint8_t { kStream, kStats, kMutate, kWrite };
+
 // What the results are, and so what mutate and write make of them.
 enum class Results : uint8_t {
   kNodeValues,    // a node property
   kSimilarities,  // rows (node1, node2, similarity): a relationship each
-  kPaths,         // rows with path_columns(): a relationship each, from the source to the target
+  kPaths,         // rows as in path_rows.h: a relationship each, from the source to the target
   kTraversal,     // a row (sourceNode, nodeIds, path): a relationship from each node to the next
-  kRows,          // they can only be streamed
+  kTree,          // rows (nodeId, parentId, weight): a relationship from each parent
+  kPairs,         // rows of two ids: a relationship each
+  kRows,          // they cannot be stored
 };
 
 struct Outcome {
@@ -28,11 +33,13 @@ struct Outcome {
   // For kNodeValues.
   std::shared_ptr<Column> values;
   std::vector<bool> omitted;  // by node; empty: none
+  std::string seed_property;  // if that is written, then only where it changes
 };
 
 struct Input {
   Selection& selection;  // outlives the outcome
   algorithms::Workers& workers;
+  Mode mode;
   bool wants_routes = true;  // for kPaths: the nodes and costs along each
 
   algorithms::Graph outgoing() const { return selection.outgoing(workers); }
@@ -44,13 +51,14 @@ struct Computation {
   uint64_t bytes_per_node = 16, bytes_per_relationship = 0;  // roughly, of its arrays with one thread
 };
 
-enum class Weights : uint8_t { kNone, kNotNegative, kAny };
-
 struct Algorithm {
   std::string name;  // without "gds."
   std::string description;
   Results results = Results::kNodeValues;
   std::string_view stream, summary;  // columns(): of stream, and the own ones of the other modes
+  Names without;                     // the usual columns of those modes that it lacks
+  std::vector<Mode> modes{Mode::kStream, Mode::kStats, Mode::kMutate, Mode::kWrite};
+  bool mode_in_name = true;
   Weights weights = Weights::kNone;
   bool needs_undirected = false;
   std::function<Computation(Config&)> configure;  // reads its keys
@@ -59,10 +67,34 @@ struct Algorithm {
 std::vector<Algorithm> centrality_algorithms();
 std::vector<Algorithm> community_algorithms();
 std::vector<Algorithm> path_algorithms();
+std::vector<Algorithm> property_algorithms();    // they read no relationships
 std::vector<Algorithm> similarity_algorithms();  // with the embeddings
+std::vector<Algorithm> structure_algorithms();
+std::vector<Algorithm> tree_algorithms();
 
 // min, max, mean and these percentiles, by nearest rank: 999 is "p999". NaN is left out.
 Value distribution(std::vector<double> values, std::initializer_list<int> per_mille, bool integers);
+
+inline Value size_distribution(std::vector<double> sizes) {
+  return distribution(std::move(sizes), {10, 50, 100, 250, 500, 750, 900, 950, 990, 999}, true);
+}
+
+// row_of(item) for each item, when it is asked for.
+template <class Item>
+RowSource rows_for(std::vector<Item> items, auto row_of) {
+  return [all = std::make_shared<const std::vector<Item>>(std::move(items)), row_of = std::move(row_of),
+          i = size_t{0}](Row* row) mutable {
+    if (i == all->size()) return false;
+    *row = row_of((*all)[i++]);
+    return true;
+  };
+}
+
+inline RowSource pair_rows(const Selection& selection, std::vector<std::pair<Node, Node>> pairs) {
+  return rows_for(std::move(pairs), [&selection](std::pair<Node, Node> pair) {
+    return Row{selection.id(pair.first), selection.id(pair.second)};
+  });
+}
 
 inline Outcome node_values(Column values, std::function<graph::Map()> summary = nullptr) {
   return {.summary = std::move(summary), .values = std::make_shared<Column>(std::move(values))};

@@ -230,7 +230,8 @@ void Projections::update(const std::string& name, const Projection& base,
   Projection changed = *entry->projection;
   change(&changed);
   changed.modified = now;
-  if (changed.types.size() != entry->projection->types.size()) catalog_.forget_derived(*entry, &garbage);
+  if (changed.types.size() != entry->projection->types.size() || changed.labels != entry->projection->labels)
+    catalog_.forget_derived(*entry, &garbage);
   catalog_.store(*entry, std::move(changed), &garbage);
 }
 

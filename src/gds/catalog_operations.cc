@@ -11,17 +11,6 @@
 namespace graft::cypher::gds {
 namespace {
 
-RowSource keep_projection(const Call& call, Projection projection, const Config& config, Stopwatch* watch,
-                          graph::Map row) {
-  projection.configuration = config.effective();
-  row.insert(row.end(), {{"graphName", call.arguments[0]},
-                         {"nodeCount", count_value(projection.nodes())},
-                         {"relationshipCount", count_value(projection.relationships())},
-                         {"projectMillis", watch->lap()}});
-  Projections(call.query).add(call.graph_name(), std::move(projection));
-  return call.row(row);
-}
-
 RowSource project_natively(const Call& call) {
   Stopwatch watch(call.query);
   Config config(call.arguments[3]);
@@ -218,6 +207,20 @@ RowSource list_progress(const Call& call) {
   return rows_from(std::move(rows));
 }
 
+RowSource list_library(const Call& call) {
+  const ProcedureRegistry& registry = *call.query.options().procedures;
+  std::vector<Row> rows;
+  const auto add = [&](const auto& entry, std::string_view type) {
+    if (entry.name.starts_with("gds.") && entry.name != call.procedure.name &&
+        entry.name.find(call.arguments[0].as_string()) != std::string::npos)
+      rows.push_back({Value::string(entry.name), Value::string(entry.description), Value::string(entry.signature),
+                      Value::string(type)});
+  };
+  for (const ProcedureInfo* procedure : registry.all()) add(*procedure, "procedure");
+  for (const FunctionInfo* function : registry.functions()) add(*function, "function");
+  return rows_from(std::move(rows));
+}
+
 void add_library_operations(Operations* all) {
   const auto constant = [](std::vector<Row> rows) {
     return [rows = std::move(rows)](const Call&) { return rows_from(rows); };
@@ -234,6 +237,12 @@ void add_library_operations(Operations* all) {
                 columns("listenAddress :: STRING, enabled :: BOOLEAN, running :: BOOLEAN, versions :: LIST<STRING>"),
                 "Tells clients that there is no Arrow server.", Place::kHere,
                 constant({{Value::string(""), Value::boolean(false), Value::boolean(false), Value::list({})}}));
+  add_operation(all, "gds.license.state", {}, columns("isLicensed :: BOOLEAN, details :: STRING"),
+                "As gds.isLicensed().", Place::kHere,
+                constant({{Value::boolean(false), Value::string("Graft needs no licence key.")}}));
+  add_operation(all, "gds.list", {{"name", "STRING", Value::string("")}},
+                columns("name :: STRING, description :: STRING, signature :: STRING, type :: STRING"),
+                "The gds procedures and functions whose names contain a text.", Place::kHere, list_library);
   add_operation(all, "gds.listProgress",
                 {{"jobId", "STRING?", Value::string("")}, {"showCompleted", "BOOLEAN", Value::boolean(false)}},
                 columns("username :: STRING, jobId :: STRING, taskName :: STRING, progress :: STRING, progressBar :: "
@@ -247,6 +256,17 @@ void add_library_operations(Operations* all) {
 }
 
 }  // namespace
+
+RowSource keep_projection(const Call& call, Projection projection, const Config& config, Stopwatch* watch,
+                          graph::Map row) {
+  projection.configuration = config.effective();
+  row.insert(row.end(), {{"graphName", call.arguments[0]},
+                         {"nodeCount", count_value(projection.nodes())},
+                         {"relationshipCount", count_value(projection.relationships())},
+                         {"projectMillis", watch->lap()}});
+  Projections(call.query).add(call.graph_name(), std::move(projection));
+  return call.row(row);
+}
 
 void add_catalog_operations(Operations* all) {
   const std::string counts = "graphName :: STRING, nodeCount, relationshipCount, projectMillis";
@@ -262,11 +282,12 @@ void add_catalog_operations(Operations* all) {
       .changes_projection = true;
   add_operation(all, "gds.graph.project.estimate", {nodes, relationships, config_input()}, estimate_columns(),
                 "The memory that a projection needs.", Place::kHere, estimate_projection);
-  add_operation(all, "gds.graph.project.cypher",
-                {graph_input(), {"nodeQuery", "STRING", {}}, {"relationshipQuery", "STRING", {}}, config_input()},
-                columns("nodeQuery :: STRING, relationshipQuery :: STRING, " + counts),
-                "Makes a projection from the rows of two queries.", Place::kHere, project_by_queries)
-      .changes_projection = true;
+  Operation& by_queries =
+      add_operation(all, "gds.graph.project.cypher",
+                    {graph_input(), {"nodeQuery", "STRING", {}}, {"relationshipQuery", "STRING", {}}, config_input()},
+                    columns("nodeQuery :: STRING, relationshipQuery :: STRING, " + counts),
+                    "Makes a projection from the rows of two queries.", Place::kHere, project_by_queries);
+  by_queries.changes_projection = by_queries.takes_entities = true;
   add_operation(all, "gds.graph.list", {{"graphName", "STRING?", Value()}},
                 columns("degreeDistribution :: MAP, " + described), "The user's projections, on all members.",
                 Place::kEverywhere, list_projections);

@@ -1,9 +1,7 @@
-#include <cmath>
-#include <numeric>
-
 #include "algorithms/centrality.h"
 #include "gds/algorithm.h"
 #include "gds/native_projection.h"
+#include "gds/scaler.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -17,58 +15,23 @@ Outcome centrality_outcome(std::vector<double> scores, graph::Map summary = {}) 
   return outcome;
 }
 
-enum class Scaler : uint8_t { kNone, kMinMax, kMax, kMean, kLog, kStdScore, kCenter, kL1Norm, kL2Norm };
+enum class Rank : uint8_t { kPage, kArticle, kEigenvector };
 
-Scaler read_scaler(Config& config) {
-  const Names names{"NONE", "MINMAX", "MAX", "MEAN", "LOG", "STDSCORE", "CENTER", "L1NORM", "L2NORM"};
-  const Value given = config.any("scaler");
-  if (given.type() != ValueType::kMap) return static_cast<Scaler>(config.choice("scaler", names));
-  Config inner(given);
-  const auto scaler = static_cast<Scaler>(inner.choice("type", names));
-  inner.finish();
-  return scaler;
-}
-
-void scale_scores(Scaler scaler, std::vector<double>* scores) {
-  if (scaler == Scaler::kNone || scores->empty()) return;
-  const auto [low, high] = std::ranges::minmax(*scores);
-  const auto count = static_cast<double>(scores->size());
-  const double sum = std::accumulate(scores->begin(), scores->end(), 0.0), mean = sum / count;
-  const auto length_from = [&](double origin) {
-    double squares = 0;
-    for (const double score : *scores) squares += (score - origin) * (score - origin);
-    return std::sqrt(squares);
-  };
-  const auto rescale = [&](double origin, double unit) {
-    for (double& score : *scores) score = unit < 1e-15 ? 0 : (score - origin) / unit;
-  };
-  switch (scaler) {
-    case Scaler::kMinMax: return rescale(low, high - low);
-    case Scaler::kMax: return rescale(0, high);
-    case Scaler::kMean: return rescale(mean, high - low);
-    case Scaler::kStdScore: return rescale(mean, length_from(mean) / std::sqrt(count));
-    case Scaler::kCenter: return rescale(mean, 1);
-    case Scaler::kL1Norm: return rescale(0, sum);
-    case Scaler::kL2Norm: return rescale(0, length_from(0));
-    default:
-      for (double& score : *scores) score = std::log(score);
-  }
-}
-
-Computation configure_rank(Config& config, bool article) {
-  const algorithms::PageRankOptions given{.damping = config.number("dampingFactor", 0.85, {0, 1, false, true}),
-                                          .iterations = config.integer("maxIterations", 20, 1),
-                                          .tolerance = config.number("tolerance", 1e-7, kNotNegative)};
-  const auto run = [given, article, ids = config.node_ids("sourceNodes"),
-                    scaler = read_scaler(config)](const Input& in) {
-    std::vector<Node> sources;
-    for (const uint64_t id : ids) sources.push_back(in.selection.node(id, "sourceNodes"));
+Computation configure_rank(Config& config, Rank kind) {
+  const algorithms::PageRankOptions given{
+      .damping = kind == Rank::kEigenvector ? 1 : config.number("dampingFactor", 0.85, {0, 1, false, true}),
+      .iterations = config.integer("maxIterations", 20, 1),
+      .tolerance = config.number("tolerance", 1e-7, kNotNegative)};
+  const auto run = [given, kind, ids = config.node_ids("sourceNodes"), scaler = Scaler(config)](const Input& in) {
+    const std::vector<Node> sources = in.selection.node_set(ids, "sourceNodes");
     const algorithms::Graph graph = in.outgoing();
     algorithms::PageRankOptions options = given;
     options.sources = sources;
-    if (article) options.added_degree = static_cast<double>(graph.targets.size()) / std::max<Node>(graph.nodes(), 1);
-    algorithms::Ranks ranks = algorithms::page_rank(in.workers, graph, in.incoming(), options);
-    scale_scores(scaler, &ranks.scores);
+    if (kind == Rank::kArticle)
+      options.added_degree = static_cast<double>(graph.targets.size()) / std::max<Node>(graph.nodes(), 1);
+    const auto kernel = kind == Rank::kEigenvector ? algorithms::eigenvector : algorithms::page_rank;
+    algorithms::Ranks ranks = kernel(in.workers, graph, in.incoming(), options);
+    scaler.scale(ranks.scores);
     return centrality_outcome(std::move(ranks.scores), {{"ranIterations", Value::integer(ranks.iterations)},
                                                         {"didConverge", Value::boolean(ranks.converged)}});
   };
@@ -130,12 +93,16 @@ std::vector<Algorithm> centrality_algorithms() {
   };
   return {
       scores(
-          "pageRank", "The PageRank of each node.", Weights::kNotNegative,
-          [](Config& config) { return configure_rank(config, false); }, true),
+          "pageRank", "The PageRank of each node.", Weights::kNegativeAsZero,
+          [](Config& config) { return configure_rank(config, Rank::kPage); }, true),
       scores(
-          "articleRank", "PageRank in which nodes with few relationships count for less.", Weights::kNotNegative,
-          [](Config& config) { return configure_rank(config, true); }, true),
-      scores("degree", "The number or weight of each node's relationships.", Weights::kNotNegative, configure_degree),
+          "articleRank", "PageRank in which nodes with few relationships count for less.", Weights::kNegativeAsZero,
+          [](Config& config) { return configure_rank(config, Rank::kArticle); }, true),
+      scores(
+          "eigenvector", "Each node's entry in the leading eigenvector of the graph.", Weights::kNegativeAsZero,
+          [](Config& config) { return configure_rank(config, Rank::kEigenvector); }, true),
+      scores("degree", "The number or weight of each node's relationships.", Weights::kNegativeAsZero,
+             configure_degree),
       scores("betweenness", "How many shortest paths pass through each node.", Weights::kNotNegative,
              configure_betweenness),
       scores("closeness", "The inverse of each node's mean distance from the others.", Weights::kNone,

@@ -98,12 +98,12 @@ struct Naming {
     for (const Node part : parts) ++sizes[part];
     if (consecutive) names.assign(parts.begin(), parts.end());
     Outcome result = node_values(Column::of(std::move(names)));
+    result.seed_property = seed;
     for (size_t v = 0; min_size > 1 && v < parts.size(); ++v)
       result.omitted.push_back(sizes[parts[v]] < static_cast<double>(min_size));
     result.summary = [word = word, sizes = std::move(sizes), summary = std::move(summary)]() mutable {
       summary.emplace_back(word + "Count", count_value(sizes.size()));
-      summary.emplace_back(word + "Distribution",
-                           distribution(sizes, {10, 50, 100, 250, 500, 750, 900, 950, 990, 999}, true));
+      summary.emplace_back(word + "Distribution", size_distribution(sizes));
       return summary;
     };
     return result;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "cypher/runtime/query_context.h"
 
@@ -31,6 +32,15 @@ Names names_in(const Value& value, std::string_view what) {
     if (std::ranges::find(names, item.as_string()) == names.end()) names.emplace_back(item.as_string());
   }
   return names;
+}
+
+uint64_t id_in(const Value& value, std::string_view what) {
+  if (value.type() == ValueType::kInteger) return static_cast<uint64_t>(value.as_integer());
+  if (value.type() != ValueType::kFloat) refuse_type(what, "Node or Integer", value);
+  const double id = value.as_float();
+  if (id != std::trunc(id) || std::abs(id) > 0x1p53)
+    refuse(fmt::format("Value for `{}` was `{}`, but must be a node or its id.", what, id));
+  return static_cast<uint64_t>(static_cast<int64_t>(id));
 }
 
 Value list_of(const Names& names) {
@@ -133,10 +143,8 @@ uint64_t Config::seed(std::string_view key) {
 std::vector<uint64_t> Config::node_ids(std::string_view key) {
   const Value value = any(key, Value::list({}));
   std::vector<uint64_t> ids;
-  for (const Value& item : value.type() == ValueType::kList ? value.items() : std::span(&value, 1)) {
-    if (item.type() != ValueType::kInteger) refuse_type(key, "Node or Integer", item);
-    ids.push_back(static_cast<uint64_t>(item.as_integer()));
-  }
+  for (const Value& item : value.type() == ValueType::kList ? value.items() : std::span(&value, 1))
+    ids.push_back(id_in(item, key));
   return ids;
 }
 

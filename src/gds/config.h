@@ -21,6 +21,7 @@ using Names = std::vector<std::string>;
 [[noreturn]] void refuse(std::string message);  // kArgument
 
 Names names_in(const Value& value, std::string_view what);  // a string or a list of strings
+uint64_t id_in(const Value& value, std::string_view what);  // also a whole float, as JavaScript sends it
 Value list_of(const Names& names);
 std::string quoted(const Names& names);  // ['a', 'b']
 
@@ -33,7 +34,6 @@ inline constexpr Interval kNotNegative{.low = 0}, kPositive{.low = 0, .without_l
 class Config {
  public:
   static constexpr int64_t kMaxCount = std::numeric_limits<int32_t>::max();
-  static constexpr int64_t kMinInteger = std::numeric_limits<int64_t>::min();
   static constexpr int64_t kMaxInteger = std::numeric_limits<int64_t>::max();
 
   explicit Config(const Value& map);  // null: empty
@@ -52,7 +52,7 @@ class Config {
   size_t choice(std::string_view key, const Names& choices);
   uint64_t seed(std::string_view key);
   std::vector<uint64_t> node_ids(std::string_view key);  // one or a list; empty: it is not given
-  uint64_t node_id(std::string_view key) { return static_cast<uint64_t>(integer(key, {}, kMinInteger, kMaxInteger)); }
+  uint64_t node_id(std::string_view key) { return id_in(any(key, std::nullopt), key); }
 
   bool has(std::string_view key) const;
   bool was_read(std::string_view key) const;

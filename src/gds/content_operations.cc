@@ -5,6 +5,7 @@
 #include "gds/native_projection.h"
 #include "gds/operation.h"
 #include "gds/selection.h"
+#include "gds/statement_workers.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -21,10 +22,25 @@ Value read_config(const Call& call, const std::function<void(Config&)>& more = n
   return config.effective();
 }
 
+// For a stream, kEverything stands for the labels that have all the properties, if there are any.
+Names labels_to_stream(const Call& call, const Names& properties) {
+  const Names given = names_in(call.arguments[2], "nodeLabels");
+  const SharedProjection projection = projection_of(call);
+  Names labels = std::ranges::count(given, kEverything) > 0 ? names_of(projection->labels) : Names();
+  for (const std::string& name : properties) {
+    const Names& owners = projection->property_named(name).labels;
+    std::erase_if(labels, [&](const std::string& label) {
+      WorkMeter::steps(owners.size());
+      return std::ranges::count(owners, label) == 0;
+    });
+  }
+  return labels.empty() ? given : labels;
+}
+
 // Some properties of the nodes with some labels.
 struct NodeTable {
-  NodeTable(const Call& call, const Names& names)
-      : selection(call.query, projection_of(call), {.labels = names_in(call.arguments[2], "nodeLabels")}) {
+  NodeTable(const Call& call, const Names& names, Names labels)
+      : selection(call.query, projection_of(call), {.labels = std::move(labels)}) {
     const Projection& projection = selection.projection();
     if (names.empty()) refuse("`nodeProperties` must name at least one property.");
     for (const std::string& name : names) {
@@ -46,7 +62,8 @@ struct NodeTable {
 RowSource stream_node_properties(const Call& call, bool with_names) {
   bool with_labels = false;
   read_config(call, [&](Config& config) { with_labels = config.flag("listNodeLabels"); });
-  const auto table = std::make_shared<const NodeTable>(call, names_in(call.arguments[1], "nodeProperties"));
+  const Names names = names_in(call.arguments[1], "nodeProperties");
+  const auto table = std::make_shared<const NodeTable>(call, names, labels_to_stream(call, names));
   return [table, with_names, with_labels, cell = uint64_t{0}](Row* row) mutable {
     for (const size_t width = table->properties.size(); cell < table->selection.nodes() * width; ++cell) {
       const auto v = static_cast<Node>(cell / width);
@@ -81,7 +98,7 @@ RowSource write_node_properties(const Call& call) {
       names.push_back(name.empty() ? keys.back() : name);
     }
   }
-  const auto table = std::make_shared<const NodeTable>(call, names);
+  const auto table = std::make_shared<const NodeTable>(call, names, names_in(call.arguments[2], "nodeLabels"));
   Names sorted = keys;
   std::ranges::sort(sorted);
   return changes_to_write(
@@ -237,6 +254,25 @@ RowSource make_undirected(const Call& call) {
                      none, computed, configuration}});
 }
 
+RowSource estimate_undirected(const Call& call) {
+  const SharedProjection base = projection_of(call);
+  const std::string name = Config(call.arguments[1]).text("relationshipType", true);
+  const Adjacency& lists = *base->type_named(name == kEverything ? std::string(kUnnamed) : name).lists;
+  return estimate_row(call, base->nodes(), lists.targets.size(), 4 * lists.bytes());
+}
+
+// Algorithms build incoming lists when they need them. This builds them ahead, and they are kept like theirs.
+RowSource index_inverse(const Call& call) {
+  Stopwatch watch(call.query);
+  Selection::Choice choice;
+  const Value configuration =
+      read_config(call, [&](Config& config) { choice.types = config.names("relationshipTypes", choice.types); });
+  Selection selection(call.query, projection_of(call), choice);
+  StatementWorkers workers(call.query, nullptr);
+  const Value count = count_value(selection.incoming(workers).targets.size()), none = Value::integer(0);
+  return rows_from({{count, none, none, none, watch.lap(), configuration}});
+}
+
 RowSource read_one_property(const Call& call) {
   const SharedProjection projection = projection_of(call);
   const Column& column = *projection->property_named(std::string(call.arguments[2].as_string())).column;
@@ -300,6 +336,12 @@ void add_content_operations(Operations* all) {
       "computeMillis, configuration :: MAP",
       "Adds an undirected copy of a relationship type to a projection.", make_undirected)
       ->changes_projection = true;
+  add_operation(all, "gds.graph.relationships.toUndirected.estimate", {graph_input(), config_input()},
+                estimate_columns(), "The memory that an undirected copy needs.", Place::kAtGraph, estimate_undirected);
+  add("relationships.indexInverse", {config_input()},
+      "inputRelationships, mutateMillis, postProcessingMillis, preProcessingMillis, computeMillis, configuration :: "
+      "MAP",
+      "Builds the incoming lists of some relationship types ahead of their use.", index_inverse);
   add_operation(all, "gds.util.nodeProperty",
                 {graph_input(), {"nodeId", "INTEGER", {}}, {"propertyKey", "STRING", {}}, {"nodeLabel", "STRING", {}}},
                 {{"value", "ANY"}}, "", Place::kAtGraph, read_one_property)

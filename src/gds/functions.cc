@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "algorithms/similarity.h"
+#include "base/user_text.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/runtime/nested_statement.h"
 #include "gds/operation.h"
@@ -42,7 +43,7 @@ class ProjectAggregator final : public Aggregator {
                                {"relationshipCount", count_value(projection.relationships())},
                                {"projectMillis", watch_->lap()},
                                {"configuration", configuration_},
-                               {"query", Value::string("")}});
+                               {"query", *configuration_.find("query")}});
     as_function(kName, [&] { Projections(query).add(name_, std::move(projection)); });
     record_effect(query, {std::string(kName), name_, nullptr, {{result}}});
     return result;
@@ -64,6 +65,8 @@ class ProjectAggregator final : public Aggregator {
     undirected_ = config.names("undirectedRelationshipTypes", {});
     config.names("inverseIndexedRelationshipTypes", {});
     config.finish();
+    const std::string_view text = query.options().statement;
+    config.note("query", Value::string(text.substr(0, valid_utf8_bytes(text))));
     configuration_ = config.effective();
     require_free_name(query, name_);
   }
@@ -116,7 +119,7 @@ Value nodes_with_id(QueryContext& query, Arguments args) {
 Value projected_property(QueryContext& query, Arguments args) {
   constexpr std::string_view kName = "gds.util.nodeProperty";
   const Value id = with_ids_for_nodes(args[1]);
-  const Row arguments{Value::string(string_argument(args[0])), Value::integer(integer_argument(id)),
+  const Row arguments{Value::string(string_argument(args[0])), count_value(id_in(id, "nodeId")),
                       Value::string(string_argument(args[2])),
                       Value::string(args.size() > 3 ? string_argument(args[3]) : kEverything)};
   const std::vector<Row> rows = as_function(kName, [&] { return all_rows(perform(query, kName, arguments)); });
@@ -160,6 +163,18 @@ Value euclidean_distance(QueryContext&, Arguments args) {
   return Value::floating(std::sqrt(squares));
 }
 
+Value one_hot_encoding(QueryContext&, Arguments args) {
+  const auto items = [](const Value& list) { return list.is_null() ? std::span<const Value>() : list_argument(list); };
+  const std::span<const Value> selected = items(args[1]);
+  graph::List bits;
+  for (const Value& value : items(args[0])) {
+    WorkMeter::steps(selected.size() + 1);
+    const auto same = [&](const Value& other) { return graph::compare_order(value, other) == 0; };
+    bits.push_back(Value::integer(std::ranges::any_of(selected, same) ? 1 : 0));
+  }
+  return Value::list(std::move(bits));
+}
+
 bool is_finite_number(const Value& value) { return !value.is_null() && std::isfinite(number_argument(value)); }
 
 void add_utility_functions(FunctionTable& t) {
@@ -170,7 +185,8 @@ void add_utility_functions(FunctionTable& t) {
   t.scalar("gds.util.asNodes(nodeIds :: LIST<NUMBER>) :: LIST<NODE>", "List", nodes_with_id,
            "The nodes with these ids, as far as they exist.", kReadsGraph);
   t.scalar(
-      "gds.util.nodeProperty(graphName :: STRING, nodeId :: NODE | INTEGER, propertyKey :: STRING, nodeLabel = * :: "
+      "gds.util.nodeProperty(graphName :: STRING, nodeId :: NODE | INTEGER | FLOAT, propertyKey :: STRING, nodeLabel = "
+      "* :: "
       "STRING) :: ANY",
       "Scalar", projected_property, "A node's property in a projection.", kAnyEffects);
   t.scalar(
@@ -210,6 +226,8 @@ void add_other_functions(FunctionTable& t) {
   t.scalar(
       "gds.isLicensed() :: BOOLEAN", "Scalar", [](QueryContext&, Arguments) { return Value::boolean(false); },
       "False, so that clients do not ask for the features of GDS's licensed edition.");
+  t.scalar("gds.alpha.ml.oneHotEncoding(availableValues :: LIST<ANY>, selectedValues :: LIST<ANY>) :: LIST<ANY>",
+           "List", one_hot_encoding, "For each available value, 1 if it is selected, else 0.", kPure, true);
   add_utility_functions(t);
   add_similarity<Metric::kJaccard>(t, "jaccard", "The size of the intersection of two lists over that of their union.");
   add_similarity<Metric::kOverlap>(t, "overlap", "The size of the intersection of two lists over that of the shorter.");
@@ -227,6 +245,7 @@ const FunctionTable& function_table() {
   static const FunctionTable* const table = [] {
     auto* t = new FunctionTable();
     t->family(add_projection_functions, kAnyEffects);
+    t->family(add_link_prediction_functions, kReadsGraph);
     t->family(add_other_functions, kPure);
     return t;
   }();

@@ -7,7 +7,9 @@ namespace graft::cypher {
 
 void add_gds_library(ProcedureRegistry& registry) {
   gds::add_procedures(registry);
-  registry.add_library({.functions = &gds::function_table(), .state = gds::make_catalog()});
+  gds::add_older_names(registry);
+  registry.add_library(
+      {.functions = &gds::function_table(), .explain_unknown = gds::explain_learning, .state = gds::make_catalog()});
 }
 
 }  // namespace graft::cypher

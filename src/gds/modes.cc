@@ -5,6 +5,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/check.h"
 #include "cypher/functions/made_entities.h"
 #include "gds/algorithm.h"
 #include "gds/native_projection.h"
@@ -13,7 +14,6 @@
 namespace graft::cypher::gds {
 namespace {
 
-enum class Mode : uint8_t { kStream, kStats, kMutate, kWrite };
 constexpr std::string_view kModeNames[] = {"stream", "stats", "mutate", "write"};
 
 // The columns of kPaths.
@@ -26,7 +26,7 @@ struct Request {
     choice.labels = config.names("nodeLabels", choice.labels);
     choice.types = config.names("relationshipTypes", choice.types);
     if (algorithm.weights != Weights::kNone) choice.weight = config.text("relationshipWeightProperty");
-    choice.negative_weights = algorithm.weights == Weights::kAny;
+    choice.weights = algorithm.weights;
     computation = algorithm.configure(config);
     if (mode == Mode::kMutate || mode == Mode::kWrite) read_target(algorithm.results, mode, !estimating);
     if (call.arguments[0].is_null() && !config.was_read("orientation")) {
@@ -41,7 +41,7 @@ struct Request {
   void read_target(Results results, Mode mode, bool mandatory) {
     const std::string prefix(kModeNames[static_cast<size_t>(mode)]);
     if (results != Results::kNodeValues) type = config.text(prefix + "RelationshipType", mandatory);
-    if (results == Results::kNodeValues || results == Results::kSimilarities)
+    if (results == Results::kNodeValues || results == Results::kSimilarities || results == Results::kTree)
       keys.push_back(config.text(prefix + "Property", mandatory));
     if (results == Results::kPaths) keys.emplace_back("totalCost");
     if (mode != Mode::kWrite) return;
@@ -95,7 +95,16 @@ RowSource node_rows(const Selection& selection, const Outcome& outcome) {
 
 // Rows of two ids and a value for each key.
 RowSource relationship_rows(Results results, const Names& keys, RowSource rows) {
-  if (results == Results::kSimilarities) return rows;
+  if (results == Results::kSimilarities || results == Results::kPairs) return rows;
+  if (results == Results::kTree) {
+    return [rows = std::move(rows)](Row* row) {
+      while (rows(row)) {
+        std::swap((*row)[0], (*row)[1]);
+        if ((*row)[0].as_integer() != (*row)[1].as_integer()) return true;  // the root is its own parent
+      }
+      return false;
+    };
+  }
   if (results == Results::kPaths) {
     return [keys, rows = std::move(rows), path = Row()](Row* row) mutable {
       if (!rows(&path)) return false;
@@ -174,7 +183,7 @@ RowSource run_algorithm(const Algorithm& algorithm, Mode mode, const Call& call)
   check_selection(algorithm, mode, request, *selection);
   graph::Map summary{{"preProcessingMillis", watch.lap()}, {"configuration", request.config.effective()}};
   StatementWorkers workers(call.query, &job);
-  Outcome outcome = request.computation.run({*selection, workers, wants_routes(algorithm, mode, call, request)});
+  Outcome outcome = request.computation.run({*selection, workers, mode, wants_routes(algorithm, mode, call, request)});
   job.progress(1);
   call.query.check();
   const auto keeping_selection = [&](RowSource rows) -> RowSource {
@@ -187,6 +196,7 @@ RowSource run_algorithm(const Algorithm& algorithm, Mode mode, const Call& call)
   for (auto& entry : outcome.summary == nullptr ? graph::Map() : outcome.summary()) summary.push_back(std::move(entry));
   summary.emplace_back("postProcessingMillis", watch.lap());
   if (mode == Mode::kWrite) {
+    if (request.keys == Names{outcome.seed_property}) summary.emplace_back(kOnlyChanges, Value::boolean(true));
     return changes_to_write(
         std::move(summary), request.type, request.keys,
         keeping_selection(request.type.empty() ? node_rows(*selection, outcome)
@@ -226,12 +236,13 @@ RowSource estimate_algorithm(const Algorithm& algorithm, Mode mode, const Call& 
 // As in GDS, a path consists of virtual relationships: a projection does not know the ids of the stored ones.
 RowSource with_paths(const ProcedureCall& call, const ProcedureInfo& procedure, RowSource rows) {
   const size_t width = procedure.outputs.size();
-  if (call.yielded != nullptr && !call.yielded->back()) return rows;
-  return [&query = call.query, width, rows = std::move(rows)](Row* row) {
+  const bool costed = width > kPathItself;  // else the last columns are the ids and the path
+  const size_t column = costed ? kPathItself : width - 1;
+  if (call.yielded != nullptr && !(*call.yielded)[column]) return rows;
+  return [&query = call.query, width, costed, column, rows = std::move(rows)](Row* row) {
     if (!rows(row)) return false;
     row->resize(width);
-    const bool costed = width > kPathItself;
-    const Value& ids = (*row)[costed ? kPathNodes : 1];
+    const Value& ids = (*row)[costed ? kPathNodes : column - 1];
     const Value type = Value::string(costed ? "PATH_" + graph::to_text((*row)[kPathIndex]) : "NEXT");
     graph::Path path;
     for (const Value& id : ids.items()) path.nodes.push_back(static_cast<graph::NodeId>(id.as_integer()));
@@ -246,7 +257,7 @@ RowSource with_paths(const ProcedureCall& call, const ProcedureInfo& procedure, 
           make_virtual_relationship(query, Value::node(path.nodes[i - 1]), type, properties, Value::node(path.nodes[i]))
               .as_relationship());
     }
-    row->back() = Value::path(std::move(path));
+    (*row)[column] = Value::path(std::move(path));
     return true;
   };
 }
@@ -261,20 +272,24 @@ std::vector<ProcedureOutput> mode_columns(const Algorithm& algorithm, Mode mode)
     all = "similarityPairs, ";
   }
   if (!algorithm.summary.empty()) all.append(algorithm.summary).append(", ");
-  return columns(all + "postProcessingMillis, preProcessingMillis, computeMillis, configuration :: MAP");
+  auto outputs = columns(all + "postProcessingMillis, preProcessingMillis, computeMillis, configuration :: MAP");
+  std::erase_if(outputs, [&](const ProcedureOutput& o) { return std::ranges::count(algorithm.without, o.name) > 0; });
+  return outputs;
 }
 
 void add_mode(Operations* all, const std::shared_ptr<const Algorithm>& algorithm, Mode mode) {
   constexpr std::string_view kEffects[] = {"", " Returns a summary.", " Adds the result to the projection.",
                                            " Writes the result to the database."};
-  const std::string name = fmt::format("gds.{}.{}", algorithm->name, kModeNames[static_cast<size_t>(mode)]);
+  GRAFT_CHECK(algorithm->results != Results::kRows || mode == Mode::kStream || mode == Mode::kStats);
+  std::string name = "gds." + algorithm->name;
+  if (algorithm->mode_in_name) name.append(".").append(kModeNames[static_cast<size_t>(mode)]);
   Operation& operation =
       add_operation(all, name, {{"graphName", "STRING?", {}}, config_input()}, mode_columns(*algorithm, mode),
                     algorithm->description + std::string(kEffects[static_cast<size_t>(mode)]), Place::kAtGraph,
                     [algorithm, mode](const Call& call) { return run_algorithm(*algorithm, mode, call); });
   operation.changes_projection = mode == Mode::kMutate;
   if (mode == Mode::kWrite) make_writing(&operation);
-  if (operation.info.outputs.back().type == "PATH") operation.finish = with_paths;
+  if (std::ranges::count(operation.info.outputs, "PATH", &ProcedureOutput::type) > 0) operation.finish = with_paths;
   add_operation(all, name + ".estimate",
                 {{"graphNameOrConfiguration", "ANY", {}}, {"algoConfiguration", "MAP", Value::map({})}},
                 estimate_columns(), fmt::format("The memory that {} needs.", name), Place::kAtGraph,
@@ -284,14 +299,11 @@ void add_mode(Operations* all, const std::shared_ptr<const Algorithm>& algorithm
 }  // namespace
 
 void add_algorithm_operations(Operations* all) {
-  for (const auto family : {centrality_algorithms, community_algorithms, path_algorithms, similarity_algorithms}) {
+  for (const auto family : {centrality_algorithms, community_algorithms, path_algorithms, property_algorithms,
+                            similarity_algorithms, structure_algorithms, tree_algorithms}) {
     for (Algorithm& declared : family()) {
       const auto algorithm = std::make_shared<const Algorithm>(std::move(declared));
-      add_mode(all, algorithm, Mode::kStream);
-      if (algorithm->results == Results::kRows) continue;
-      add_mode(all, algorithm, Mode::kStats);
-      add_mode(all, algorithm, Mode::kMutate);
-      if (algorithm->results != Results::kTraversal) add_mode(all, algorithm, Mode::kWrite);
+      for (const Mode mode : algorithm->modes) add_mode(all, algorithm, mode);
     }
   }
 }

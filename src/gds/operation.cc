@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "base/check.h"
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/other_members.h"
 
@@ -92,13 +93,14 @@ Whereabouts find_elsewhere(QueryContext& query, const std::string& name) {
   return found;
 }
 
-RowSource run_at_graph(const Operation& operation, const Call& call) {
-  if (call.arguments[0].type() != ValueType::kString || Projections(call.query).find(call.graph_name()) != nullptr)
-    return operation.run(call);
-  const Whereabouts found = find_elsewhere(call.query, call.graph_name());
-  if (!found.member) refuse_unknown(call.query, call.graph_name(), found.silent);
+RowSource run_at_graph(const Operation& operation, const Call& call, const Value& graph) {
+  if (graph.type() != ValueType::kString) return operation.run(call);
+  const std::string name(graph.as_string());
+  if (Projections(call.query).find(name) != nullptr) return operation.run(call);
+  const Whereabouts found = find_elsewhere(call.query, name);
+  if (!found.member) refuse_unknown(call.query, name, found.silent);
   const auto remote = std::make_shared<RemoteRows>(call, *found.member, env::Duration(0));
-  return [remote, name = call.graph_name()](Row* row) {
+  return [remote, name](Row* row) {
     const Result<bool> more = remote->next(row);
     if (more.ok() || more.error().code != ErrorCode::kUnavailable) return unwrap(more);
     // Not an error that drivers retry: the projection is probably lost, and part of a write may be done.
@@ -109,7 +111,11 @@ RowSource run_at_graph(const Operation& operation, const Call& call) {
 
 RowSource run_in_place(const Operation& operation, const Call& call) {
   if (operation.place == Place::kHere) return operation.run(call);
-  if (operation.place == Place::kAtGraph) return run_at_graph(operation, call);
+  if (operation.place == Place::kAtGraph) return run_at_graph(operation, call, call.arguments[0]);
+  if (operation.place == Place::kAtSource) {
+    require_free_name(call.query, call.graph_name());
+    return run_at_graph(operation, call, call.arguments[1]);
+  }
   std::vector<Row> rows = all_rows(operation.run(call));
   const std::string silent = ask_others(call, [&](uint64_t, Row row) { rows.push_back(std::move(row)); });
   return operation.combine == nullptr ? rows_from(std::move(rows)) : operation.combine(call, rows, silent);
@@ -174,6 +180,9 @@ const Operations& all_operations() {
     auto* made = new Operations();
     add_catalog_operations(made);
     add_content_operations(made);
+    add_subgraph_operations(made);
+    add_generate_operation(made);
+    add_learning_operations(made);
     add_algorithm_operations(made);
     const auto holds = [](const Call& call) {
       return Projections(call.query).find(call.graph_name()) == nullptr ? rows_from({}) : call.row({});
@@ -190,6 +199,7 @@ const Operations& all_operations() {
 void add_procedures(ProcedureRegistry& registry) {
   for (const auto& entry : all_operations()) {
     const Operation& operation = entry.second;
+    GRAFT_CHECK(!operation.takes_entities || operation.place == Place::kHere);
     if (!operation.listed) continue;
     ProcedureInfo info = operation.info;
     info.call = [&operation](const ProcedureCall& call) -> std::unique_ptr<ProcedureRows> {
@@ -209,7 +219,9 @@ RowSource perform(QueryContext& query, std::string_view name, std::vector<Value>
                   const std::vector<bool>* yielded) {
   query.refuse_briefly();
   const Operation& operation = all_operations().find(name)->second;
-  for (Value& argument : arguments) argument = with_ids_for_nodes(argument);
+  for (Value& argument : arguments) {
+    if (!operation.takes_entities) argument = with_ids_for_nodes(argument);
+  }
   if (operation.changes_projection && arguments[0].type() == ValueType::kList) {
     std::vector<Row> rows;
     for (const std::string& graph_name : names_in(arguments[0], "graphName")) {

@@ -22,7 +22,7 @@ Row row_by_name(const graph::Map& values, const std::vector<ProcedureOutput>& ou
 struct Call {
   QueryContext& query;
   const ProcedureInfo& procedure;
-  std::vector<Value> arguments;                // with ids for nodes
+  std::vector<Value> arguments;                // with ids for nodes, unless Operation::takes_entities
   const std::vector<bool>* yielded = nullptr;  // see ProcedureCall; outlives the rows
 
   std::string graph_name() const;  // the first argument
@@ -32,6 +32,7 @@ struct Call {
 enum class Place : uint8_t {
   kHere,
   kAtGraph,     // on the member with the projection that the first argument names; here if that is no string
+  kAtSource,    // makes that projection, on the member with the one that the second argument names
   kEverywhere,  // on all members that answer, with the rows of one after the other
 };
 
@@ -39,6 +40,7 @@ struct Operation {
   ProcedureInfo info;  // without `call`
   Place place = Place::kHere;
   bool changes_projection = false;  // the one that the first argument names
+  bool takes_entities = false;      // its arguments stay as they are; only for kHere
   bool listed = true;               // false: it is no procedure
   std::function<RowSource(const Call&)> run;
   // silent: names the members that did not answer, in whole sentences.
@@ -55,8 +57,11 @@ Operation& add_operation(Operations* all, std::string name, std::vector<Procedur
 inline ProcedureInput graph_input() { return {"graphName", "STRING", {}}; }
 inline ProcedureInput config_input() { return {"configuration", "MAP", Value::map({})}; }
 
-void add_catalog_operations(Operations* all);    // gds.graph.project, list, drop ...
-void add_content_operations(Operations* all);    // gds.graph.nodeProperties.*, relationships.* ...
+void add_catalog_operations(Operations* all);   // gds.graph.project, list, drop ...
+void add_content_operations(Operations* all);   // gds.graph.nodeProperties.*, relationships.* ...
+void add_subgraph_operations(Operations* all);  // gds.graph.filter, sample.*, nodeLabel.*
+void add_generate_operation(Operations* all);
+void add_learning_operations(Operations* all);   // gds.model.*, gds.pipeline.*
 void add_algorithm_operations(Operations* all);  // gds.pageRank.* ...
 
 // Runs an operation's first step in its place.
@@ -69,6 +74,8 @@ Value with_ids_for_nodes(const Value& value);
 // The first step of an operation that writes. Each row of `changes` has a node's id, or with `type` the ids of a new
 // relationship's ends, and then a value for each key; null is left out.
 RowSource changes_to_write(graph::Map summary, const std::string& type, const Names& keys, RowSource changes);
+// Keys of the summary that instruct the second step: to skip the values that nodes already have; to give them a label.
+inline constexpr std::string_view kOnlyChanges = "onlyChanges", kLabelToWrite = "labelToWrite";
 // Its second step commits them in batches, and adds writeMillis and the counts to the summary.
 void make_writing(Operation* operation);
 
@@ -86,11 +93,18 @@ class Stopwatch {
   env::Duration last_;  // by the wall clock, which a repeated transaction reads as it did the first time
 };
 
+// Stores a new projection under the first argument. Returns `row`, with the name, the counts and the time.
+RowSource keep_projection(const Call& call, Projection projection, const Config& config, Stopwatch* watch,
+                          graph::Map row);
+
 // The row of an estimate.
 std::vector<ProcedureOutput> estimate_columns();
 RowSource estimate_row(const Call& call, uint64_t nodes, uint64_t relationships, uint64_t bytes);
 
 void add_procedures(ProcedureRegistry& registry);
+void add_older_names(ProcedureRegistry& registry);
+std::string explain_learning(const UnknownName& unknown, const ProcedureRegistry& registry);  // see Library
+void add_link_prediction_functions(FunctionTable& table);
 const FunctionTable& function_table();
 
 }  // namespace graft::cypher::gds

@@ -1,8 +1,12 @@
+#include <atomic>
 #include <cmath>
+#include <map>
 #include <numbers>
 
 #include "algorithms/paths.h"
+#include "algorithms/walks.h"
 #include "gds/algorithm.h"
+#include "gds/path_rows.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -10,21 +14,6 @@ namespace {
 using algorithms::PathTree;
 
 constexpr uint64_t kTreeBytes = 40;
-
-Value id_list(const Selection& selection, const std::vector<Node>& nodes) {
-  graph::List ids;
-  algorithms::reserve_room(&ids, nodes.size());
-  WorkMeter::steps(nodes.size());
-  for (const Node v : nodes) ids.push_back(selection.id(v));
-  return Value::list(std::move(ids));
-}
-
-Row path_row(const Selection& selection, size_t index, const algorithms::Path& path) {
-  graph::List costs;
-  for (const double cost : path.costs) costs.push_back(Value::floating(cost));
-  return {count_value(index), selection.id(path.nodes.front()), selection.id(path.nodes.back()),
-          costs.back(),       id_list(selection, path.nodes),   Value::list(costs)};
-}
 
 Outcome paths_in_tree(const Input& in, std::shared_ptr<const PathTree> tree, Node source, std::vector<Node> targets) {
   return {[&selection = in.selection, routes = in.wants_routes, tree = std::move(tree), source,
@@ -39,15 +28,6 @@ Outcome paths_in_tree(const Input& in, std::shared_ptr<const PathTree> tree, Nod
   }};
 }
 
-// Sorted, each once.
-std::vector<Node> nodes_with_ids(const Selection& selection, const std::vector<uint64_t>& ids, std::string_view key) {
-  std::vector<Node> nodes;
-  for (const uint64_t id : ids) nodes.push_back(selection.node(id, key));
-  std::ranges::sort(nodes);
-  nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
-  return nodes;
-}
-
 Computation configure_dijkstra(Config& config) {
   const uint64_t from = config.node_id("sourceNode");
   std::vector<uint64_t> ids = config.node_ids("targetNodes");
@@ -55,7 +35,7 @@ Computation configure_dijkstra(Config& config) {
   if (config.any("targetNode"); ids.empty()) ids.push_back(config.node_id("targetNode"));
   const auto run = [from, ids](const Input& in) {
     const Node source = in.selection.node(from, "sourceNode");
-    const std::vector<Node> targets = nodes_with_ids(in.selection, ids, "targetNode");
+    const std::vector<Node> targets = in.selection.node_set(ids, "targetNode");
     const auto tree = std::make_shared<PathTree>(in.outgoing());
     std::vector<Node> reached;
     tree->search(source, [&](Node v) {
@@ -121,7 +101,7 @@ Computation configure_traversal(Config& config, algorithms::Traversal order) {
            depth = config.integer("maxDepth", -1, -1, Config::kMaxInteger)](const Input& in) {
     const Node source = in.selection.node(from, "sourceNode");
     const std::vector<Node> visited = algorithms::traverse(
-        in.outgoing(), order, source, nodes_with_ids(in.selection, ids, "targetNodes"), static_cast<uint64_t>(depth));
+        in.outgoing(), order, source, in.selection.node_set(ids, "targetNodes"), static_cast<uint64_t>(depth));
     return Outcome{rows_from({{in.selection.id(source), id_list(in.selection, visited)}})};
   }};
 }
@@ -148,6 +128,71 @@ Computation configure_all_pairs(Config&) {
   return {run, kTreeBytes};
 }
 
+// Walks are streamed as they are asked for. The other modes count each node's visits.
+Computation configure_walks(Config& config) {
+  constexpr Interval kFactor{1e-100, 1e100};
+  const algorithms::WalkOptions options{.length = config.count("walkLength", 80, 2),
+                                        .return_factor = config.number("returnFactor", 1, kFactor),
+                                        .in_out_factor = config.number("inOutFactor", 1, kFactor),
+                                        .seed = config.seed("randomSeed")};
+  config.integer("walkBufferSize", 1000, 1);
+  const auto run = [options, rounds = config.count("walksPerNode", 10, 1),
+                    ids = config.node_ids("sourceNodes")](const Input& in) {
+    const algorithms::Graph graph = in.outgoing();
+    std::vector<Node> starts =
+        ids.empty() ? algorithms::all_nodes(graph.nodes()) : in.selection.node_set(ids, "sourceNodes");
+    std::erase_if(starts, [&](Node v) { return graph.degree(v) == 0; });
+    const auto walks = std::make_shared<const algorithms::BiasedWalks>(graph, options);
+    if (in.mode == Mode::kStream) {
+      return Outcome{[&selection = in.selection, walks, starts, rounds, i = size_t{0}](Row* row) mutable {
+        if (i / rounds == starts.size()) return false;
+        std::vector<Node> walk;
+        walks->walk(i % rounds, starts[i / rounds], &walk);
+        *row = {id_list(selection, walk)};
+        ++i;
+        return true;
+      }};
+    }
+    std::vector<int64_t> visits = algorithms::filled<int64_t>(graph.nodes());
+    in.workers.for_chunks(static_cast<Node>(starts.size()), 64, [&](const algorithms::Chunk& chunk) {
+      std::vector<Node> walk;
+      for (size_t i = chunk.begin * rounds; i < chunk.end * rounds; ++i) {
+        walks->walk(i % rounds, starts[i / rounds], &walk);
+        for (const Node v : walk) std::atomic_ref(visits[v]).fetch_add(1, std::memory_order_relaxed);
+      }
+    });
+    return node_values(Column::of(std::move(visits)));
+  };
+  return {run, 12, 8};
+}
+
+Computation configure_collapse(Config& config) {
+  const Value templates = config.any("pathTemplates", std::nullopt);
+  const auto is_list_of = [](const Value& list, const auto& fits) {
+    return list.type() == ValueType::kList && list.list_size() > 0 && std::ranges::all_of(list.items(), fits);
+  };
+  const auto is_name = [](const Value& type) { return type.type() == ValueType::kString; };
+  if (!is_list_of(templates, [&](const Value& path) { return is_list_of(path, is_name); }))
+    refuse("`pathTemplates` must be a list of lists of relationship types, such as [['KNOWS', 'LIKES']].");
+  const auto run = [templates, loops = config.flag("allowSelfLoops")](const Input& in) {
+    std::map<std::string, Selection> by_type;
+    std::vector<std::pair<Node, Node>> pairs;
+    for (const Value& path : templates.items()) {
+      std::vector<algorithms::Graph> steps;
+      for (const Value& type : path.items()) {
+        const std::string name(type.as_string());
+        steps.push_back(by_type.try_emplace(name, in.selection.of_type(name)).first->second.outgoing(in.workers));
+      }
+      const Adjacency lists = algorithms::collapse_paths(in.workers, steps, loops);
+      for (Node v = 0; v < in.selection.nodes(); ++v) {
+        for (const Node w : lists.graph().neighbours(v)) pairs.emplace_back(v, w);
+      }
+    }
+    return Outcome{pair_rows(in.selection, std::move(pairs))};
+  };
+  return {run, 24, 20};
+}
+
 }  // namespace
 
 std::vector<Algorithm> path_algorithms() {
@@ -155,9 +200,7 @@ std::vector<Algorithm> path_algorithms() {
     return Algorithm{.name = std::move(name),
                      .description = std::move(description),
                      .results = Results::kPaths,
-                     .stream =
-                         "index, sourceNode, targetNode, totalCost :: FLOAT, nodeIds :: LIST<INTEGER>, "
-                         "costs :: LIST<FLOAT>, path :: PATH",
+                     .stream = kPathColumns,
                      .weights = Weights::kNotNegative,
                      .configure = std::move(configure)};
   };
@@ -166,6 +209,7 @@ std::vector<Algorithm> path_algorithms() {
                      .description = std::move(description),
                      .results = Results::kTraversal,
                      .stream = "sourceNode, nodeIds :: LIST<INTEGER>, path :: PATH",
+                     .modes = {Mode::kStream, Mode::kStats, Mode::kMutate},
                      .configure = [order](Config& config) { return configure_traversal(config, order); }};
   };
   return {
@@ -184,8 +228,21 @@ std::vector<Algorithm> path_algorithms() {
        .description = "The distances between all connected pairs of nodes.",
        .results = Results::kRows,
        .stream = "sourceNodeId, targetNodeId, distance :: FLOAT",
+       .modes = {Mode::kStream},
        .weights = Weights::kNotNegative,
        .configure = configure_all_pairs},
+      {.name = "randomWalk",
+       .description = "Random walks; their result for a node is the number of its visits.",
+       .stream = "nodeIds :: LIST<INTEGER>, path :: PATH",
+       .modes = {Mode::kStream, Mode::kStats, Mode::kMutate},
+       .weights = Weights::kNotNegative,
+       .configure = configure_walks},
+      {.name = "collapsePath",
+       .description = "A relationship between the ends of paths with given types.",
+       .results = Results::kPairs,
+       .without = {"postProcessingMillis"},
+       .modes = {Mode::kMutate},
+       .configure = configure_collapse},
   };
 }
 

@@ -108,6 +108,14 @@ bool is_missing(const Column& column, Node node) {
   return column.of_lists() ? column.begin(node) == column.end(node) : std::isnan(column.number(node));
 }
 
+bool has_values(const ProjectedLabel& label, const Column& column) {
+  for (Node v = 0; v < label.has->size(); ++v) {
+    WorkMeter::steps(1);
+    if ((*label.has)[v] && !is_missing(column, v)) return true;
+  }
+  return false;
+}
+
 void ColumnBuilder::add_number(const Value& number) {
   if (!number.is_number()) {
     refuse(

@@ -25,6 +25,7 @@ inline constexpr std::string_view kUnnamed = "__ALL__";  // the label or type of
 struct ProjectedLabel {
   std::string name;
   std::shared_ptr<const std::vector<bool>> has;  // by node
+  bool operator==(const ProjectedLabel&) const = default;
 };
 
 struct NodeProperty {
@@ -85,6 +86,9 @@ void require_node_count(uint64_t nodes);                              // throws 
 
 Value value_at(const Column& column, Node node);  // null for a missing list
 bool is_missing(const Column& column, Node node);
+
+// Whether a node with the label has a value.
+bool has_values(const ProjectedLabel& label, const Column& column);
 
 // Collects a node property. Integers become floats once there is a float.
 class ColumnBuilder {

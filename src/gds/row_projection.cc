@@ -101,9 +101,13 @@ Projection RowProjection::finish(const Names& undirected_types) && {
     for (size_t v = 0; v < had.size(); ++v) has[position[v]] = had[v];
     projection.labels.push_back({name, std::make_shared<const std::vector<bool>>(std::move(has))});
   }
-  for (const auto& [name, builder] : properties_)
-    projection.properties.push_back(
-        {name, std::make_shared<const Column>(builder.finish(order)), names_of(projection.labels), true});
+  for (const auto& [name, builder] : properties_) {
+    NodeProperty property{name, std::make_shared<const Column>(builder.finish(order)), {}, true};
+    for (const ProjectedLabel& label : projection.labels) {
+      if (has_values(label, *property.column)) property.labels.push_back(label.name);
+    }
+    projection.properties.push_back(std::move(property));
+  }
   if (types_.empty()) entry_for(&types_, kUnnamed);
   for (auto& [name, relationships] : types_) {
     algorithms::EdgeList edges = std::move(relationships.edges);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "gds/native_projection.h"
@@ -46,6 +47,28 @@ Node Selection::node(uint64_t id, std::string_view key) const {
   return found;
 }
 
+std::vector<Node> Selection::node_set(std::span<const uint64_t> ids, std::string_view key) const {
+  std::vector<Node> nodes;
+  for (const uint64_t id : ids) nodes.push_back(node(id, key));
+  std::ranges::sort(nodes);
+  nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
+  return nodes;
+}
+
+std::vector<bool> Selection::with_label(const std::string& name) const {
+  std::vector<bool> has(nodes());
+  if (source_) {
+    const std::optional<graph::LabelId> label = source_->catalog().label(name);
+    if (!label) refuse(fmt::format("Could not find the node label `{}`.", name));
+    return algorithms::tabulate<bool>(nodes(), [&, id = *label](size_t v) { return source_->has_label(ids()[v], id); });
+  }
+  for (const ProjectedLabel* label : projection_->labels_named({name})) {
+    WorkMeter::steps(nodes());
+    for (Node v = 0; v < nodes(); ++v) has[v] = has[v] || (*label->has)[in_projection(v)];
+  }
+  return has;
+}
+
 Names Selection::labels() const {
   Names names;
   for (const ProjectedLabel* label : labels_) names.push_back(label->name);
@@ -61,16 +84,18 @@ Names Selection::directed_types() const {
 }
 
 Graph Selection::derived(std::string_view kind, const std::function<Adjacency()>& make) {
-  const std::string key =
-      fmt::format("{} {} {} {}", kind, quoted(choice_.labels), quoted(choice_.types), choice_.weight);
+  const std::string key = fmt::format("{} {} {} {} {}", kind, weighted() && choice_.weights == Weights::kNegativeAsZero,
+                                      quoted(choice_.labels), quoted(choice_.types), choice_.weight);
   return held_.emplace_back(Projections(query_).derived(*projection_, key, make))->graph();
 }
 
-void Selection::check_weights(const Graph& graph) const {
-  const double lowest = choice_.negative_weights ? -std::numeric_limits<double>::max() : 0;
+bool Selection::check_weights(const Graph& graph) const {
+  const double lowest = choice_.weights != Weights::kNotNegative ? -std::numeric_limits<double>::max() : 0;
   constexpr double kHighest = 1e100;  // so that sums and products stay finite
+  bool negative = false;
   for (Node v = 0; v < graph.nodes() && weighted(); ++v) {
     graph.for_edges(v, [&](Node w, double weight) {
+      negative |= weight < 0;
       if (weight >= lowest && weight <= kHighest) return;
       refuse(fmt::format("The weight `{}` of a relationship from node {} to node {} is {}.", choice_.weight, ids()[v],
                          ids()[w],
@@ -78,6 +103,7 @@ void Selection::check_weights(const Graph& graph) const {
                                             : fmt::format("{}, but must be from 0 to {}", weight, kHighest)));
     });
   }
+  return negative;
 }
 
 Graph Selection::outgoing(algorithms::Workers& workers) {
@@ -87,8 +113,12 @@ Graph Selection::outgoing(algorithms::Workers& workers) {
     parts.push_back(type->lists->graph(weighted() ? type->column(choice_.weight) : Adjacency::kNoColumn));
   const auto unite = [&] { return algorithms::united(workers, projection_->nodes(), parts, all_ ? nullptr : &kept_); };
   const Graph graph = all_ && parts.size() == 1 ? parts[0] : derived("outgoing", unite);
-  check_weights(graph);
-  return outgoing_.emplace(graph);
+  if (!check_weights(graph) || choice_.weights == Weights::kAny) return outgoing_.emplace(graph);
+  return outgoing_.emplace(derived("not negative", [&] {
+    Adjacency lists = unite();
+    for (double& weight : lists.columns[0]) weight = std::max(weight, 0.0);
+    return lists;
+  }));
 }
 
 Graph Selection::incoming(algorithms::Workers& workers) {
@@ -101,7 +131,7 @@ Graph Selection::both_ways(algorithms::Workers& workers) {
   if (undirected()) return graph;
   return derived("both", [&] {
     std::vector<Graph> parts{graph};
-    Selection directed(query_, projection_, {choice_.labels, directed_types(), choice_.weight});
+    Selection directed(query_, projection_, {choice_.labels, directed_types(), choice_.weight, choice_.weights});
     const Adjacency reverse =
         algorithms::transposed(directed_types().size() == types_.size() ? graph : directed.outgoing(workers));
     parts.push_back(reverse.graph());

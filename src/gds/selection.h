@@ -12,12 +12,14 @@
 
 namespace graft::cypher::gds {
 
+enum class Weights : uint8_t { kNone, kNotNegative, kNegativeAsZero, kAny };
+
 class Selection {
  public:
   struct Choice {
     Names labels{std::string(kEverything)}, types{std::string(kEverything)};
-    std::string weight;             // empty: none
-    bool negative_weights = false;  // are allowed
+    std::string weight;  // empty: none
+    Weights weights = Weights::kNotNegative;
   };
   // source: for a projection that was made for this call, where its node properties are read.
   Selection(QueryContext& query, SharedProjection projection, Choice choice,
@@ -29,8 +31,12 @@ class Selection {
   std::span<const uint64_t> ids() const { return all_ ? *projection_->ids : ids_; }
   Value id(Node node) const { return count_value(ids()[node]); }
   Node node(uint64_t id, std::string_view key) const;  // key: of the configuration, for the error
+  std::vector<Node> node_set(std::span<const uint64_t> ids, std::string_view key) const;  // sorted, each once
   Node in_projection(Node node) const { return all_ ? node : kept_[node]; }
   Names labels() const;
+  std::vector<bool> with_label(const std::string& name) const;  // by node
+  std::span<const ProjectedType* const> types() const { return types_; }
+  Selection of_type(const std::string& name) const { return {query_, projection_, {choice_.labels, {name}}}; }
 
   bool weighted() const { return !choice_.weight.empty(); }
   Names directed_types() const;
@@ -47,7 +53,7 @@ class Selection {
 
  private:
   algorithms::Graph derived(std::string_view kind, const std::function<Adjacency()>& make);
-  void check_weights(const algorithms::Graph& graph) const;
+  bool check_weights(const algorithms::Graph& graph) const;  // returns whether one is negative
 
   QueryContext& query_;
   const SharedProjection projection_;

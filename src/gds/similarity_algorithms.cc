@@ -59,7 +59,31 @@ Outcome similarity_outcome(const Selection& selection, algorithms::Matches match
           }};
 }
 
-Computation configure_node_similarity(Config& config) {
+// The keys of the filtered algorithms: each is a label, a node, or a list of nodes.
+class PairChoice {
+ public:
+  PairChoice(Config& config, bool filtered)
+      : sources_(filtered ? config.any(kSourceKey) : Value()), targets_(filtered ? config.any(kTargetKey) : Value()) {}
+  algorithms::PairFilter in(const Selection& selection) const {
+    return {chosen(selection, sources_, kSourceKey), chosen(selection, targets_, kTargetKey)};
+  }
+
+ private:
+  static constexpr std::string_view kSourceKey = "sourceNodeFilter", kTargetKey = "targetNodeFilter";
+
+  static std::vector<bool> chosen(const Selection& selection, const Value& given, std::string_view key) {
+    if (given.is_null()) return {};
+    if (given.type() == ValueType::kString) return selection.with_label(std::string(given.as_string()));
+    std::vector<bool> has(selection.nodes());
+    for (const Value& id : given.type() == ValueType::kList ? given.items() : std::span(&given, 1))
+      has[selection.node(id_in(id, key), key)] = true;
+    return has;
+  }
+
+  Value sources_, targets_;
+};
+
+Computation configure_node_similarity(Config& config, bool filtered) {
   constexpr size_t kDefaultK = 10;
   const size_t top = config.count("topK", kDefaultK, 1), bottom = config.count("bottomK", kDefaultK, 1);
   const size_t top_n = config.count("topN", 0, 0), bottom_n = config.count("bottomN", 0, 0);
@@ -76,9 +100,10 @@ Computation configure_node_similarity(Config& config) {
       .least_similar = least};
   if (options.max_degree < options.min_degree) refuse("`upperDegreeCutoff` must not be below `degreeCutoff`.");
   config.any("useComponents", Value::boolean(false));  // a hint: only nodes with a common neighbour are compared anyway
-  const auto run = [options, top_n, bottom_n](const Input& in) {
-    return similarity_outcome(in.selection, algorithms::similar_neighbourhoods(in.workers, in.outgoing(), options),
-                              top_n + bottom_n, bottom_n != 0);
+  const auto run = [options, top_n, bottom_n, pairs = PairChoice(config, filtered)](const Input& in) {
+    return similarity_outcome(
+        in.selection, algorithms::similar_neighbourhoods(in.workers, in.outgoing(), options, pairs.in(in.selection)),
+        top_n + bottom_n, bottom_n != 0);
   };
   return {run, 48 + 16 * options.per_node, 8};
 }
@@ -105,7 +130,7 @@ NamedMetrics read_metrics(Config& config) {
   return metrics;
 }
 
-Computation configure_knn(Config& config) {
+Computation configure_knn(Config& config, bool filtered) {
   const algorithms::NearestOptions options{.per_node = config.count("topK", 10, 1),
                                            .cutoff = config.number("similarityCutoff", 0, kUnit),
                                            .iterations = config.integer("maxIterations", 100, 1),
@@ -115,7 +140,8 @@ Computation configure_knn(Config& config) {
                                            .seed = config.seed("randomSeed")};
   config.number("perturbationRate", 0, kUnit);
   config.choice("initialSampler", {"UNIFORM", "RANDOMWALK"});
-  const auto run = [options, metrics = read_metrics(config)](const Input& in) {
+  if (filtered) config.flag("seedTargetNodes");  // lists are filled with targets anyway
+  const auto run = [options, metrics = read_metrics(config), pairs = PairChoice(config, filtered)](const Input& in) {
     std::vector<std::shared_ptr<const Column>> held;
     std::vector<algorithms::Feature> features;
     for (const auto& [name, chosen] : metrics) {
@@ -126,8 +152,8 @@ Computation configure_knn(Config& config) {
       if (metric != Metric::kJaccard && metric != Metric::kOverlap) column = in.selection.complete_property(name);
       features.push_back({held.emplace_back(column).get(), metric});
     }
-    return similarity_outcome(in.selection,
-                              algorithms::nearest_neighbours(in.workers, in.selection.nodes(), features, options));
+    return similarity_outcome(in.selection, algorithms::nearest_neighbours(in.workers, in.selection.nodes(), features,
+                                                                           options, pairs.in(in.selection)));
   };
   return {run, 64 * std::max<uint64_t>(options.per_node, 16)};
 }
@@ -194,21 +220,30 @@ Computation configure_node2vec(Config& config) {
 std::vector<Algorithm> similarity_algorithms() {
   constexpr std::string_view kPairs = "node1, node2, similarity :: FLOAT",
                              kEmbedding = "nodeId, embedding :: LIST<FLOAT>";
+  const auto by_neighbours = [&](bool filtered) {
+    return Algorithm{.name = filtered ? "nodeSimilarity.filtered" : "nodeSimilarity",
+                     .description = "For each node, those with the most similar neighbours.",
+                     .results = Results::kSimilarities,
+                     .stream = kPairs,
+                     .summary = "nodesCompared, similarityDistribution :: MAP",
+                     .weights = Weights::kNotNegative,
+                     .configure = [filtered](Config& config) { return configure_node_similarity(config, filtered); }};
+  };
+  const auto by_properties = [&](bool filtered) {
+    return Algorithm{
+        .name = filtered ? "knn.filtered" : "knn",
+        .description = "For each node, approximately those with the most similar properties.",
+        .results = Results::kSimilarities,
+        .stream = kPairs,
+        .summary =
+            "ranIterations, didConverge :: BOOLEAN, nodePairsConsidered, nodesCompared, similarityDistribution :: MAP",
+        .configure = [filtered](Config& config) { return configure_knn(config, filtered); }};
+  };
   return {
-      {.name = "nodeSimilarity",
-       .description = "For each node, those with the most similar neighbours.",
-       .results = Results::kSimilarities,
-       .stream = kPairs,
-       .summary = "nodesCompared, similarityDistribution :: MAP",
-       .weights = Weights::kNotNegative,
-       .configure = configure_node_similarity},
-      {.name = "knn",
-       .description = "For each node, approximately those with the most similar properties.",
-       .results = Results::kSimilarities,
-       .stream = kPairs,
-       .summary =
-           "ranIterations, didConverge :: BOOLEAN, nodePairsConsidered, nodesCompared, similarityDistribution :: MAP",
-       .configure = configure_knn},
+      by_neighbours(false),
+      by_neighbours(true),
+      by_properties(false),
+      by_properties(true),
       {.name = "fastRP",
        .description = "An embedding of each node, by random projection.",
        .stream = kEmbedding,

@@ -8,16 +8,24 @@ namespace graft::cypher::gds {
 namespace {
 
 struct Written {
-  uint64_t relationships = 0, properties = 0;
+  uint64_t relationships = 0, properties = 0, labels = 0;
+};
+
+struct WriteTarget {
+  std::string type, label;  // empty: none
+  Names keys;
+  bool only_changes = false;
 };
 
 // Nodes that were deleted since the projection was made are skipped.
-Written write_changes(QueryContext& query, const std::string& type, const Names& names, const std::vector<Row>& rows) {
+Written write_changes(QueryContext& query, const WriteTarget& target, const std::vector<Row>& rows) {
+  const std::string& type = target.type;
   graph::GraphTransaction& writer = query.writer();
   const size_t ends = type.empty() ? 1 : 2;
   const graph::TypeId type_id = type.empty() ? graph::kNoToken : writer.type(type);
+  const graph::LabelId label = target.label.empty() ? graph::kNoToken : writer.label(target.label);
   std::vector<graph::PropertyKeyId> keys;
-  for (const std::string& name : names) keys.push_back(writer.property_key(name));
+  for (const std::string& name : target.keys) keys.push_back(writer.property_key(name));
   Written written;
   graph::PropertyList properties;
   for (const Row& row : rows) {
@@ -27,7 +35,12 @@ Written write_changes(QueryContext& query, const std::string& type, const Names&
     if (!writer.view().node_exists(start) || (end != start && !writer.view().node_exists(end))) continue;
     properties.clear();
     for (size_t k = 0; k < keys.size(); ++k) {
+      if (target.only_changes && graph::identical(writer.view().node_property(start, keys[k]), row[ends + k])) continue;
       if (!row[ends + k].is_null()) properties.emplace_back(keys[k], row[ends + k]);
+    }
+    if (label != graph::kNoToken) {
+      unwrap(writer.add_label(start, label));
+      ++written.labels;
     }
     if (type.empty()) {
       for (const auto& [key, value] : properties) unwrap(writer.set_node_property(start, key, value));
@@ -64,25 +77,29 @@ RowSource write_in_batches(const ProcedureCall& call, const ProcedureInfo& proce
   Row header;
   require_well_formed(changes(&header) && header.size() == 3 && header[0].type() == ValueType::kMap &&
                       header[1].type() == ValueType::kString);
-  const std::string type(header[1].as_string());
-  const Names keys = names_in(header[2], "keys");
+  const Value* label = header[0].find(kLabelToWrite);
+  require_well_formed(label == nullptr || label->type() == ValueType::kString);
+  const WriteTarget target{std::string(header[1].as_string()), std::string(label == nullptr ? "" : label->as_string()),
+                           names_in(header[2], "keys"), header[0].find(kOnlyChanges) != nullptr};
   Stopwatch watch(call.query);
   Written all;
   while (true) {
-    const std::vector<Row> batch = next_batch(changes, type.empty() ? 1 : 2, keys.size());
+    const std::vector<Row> batch = next_batch(changes, target.type.empty() ? 1 : 2, target.keys.size());
     if (batch.empty()) break;
     Written written;
-    const Status status = call.batches->run([&] { written = write_changes(call.query, type, keys, batch); });
+    const Status status = call.batches->run([&] { written = write_changes(call.query, target, batch); });
     if (!status.ok()) {
-      const bool partly = call.batches->commits() && all.properties + all.relationships > 0;
+      const bool partly = call.batches->commits() && all.properties + all.relationships + all.labels > 0;
       throw_error(status.error().code, status.error().message + (partly ? " (Earlier batches stay written.)" : ""));
     }
     all.relationships += written.relationships;
+    all.labels += written.labels;
     all.properties += written.properties;
   }
   graph::Map summary = header[0].as_map();
   summary.insert(summary.end(), {{"writeMillis", watch.lap()},
                                  {"relationshipsWritten", count_value(all.relationships)},
+                                 {"nodeLabelsWritten", count_value(all.labels)},
                                  {"nodePropertiesWritten", count_value(all.properties)},
                                  {"propertiesWritten", count_value(all.properties)}});
   return rows_from({row_by_name(summary, procedure.outputs)});

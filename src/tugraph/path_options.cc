@@ -72,7 +72,7 @@ class RelationshipQuery {
     std::vector<Expr*> tests = {make(ExprKind::kHasType, {relationship()})};
     tests[0]->labels = arena_->make<LabelExpr>();
     tests[0]->labels->name = *types->emplace(type->as_string()).first;
-    if (const Value* filter = entry.find("property_filter")) {
+    if (const Value* filter = entry.find("property_filter"); filter != nullptr && !filter->is_null()) {
       for (const auto& [key, bounds] : entries_of(*filter))
         for (const auto& [name, bound] : entries_of(bounds)) {
           if (name != "greater_than" && name != "smaller_than") refuse(bounds);
@@ -101,6 +101,7 @@ PathSegment configured_segment(const Value& config, Dialect dialect, Slot relati
   PathSegment segment{.steps = {PathStep{}}};
   segment.rounds.max = std::nullopt;
   for (const auto& [key, value] : config.as_map()) {
+    if (value.is_null()) continue;
     if (key == "maxHops") {
       if (value.type() != ValueType::kInteger || value.as_integer() < 1)
         throw_error(ErrorCode::kArgument, "maxHops must be an integer of 1 or more, not " + graph::to_text(value));

@@ -36,7 +36,7 @@ const IndexDefinition& vertex_vector_index(const ProcedureCall& call) {
 
 int64_t positive_parameter(const Value& parameters, const char* key, int64_t fallback) {
   const Value* value = parameters.find(key);
-  if (value == nullptr) return fallback;
+  if (value == nullptr || value->is_null()) return fallback;
   if (value->type() != ValueType::kInteger || value->as_integer() < 1)
     throw_error(ErrorCode::kArgument, std::string(key) + " must be an integer above 0, not " + graph::to_text(*value));
   return value->as_integer();
@@ -45,7 +45,7 @@ int64_t positive_parameter(const Value& parameters, const char* key, int64_t fal
 // Whether the parameter has the second of its two values; the first is its default.
 bool chooses_second(const Value& parameters, const char* key, const std::string& first, const std::string& second) {
   const Value* value = parameters.find(key);
-  if (value == nullptr || graph::identical(*value, Value::string(first))) return false;
+  if (value == nullptr || value->is_null() || graph::identical(*value, Value::string(first))) return false;
   if (graph::identical(*value, Value::string(second))) return true;
   throw_error(ErrorCode::kArgument,
               std::string(key) + " must be '" + first + "' or '" + second + "', not " + graph::to_text(*value));

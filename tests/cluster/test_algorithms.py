@@ -61,6 +61,37 @@ def test_the_leader_writes_what_another_member_computes(ring):
             assert session.run("MATCH (n:N) RETURN count(n.c), sum(n.d)").values() == [[NODES, float(NODES)]]
 
 
+def test_a_part_is_made_where_its_source_is(ring):
+    holder, asked = ring.followers()
+    holder.query("CALL gds.graph.project('whole', {N: {properties: 'i'}}, 'R')")
+    part = "CALL gds.graph.filter($name, 'whole', 'n.i < 10', '*') YIELD relationshipCount"
+    assert asked.query(part, {"name": "part"}) == [{"relationshipCount": 9}]
+    asked.query("CALL gds.graph.generate('taken', 2, 1)")
+    with pytest.raises(neo4j.exceptions.ClientError, match="'taken' already exists"):
+        ring.leader().query(part, {"name": "taken"})
+    sample = "CALL gds.alpha.graph.sample.rwr('half', 'part', {samplingRatio: 0.5}) YIELD nodeCount"
+    assert asked.query(sample) == [{"nodeCount": 5}]
+    with ring.driver() as driver:
+        driver.execute_query("CALL gds.graph.nodeLabel.write('half', 'Sampled', {nodeFilter: '*'})")
+        assert driver.execute_query("MATCH (n:Sampled) RETURN count(n)").records[0][0] == 5
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "randomWalk.stats(null, {walksPerNode: 2000000000})",
+        "kmeans.stats(null, {nodeLabels: ['N'], nodeProperty: 'i', numberOfRestarts: 2000000000})",
+    ],
+)
+def test_the_time_limit_ends_a_kernel(ring, call):
+    with (
+        ring.leader().driver() as driver,
+        driver.session() as session,
+        pytest.raises(neo4j.exceptions.Neo4jError, match="TimedOut"),
+    ):
+        session.run(neo4j.Query("CALL gds." + call, timeout=0.5)).consume()
+
+
 def test_a_statement_that_is_run_again_projects_once(ring):
     with ring.driver() as driver, driver.session() as session:
         session.run("CREATE (:Counter {n: 0})").consume()
@@ -94,6 +125,14 @@ def test_a_projection_is_its_users_and_goes_with_the_rights(ring):
     assert holder.query("RETURN gds.graph.exists('bobs') AS x") == [{"x": False}]
     with pytest.raises(neo4j.exceptions.Forbidden):
         as_bob(leader, "CALL gds.degree.write('bobs', {writeProperty: 'd'})")
+    with pytest.raises(neo4j.exceptions.Forbidden):
+        as_bob(leader, "CALL gds.graph.nodeLabel.write('bobs', 'N2', {nodeFilter: '*'})")
+    older_name = "CALL gds.alpha.scc.stats('bobs') YIELD componentCount"
+    assert as_bob(holder, older_name) == [1]
+    leader.write("DENY EXECUTE PROCEDURE gds.scc.* ON DBMS TO analyst")
+    ring.wait_applied()
+    with pytest.raises(neo4j.exceptions.Forbidden):
+        as_bob(holder, older_name)
     leader.write("DENY TRAVERSE ON GRAPH * RELATIONSHIPS R TO analyst")
     ring.wait_applied()
     assert as_bob(leader, "RETURN gds.graph.exists('bobs')") == [False]

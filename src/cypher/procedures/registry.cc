@@ -54,11 +54,12 @@ TypeMask mask_of(std::string_view type) {
 }
 
 Value check_argument(const ProcedureInfo& p, const ProcedureInput& input, Value v) {
-  bool nullable = input.type.ends_with("?") || mask_of(input.type) == kAnyMask;
-  if (v.is_null() && nullable) return v;
-  if (v.is_null() && p.null_is_empty) {
-    if (input.type == "MAP") return Value::map({});
-    if (input.type.starts_with("LIST")) return Value::list({});
+  if (v.is_null()) {
+    if (input.type.ends_with("?")) return v;
+    if (p.null_is_empty && input.type == "MAP") return Value::map({});
+    if (p.null_is_empty && input.type.starts_with("LIST")) return Value::list({});
+    if (input.default_value) return *input.default_value;
+    if (mask_of(input.type) == kAnyMask) return v;
   }
   if (v.is_null() || (type_mask(v.type()) & mask_of(input.type)) == 0) {
     throw_error(ErrorCode::kType, "The argument '" + input.name + "' of " + p.name + " must be " + input.type +
@@ -133,6 +134,14 @@ void ProcedureRegistry::add(ProcedureInfo procedure) {
   ++version_;
 }
 
+void ProcedureRegistry::add_alias(std::string_view alias, ProcedureInfo procedure) {
+  procedure.signature = signature_of(procedure);
+  MutexLock lock(mutex_);
+  const bool added = aliases_.emplace(to_lower(alias), std::move(procedure)).second;
+  GRAFT_CHECK(added);
+  ++version_;
+}
+
 void ProcedureRegistry::amend(std::string_view name, const std::function<void(ProcedureInfo&)>& edit) {
   const ProcedureInfo* known = find(name);
   GRAFT_CHECK(known != nullptr);
@@ -150,7 +159,8 @@ const ProcedureInfo* ProcedureRegistry::find(std::string_view name) const {
     if (p->name == name) return p;
     if (alike == nullptr && to_lower(p->name) == lower) alike = p;
   }
-  return alike;
+  const auto alias = aliases_.find(lower);
+  return alike != nullptr || alias == aliases_.end() ? alike : &alias->second;
 }
 
 std::vector<const ProcedureInfo*> ProcedureRegistry::all() const {

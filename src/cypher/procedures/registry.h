@@ -6,6 +6,7 @@
 #include <any>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,7 +33,7 @@ std::string_view mode_name(ProcedureMode mode);  // "READ" ...
 struct ProcedureInput {
   std::string name;
   std::string type;                           // "STRING", "INTEGER", "LIST<STRING>", "ANY" ...
-  std::optional<graph::Value> default_value;  // may be left out
+  std::optional<graph::Value> default_value;  // may be left out, or null
 };
 struct ProcedureOutput {
   std::string name;
@@ -113,6 +114,9 @@ class ProcedureRegistry {
   // Adds a procedure that only reads and has a fixed number of arguments.
   void add_reading(std::string name, std::vector<ProcedureInput> inputs, std::vector<ProcedureOutput> outputs,
                    std::string description, ProcedureFunction call, Effects effects = {Effect::kReadsGraph});
+  // A name that is not listed, under which find() gives this form of a known procedure. The form keeps the procedure's
+  // own name, so the same privileges apply.
+  void add_alias(std::string_view alias, ProcedureInfo procedure);
   // Replaces a known procedure by an edited copy.
   void amend(std::string_view name, const std::function<void(ProcedureInfo&)>& edit);
   const ProcedureInfo* find(std::string_view name) const;  // exact, else case-insensitive; null: none
@@ -145,6 +149,7 @@ class ProcedureRegistry {
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<ProcedureInfo>> owned_ ABSL_GUARDED_BY(mutex_);
   std::vector<const ProcedureInfo*> sorted_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, ProcedureInfo> aliases_ ABSL_GUARDED_BY(mutex_);  // by name in lower case
   uint64_t version_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

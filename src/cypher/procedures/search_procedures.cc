@@ -58,6 +58,7 @@ Page page_of(const Value& options) {
   Page page;
   if (options.is_null()) return page;
   for (const auto& [key, value] : options.as_map()) {
+    if (value.is_null()) continue;
     if (key == "skip") {
       page.skip = count_option(key, value);
     } else if (key == "limit") {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -158,6 +159,7 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   ProcedureContext procedure_context;
   uint64_t transaction_number = 0;                       // the server's, as in SHOW TRANSACTIONS
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
+  std::string_view statement;                            // the same; of a long text only the first bytes
   int nesting = 0;                                       // the nested statements that are running, one within the other
   uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/morsels.h
   bool row_by_row = false;                               // the oracle of tests: boxed values, one row at a time
