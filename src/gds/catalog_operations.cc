@@ -86,6 +86,23 @@ RowSource project_by_queries(const Call& call) {
   return keep_projection(call, std::move(rows).finish({}), config, &watch, queries);
 }
 
+// It runs the queries, and keeps nothing of their rows.
+RowSource estimate_by_queries(const Call& call) {
+  const Value parameters = Config(call.arguments[2]).any("parameters", Value::map({}));
+  if (parameters.type() != ValueType::kMap) refuse("`parameters` must be a map.");
+  ProjectionSize size;
+  read_query(call, call.arguments[0], parameters, {"id", "labels"}, 1, [&](const Row&, const Value& properties) {
+    ++size.nodes;
+    size.bytes += sizeof(uint64_t) * (2 + properties.as_map().size());
+  });
+  read_query(call, call.arguments[1], parameters, {"source", "target", "type"}, 2,
+             [&](const Row&, const Value& properties) {
+               ++size.relationships;
+               size.bytes += sizeof(Node) + sizeof(double) * properties.as_map().size();
+             });
+  return estimate_row(call, size.nodes, size.relationships, size.bytes);
+}
+
 Value described_node_property(const NodeProperty& property) {
   const Column& column = *property.column;
   std::string otherwise = column.of_lists() ? "null" : column.of_floats ? "NaN" : std::to_string(Column::kNoInteger);
@@ -288,6 +305,10 @@ void add_catalog_operations(Operations* all) {
                     columns("nodeQuery :: STRING, relationshipQuery :: STRING, " + counts),
                     "Makes a projection from the rows of two queries.", Place::kHere, project_by_queries);
   by_queries.changes_projection = by_queries.takes_entities = true;
+  add_operation(all, "gds.graph.project.cypher.estimate",
+                {{"nodeQuery", "STRING", {}}, {"relationshipQuery", "STRING", {}}, config_input()}, estimate_columns(),
+                "The memory that a projection from two queries needs.", Place::kHere, estimate_by_queries)
+      .takes_entities = true;
   add_operation(all, "gds.graph.list", {{"graphName", "STRING?", Value()}},
                 columns("degreeDistribution :: MAP, " + described), "The user's projections, on all members.",
                 Place::kEverywhere, list_projections);

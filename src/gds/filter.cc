@@ -22,7 +22,13 @@ class FilterCompiler {
     if (text == kEverything) return algorithms::filled<bool>(count, true);
     Arena arena;
     const std::string source = fmt::format("UNWIND {}\nAS accepted", text);  // the parser takes only statements
-    const Query* query = parse(source, &arena).query;
+    const Query* query = nullptr;
+    try {
+      query = parse(source, &arena).query;
+    } catch (const QueryError& error) {
+      if (error.code != ErrorCode::kSyntax) throw;
+      refuse(fmt::format("The filter `{}` is not an expression.", text));
+    }
     require(query != nullptr && query->parts.size() == 1 && query->parts[0]->clauses.size() == 1);
     const auto* clause = dynamic_cast<const UnwindClause*>(query->parts[0]->clauses[0]);
     require(clause != nullptr);

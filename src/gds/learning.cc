@@ -39,6 +39,20 @@ void add_learning_operations(Operations* all) {
       "pipelineInfo :: MAP, pipelineName :: STRING, pipelineType :: STRING, creationTime :: ZONED DATETIME");
 }
 
+// GDS's client replaces the error for an unknown procedure by its own. So the calls with which training begins are
+// known, though not listed.
+void add_training_refusals(ProcedureRegistry& registry) {
+  for (const char* name : {"gds.beta.pipeline.linkPrediction.create", "gds.beta.pipeline.nodeClassification.create",
+                           "gds.alpha.pipeline.nodeRegression.create", "gds.beta.graphSage.train"}) {
+    registry.add_alias(name, {.name = name,
+                              .inputs = {{"name", "STRING", {}}, config_input()},
+                              .outputs = columns("name :: STRING, modelInfo :: MAP"),
+                              .call = [](const ProcedureCall&) -> std::unique_ptr<ProcedureRows> {
+                                throw_error(ErrorCode::kProcedureNotFound, fmt::format("{}.", kNoLearning));
+                              }});
+  }
+}
+
 std::string explain_learning(const UnknownName& unknown, const ProcedureRegistry&) {
   if (unknown.called_as != CalledAs::kProcedure || !unknown.name.starts_with("gds.")) return {};
   for (const std::string_view part : {".pipeline.", ".model.", ".graphSage.", ".ml."}) {

@@ -103,6 +103,7 @@ RowSource estimate_row(const Call& call, uint64_t nodes, uint64_t relationships,
 
 void add_procedures(ProcedureRegistry& registry);
 void add_older_names(ProcedureRegistry& registry);
+void add_training_refusals(ProcedureRegistry& registry);
 std::string explain_learning(const UnknownName& unknown, const ProcedureRegistry& registry);  // see Library
 void add_link_prediction_functions(FunctionTable& table);
 const FunctionTable& function_table();
