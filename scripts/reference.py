@@ -52,6 +52,8 @@ def procedure_groups(rows: list[Row]) -> dict[str, list[str]]:
 def function_groups(rows: list[Row]) -> dict[str, list[str]]:
     groups = defaultdict(list)
     for row in rows:
+        if row["name"].startswith("gds.linkprediction."):  # aliases, which algorithms.md names
+            continue
         groups["APOC" if row["name"].startswith("apoc.") else row["category"]].append(table_row(row))
     return groups
 

@@ -128,6 +128,10 @@ void add_link_prediction_functions(FunctionTable& table) {
       "gds.alpha.linkprediction.sameCommunity(node1 :: NODE, node2 :: NODE, communityProperty = community :: STRING) "
       ":: FLOAT",
       "Numeric", same_community, "1 if both nodes have the same value of a property, else 0.", std::nullopt, true);
+  // The names in later versions of GDS, which its newer clients call.
+  for (const char* name : {"commonNeighbors", "totalNeighbors", "preferentialAttachment", "adamicAdar",
+                           "resourceAllocation", "sameCommunity"})
+    table.alias(fmt::format("gds.linkprediction.{}", name), fmt::format("gds.alpha.linkprediction.{}", name));
 }
 
 }  // namespace graft::cypher::gds
