@@ -1,10 +1,18 @@
 #include "tools/client/bolt_connection.h"
 
+#include "base/version.h"
+#include "env/posix/clock.h"
+#include "server/bolt/messages.h"
+
 namespace graft::tools {
 namespace {
 
-// A busy server sends a keep-alive every second.
+// A busy Graft sends a keep-alive every second, a busy Neo4j every minute.
 constexpr env::Duration kLongestServerSilence = std::chrono::seconds(20);
+constexpr int kSilencesOfNeo4j = 4;
+
+// Bolt's mark, then 6.0 to 6.1, 5.0 to 5.8 and 4.4.
+constexpr std::string_view kProposedVersions{"\x60\x60\xB0\x17\0\1\1\6\0\x08\x08\5\0\0\4\4\0\0\0\0", 20};
 
 }  // namespace
 
@@ -12,35 +20,82 @@ Result<std::unique_ptr<BoltConnection>> BoltConnection::open(const env::Address&
                                                              const env::ClientCertificate& own) {
   GRAFT_TRY_ASSIGN(auto socket, env::ClientSocket::connect(address, tls, own, kLongestServerSilence));
   std::unique_ptr<BoltConnection> self(new BoltConnection(address, std::move(socket)));
-  GRAFT_TRY(self->socket_->write(self->talk_.take_output()));
-  while (!self->talk_.is_agreed()) {
-    const Status received = self->receive();
-    if (received.ok()) continue;
-    if (received.error().code == ErrorCode::kForbidden) return received.error();
-    return Error{ErrorCode::kUnavailable, "no Bolt server answers there, or it requires TLS (neo4j+s://)"};
-  }
+  GRAFT_TRY(self->shake_hands());
+  self->reader_.set_limit(size_t{1} << 30);  // servers limit what they send
   return self;
 }
 
-Result<server::BoltReply> BoltConnection::ask(std::string_view request, const RowHandler& on_row) {
-  talk_.send(request);
-  if (const Status sent = socket_->write(talk_.take_output()); !sent.ok()) return lose(sent.error());
+Status BoltConnection::shake_hands() {
+  const Error no_bolt{ErrorCode::kUnavailable, "no Bolt server answers there, or it requires TLS (neo4j+s://)"};
+  GRAFT_TRY(socket_->write(kProposedVersions));
+  char answer[4];
+  for (size_t have = 0; have < sizeof answer;) {
+    const Result<size_t> count = socket_->read(answer + have, sizeof answer - have);
+    if (!count.ok()) return count.error().code == ErrorCode::kForbidden ? count.error() : no_bolt;
+    have += *count;
+  }
+  if (answer[0] != 0 || answer[1] != 0) return no_bolt;
+  version_ = {static_cast<uint8_t>(answer[3]), static_cast<uint8_t>(answer[2])};
+  if (version_ < server::BoltVersion{4, 4} || version_ > server::BoltVersion{6, 1})
+    return Error{ErrorCode::kForbidden, "it speaks none of Bolt 4.4 to 6.1: upgrade an older Neo4j to 4.4"};
+  return {};
+}
+
+Status BoltConnection::log_in(const std::string& user, const std::string& password) {
+  using graph::Value;
+  const std::string agent = "graft/" + std::string(kVersion);
+  user_ = user.empty() ? "neo4j" : user;
+  std::string hello = server::bolt_request::hello(agent);
+  if (!version_.has_logon()) {
+    graph::Map fields{{"user_agent", Value::string(agent)},
+                      {"scheme", Value::string("basic")},
+                      {"principal", Value::string(user_)},
+                      {"credentials", Value::string(password)}};
+    if (version_.major == 4) fields.emplace_back("patch_bolt", Value::list({Value::string("utc")}));
+    hello = server::encode_request("HELLO", {Value::map(std::move(fields))});
+  }
+  GRAFT_TRY_ASSIGN(const server::BoltReply greeting, ask(hello));
+  is_graft_ = greeting.text("server").find("-graft.") != std::string_view::npos;
+  sends_instants_ = version_.major > 4 || greeting.body.find("patch_bolt") != nullptr;
+  if (!is_graft_) silences_ = kSilencesOfNeo4j;
+  if (!version_.has_logon()) return {};
+  if (user.empty() && is_graft_) user_ = "admin";
+  GRAFT_TRY(ask(server::bolt_request::logon(user_, password)));
+  return {};
+}
+
+Result<server::BoltReply> BoltConnection::ask(std::string_view request, const RecordHandler& on_record) {
+  std::string chunks;
+  server::append_message(request, &chunks);
+  if (const Status sent = socket_->write(chunks); !sent.ok()) return lose(sent.error());
   while (true) {
-    while (!talk_.has_reply()) {
+    while (next_reply_ == replies_.size()) {
       if (const Status received = receive(); !received.ok()) return lose(received.error());
     }
-    Result<server::BoltReply> reply = server::BoltReply::decode(talk_.take_reply());
+    const std::string& message = replies_[next_reply_++];
+    if (server::is_reply(message, server::ReplyTag::kRecord)) {
+      if (on_record) GRAFT_TRY(on_record(message));
+      continue;
+    }
+    Result<server::BoltReply> reply = server::BoltReply::decode(message);
     if (!reply.ok()) return reply.error().code == ErrorCode::kUnavailable ? lose(reply.error()) : reply.error();
     if (reply->tag == server::ReplyTag::kSuccess) return reply;
-    if (reply->tag != server::ReplyTag::kRecord) return reply->error();
-    if (on_row) GRAFT_TRY(on_row(reply->body.as_list()));
+    return reply->error();
   }
 }
 
 Status BoltConnection::receive() {
+  replies_.clear();
+  next_reply_ = 0;
   char buffer[64 << 10];
-  GRAFT_TRY_ASSIGN(const size_t count, socket_->read(buffer, sizeof buffer));
-  return talk_.receive({buffer, count});
+  const env::PosixClock clock;
+  for (int left = silences_;;) {
+    const env::Duration begun = clock.monotonic();
+    const Result<size_t> count = socket_->read(buffer, sizeof buffer);
+    if (count.ok()) return reader_.feed({buffer, *count}, &replies_);
+    const bool silent = clock.monotonic() - begun > kLongestServerSilence / 2;
+    if (!silent || --left == 0) return count.error();
+  }
 }
 
 Error BoltConnection::lose(const Error& reason) {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
+#include <tuple>
 #include <utility>
 
-#include "base/version.h"
 #include "env/posix/terminal.h"
+#include "tools/client/answer_parts.h"
 
 namespace graft::tools {
 
@@ -32,11 +34,19 @@ Result<Client> Client::connect(const Target& target, Mode mode) {
     return Error{ErrorCode::kInvalidArgument, "--client-key needs its certificate: give --client-cert"};
   if (!target.certificate.chain.empty() && uri.tls == env::ClientTls::kOff)
     return Error{ErrorCode::kInvalidArgument, "--client-cert needs TLS: add +s or +ssc to the scheme of --uri"};
-  const char* given = std::getenv("GRAFT_PASSWORD");
-  std::string password = given != nullptr ? given : env::ask_password("Password of " + target.user + ": ").value_or("");
+  const char* given = std::getenv(target.password_variable);
+  const std::string prompt = target.user.empty() ? "Password at " + target.uri : "Password of " + target.user;
+  std::string password = given != nullptr ? given : env::ask_password(prompt + ": ").value_or("");
   Client client(target, std::move(uri), std::move(password), mode);
   GRAFT_TRY(client.reconnect());
   return client;
+}
+
+Client Client::session_in(std::string_view database) const {
+  Client other(target_, uri_, password_, mode_);
+  other.target_.database = database;
+  other.is_graft_ = is_graft_;
+  return other;
 }
 
 Status Client::reconnect() {
@@ -44,10 +54,12 @@ Status Client::reconnect() {
   bool all_refused = true;  // each reason has its own remedy
   for (const env::Address& address : uri_.addresses) {
     const Status in = log_in(address);
-    if (in.ok()) return uri_.routing ? learn_members(address) : in;
+    if (in.ok() && !uri_.routing) return {};
+    if (in.ok()) return is_graft_ ? learn_members(address) : move_to_neo4j_writer(address);
     if (in.error().code == ErrorCode::kInvalidArgument) return in;
     if (in.error().code == ErrorCode::kUnauthorized)
-      return Error{in.error().code, "the login of " + target_.user + " was refused: check --user and GRAFT_PASSWORD"};
+      return Error{in.error().code,
+                   "the login of " + target_.user + " was refused: check --user and " + target_.password_variable};
     all_refused = all_refused && in.error().code == ErrorCode::kForbidden;
     reasons += (reasons.empty() ? "" : ", ") + address.to_string() + " (" + in.error().message + ")";
   }
@@ -57,9 +69,35 @@ Status Client::reconnect() {
 
 Status Client::log_in(const env::Address& address) {
   GRAFT_TRY_ASSIGN(auto connection, BoltConnection::open(address, uri_.tls, target_.certificate));
-  GRAFT_TRY(connection->ask(bolt_request::hello("graft/" + std::string(kVersion))));
-  GRAFT_TRY(connection->ask(bolt_request::logon(target_.user, password_)));
+  const Status in = connection->log_in(target_.user, password_);
+  if (in.ok() || in.error().code == ErrorCode::kUnauthorized) target_.user = connection->user();
+  GRAFT_TRY(in);
+  if (mode_ == Mode::kWrite && !connection->is_graft())
+    return Error{ErrorCode::kInvalidArgument, address.to_string() + " is not a Graft server: check --uri"};
+  is_graft_ = connection->is_graft();
+  sends_instants_ = connection->sends_instants();
   connection_ = std::move(connection);
+  return {};
+}
+
+// A member of Neo4j's cluster need not hold the database, and only the writer is sure to have its last commit.
+Status Client::move_to_neo4j_writer(const env::Address& current) {
+  const auto reply = connection_->ask(bolt_request::route(current.to_string(), {.database = target_.database}));
+  if (!reply.ok()) {
+    connection_ = nullptr;
+    return reply.error();
+  }
+  std::string writer;
+  std::set<std::string_view> members;
+  for (const graph::Value& servers : items_of(part_of(part_of(reply->body, "rt"), "servers"))) {
+    for (const graph::Value& address : items_of(part_of(servers, "addresses"))) {
+      members.insert(text_of(address));
+      if (text_of(part_of(servers, "role")) == "WRITE") writer = text_of(address);
+    }
+  }
+  // A sole member's address may mean another server here. If the writer cannot be reached, this member has to do.
+  if (const Result<Uri> uri = parse_uri(writer); uri.ok() && members.size() > 1 && uri->addresses.front() != current)
+    std::ignore = log_in(uri->addresses.front());
   return {};
 }
 
@@ -99,12 +137,12 @@ Result<std::vector<graph::List>> Client::system_rows(std::string_view statement)
   return answer;
 }
 
-Status Client::ask(std::string_view request, const RowHandler& on_row) {
+Status Client::ask(std::string_view request, const RecordHandler& on_record) {
   if (connection_ == nullptr) {
     if (in_transaction_) return Error{ErrorCode::kTransactionTerminated, "an earlier error has ended the transaction"};
     GRAFT_TRY(reconnect());
   }
-  const Result<server::BoltReply> answer = connection_->ask(request, on_row);
+  const Result<server::BoltReply> answer = connection_->ask(request, on_record);
   if (!answer.ok()) {
     const bool in_doubt = request == bolt_request::commit() && mode_ == Mode::kWrite && connection_->is_lost();
     connection_ = nullptr;
@@ -112,6 +150,7 @@ Status Client::ask(std::string_view request, const RowHandler& on_row) {
     return Error{ErrorCode::kUnknownOutcome, "the outcome of a commit is unknown: " + answer.error().message};
   }
   if (const std::string_view bookmark = answer->text("bookmark"); !bookmark.empty()) bookmark_ = bookmark;
+  if (const graph::Value* columns = answer->body.find("fields")) columns_ = *columns;
   return {};
 }
 
@@ -122,7 +161,28 @@ bolt_request::Options Client::transaction_options() const {
 
 Status Client::run(std::string_view statement, graph::Map parameters, const RowHandler& on_row) {
   GRAFT_TRY(ask(bolt_request::run(statement, std::move(parameters), transaction_options())));
-  return ask(bolt_request::pull(), on_row);
+  return ask(bolt_request::pull(), [&on_row](std::string_view message) -> Status {
+    if (!on_row) return {};
+    GRAFT_TRY_ASSIGN(const server::BoltReply record, server::BoltReply::decode(message));
+    return on_row(record.body.as_list());
+  });
+}
+
+Status Client::records(std::string_view statement, const RecordHandler& on_record) {
+  GRAFT_TRY(ask(bolt_request::run(statement, {}, transaction_options())));
+  return ask(bolt_request::pull(), on_record);
+}
+
+Result<graph::List> Client::named_rows(std::string_view statement) {
+  graph::List all;
+  GRAFT_TRY(run(statement, {}, [&](const graph::List& row) {
+    const auto names = items_of(columns_);
+    graph::Map named;
+    for (size_t i = 0; i < std::min(names.size(), row.size()); ++i) named.emplace_back(text_of(names[i]), row[i]);
+    all.push_back(graph::Value::map(std::move(named)));
+    return Status();
+  }));
+  return all;
 }
 
 Result<std::vector<graph::List>> Client::rows(std::string_view statement, graph::Map parameters) {

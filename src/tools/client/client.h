@@ -13,19 +13,29 @@
 
 namespace graft::tools {
 
+// Receives a row. Rows cannot hold nodes, relationships or paths: return their parts. An error ends the statement.
+using RowHandler = std::function<Status(const graph::List&)>;
+
 class Client {
  public:
   // kRead stays with the first address that answers. kWrite moves on to the leader if the URI allows that.
+  // Only kRead takes a Neo4j.
   enum class Mode { kRead, kWrite };
 
-  // Takes the password from GRAFT_PASSWORD, or asks for it. Errors name the remedy.
+  // Takes the password from the environment, or asks for it. Errors name the remedy.
   static Result<Client> connect(const Target& target, Mode mode);
+  // Another session with the same login and members, which connects at its first call.
+  Client session_in(std::string_view database) const;
 
   // Runs a statement, as a transaction of its own unless one is open. Rows are streamed: the server waits for a slow
   // handler. Never retried.
   Status run(std::string_view statement, graph::Map parameters = {}, const RowHandler& on_row = {});
   // The same, for few rows.
   Result<std::vector<graph::List>> rows(std::string_view statement, graph::Map parameters = {});
+  // The same, with each row as a map of its columns.
+  Result<graph::List> named_rows(std::string_view statement);
+  // The same, for many rows that other threads decode.
+  Status records(std::string_view statement, const RecordHandler& on_record);
   // The same, for a statement that may run twice: retried like a transaction, and also if its outcome is unknown.
   Result<std::vector<graph::List>> rows_with_retries(std::string_view statement, const graph::Map& parameters);
 
@@ -35,6 +45,9 @@ class Client {
   Status transaction_with_retries(const std::function<Status()>& work);
 
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
+  void forget_bookmark() { bookmark_.clear(); }
+  bool is_graft() const { return is_graft_; }
+  bool sends_instants() const { return sends_instants_; }  // see BoltConnection
 
  private:
   Client(Target target, Uri uri, std::string password, Mode mode)
@@ -42,8 +55,9 @@ class Client {
   Status reconnect();
   Status log_in(const env::Address& address);
   Status learn_members(env::Address current);  // by value: uri_.addresses grows
+  Status move_to_neo4j_writer(const env::Address& current);
   Result<std::vector<graph::List>> system_rows(std::string_view statement);
-  Status ask(std::string_view request, const RowHandler& on_row = {});
+  Status ask(std::string_view request, const RecordHandler& on_record = {});
   server::bolt_request::Options transaction_options() const;
 
   Target target_;
@@ -51,7 +65,8 @@ class Client {
   std::string password_;
   Mode mode_;
   std::unique_ptr<BoltConnection> connection_;  // null after an error
-  bool in_transaction_ = false;
+  bool in_transaction_ = false, is_graft_ = true, sends_instants_ = true;
+  graph::Value columns_;  // of the last statement
   std::string bookmark_;
 };
 

@@ -26,9 +26,10 @@ inline std::string refuse_empty(const std::string& value) { return value.empty()
 
 struct Target {
   std::string uri = "neo4j://127.0.0.1:7687";
-  std::string user = "admin";
-  std::string database;  // empty: the user's home database
+  std::string user = "admin";  // empty: the server's first user
+  std::string database;        // empty: the user's home database
   env::ClientCertificate certificate;
+  const char* password_variable = "GRAFT_PASSWORD";
 
   // app: a CLI::App. A template, so that only programs compile CLI11.
   template <class App>

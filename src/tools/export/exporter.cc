@@ -8,7 +8,7 @@ namespace {
 // Checked outside the export's transaction, which a denial would abort.
 Result<bool> may_export_schema(Client& client) {
   ExportManifest ignored;
-  const Status read = read_schema(client, &ignored);
+  const auto read = read_schema(client, &ignored);
   if (read.ok()) return true;
   if (read.error().code != ErrorCode::kForbidden) return read.error();
   fmt::print(stderr,
@@ -33,14 +33,19 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
     return bad_input("directory {} is not empty (it contains '{}'): give a new or empty one", options.directory,
                      present.front());
   ExportCounts counts;
-  GRAFT_TRY(client.transaction([&]() -> Status {
+  const Status done = read_one_version(client, [&]() -> Status {
     ExportManifest manifest;
     if (with_schema) GRAFT_TRY(read_schema(client, &manifest));
     GRAFT_TRY_ASSIGN(counts, options.format == "cypher" ? export_script(files, client, options, manifest)
                                                         : export_tables(files, client, options, manifest));
     return {};
-  }));
-  return counts;
+  });
+  if (done.ok()) return counts;
+  // A change of the source shows only after the last file, and the files must not pass for a finished export.
+  for (const std::string& last :
+       {options.directory + "/export.json", options.directory + "/graph." + options.extension()})
+    if (const Result<bool> written = files.exists(last); written.ok() && *written) GRAFT_TRY(files.remove(last));
+  return done.error();
 }
 
 }  // namespace graft::tools

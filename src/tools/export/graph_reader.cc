@@ -3,34 +3,45 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <set>
 
+#include "tools/client/answer_parts.h"
 #include "tools/client/progress.h"
-#include "tools/formats/cypher_text.h"
 
 namespace graft::tools {
 namespace {
 
-// Uses JSON, since db.createEdgeLabel requires a field.
-std::string label_schema_statement(const graph::Catalog& catalog, const graph::LabelSchema& schema) {
-  using graph::Value;
-  const bool node = schema.entity == graph::EntityKind::kNode;
-  graph::List fields, pairs;
-  for (const auto& [name, type, optional] : schema.fields)
-    fields.push_back(Value::map(
-        {{"name", Value::string(name)}, {"type", Value::string(type)}, {"optional", Value::boolean(optional)}}));
-  for (const auto& [start, end] : schema.end_labels)
-    pairs.push_back(Value::list({Value::string(start), Value::string(end)}));
-  const std::string& name = node ? catalog.label_name(schema.label_or_type) : catalog.type_name(schema.label_or_type);
-  graph::Map label{{"label", Value::string(name)},
-                   {"type", Value::string(node ? "VERTEX" : "EDGE")},
-                   {"properties", Value::list(fields)}};
-  if (node) label.emplace_back("primary", Value::string(schema.primary));
-  else label.emplace_back("constraints", Value::list(pairs));
-  return create_label_statement(schema.entity, Value::map(label));
+// The bookmark of a read names the last transaction that the database has committed.
+Result<std::string> last_neo4j_commit(Client& client) {
+  client.forget_bookmark();
+  GRAFT_TRY(count_entities(client, graph::EntityKind::kNode));
+  if (client.bookmark().empty())
+    return Error{ErrorCode::kUnsupported, "the server is neither Neo4j nor Graft: it does not tell its last commit"};
+  return client.bookmark();
 }
 
 }  // namespace
+
+Error source_changed() {
+  return {ErrorCode::kConflict, "the database was changed while it was being read: stop its writers, and try again"};
+}
+
+Status read_one_version(Client& client, const std::function<Status()>& read) {
+  if (client.is_graft()) return client.transaction(read);
+  GRAFT_TRY_ASSIGN(const std::string before, last_neo4j_commit(client));
+  Status done = read();
+  if (!done.ok() && done.error().code == ErrorCode::kUnavailable) return done;
+  const Result<std::string> after = last_neo4j_commit(client);
+  if (after.ok() && *after != before) return source_changed();  // which is then the likely cause of an error too
+  return done.ok() && !after.ok() ? after.error() : done;
+}
+
+Result<uint64_t> count_entities(Client& client, graph::EntityKind entity) {
+  const char* pattern = entity == graph::EntityKind::kNode ? "(e)" : "()-[e]->()";
+  GRAFT_TRY_ASSIGN(const auto rows, client.rows(fmt::format("MATCH {} RETURN count(e)", pattern)));
+  if (rows.size() != 1 || rows[0].size() != 1 || rows[0][0].type() != graph::ValueType::kInteger)
+    return malformed_answer();
+  return static_cast<uint64_t>(rows[0][0].as_integer());
+}
 
 Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const std::string& title,
                                const std::function<Status(const ExportedEntity&)>& visit) {
@@ -38,8 +49,8 @@ Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const s
   const bool nodes = entity == graph::EntityKind::kNode;
   const std::string match = nodes ? "MATCH (e) RETURN " : "MATCH ()-[e]->() RETURN ";
   const char* parts = nodes ? "null AS a, null AS b, labels(e)" : "id(startNode(e)), id(endNode(e)), [type(e)]";
-  GRAFT_TRY_ASSIGN(const auto total, client.rows(match + "count(e)"));
-  Progress progress(title, Progress::Unit::kRows, total.at(0)[0].as_integer());
+  GRAFT_TRY_ASSIGN(const uint64_t total, count_entities(client, entity));
+  Progress progress(title, Progress::Unit::kRows, total);
   uint64_t count = 0;
   GRAFT_TRY(client.run(fmt::format("{}id(e), {}, properties(e)", match, parts), {}, [&](const graph::List& row) {
     ExportedEntity read{row[0], row[1], row[2], {}, row[4]};
@@ -51,24 +62,21 @@ Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const s
   return count;
 }
 
-Status read_schema(Client& client, ExportManifest* manifest) {
+Status read_catalog(Client& client, ExportManifest* manifest) {
+  if (!client.is_graft()) return {};
   GRAFT_TRY_ASSIGN(const auto state, client.rows("CALL db.exportCatalog() YIELD catalog, stateSums"));
   GRAFT_TRY_ASSIGN(manifest->catalog, graph::CatalogData::decode(state.at(0)[0].as_bytes()));
   manifest->state_sums = state[0][1].as_string();
-  std::set<std::string, std::less<>> implied;  // constraints implied by a typed schema
-  for (const graph::LabelSchema& schema : manifest->catalog->schemas()) {
-    manifest->schema.push_back(label_schema_statement(*manifest->catalog, schema));
-    if (schema.entity == graph::EntityKind::kNode)
-      implied.insert("primary_key_" + manifest->catalog->label_name(schema.label_or_type));
-  }
-  for (const char* show : {"SHOW CONSTRAINTS YIELD name, createStatement",
-                           "SHOW INDEXES YIELD name, createStatement, owningConstraint, state "
-                           "WHERE owningConstraint IS NULL AND state <> 'FAILED'"}) {
-    GRAFT_TRY_ASSIGN(const auto rules, client.rows(show));
-    for (const graph::List& rule : rules)
-      if (!implied.contains(rule[0].as_string())) manifest->schema.emplace_back(rule[1].as_string());
-  }
   return {};
+}
+
+Result<std::vector<SchemaRule>> read_schema(Client& client, ExportManifest* manifest) {
+  GRAFT_TRY(read_catalog(client, manifest));
+  const auto ask = [&client](const std::string& statement) { return client.named_rows(statement); };
+  GRAFT_TRY_ASSIGN(auto rules, read_schema_rules(ask, manifest->catalog.get()));
+  for (const SchemaRule& rule : rules)
+    if (rule.needless.empty()) manifest->schema.push_back(rule.statement);
+  return rules;
 }
 
 }  // namespace graft::tools

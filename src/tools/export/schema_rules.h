@@ -1,0 +1,30 @@
+#pragma once
+
+// The indexes, constraints and typed schemas of a Graft, or of a Neo4j from 4.4 on, in one form.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "graph/catalog/catalog_data.h"
+
+namespace graft::tools {
+
+struct SchemaRule {
+  std::string title;       // "index `name`"
+  std::string definition;  // without the settings; the same for every server that has the rule
+  graph::Map settings;     // those that affect answers: of a full-text or vector index
+  std::string statement;   // creates it in Graft
+  std::string needless;    // why a copy loses nothing without it; empty: it is needed
+
+  bool is_met_by(const SchemaRule& copy) const;  // which may have further settings
+};
+
+using AskNamedRows = std::function<Result<graph::List>(const std::string& statement)>;  // as Client::named_rows
+
+// In an order in which they can be created. catalog: a Graft's; null for a Neo4j, whose token lookup indexes are not
+// listed, since Graft needs none.
+Result<std::vector<SchemaRule>> read_schema_rules(const AskNamedRows& ask, const graph::CatalogData* catalog);
+
+}  // namespace graft::tools
