@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "cypher/procedures/restore.h"
+#include "env/ordered_tasks.h"
+#include "env/posix/thread_runner.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
 #include "replication/commit/fork_writer.h"
@@ -33,7 +35,7 @@ Status raise_scratch_format(replication::SeedWriter& scratch) {
 DatabaseRestore::~DatabaseRestore() {
   if (id_.is_null() || client_.run("CALL dbms.graph.cancelRestore($id)", {{"id", id_}}).ok()) return;
   const std::string warning =
-      "lgraph_backup: warning: the unfinished database " + unfinished_ + " may be left: restore again, or drop it\n";
+      "warning: the unfinished database " + unfinished_ + " may be left: try again, or drop it\n";
   std::fputs(warning.c_str(), stderr);
 }
 
@@ -75,18 +77,25 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
   graph::IdAllocator ids(view_of(copy));
   Progress progress("sending", Progress::Unit::kRows, entities_in(view_of(source)));
+  env::ThreadRunner sender("sender");
+  env::OrderedTasks<Status> sent(sender);  // the server commits one step while the next is made
   for (graph::CopyPosition at; at.phase != graph::CopyPosition::Phase::kDone;) {
     graph::GraphTransaction transaction(scratch.store().fork(scratch.store().applied().in(copy)), ids, nullptr);
     const uint64_t before = entities_in(transaction.view());
     GRAFT_TRY_ASSIGN(at, graph::copy_step(view_of(source), at, transaction));
     if (!transaction.has_changes()) continue;
     progress.advance(entities_in(transaction.view()) - before);
-    GRAFT_TRY(client_.rows_with_retries("CALL dbms.graph.continueRestore($id, $changes, $sums)",
-                                        {{"changes", graph::Value::bytes(transaction.take_change_set())},
-                                         {"id", id_},
-                                         {"sums", graph::Value::string(server::restored_sums(transaction.view()))}}));
+    graph::Map step{{"changes", graph::Value::bytes(transaction.take_change_set())},
+                    {"id", id_},
+                    {"sums", graph::Value::string(server::restored_sums(transaction.view()))}};
+    if (!sent.empty()) GRAFT_TRY(sent.take());
+    sent.add([this, step = std::move(step)]() -> Status {
+      GRAFT_TRY(client_.rows_with_retries("CALL dbms.graph.continueRestore($id, $changes, $sums)", step));
+      return {};
+    });
     GRAFT_TRY(scratch.commit(transaction.release_fork()));
   }
+  if (!sent.empty()) GRAFT_TRY(sent.take());
   return scratch.store().health();  // damaged pages read as absent
 }
 
@@ -102,6 +111,16 @@ Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source)
   GRAFT_TRY_ASSIGN(const graph::Value name, only_value(rows, graph::ValueType::kString));
   id_ = {};
   return std::string(name.as_string());
+}
+
+Status DatabaseRestore::finish_if(Client& client, const std::function<Status()>& check) {
+  GRAFT_CHECK(replace_);
+  GRAFT_TRY(client.transaction_with_retries([&]() -> Status {
+    GRAFT_TRY(check());
+    return client.run("CALL dbms.graph.finishRestore($id, true, {})", {{"id", id_}});
+  }));
+  id_ = {};
+  return {};
 }
 
 }  // namespace graft::tools

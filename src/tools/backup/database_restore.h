@@ -3,6 +3,7 @@
 // Restores one database into a running cluster (server/admin/restore_procedures.h). Each call is repeated after a
 // change of leader.
 
+#include <functional>
 #include <string>
 
 #include "graph/access/database_records.h"
@@ -25,6 +26,8 @@ class DatabaseRestore {
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
   // A database that replaces none gets the options and states of `source`. Returns its name as stored.
   Result<std::string> finish(const graph::DatabaseRecord& source);
+  // Instead: replaces the database in one transaction with `check`, which reads it through `client`.
+  Status finish_if(Client& client, const std::function<Status()>& check);
 
  private:
   Status learn_names(const std::string& given);
