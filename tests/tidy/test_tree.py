@@ -66,7 +66,7 @@ ROOMS = {
         "http",
         ".",
     ],
-    "tools": ["client", "formats/parquet", "formats", "import", "export", "backup"],
+    "tools": ["client", "formats/parquet", "formats", "export", "backup", "import"],
 }
 
 # The libraries of procedures and functions. They use the engine's inner parts.

@@ -1,4 +1,4 @@
-// lgraph_import: loads files into a new data directory, or into a running database. docs/import.md
+// lgraph_import: loads files or a server's graph into a new data directory, or into a running database. docs/import.md
 
 #include <absl/strings/ascii.h>
 
@@ -17,14 +17,15 @@
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
+#include "tools/import/server_copy.h"
 
 namespace graft::tools {
 namespace {
 
 constexpr const char* kExamples =
     R"(Files are CSV, JSON or Parquet; text may be compressed with gzip, zstd or ZIP.
---from takes an export of lgraph_export or Kuzu, GraphML, node-link JSON, APOC's JSON or CSV,
-and with --online a Cypher dump of Neo4j or Memgraph.
+--from takes the URI of a running Neo4j or Graft, an export of lgraph_export or Kuzu, GraphML,
+node-link JSON, APOC's JSON or CSV, and with --online a Cypher dump of Neo4j or Memgraph.
 
 Examples:
   lgraph_import --to data --nodes person=person.csv --relationships KNOWS=knows.csv
@@ -32,6 +33,7 @@ Examples:
                 --relationships LIVES_IN:person:city=lives_in.parquet
   lgraph_import --to data -c import.json
   lgraph_import --to data --from export
+  lgraph_import --to data --from neo4j://192.0.2.7
   lgraph_import --online --uri neo4j://192.0.2.1 --database sales --relationships KNOWS:person:person=new.csv)";
 
 struct Arguments {
@@ -41,6 +43,7 @@ struct Arguments {
   ImportSource defaults;
   Importer::Options importer;
   Target target;
+  ServerCopy copy;
   bool overwrite = false, dry_run = false;  // TuGraph's
 };
 
@@ -55,8 +58,9 @@ void add_options(CLI::App& app, Arguments& a) {
   auto* nodes = app.add_option("--nodes", a.nodes, "May be repeated")->option_text("[LABEL[:LABEL]...=]FILE[,FILE]...");
   auto* relationships = app.add_option("--relationships", a.relationships, "May be repeated")
                             ->option_text("[TYPE[:START_LABEL:END_LABEL]=]FILE[,FILE]...");
-  auto* from =
-      app.add_option("--from", a.from, "A whole graph: see below")->option_text("PATH")->excludes(nodes, relationships);
+  auto* from = app.add_option("--from", a.from, "A whole graph: see below")
+                   ->option_text("PATH|URI")
+                   ->excludes(nodes, relationships);
   auto* configuration = app.add_option("-c,--config_file", a.configuration, "TuGraph's import configuration")
                             ->option_text("FILE")
                             ->excludes(nodes, relationships, from);
@@ -84,9 +88,38 @@ void add_options(CLI::App& app, Arguments& a) {
   app.add_option("--id-type", a.id_type, "How :ID columns are stored")
       ->transform(CLI::IsMember({"string", "integer"}, CLI::ignore_case))
       ->option_text("string|integer");
-  add_switch(app, "-i,--continue-on-error", a.importer.continue_on_error, "Skip bad rows");
+  add_switch(app, "-i,--continue-on-error", a.importer.continue_on_error,
+             "Skip bad rows, and what Graft cannot hold of a server's graph");
   app.add_option("--bad-rows", a.importer.bad_rows, "Lists the skipped rows")->option_text("FILE [bad-rows.csv]");
   a.target.add_options(app, "With --online: which one; by default the user's home database");
+}
+
+constexpr const char* kCopyOptions = "With --from URI";
+
+void add_copy_options(CLI::App& app, ServerCopy& copy) {
+  app.option_defaults()->group(kCopyOptions);
+  app.add_option("--from-user", copy.source.user,
+                 "By default neo4j, or Graft's admin. The password is read from GRAFT_FROM_PASSWORD or asked for")
+      ->option_text("NAME")
+      ->check(refuse_empty);
+  app.add_option("--from-database", copy.source.database, "By default that user's home database")
+      ->option_text("NAME")
+      ->check(refuse_empty);
+  app.add_option("--from-client-cert", copy.source.certificate.chain, "Like --client-cert")->option_text("FILE");
+  app.add_option("--from-client-key", copy.source.certificate.key, "Like --client-key")->option_text("FILE");
+  app.add_option("--scratch", copy.scratch, "With --online: where the graph is built first; by default TMPDIR or /tmp")
+      ->option_text("DIR");
+}
+
+// An option that is silently ignored would give another graph than the user expects.
+Status check_copy_options(const CLI::App& app, bool copies) {
+  for (const CLI::Option* option : app.get_options())
+    if (!copies && option->count() != 0 && option->get_group() == kCopyOptions)
+      return bad_input("{} needs a server to copy: give --from neo4j://HOST", option->get_name());
+  for (const char* name :
+       {"--skip-column", "--label-column", "--type-column", "--null", "--ignore-empty-strings", "--trim-strings"})
+    if (copies && app.count(name) != 0) return bad_input("a server's graph is copied as it is: leave out {}", name);
+  return {};
 }
 
 // Left out of --help.
@@ -120,8 +153,6 @@ Status check_neo4j_options(const CLI::App& app) {
 
 Result<ImportPlan> make_plan(env::FileSystem& files, Arguments& a) {
   GRAFT_TRY_ASSIGN(a.defaults.text.delimiter, parse_delimiter(a.delimiter));
-  if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
-    return bad_input("--to: {}", problem);
   a.defaults.integer_ids = a.id_type == "integer";
   if (a.no_header) a.defaults.header_kind = ImportSource::Header::kNone;
   if (!a.from.empty()) return plan_whole_graph(files, a.from, a.defaults);
@@ -141,23 +172,49 @@ Status run_script(env::FileSystem& files, const std::string& path, const Argumen
   return {};
 }
 
+Result<Importer::Counts> run_plan(env::FileSystem& files, const ImportPlan& plan, const Arguments& a,
+                                  const std::string& alias) {
+  env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
+  std::unique_ptr<ImportSink> sink;
+  if (a.online) {
+    GRAFT_TRY_ASSIGN(sink, make_online_sink(a.target));
+  } else {
+    GRAFT_TRY_ASSIGN(sink, make_offline_sink(files, a.to, plan, pool, alias));
+  }
+  return Importer(files, pool, *sink, a.importer).run(plan);
+}
+
+Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, Arguments& a, const std::string& alias) {
+  Target& source = a.copy.source;
+  source.uri = a.from;
+  a.copy.continue_on_error = a.importer.continue_on_error;
+  if (a.online) return copy_into_database(files, a.copy, a.target);
+  // The source is the only server here, so the usual login can only be meant for it.
+  if (source.user.empty() && app.count("--user") + app.count("--username") != 0) source.user = a.target.user;
+  if (std::getenv(source.password_variable) == nullptr && std::getenv(a.target.password_variable) != nullptr)
+    source.password_variable = a.target.password_variable;
+  return copy_into_directory(files, a.copy, a.to, alias);
+}
+
 Status run(const CLI::App& app, Arguments& a) {
+  const bool copies = a.from.find("://") != std::string::npos;
+  GRAFT_TRY(check_copy_options(app, copies));
   GRAFT_TRY(check_neo4j_options(app));
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
   if (a.online != a.to.empty()) return bad_input("give either --to DATADIR or --online; --help has examples");
+  if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
+    return bad_input("--to: {}", problem);
   if (!a.password.empty()) setenv("GRAFT_PASSWORD", a.password.c_str(), 1);
   const env::PosixClock clock;
   const env::Duration begun = clock.monotonic();
   env::PosixFileSystem files;
-  GRAFT_TRY_ASSIGN(const ImportPlan plan, make_plan(files, a));
+  GRAFT_TRY_ASSIGN(const ImportPlan plan, copies ? ImportPlan() : make_plan(files, a));
   if (!plan.script.empty()) return run_script(files, plan.script, a);
   GRAFT_TRY_ASSIGN(const std::string alias, a.online ? std::string() : offline_alias(a.target.database));
-  env::ThreadRunner pool("worker", env::processor_count() + 1);  // one may be waiting for the disk
-  GRAFT_TRY_ASSIGN(const auto sink,
-                   a.online ? make_online_sink(a.target) : make_offline_sink(files, a.to, plan, pool, alias));
-  GRAFT_TRY_ASSIGN(const Importer::Counts counts, Importer(files, pool, *sink, a.importer).run(plan));
+  GRAFT_TRY_ASSIGN(const Importer::Counts counts,
+                   copies ? run_copy(files, app, a, alias) : run_plan(files, plan, a, alias));
   fmt::print("Imported {} and {} in {}.\n", counted(counts.nodes, "node"),
              counted(counts.relationships, "relationship"), env::duration_text(clock.monotonic() - begun));
   if (counts.skipped != 0) fmt::print("Skipped {}: see {}.\n", counted(counts.skipped, "bad row"), a.importer.bad_rows);
@@ -172,11 +229,12 @@ Status run(const CLI::App& app, Arguments& a) {
 
 int main(int argc, char** argv) {
   using namespace graft::tools;
-  CLI::App app("Loads nodes and relationships from files.", "lgraph_import");
+  CLI::App app("Loads nodes and relationships from files, or from a running Neo4j or Graft.", "lgraph_import");
   app.footer(kExamples);
   app.set_version_flag("--version", std::string(graft::kVersion));
   Arguments arguments;
   add_options(app, arguments);
+  add_copy_options(app, arguments.copy);
   add_tugraph_options(app, arguments);
   add_neo4j_options(app, arguments);
   CLI11_PARSE(app, argc, argv);

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "cypher/procedures/restore.h"
 #include "cypher/query.h"
@@ -19,22 +20,26 @@ namespace {
 
 using graph::BulkLoader;
 
-class OfflineSink final : public ImportSink {
+// The format comes before the indexes, whose analyzers depend on it. It also keeps older programs off.
+Status write_system_records(replication::SeedWriter& seed, const std::string& alias) {
+  graph::IdAllocator ids{graph::GraphView(seed.store().applied())};
+  graph::GraphTransaction transaction(seed.fork(), ids, nullptr);
+  replication::set_cluster_format(transaction, replication::kNewestFormat);
+  if (!alias.empty()) transaction.set_system_record(graph::alias_key(alias), graph::kDefaultDatabase);
+  return seed.commit(transaction.release_fork());
+}
+
+class OfflineSink final : public DirectorySink {
  public:
-  OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool,
-              std::string alias)
-      : seed_(std::move(seed)),
-        exported_catalog_(plan.catalog),
-        exported_sums_(plan.state_sums),
-        alias_(std::move(alias)),
-        pool_(pool) {}
+  OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool)
+      : seed_(std::move(seed)), exported_catalog_(plan.catalog), exported_sums_(plan.state_sums), pool_(pool) {}
 
   Status change_schema(const std::string& statement) override {
     GRAFT_CHECK(!loader_);
     if (exported_catalog_ != nullptr) return {};  // it has the schema
     graph::IdAllocator ids(view());
     graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
-    GRAFT_TRY(run(statement, transaction));
+    GRAFT_TRY(run(statement, cypher::QueryType::kSchema, transaction));
     return seed_->commit(transaction.release_fork());
   }
 
@@ -77,25 +82,27 @@ class OfflineSink final : public ImportSink {
     return {};
   }
 
-  Status finish() override {
+  Status build() override {
+    if (std::exchange(built_, true)) return {};
     GRAFT_TRY(with_progress("linking", &BulkLoader::link));
-    GRAFT_TRY(with_progress("indexing", &BulkLoader::build_indexes));
+    return with_progress("indexing", &BulkLoader::build_indexes);
+  }
+  replication::SeedWriter& seed() override { return *seed_; }
+
+  Result<graph::List> named_rows(const std::string& statement) override {
+    graph::IdAllocator ids(view());
+    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    return run(statement, cypher::QueryType::kRead, transaction);
+  }
+
+  Status finish() override {
+    GRAFT_TRY(build());
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
-    GRAFT_TRY(write_system_records());
     return seed_->finish();
   }
 
  private:
   graph::GraphView view() const { return graph::GraphView(seed_->store().applied()); }
-
-  Status write_system_records() {
-    graph::IdAllocator ids(view());
-    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
-    // The indexes were built in this program's format, which an older program must not take for its own.
-    replication::set_cluster_format(transaction, replication::kNewestFormat);
-    if (!alias_.empty()) transaction.set_system_record(graph::alias_key(alias_), graph::kDefaultDatabase);
-    return seed_->commit(transaction.release_fork());
-  }
 
   BulkLoader& loader() {
     if (!loader_)
@@ -103,10 +110,10 @@ class OfflineSink final : public ImportSink {
     return *loader_;
   }
 
-  Status run(const std::string& statement, graph::GraphTransaction& transaction) {
+  Result<graph::List> run(const std::string& statement, cypher::QueryType type, graph::GraphTransaction& transaction) {
     const auto prepared = engine_->prepare(statement, transaction.view());
     if (const auto* error = std::get_if<cypher::QueryError>(&prepared)) return Error{error->code, error->message};
-    if (std::get<0>(prepared)->type() != cypher::QueryType::kSchema) return bad_input("this is not a schema statement");
+    if (std::get<0>(prepared)->type() != type) return bad_input("this is not a schema statement");
     const env::PosixClock clock;
     env::KernelRandom random;
     cypher::ExecutionOptions options;
@@ -114,8 +121,16 @@ class OfflineSink final : public ImportSink {
     options.random = &random;
     options.procedure_context = {&transaction.view(), &transaction};
     const auto execution = engine_->start(std::get<0>(prepared), transaction.view(), &transaction, std::move(options));
-    for (bool done = false; !done;) GRAFT_TRY(execution->next(1, &done));
-    return {};
+    graph::List rows;
+    for (bool done = false; !done;) {
+      GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution->next(1, &done));
+      for (auto value = batch.values.begin(); value != batch.values.end();) {
+        graph::Map row;
+        for (const std::string& column : std::get<0>(prepared)->columns()) row.emplace_back(column, *value++);
+        rows.push_back(graph::Value::map(std::move(row)));
+      }
+    }
+    return rows;
   }
 
   Status with_progress(const char* title, Status (BulkLoader::*step)(const BulkLoader::OnProgress&)) {
@@ -142,21 +157,23 @@ class OfflineSink final : public ImportSink {
 
   const std::unique_ptr<replication::SeedWriter> seed_;
   const std::shared_ptr<const graph::CatalogData> exported_catalog_;
-  const std::string exported_sums_, alias_;
+  const std::string exported_sums_;
   env::TaskRunner& pool_;
   const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
   std::optional<BulkLoader> loader_;                           // once the schema is complete
   std::shared_ptr<const std::vector<std::string>> key_names_;  // of the last batch
   std::vector<graph::PropertyKeyId> key_tokens_;
+  bool built_ = false;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<ImportSink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
-                                                      const ImportPlan& plan, env::TaskRunner& pool,
-                                                      std::string alias) {
+Result<std::unique_ptr<DirectorySink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
+                                                         const ImportPlan& plan, env::TaskRunner& pool,
+                                                         const std::string& alias) {
   GRAFT_TRY_ASSIGN(auto seed, replication::SeedWriter::create(files, directory));
-  return {std::make_unique<OfflineSink>(std::move(seed), plan, pool, std::move(alias))};
+  GRAFT_TRY(write_system_records(*seed, alias));
+  return {std::make_unique<OfflineSink>(std::move(seed), plan, pool)};
 }
 
 Result<std::string> offline_alias(const std::string& database) {

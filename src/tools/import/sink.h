@@ -3,6 +3,7 @@
 // The destination of imported rows. One thread; methods are called in declaration order.
 
 #include "env/task_runner.h"
+#include "replication/recovery/seed.h"
 #include "tools/client/client.h"
 #include "tools/import/row_parser.h"
 
@@ -24,11 +25,20 @@ class ImportSink {
   virtual Status finish() = 0;
 };
 
+// A sink whose graph can be examined before it is kept.
+class DirectorySink : public ImportSink {
+ public:
+  // After the last add(): makes the graph the seed's applied version. finish() does so if nobody has.
+  virtual Status build() = 0;
+  virtual replication::SeedWriter& seed() = 0;
+  virtual Result<graph::List> named_rows(const std::string& statement) = 0;  // of a read, like Client's
+};
+
 // A new data directory, which is removed again unless finish() succeeds. With the plan's catalog the entities keep
 // their ids, and finish() compares the state sums. alias: a further name of its database, or empty.
-Result<std::unique_ptr<ImportSink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
-                                                      const ImportPlan& plan, env::TaskRunner& pool,
-                                                      std::string alias = {});
+Result<std::unique_ptr<DirectorySink>> make_offline_sink(env::FileSystem& files, const std::string& directory,
+                                                         const ImportPlan& plan, env::TaskRunner& pool,
+                                                         const std::string& alias = {});
 // The alias under which a new directory's database answers to that name; empty if it needs none.
 Result<std::string> offline_alias(const std::string& database);
 // Fails unless the target's database exists and is the present.

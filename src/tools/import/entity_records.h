@@ -1,0 +1,37 @@
+#pragma once
+
+// Nodes and relationships as a server streams them. Any thread.
+
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/import/row_parser.h"
+
+namespace graft::tools {
+
+const char* entity_statement(graph::EntityKind entity);
+
+// RECORD messages of that statement.
+struct EntityRecords {
+  std::string bytes;
+  std::vector<size_t> sizes;
+};
+
+// The values of one key that Graft cannot hold.
+struct RefusedValues {
+  uint64_t count = 0;
+  std::string first;  // its entity and the reason
+};
+
+struct DecodedEntities {
+  ImportBatch batch;                             // with the source's ids, as GraphDigest takes them
+  std::map<std::string, RefusedValues> refused;  // by key; they are not in the batch
+  std::set<std::string> zoned_keys;              // those with a date-time in a named zone
+};
+
+Result<DecodedEntities> decode_entities(graph::EntityKind entity, const EntityRecords& records);
+
+}  // namespace graft::tools

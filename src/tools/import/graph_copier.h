@@ -1,0 +1,53 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/export/graph_reader.h"
+#include "tools/import/entity_records.h"
+#include "tools/import/graph_digest.h"
+#include "tools/import/importer.h"
+
+namespace graft::tools {
+
+// Builds a server's graph and schema in a sink, and compares them with what the server has sent. The server streams
+// each entity once; the pool decodes and digests them meanwhile.
+class GraphCopier {
+ public:
+  // continue_on_error: leaves out the rules and values that Graft cannot hold.
+  GraphCopier(Client& source, DirectorySink& sink, env::TaskRunner& pool, bool continue_on_error)
+      : source_(source), sink_(sink), pool_(pool), continue_on_error_(continue_on_error) {}
+
+  Result<Importer::Counts> run();  // does not finish the sink
+  void print_comparison() const;   // after a run that has succeeded
+
+ private:
+  struct Prepared {
+    DecodedEntities entities;
+    GraphDigest digest;
+  };
+
+  Status read();
+  Status copy_schema(std::vector<SchemaRule> rules);
+  Status copy_entities(graph::EntityKind entity, uint64_t* count);
+  Result<Prepared> prepare(graph::EntityKind entity, const EntityRecords& records) const;
+  Status load(graph::EntityKind entity, Prepared prepared);
+  Status compare();
+
+  Client& source_;
+  DirectorySink& sink_;
+  env::TaskRunner& pool_;
+  const bool continue_on_error_;
+  Importer::Counts counts_;
+  std::vector<SchemaRule> rules_;  // that were created
+  GraphDigest sent_;
+  IdSpace nodes_;                     // by the source's ids
+  std::vector<uint64_t> source_ids_;  // the reverse
+  std::vector<std::string> rules_left_out_;
+  std::map<std::string, RefusedValues> values_left_out_;
+  std::set<std::string> zoned_keys_;
+};
+
+}  // namespace graft::tools
