@@ -52,27 +52,26 @@ fn run(options: Options) -> ExitCode {
     let interactive =
         options.statement.is_none() && file.is_none() && !options.non_interactive && io::stdin().is_terminal();
     let question = format!("Password of {}: ", options.user);
-    let (mut tries, password) = match options.password.map_or_else(|| std::env::var("GRAFT_PASSWORD"), Ok) {
-        Ok(password) => (1, password),
-        Err(_) => match terminal::password(&question) {
-            Ok(Some(password)) => (LOGIN_TRIES, password),
-            Ok(None) => return ExitCode::from(130),
-            Err(_) => return wrong_use("no terminal to ask for the password: set GRAFT_PASSWORD"),
-        },
-    };
+    let password = options.password.or_else(|| std::env::var("GRAFT_PASSWORD").ok());
+    let mut tries = if password.is_some() { 0 } else { LOGIN_TRIES };
     let (security, identity) = (options.target.security, options.identity);
     let login =
         Login { user: options.user, password, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
     let mut client = Client::new(options.target, login, options.database, shell::session::remark);
     while let Err(failure) = client.start() {
-        shell::session::report(&failure, "");
-        tries -= 1;
+        // The first attempt without a password only finds out whether the server wants one.
+        let probed = failure.is_login() && client.login().password.is_none();
+        if !probed {
+            shell::session::report(&failure, "");
+        }
         if !failure.is_login() || tries == 0 {
             return ExitCode::from(3);
         }
+        tries -= 1;
         match terminal::password(&question) {
             Ok(Some(password)) => client.set_password(password),
-            _ => return ExitCode::from(3),
+            Ok(None) => return ExitCode::from(if probed { 130 } else { 3 }),
+            Err(_) => return wrong_use("no terminal to ask for the password: set GRAFT_PASSWORD"),
         }
     }
     let mut session = Session::new(client, options.format, interactive);

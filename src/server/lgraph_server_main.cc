@@ -1,5 +1,6 @@
 // lgraph_server: a member of a cluster, or a standalone server (a cluster of one).
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
 #include "env/posix/service.h"
+#include "env/posix/temporary.h"
 #include "env/posix/trace.h"
 #include "env/trace.h"
 #include "server/admin/reports.h"
@@ -56,11 +58,42 @@ Status leave_root(const Config& config) {
                            left.error().message)};
 }
 
+// Standard output gets the URI alone, for scripts. False if nobody reads it.
+bool announce(const Config& config) {
+  const std::string host = own_member(config).ip;
+  const bool tls = config.ssl_auth == "required";
+  std::fprintf(stderr, "The browser page is at %s://%s\n", tls ? "https" : "http",
+               env::Address{host, config.port}.to_string().c_str());
+  std::printf("%s://%s\n", tls ? "bolt+s" : "bolt", env::Address{host, config.bolt_port}.to_string().c_str());
+  return std::fflush(stdout) == 0;
+}
+
+// Returns when a temporary server is to stop.
+void attend_temporary(const PosixServer& server, const Config& config, pid_t parent) {
+  const auto runs_after = [parent](int wait_ms) {
+    return env::wait_for_signal(std::chrono::milliseconds(wait_ms)) != env::Signal::kStop &&
+           env::parent_process() == parent;
+  };
+  while (!reports_ready(server.status())) {
+    if (!runs_after(5)) return;
+  }
+  if (!announce(config)) return;
+  while (runs_after(100)) {
+  }
+}
+
 // Runs in the serving process.
-Status serve(const ParsedConfig& parsed, env::Launch* launch) {
+Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch) {
+  const pid_t parent = env::parent_process();
   Config config = parsed.config;
+  if (temporary && std::ranges::count(config.given, "directory") == 0) config.directory.clear();
   fill_memory_limits(env::memory_bytes(), &config);
   GRAFT_TRY(leave_root(config));
+  std::unique_ptr<env::TemporaryFolder> folder;
+  if (config.directory.empty()) {
+    GRAFT_TRY_ASSIGN(folder, env::TemporaryFolder::create());
+    config.directory = folder->path();
+  }
   const bool keys_are_safe = env::protect_key_memory();
   env::take_signals();
   env::require_thread_stacks();
@@ -86,7 +119,11 @@ Status serve(const ParsedConfig& parsed, env::Launch* launch) {
   env::trace(env::TraceLevel::kInfo, "server", "lgraph_server {} serves, node {}", kVersion, config.bolt_raft_node_id);
   if (launch != nullptr) launch->ready();
   env::notify_started();
-  while (env::wait_for_signal(env::Duration(0)) != env::Signal::kStop) {
+  if (temporary) {
+    attend_temporary(server, config, parent);
+  } else {
+    while (env::wait_for_signal(env::Duration(0)) != env::Signal::kStop) {
+    }
   }
   server.stop();
   return {};
@@ -138,12 +175,13 @@ int run_command(Command command, const ParsedConfig& parsed) {
     if (!stopped.ok() && !(none && command == Command::kRestart)) return complain(stopped.error().message);
     if (command == Command::kStop) return 0;
   }
-  if (command != Command::kRun && env::pid_file_holder(pid_path(parsed.config))) {
+  const bool background = command == Command::kStart || command == Command::kRestart;
+  if (background && env::pid_file_holder(pid_path(parsed.config))) {
     return complain("the server runs already with directory " + parsed.config.directory +
                     "; stop it first, or use -d restart");
   }
-  const std::unique_ptr<env::Launch> launch = command == Command::kRun ? nullptr : env::go_to_background();
-  const Status status = serve(parsed, launch.get());
+  const std::unique_ptr<env::Launch> launch = background ? env::go_to_background() : nullptr;
+  const Status status = serve(parsed, command == Command::kTemporary, launch.get());
   if (!status.ok() && launch != nullptr) env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
   env::trace_flush();
   if (status.ok()) return 0;
@@ -152,10 +190,22 @@ int run_command(Command command, const ParsedConfig& parsed) {
   return 1;
 }
 
+// Stands for the file, so that flags win.
+Result<std::string> temporary_configuration() {
+  std::string text = R"({"host": "127.0.0.1", "disable_auth": true, "verbose": 0)";
+  for (const char* key : {"port", "bolt_port", "bolt_raft_port"}) {
+    GRAFT_TRY_ASSIGN(const uint16_t port, env::reserve_port());
+    text += fmt::format(R"(, "{}": {})", key, port);
+  }
+  return text + "}";
+}
+
 Result<ParsedConfig> load(const CommandLine& line) {
   std::string text = "{}";
   env::PosixFileSystem files;
-  if (!line.file.empty()) {
+  if (line.command == Command::kTemporary) {
+    GRAFT_TRY_ASSIGN(text, temporary_configuration());
+  } else if (!line.file.empty()) {
     GRAFT_TRY_ASSIGN(text, files.read_file(line.file));
   }
   GRAFT_TRY_ASSIGN(ParsedConfig parsed, parse_config(text, line.file.empty() ? "command line" : line.file, line.flags));

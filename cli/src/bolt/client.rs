@@ -81,7 +81,7 @@ impl Client {
     }
 
     pub fn set_password(&mut self, password: String) {
-        self.login.password = password;
+        self.login.password = Some(password);
     }
 
     /// The address of the connected member.

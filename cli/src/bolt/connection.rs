@@ -39,7 +39,8 @@ const ROUTE: u8 = 0x66;
 #[derive(Clone)]
 pub struct Login {
     pub user: String,
-    pub password: String,
+    /// None: for a server without logins. Others refuse that, and count no failed attempt.
+    pub password: Option<String>,
     pub security: Security,
     pub identity: Option<Identity>,
     /// Time limit for connecting.
@@ -132,9 +133,9 @@ impl Connection {
             _ => return Err(self.lost("this is not a Bolt server")),
         };
         let token = Value::map([
-            ("scheme", Value::text("basic")),
+            ("scheme", Value::text(if login.password.is_some() { "basic" } else { "none" })),
             ("principal", Value::text(&login.user)),
-            ("credentials", Value::text(&login.password)),
+            ("credentials", Value::text(login.password.as_deref().unwrap_or_default())),
         ]);
         let agent = concat!("lgraph_cli/", env!("CARGO_PKG_VERSION"));
         let mut hello = vec![("user_agent".to_owned(), Value::text(agent))];

@@ -28,7 +28,13 @@ pub fn text(tag: u8, fields: &[Value]) -> Option<String> {
 
 /// The offset from UTC in seconds; None if the zone is unknown on this machine.
 fn zone_offset(zone: &str, at: i64) -> Option<i64> {
-    let zone = tz::TimeZone::from_posix_tz(zone).ok()?;
+    use tz::TimeZoneSettings as Settings;
+    let zone = match std::env::var("TZDIR") {
+        Ok(folder) if !folder.is_empty() => {
+            Settings::new(&[&folder], Settings::DEFAULT_READ_FILE_FN).parse_posix_tz(zone).ok()?
+        }
+        _ => Settings::DEFAULT.parse_posix_tz(zone).ok()?,
+    };
     zone.find_local_time_type(at).ok().map(|kind| i64::from(kind.ut_offset()))
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -56,7 +57,9 @@ void AwsClient::reset(const AwsCredentials& credentials) {
   curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, ("aws:amz:" + options_.region + ":s3").c_str());
   curl_easy_setopt(curl_, CURLOPT_USERNAME, credentials.access_key.c_str());
   curl_easy_setopt(curl_, CURLOPT_PASSWORD, credentials.secret_key.c_str());
-  if (!options_.ca_bundle.empty()) curl_easy_setopt(curl_, CURLOPT_CAINFO, options_.ca_bundle.c_str());
+  // Unlike OpenSSL, libcurl does not read the variable by itself.
+  const char* const trusted = options_.ca_bundle.empty() ? std::getenv("SSL_CERT_FILE") : options_.ca_bundle.c_str();
+  if (trusted != nullptr && *trusted != '\0') curl_easy_setopt(curl_, CURLOPT_CAINFO, trusted);
 }
 
 Result<AwsClient::Response> AwsClient::perform() {

@@ -29,7 +29,7 @@ bool is_switch(const std::string& name) {
 
 Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments) {
   CommandLine line;
-  bool check = false;
+  bool check = false, temporary = false;
   for (size_t i = 0; i < arguments.size(); ++i) {
     std::string name = arguments[i];
     if (name == "--help" || name == "-h") {
@@ -46,6 +46,10 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     }
     if (name == "--check") {
       check = true;
+      continue;
+    }
+    if (name == "--temporary") {
+      temporary = true;
       continue;
     }
     if (name.size() < 2 || name[0] != '-')
@@ -76,11 +80,17 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     }
   }
   if (check) line.command = Command::kCheck;  // overrides -d
+  if (!temporary) return line;
+  // A real server's file would open its data, at its address, without a login.
+  if (!line.file.empty()) return bad("--temporary reads no configuration file: give keys as flags, --KEY VALUE.");
+  if (line.command != Command::kRun) return bad("--temporary serves in the foreground: leave out -d and --check.");
+  line.command = Command::kTemporary;
   return line;
 }
 
 std::string help_text() {
   return R"(lgraph_server -c FILE [-d run|start|stop|restart|status] [--check] [--KEY VALUE ...]
+lgraph_server --temporary [--KEY VALUE ...]
 
   -c FILE      the configuration, a JSON file
   -d run       serves in the foreground (the default)
@@ -89,6 +99,8 @@ std::string help_text() {
   -d restart   stops and starts
   -d status    shows the server's state. Exit status: 0 ready, 1 not ready, 3 stopped, 4 unknown
   --check      checks and explains the configuration; starts nothing and writes nothing
+  --temporary  a throw-away server on free ports of 127.0.0.1, without logins. Prints its URI when it takes writes, and
+               ends with its parent process. Its data is deleted, unless --directory is given
   --version    the version
   --help       this text
 

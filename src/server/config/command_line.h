@@ -8,7 +8,7 @@
 
 namespace graft::server {
 
-enum class Command { kRun, kStart, kStop, kRestart, kStatus, kCheck, kVersion, kHelp, kHelpMarkdown };
+enum class Command { kRun, kTemporary, kStart, kStop, kRestart, kStatus, kCheck, kVersion, kHelp, kHelpMarkdown };
 
 struct CommandLine {
   Command command = Command::kRun;
