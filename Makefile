@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb test-packaging test-slow test-upgrade bench-loops
+.PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -30,6 +30,7 @@ programs: configure
 	cmake --build build -j $(JOBS) --target programs
 	@[ ! -e build/page.cc.failed ] || [ -n "$(WITHOUT_PAGE)" ] || \
 	  { echo "The browser page could not be built: see above. WITHOUT_PAGE=1 accepts a server without it." >&2; exit 1; }
+	@python3 packaging/notices.py build/THIRD-PARTY-NOTICES
 
 # docs/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
 # The names of the functions stay in the programs, for crash reports.
@@ -44,6 +45,12 @@ uninstall:
 
 deb: programs
 	packaging/debian/build build build
+
+# An archive and a Python wheel that need only the C library.
+dist: programs
+	@scripts/setup --cluster
+	rm -rf build/dist
+	packaging/dist/build build/bin build/dist
 
 # Three nodes on 127.0.0.2-4, until Ctrl-C. Keeps its data. The first run shows a client and kills the leader.
 cluster: server
@@ -85,7 +92,7 @@ test-upgrade: programs
 	@test -n "$$GRAFT_OLD_BIN" || JOBS=$(JOBS) scripts/build-release
 	.venv/bin/python -m pytest -q --timeout 900 tests/upgrade
 
-# Package, image and Helm chart in a clean Debian root. Needs root.
+# Archive, wheel, package, image and Helm chart in a clean Debian root. Needs root.
 test-packaging: programs
 	@scripts/setup --tests
 	.venv/bin/python -m pytest -q -rs --timeout 1800 tests/packaging

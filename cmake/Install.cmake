@@ -6,6 +6,8 @@ foreach(document README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE benc
   get_filename_component(folder ${document} DIRECTORY)
   install(FILES ${graft_root}/${document} DESTINATION share/doc/graft/${folder} COMPONENT docs)
 endforeach()
+# `make programs` writes it.
+install(FILES ${CMAKE_BINARY_DIR}/THIRD-PARTY-NOTICES DESTINATION share/doc/graft COMPONENT docs OPTIONAL)
 install(DIRECTORY ${graft_root}/docs ${graft_root}/examples ${graft_root}/monitoring
         DESTINATION share/doc/graft COMPONENT docs
         REGEX "/(node_modules|target|__pycache__|package-lock.json|.gitignore)$" EXCLUDE)

@@ -7,19 +7,28 @@ from harness import BUILD
 from image import Image
 
 
-@pytest.fixture(scope="session")
-def debian():
-    """A minimal Debian 12. It is made once and never changed."""
+def minimal_root(suite, name):
+    """A minimal Debian. It is made once and never changed."""
     require_containers()
-    root, partial = BUILD / "debian-root", BUILD / "debian-root.partial"
+    root, partial = BUILD / name, BUILD / f"{name}.partial"
     if not root.exists():
         run("rm", "-rf", "--one-file-system", partial)
-        run("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", partial)
+        run("unshare", "--mount", "debootstrap", "--variant=minbase", suite, partial)
         # What debian:bookworm-slim leaves out.
         for folder in ("var/cache/apt", "var/lib/apt/lists", "usr/share/doc", "usr/share/man", "usr/share/locale"):
             run("find", partial / folder, "-type", "f", "-delete")
         partial.rename(root)
     return root
+
+
+@pytest.fixture(scope="session")
+def debian():
+    return minimal_root("bookworm", "debian-root")
+
+
+@pytest.fixture(scope="session")
+def debian_13():
+    return minimal_root("trixie", "debian-13-root")
 
 
 @pytest.fixture(scope="session")

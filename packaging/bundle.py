@@ -1,0 +1,49 @@
+"""bundle.py PROGRAMS OUT: fills the new folder OUT with the programs of the folder PROGRAMS, and with all that they
+need beyond the C library. OUT can be moved. It is the content of the archive and of the wheel."""
+
+import re
+import shutil
+import sys
+from pathlib import Path
+
+from notices import ROOT, compiled_in, debian_owners, debian_packages, output, render
+
+PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
+RELOCATE = "libgraft_relocate.so"
+BUNDLED = """lib/graft holds unchanged files of the following packages. Some of these libraries are under the GNU LGPL:
+they are linked dynamically, and you may replace them. The commands fetch their sources, on the system that built this
+archive. A release has them in graft-library-sources.tar."""
+
+
+def copy_libraries(programs: list[Path], folder: Path) -> set[str]:
+    """Returns the packages that they come from."""
+    loaded = output("ldd", *programs)
+    if missing := re.findall(r"(\S+) => not found", loaded):
+        sys.exit(f"{missing[0]} is not installed: bundle the programs on the system that built them")
+    owners = debian_owners(map(Path, re.findall(r"=> (/\S+)", loaded)))
+    bundled = {library: package for library, package in owners.items() if package.split(":")[0] != "libc6"}
+    for library in bundled:
+        shutil.copy(library, folder)
+    return set(bundled.values())
+
+
+def bundle(programs: Path, out: Path) -> None:
+    binaries, libraries = out / "bin", out / "lib/graft"
+    binaries.mkdir(parents=True)
+    libraries.mkdir(parents=True)
+    packages = copy_libraries([programs / name for name in PROGRAMS], libraries)
+    unused = shutil.ignore_patterns("posix", "right", "localtime")
+    shutil.copytree("/usr/share/zoneinfo", libraries / "zoneinfo", ignore=unused)
+    output("cc", "-O2", "-Wall", "-shared", "-fPIC", "-o", libraries / RELOCATE, ROOT / "packaging/dist/relocate.c")
+    for name in PROGRAMS:
+        output("strip", "--strip-debug", "-o", binaries / name, programs / name)  # crash reports need the symbols
+        output("patchelf", "--add-needed", RELOCATE, binaries / name)
+        # Unlike RUNPATH, RPATH also serves the libraries' own needs, and goes before LD_LIBRARY_PATH.
+        output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)
+    shutil.copy(ROOT / "LICENSE", out)
+    notices = compiled_in() + render(BUNDLED, debian_packages({*packages, "tzdata"}))
+    (out / "THIRD-PARTY-NOTICES").write_text(notices, encoding="utf-8")
+
+
+if __name__ == "__main__":
+    bundle(Path(sys.argv[1]), Path(sys.argv[2]))

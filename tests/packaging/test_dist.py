@@ -1,0 +1,102 @@
+"""The archive and the wheel in a bare Debian 13. GRAFT_DIST names a folder that has them; else they are packed here."""
+
+import json
+import os
+import pathlib
+import re
+import shlex
+import sys
+import zipfile
+
+import pytest
+from containers import Container, run
+from harness import BUILD, ROOT, tls_keys, wait_for
+from image import ONLINE, PROGRAMS
+
+GLIBC = {"libc", "libm", "libresolv", "libdl", "libpthread", "librt"}
+
+
+@pytest.fixture(scope="module")
+def dist(tmp_path_factory):
+    if given := os.environ.get("GRAFT_DIST"):
+        return pathlib.Path(given).resolve()
+    folder = tmp_path_factory.mktemp("dist")
+    run(ROOT / "packaging/dist/build", BUILD / "bin", folder)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def unpacked(dist, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("unpacked")
+    run("tar", "-xf", *dist.glob("graft-*.tar.gz"), "--strip-components=1", "-C", folder)
+    return folder
+
+
+def check_three_members(machine):
+    """With the programs on the PATH, and no time zones or certificates of the system."""
+    machine.exec("rm -rf /usr/share/zoneinfo /etc/ssl /usr/lib/ssl")
+    tls_keys(machine.path("/srv"))
+    nodes = [{"bolt_raft_node_id": n, "bolt_port": 7000 + n, "bolt_raft_port": 8000 + n} for n in (1, 2, 3)]
+    keys = {"host": "127.0.0.1", "ssl_auth": "required", "server_key": "/srv/key.pem", "server_cert": "/srv/cert.pem"}
+    keys["bolt_raft_init_peers"] = [{"ip": "127.0.0.1", **node} for node in nodes]
+    for n, node in enumerate(nodes, 1):
+        machine.path(f"/srv/{n}.json").write_text(
+            json.dumps(keys | node | {"directory": f"/srv/{n}", "port": 9000 + n})
+        )
+        machine.exec(f"lgraph_server -c /srv/{n}.json -d start")
+    wait_for(lambda: machine.succeeds("lgraph_server -c /srv/2.json -d status"), "the cluster is ready", 120, 0.5)
+    target = "--uri neo4j+s://127.0.0.1:7002"
+
+    def ask(statement):
+        return machine.ask(f"lgraph_cli {target} --format csv {shlex.quote(statement)}")
+
+    assert "SSL_CERT_FILE" in machine.exec(f"lgraph_cli {target} 'RETURN 1'", check=False).stdout
+    machine.exec("install -D /srv/cert.pem /etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem")  # as on Fedora
+    for zone, offset in {"Europe/Oslo": "+02:00", "US/Pacific": "-07:00"}.items():
+        assert f"{offset}[{zone}]" in ask(f"RETURN datetime('2024-07-01T12:00[{zone}]') AS t")
+    ask("CREATE FULLTEXT INDEX t FOR (n:T) ON EACH [n.text] OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}")
+    ask("CREATE (:T {text: 'Hauptstraße has running dogs'})")
+    machine.exec("kill -9 $(cat /srv/1/lgraph_server.pid)")
+    search = "CALL db.index.fulltext.queryNodes('t', 'dog') YIELD node SET node.seen = true RETURN toUpper(node.text)"
+    assert "HAUPTSTRASSE" in ask(search)
+    machine.exec(f"lgraph_export {target} --to /srv/export && grep -r 'running dogs' /srv/export")
+
+
+def test_the_archive(debian_13, unpacked, network):
+    options = {"network": network.namespace(), "env": {"GRAFT_PASSWORD": "choose-one"}}
+    with Container([debian_13], mounts={"/opt/graft": unpacked}, **options) as machine:
+        machine.exec("ln -s /opt/graft/bin/* /usr/local/bin")
+        for program in PROGRAMS:
+            machine.exec(f"{program} --help")
+            assert set(re.findall(r"(\S+)\.so\S* => (?!/opt/)", machine.ask(f"ldd /opt/graft/bin/{program}"))) <= GLIBC
+        check_three_members(machine)
+
+
+def test_the_wheel(debian_13, dist, network, tmp_path):
+    wheels, python = tmp_path / "wheels", tmp_path / "python"
+    run(sys.executable, "-m", "pip", "download", "-d", wheels, *dist.glob("*.whl"), "pytest")
+    with Container([debian_13], changes=python, mounts=ONLINE) as machine:
+        machine.exec("apt-get update -qq && apt-get install -y -qq --no-install-recommends python3-venv")
+    options = {"network": network.namespace(), "env": {"GRAFT_PASSWORD": "choose-one"}}
+    with Container([python, debian_13], mounts={"/wheels": wheels}, **options) as machine:
+        machine.exec("python3 -m venv /venv && /venv/bin/pip install --no-index /wheels/*")
+        blocks = re.findall(r"^```python\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
+        machine.path("/home/test_manual.py").write_text("\n".join(blocks))
+        assert "2 passed" in machine.ask("cd /home && /venv/bin/pytest")
+        machine.exec("ln -s /venv/bin/lgraph_* /usr/local/bin")
+        check_three_members(machine)
+
+
+def test_the_wheel_has_the_archives_files(dist, unpacked):
+    with zipfile.ZipFile(*dist.glob("*.whl")) as wheel:
+        assert "graft/py.typed" in wheel.namelist()
+        for path in filter(pathlib.Path.is_file, unpacked.rglob("*")):
+            same = wheel.read(f"graft/bundle/{path.relative_to(unpacked)}") == path.read_bytes()
+            assert same, path
+
+
+def test_the_notices_cover_each_kind_of_work(unpacked):
+    text = (unpacked / "THIRD-PARTY-NOTICES").read_text()
+    works = ["crate parquet", "crate raft", "crate rustyline", "npm preact", "libcli11-dev", "libexpat1", "tzdata"]
+    assert [work for work in works if f"\n{work} " not in text] == []
+    assert "Apache Arrow" in text and "GNU LESSER GENERAL PUBLIC LICENSE" in text
