@@ -1,4 +1,5 @@
 #include "cypher/executor/entity_finder.h"
+#include "cypher/expression/data_error.h"
 
 #include <algorithm>
 
@@ -11,12 +12,6 @@ namespace {
 
 // Following a candidate, or adding an entity to a table, costs about as much as reading so many entities in a row.
 constexpr uint64_t kRandomAccessCost = 4;
-
-// The errors of an expression itself, as opposed to the limits of its statement.
-bool is_error_of_value(ErrorCode code) {
-  return code == ErrorCode::kType || code == ErrorCode::kArithmetic || code == ErrorCode::kArgument ||
-         code == ErrorCode::kEntityNotFound;
-}
 
 }  // namespace
 
@@ -68,7 +63,7 @@ EntityFinder::Key EntityFinder::evaluate(const Frame& frame) {
     for (const EvaluatorPtr& value : value_expressions_) values_.push_back(value->eval(frame));
     if (seek_ != nullptr) seek_->open(frame);
   } catch (const QueryError& error) {
-    if (!is_error_of_value(error.code)) throw;
+    if (!is_data_error(error.code)) throw;
     return Key::kUnknown;  // the filter reports it, if an entity gets that far
   }
   for (LateToken& token : key_tokens_) keys_.push_back(token.find(context_));

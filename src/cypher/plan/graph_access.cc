@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "cypher/functions/registry.h"
+#include "cypher/plan/failure.h"
 #include "cypher/plan/key_lookup.h"
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
@@ -230,6 +231,7 @@ void AccessReader::Collector::dynamic_labels(const LabelExpr* labels) {
 // Accesses of a subquery, which runs for each row.
 void AccessReader::Collector::tree(const PlanNode* plan) {
   for (const PlanNode* n = plan; n != nullptr; n = n->left) {
+    if (recheck_of(*n) != nullptr) continue;  // reads nothing new, and would double the work at each level of nesting
     Collector(reader_, kNoSlot, &out_).operation(*n);
     if (n->right != nullptr) tree(n->right);
   }
