@@ -22,8 +22,8 @@ struct ForeignFormat {
   const char* problem;
 };
 constexpr const char* kNeo4jDump =
-    "is a dump or backup of Neo4j, which only Neo4j reads: load it there, export it with apoc.export.cypher.all, and "
-    "give that to lgraph_import --from";
+    "is a dump or backup of Neo4j, which only Neo4j reads: load it there, and copy that with lgraph_import --from "
+    "neo4j://HOST";
 constexpr ForeignFormat kForeignFormats[] = {
     {0,
      "\xFD"

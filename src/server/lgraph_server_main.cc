@@ -91,7 +91,7 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch) {
   fill_memory_limits(env::memory_bytes(), &config);
   GRAFT_TRY(leave_root(config));
   std::unique_ptr<env::TemporaryFolder> folder;
-  if (config.directory.empty()) {
+  if (temporary && config.directory.empty()) {
     GRAFT_TRY_ASSIGN(folder, env::TemporaryFolder::create());
     config.directory = folder->path();
   }

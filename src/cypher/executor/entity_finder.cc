@@ -1,7 +1,7 @@
 #include "cypher/executor/entity_finder.h"
-#include "cypher/expression/data_error.h"
 
 #include <algorithm>
+#include "cypher/expression/data_error.h"
 
 namespace graft::cypher {
 

@@ -235,7 +235,7 @@ struct RelationshipPattern {
   Quantifier length;
   Slot slot = kNoSlot;
   bool bound = false;
-  Slot same_as = kNoSlot;  // resolved: an earlier use of the variable in this MATCH REPEATABLE ELEMENTS
+  Slot same_as = kNoSlot;  // resolved: an earlier use of the variable in this MATCH
 };
 
 enum class PatternPartKind : uint8_t { kNode, kRelationship, kQuantified };

@@ -1,6 +1,7 @@
 #include "cypher/paths/accumulators.h"
 
 #include <utility>
+#include "cypher/expression/data_error.h"
 
 namespace graft::cypher {
 
@@ -28,7 +29,7 @@ bool Accumulators::advance(size_t level, const Route& route, bool hop, bool roun
       if (value && element && !add(reduction, std::move(*element), &*value)) return false;
     } catch (const QueryError& error) {
       // The route may lead to no match. If it does lead to one, the predicate fails there.
-      if (!is_condition_error(error)) throw;
+      if (!is_data_error(error.code)) throw;
       value.reset();
     }
   }

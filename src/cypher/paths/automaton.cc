@@ -28,11 +28,6 @@ Quantifier rounds_within_limits(const PathSegment& segment, const QueryContext& 
 
 }  // namespace
 
-bool is_condition_error(const QueryError& error) {
-  return error.code == ErrorCode::kType || error.code == ErrorCode::kArithmetic || error.code == ErrorCode::kArgument ||
-         error.code == ErrorCode::kSyntax;
-}
-
 PathAutomaton::PathAutomaton(SearchContext* search, const SearchPattern& pattern)
     : search_(*search),
       pattern_(pattern),

@@ -21,10 +21,6 @@ struct SearchContext {
   uint64_t work = 0;                            // nodes and relationships looked at
 };
 
-// Whether the values that a condition has met caused the error, rather than a limit of the statement. A search must not
-// fail by it where it only looks ahead.
-bool is_condition_error(const QueryError& error);
-
 struct Place {
   uint32_t step = 0;    // the next one, counted over all segments
   uint32_t rounds = 0;  // finished in this segment

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "cypher/expression/data_error.h"
 
 namespace graft::cypher {
 
@@ -38,7 +39,7 @@ void PathTable::earn(uint64_t work) {
   try {
     list(before + static_cast<uint64_t>(credit_ / price));
   } catch (const QueryError& error) {
-    if (!is_condition_error(error)) throw;
+    if (!is_data_error(error.code)) throw;
     clear(State::kGivenUp);  // the searches may never come to that path
   }
   if (shared_) excluded.swap(search.excluded);

@@ -47,7 +47,7 @@ class IndexWork : public testing::Test {
 TEST_F(IndexWork, RandomPredicatesAreDrawnForEachMatch) {
   run("CREATE INDEX FOR (n:Item) ON (n.one)");
   run("CREATE (g:Group) WITH g UNWIND range(0, 999) AS i CREATE (g)-[:HAS]->(:Item {one: 1})");
-  for (const std::string match : {"(n:Item) WHERE rand() < 0.5", "(n:Item {one: toInteger(rand() * 2)})",
+  for (const std::string match : {"(n:Item) WHERE rand() < 0.5", "(n:Item) WHERE n.one = toInteger(rand() * 2)",
                                   "(g:Group)-->(n) WHERE rand() < 0.5 OR g.x = 1"})
     expect("MATCH " + match + " RETURN 300 < count(n.one) < 700", "[true]", 3000);
   run("MATCH (n:Item) WHERE rand() < 0.1 DETACH DELETE n");

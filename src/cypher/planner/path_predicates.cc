@@ -236,7 +236,6 @@ std::span<const GraphEdge> acyclic_edges_of(const Expr* e, const QueryGraph& g) 
 }
 
 void distribute_path_predicates(QueryGraph* g, PlanDraft* draft) {
-  if (!draft->uses(Optimisation::kPathPruning)) return;
   if (std::all_of(g->edges.begin(), g->edges.end(), [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
       g->last_edges.empty())
     return;

@@ -59,7 +59,7 @@ class PlanBuilder {
   void create(const CreateClause& c, PlanStream* s);
   void created_pattern(const PathPattern& path, std::vector<CreateNodeItem>* nodes,
                        std::vector<CreateRelationshipItem>* relationships, PlanStream* s, SlotSet* made);
-  void subqueries_first(PlanCreate* create, PlanStream* s);
+  void draw_random_properties(const std::vector<PathPattern*>& patterns, PlanStream* s);
   void merge(const MergeClause& c, PlanStream* s);
   void set(const std::vector<SetItem>& items, bool remove, PlanStream* s);
   std::vector<SetItem> lowered(std::vector<SetItem> items, PlanStream* s);

@@ -16,6 +16,7 @@
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/fold.h"
+#include "cypher/planner/step_predicates.h"
 
 namespace graft::cypher {
 namespace {
@@ -142,6 +143,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   start.rows = std::max(s->rows, 1.0);
   start.has_input = s->top != nullptr;
   start.runs = std::max(s->runs, 1.0);
+  lift_step_predicates(graph, start.bound, &draft_);
   choose_known_ends(graph, start);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, start);

@@ -10,7 +10,6 @@
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/search_builder.h"
-#include "cypher/planner/step_predicates.h"
 
 namespace graft::cypher {
 
@@ -95,7 +94,6 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
 // A search from both ends visits about the square root of what one from a single end does, but is one for each pair.
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
   constexpr double kKeyRows = 4;
-  lift_step_predicates(g, start.bound, &draft_);
   for (GraphEdge& e : g->edges) {
     const bool selected = e.kind == EdgeKind::kSelected;
     e.needs_both_ends = selected && has_nested_length(e);

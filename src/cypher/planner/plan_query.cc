@@ -123,6 +123,7 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;
     case ClauseKind::kMatch: {
+      draw_random_properties(static_cast<const MatchClause&>(c).patterns, s);
       const PlanNode* input = s->top;
       match_.match(static_cast<const MatchClause&>(c), s);
       return defer_errors(&s->top, input, &draft_);

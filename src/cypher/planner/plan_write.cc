@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -140,17 +141,16 @@ struct CreateStage {
   SlotSet made;
 };
 
-// MERGE has to create the values that it has looked for, so these are computed only once for a row.
-std::vector<Expr**> random_properties(const PathPattern& path, const SlotSet& made) {
-  std::vector<Expr**> values;
-  for (const PatternPart* part : path.parts) {
-    Expr* map = part->node ? part->node->properties : part->relationship->properties;
-    if (map == nullptr) continue;
-    for (Expr*& value : map->children) {
-      if (!is_deterministic(*value) && !has_subquery(value) && slots_of(value, made).empty()) values.push_back(&value);
-    }
-  }
-  return values;
+// Whether it has no subquery, and no other variables than those of `bound` and its own.
+bool reads_row_only(const Expr* e, SlotSet bound) {
+  const std::function<bool(const Expr*)> visit = [&](const Expr* part) {
+    if (part == nullptr) return true;
+    if (part->kind == ExprKind::kVariable) return bound.contains(part->slot);
+    if (part->pattern != nullptr || part->query != nullptr || part->labels != nullptr) return false;
+    bound.insert({part->slot, part->slot2});
+    return std::ranges::all_of(part->children, visit);
+  };
+  return visit(e);
 }
 
 // ON CREATE and ON MATCH run before the row has the path. So they build it: reduce(p = ..., once IN [0] | value)
@@ -181,6 +181,22 @@ void find_list_sources(Expr** link, std::vector<Expr**>* out) {
 }
 
 }  // namespace
+
+// A random value in a pattern's map is drawn once for each incoming row. So MERGE creates what it has looked for, and
+// MATCH (n {id: toInteger(rand() * 100)}) finds one id, with an index or without.
+void PlanBuilder::draw_random_properties(const std::vector<PathPattern*>& patterns, PlanStream* s) {
+  std::vector<Expr**> values;
+  for (const PathPattern* path : patterns) {
+    for (const PatternPart* part : path->parts) {
+      Expr* map = part->node ? part->node->properties : part->relationship ? part->relationship->properties : nullptr;
+      if (map == nullptr) continue;
+      for (Expr*& value : map->children) {
+        if (has_volatile_call(value) && reads_row_only(value, s->bound)) values.push_back(&value);
+      }
+    }
+  }
+  if (!values.empty()) compute_first(values, &draft_, s);
+}
 
 // A pattern may read what the patterns before it have created. Other subqueries see the graph as it was before.
 void PlanBuilder::create(const CreateClause& c, PlanStream* s) {
@@ -239,7 +255,7 @@ void PlanBuilder::merge(const MergeClause& c, PlanStream* s) {
   SlotSet made;
   created_pattern(*c.pattern, &merge->nodes, &merge->relationships, s, &made);
   for (Slot slot : made) s->bound.erase(slot);
-  compute_first(random_properties(*c.pattern, made), &draft_, s);
+  draw_random_properties({c.pattern}, s);
   PlanStream outer;
   outer.bound = s->bound;
   // Without a direction, it is matched in both directions and created from left to right

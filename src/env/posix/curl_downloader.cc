@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <chrono>
+#include <cstdlib>
 #include <memory>
 #include <new>
 #include <utility>
@@ -82,6 +83,8 @@ class Transfer {
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);  // a cancelled download does not wait for a name lookup
     curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, kAcceptedEncodings);
     curl_easy_setopt(easy, CURLOPT_HTTP_CONTENT_DECODING, 0L);
+    const char* const trusted = std::getenv("SSL_CERT_FILE");  // unlike OpenSSL, libcurl does not read it by itself
+    if (trusted != nullptr && *trusted != '\0') curl_easy_setopt(easy, CURLOPT_CAINFO, trusted);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, ("Graft/" + std::string(kVersion)).c_str());
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, this);

@@ -159,7 +159,7 @@ void check_path_after_steps(PlanNode** link, Demand demand, PlanDraft* draft) {
 }  // namespace
 
 void meet_demand(PlanNode** link, const Demand& demand, PlanDraft* draft) {
-  if (demand.every_row || !draft->uses(Optimisation::kPathPruning)) return;
+  if (demand.every_row) return;
   const auto search_at_link = [&] {
     return (*link)->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(*link) : nullptr;
   };
