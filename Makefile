@@ -78,6 +78,7 @@ test-full: test
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
 	GRAFT_EXECUTION_QUERIES=30000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomExecution.*'
+	GRAFT_OPTIMISATION_STATEMENTS=10000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomOptimisations.*'
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
 	GRAFT_RESPELLINGS=8 build/bin/cypher_test --gtest_brief=1 --gtest_filter='Respelling.*'
