@@ -138,3 +138,13 @@ def test_a_client_is_told_that_its_password_has_changed(shared, app):
         with pytest.raises(neo4j.exceptions.Neo4jError, match="AuthorizationExpired"):
             transaction.commit()
     assert leader.write("USE sales MATCH (n:Lost) RETURN n") == []
+
+
+def test_a_connection_goes_on_if_its_password_is_right_again(shared, app):
+    leader = shared.leader()
+    with leader.driver(auth=(app, WORD)) as driver:
+        own = "SHOW TRANSACTIONS YIELD connectionId"
+        before = run(driver, own)
+        administer(shared, *(f"ALTER USER {app} SET PASSWORD '{w}' CHANGE NOT REQUIRED" for w in ("other word", WORD)))
+        wait_for(lambda: f"the password of {app} has" in leader.console(), "the end of the login")
+        assert run(driver, own) == before

@@ -173,7 +173,7 @@ void Session::handle_decoded(Result<Request> request, bool logged_in) {
                            fmt::format("{} is not expected in the connection's state.", request_name(*request))});
   }
   if (login_expired_ && !is_one_of<ResetRequest, RollbackRequest, LogoffRequest, GoodbyeRequest>(*request))
-    return fail_and_close(login_expired_error());
+    return renew_login(std::move(*request));
   dispatch(*request);
 }
 

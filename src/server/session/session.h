@@ -119,6 +119,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_hello(HelloRequest& request);
   graph::Map hello_metadata() const;
   void handle_logon(const AuthToken& token);
+  void check_password(const AuthToken& token, std::function<void(Result<User>)> then);
+  void renew_login(Request request);
   void handle_logoff();
   void logged_in(User user);
   void gave_password();

@@ -95,6 +95,27 @@ void Session::handle_logon(const AuthToken& token) {
          fmt::format("The authentication scheme '{}' is not supported: use 'basic', a user and a password.",
                      token.scheme)});
   }
+  check_password(token, [this](Result<User> user) { user.ok() ? logged_in(*user) : fail_and_close(user.error()); });
+}
+
+// The user's password has been set since the login. If it is the same again, the request goes on.
+void Session::renew_login(Request request) {
+  if (state_ != State::kReady) return fail_and_close(login_expired_error());
+  const Result<Request> login =
+      decode_request((login_.version.has_logon() ? login_.logon : login_.hello).view(), login_.version);
+  GRAFT_CHECK(login.ok());
+  const auto* hello = std::get_if<HelloRequest>(&*login);
+  const AuthToken& token = hello != nullptr && hello->auth ? *hello->auth : std::get<LogonRequest>(*login).auth;
+  check_password(token, [this, waiting = std::make_shared<Request>(std::move(request))](const Result<User>& user) {
+    if (!user.ok()) return fail_and_close(login_expired_error());
+    login_expired_ = false;
+    setting_.password_expired = user->has_default_password && services_.require_password_change;
+    handle_decoded(std::move(*waiting), true);
+  });
+}
+
+// Notes the stamp of the password that it compares with. Closes the connection if there are no users to ask.
+void Session::check_password(const AuthToken& token, std::function<void(Result<User>)> then) {
   const replication::ReadVersion version = services_.replica.applied();
   if (!version.version) return fail_and_close(unavailable_error(services_.replica));
   const graph::GraphView view(version.version);
@@ -106,11 +127,12 @@ void Session::handle_logon(const AuthToken& token) {
   password_stamp_ = password_stamp(record);
   auto wanted = [presence = std::weak_ptr(presence_)] { return !presence.expired(); };
   // The authenticator does not keep a session whose client is gone.
-  auto done = [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io](Result<User> user) {
-    io.post([weak, number, user = std::move(user)] {
+  auto done = [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io,
+               then = std::move(then)](Result<User> user) {
+    io.post([weak, number, then, user = std::move(user)] {
       const std::shared_ptr<Session> session = weak.lock();
       if (session == nullptr || !session->end_wait(number)) return;
-      session->go_on([&] { user.ok() ? session->logged_in(*user) : session->fail_and_close(user.error()); });
+      session->go_on([&] { then(user); });
     });
   };
   services_.authenticator.check(
