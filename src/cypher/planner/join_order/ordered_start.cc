@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/join_order.h"
-#include "cypher/planner/rewrite/repeatable.h"
 
 namespace graft::cypher {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
 #include "cypher/plan/expression_traits.h"
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/query_graph.h"
-#include "cypher/planner/rewrite/repeatable.h"
 #include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {

@@ -4,7 +4,7 @@
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/plan_slots.h"
-#include "cypher/planner/rewrite/repeatable.h"
+#include "cypher/plan/repeatable.h"
 #include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cypher/planner/rewrite/repeatable.h"
+#include "cypher/plan/repeatable.h"
 
 namespace graft::cypher {
 namespace {

@@ -7,9 +7,9 @@
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/wanted_order.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
-#include "cypher/planner/rewrite/repeatable.h"
 
 namespace graft::cypher {
 namespace {
