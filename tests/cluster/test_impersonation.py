@@ -148,3 +148,10 @@ def test_a_connection_goes_on_if_its_password_is_right_again(shared, app):
         administer(shared, *(f"ALTER USER {app} SET PASSWORD '{w}' CHANGE NOT REQUIRED" for w in ("other word", WORD)))
         wait_for(lambda: f"the password of {app} has" in leader.console(), "the end of the login")
         assert run(driver, own) == before
+
+
+def test_routed_sessions_keep_their_homes_whether_the_driver_is_busy_or_not(shared):
+    with shared.driver() as driver:
+        for user, home in [("ann", "sales"), (None, "default"), ("bob", "default")] * 20:
+            with driver.session(impersonated_user=user) as session:
+                assert [session.run("CALL db.info() YIELD name").value() for _ in range(2)] == [[home], [home]]

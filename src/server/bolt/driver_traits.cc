@@ -14,7 +14,7 @@ constexpr KnownDriver kKnownDrivers[] = {
     {"neo4j-javascript/", {.needs_long_timeout = true, .reads_java_zones = false}},
     {"neo4j-go/", {.routing_table_seconds = 2, .reads_java_zones = false}},
     {"Go Driver/", {.routing_table_seconds = 2, .reads_java_zones = false}},
-    {"neo4j-python/", {.reads_java_zones = false}},
+    {"neo4j-python/", {.reads_java_zones = false, .routes_home_as_login = true}},
     {"neo4j-dotnet/", {.reads_java_zones = false}},
     {"neo4j-java/", {}},
     {"neo4j-jdbc/", {.follows_routing_table = false}},

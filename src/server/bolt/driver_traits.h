@@ -18,6 +18,9 @@ struct DriverTraits {
   int64_t routing_table_seconds = 0;
   bool follows_routing_table = true;  // if it sends `routing`: the JDBC driver does, but never asks for a table
   bool reads_java_zones = true;       // see ValueFormat
+  // When the table of a cached home database has expired, it asks for the home again without naming the impersonated
+  // user, and binds that user's session to the answer.
+  bool routes_home_as_login = false;
 };
 
 // The bolt_agent of the Query API, whose user_agent is that of its HTTP client.

@@ -30,7 +30,7 @@ Value routing_table(const replication::ReplicaStatus& status, const replication:
   };
   Map table;
   table.emplace_back("ttl", Value::integer(seconds_to_live));
-  table.emplace_back("db", Value::string(database.empty() ? graph::kDefaultDatabase : database));
+  table.emplace_back("db", Value::string(database));
   table.emplace_back("servers",
                      Value::list({role("WRITE", addresses(routes.writers)), role("READ", addresses(routes.readers)),
                                   role("ROUTE", addresses(routes.routers))}));

@@ -74,7 +74,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
            state_ == State::kOnLeader;
   }
   // Ends the login if its user's password has changed since, except by this session. The connection stays open until
-  // its client can be told. stamp_of: the stamp of a user's current password.
+  // its next request: see renew_login(). stamp_of: the stamp of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
   // Ends a statement or transaction whose database has been stopped or dropped.
   void check_database(const graph::GraphView& newest);
@@ -138,6 +138,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_begin(BeginRequest& request);
   void handle_commit();
   void handle_route(const RouteRequest& request, bool caught_up = false);
+  bool may_act_in_other_home(const std::shared_ptr<const graph::AccessRights>& rights,
+                             const storage::VersionRef& version);
   void answer_route(const RouteRequest& request);
   Status take_extra(const TransactionExtra& extra);
   std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
@@ -175,6 +177,10 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   StatementSetting setting_;
   std::string routing_address_;
   RouteLifetime route_lifetime_;
+  struct {
+    std::shared_ptr<const graph::AccessRights> known_for;  // any change of a user makes new ones
+    bool exists = false;
+  } other_home_;
   std::string user_agent_;
   std::optional<ConnectionRegistry::Entry> listed_;  // while the client is logged in
   DriverTraits driver_;

@@ -1,5 +1,7 @@
 // RUN, BEGIN, COMMIT and ROUTE, and external termination of statements and transactions.
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
@@ -174,14 +176,24 @@ void Session::handle_commit() {
 void Session::handle_route(const RouteRequest& request, bool caught_up) {
   const replication::ReadVersion applied = services_.replica.applied();
   if (const Status status = impersonate(request.impersonated_user); !status.ok()) return fail(status.error());
+  const auto answer_for = [&](std::string_view database) {
+    RouteRequest named = request;
+    named.database = database;
+    answer_route(named);
+  };
+  if (!applied.version && request.database.empty()) {
+    return impersonated_.empty() ? answer_for(home_database_name(setting_))
+                                 : fail(unavailable_error(services_.replica));
+  }
   if (!applied.version || (!request.database.empty() && !may_be_new(request.database))) return answer_route(request);
   StatementSetting setting = setting_for_work();
   const Status chosen = choose_database(graph::GraphView(applied.version), request.database, &setting);
   if (!chosen.ok() && chosen.error().code == ErrorCode::kAuthorizationExpired) return refuse(chosen.error());
   if (request.database.empty() && (impersonated_.empty() || setting.rights->user() == impersonated_)) {
-    RouteRequest named = request;
-    named.database = home_database_name(setting);
-    return answer_route(named);
+    // With the empty name the driver goes on naming no database, and each transaction finds its own user's.
+    const bool ambiguous = driver_.routes_home_as_login && channel_.version().has_home_database() &&
+                           impersonated_.empty() && may_act_in_other_home(setting.rights, applied.version);
+    return answer_for(ambiguous ? "" : home_database_name(setting));
   }
   if (chosen.ok()) return answer_route(request);
   // Drivers renew the table of an impersonated user's database under their own login. That gets one for any name, and
@@ -196,6 +208,19 @@ void Session::handle_route(const RouteRequest& request, bool caught_up) {
   };
   services_.replica.read({.linearizable = true, .timeout = 2 * kLeaderWait},
                          callback<replication::ReadVersion>(Wait::kVersion, std::move(then)));
+}
+
+// Whether the login may impersonate a user whose home database is not its own.
+bool Session::may_act_in_other_home(const std::shared_ptr<const graph::AccessRights>& rights,
+                                    const storage::VersionRef& version) {
+  if (rights == nullptr || !rights->is_granted_for_some(graph::PrivilegeAction::kImpersonate)) return false;
+  if (std::exchange(other_home_.known_for, rights) == rights) return other_home_.exists;
+  other_home_.exists = std::ranges::any_of(graph::all_users(graph::GraphView(version)), [&](const auto& user) {
+    const std::string_view home = user.second.home_database;
+    return (home.empty() ? graph::kDefaultDatabase : home) != rights->home_database() &&
+           rights->allows(graph::PrivilegeAction::kImpersonate, user.first);
+  });
+  return other_home_.exists;
 }
 
 void Session::answer_route(const RouteRequest& request) {
