@@ -98,9 +98,10 @@ def test_a_follower_applies_a_password_before_the_leader_answers(cluster):
     with Bolt(follower.address, (5, 8), AUTH) as changer, Bolt(follower.address, (5, 8), AUTH) as other:
         with blocked(leader, "log"):  # the followers commit, but the leader applies only what it has on its own disk
             changer.send(RUN, "CALL dbms.security.changePassword($old, 'a better one')", {"old": AUTH[1]}, {})
-            while other.socket.recv(4096):  # until the follower ends logins with the old password
-                pass
-        changer.receive()  # raises if this connection was closed too
+            ended = "{}:{}: the login ends".format(*other.socket.getsockname())
+            wait_for(lambda: ended in follower.console(), "the follower ends logins with the old password")
+        changer.receive()
+        assert follower.console().count("the login ends") == 1
 
 
 def test_a_blocked_trace_stops_no_election(cluster):

@@ -3,7 +3,6 @@
 import json
 import os
 import signal
-import socket
 import subprocess
 import urllib.error
 import urllib.request
@@ -248,8 +247,8 @@ def test_a_restarted_member_is_ready_when_it_has_caught_up(cluster):
 def test_the_first_client_of_a_single_server_waits_for_all_that_was_written(tmp_path):
     with Server.standalone(tmp_path) as server:
         for starts in range(4):
-            wait_for(lambda: socket.create_connection(server.address).close() is None, "it listens", interval=0.001)
-            with Bolt(server.address, (5, 8), AUTH) as bolt:
+            # A start first tries whether its port is free, and drops whoever connects in that moment.
+            with wait_for(lambda: Bolt(server.address, (5, 8), AUTH), "it listens", interval=0.001) as bolt:
                 assert bolt.run("MATCH (n) RETURN count(n)", extra={"mode": "r"})[0] == [[5000 * starts]]
                 bolt.run("UNWIND range(1, 5000) AS i CREATE ({i: i})")
             server.kill()

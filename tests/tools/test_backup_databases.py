@@ -170,7 +170,7 @@ def test_a_backup_of_one_database_has_nothing_of_the_others(tmp_path):
             assert {secret for secret in secrets if secret in unpacked(tmp_path / name)} == {f"of {name}".encode()}
             restored(tmp_path / name, read=lambda new, name=name: check(new, name))
         assert "--archive" in create(server, tmp_path / "x", "--only", "leaving", "--archive", fails=True).stderr
-        assert "no database" in create(server, tmp_path / "x", "--only", "absent", fails=True).stderr
+        assert "does not exist" in create(server, tmp_path / "x", "--only", "absent", fails=True).stderr
 
 
 def test_backups_of_single_databases_are_series_of_their_own(source, tmp_path):
