@@ -10,5 +10,6 @@ def test_memory_decides(tmp_path):
     with Server.standalone(tmp_path / "roomy") as server:
         assert server.wait_serving().query(text, {"rows": rows}) == [{"n": 2800}]
     with Server.standalone(tmp_path / "tight", query_memory_mb=16, total_query_memory_mb=16) as server:
+        server.wait_serving()
         with pytest.raises(neo4j.exceptions.Neo4jError, match="total_query_memory_mb.*smaller batches"):
-            server.wait_serving().query(text, {"rows": rows[:1000]})
+            server.query(text, {"rows": rows[:1000]})

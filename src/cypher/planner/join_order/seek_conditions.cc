@@ -40,8 +40,9 @@ std::string_view literal_prefix(std::string_view pattern) {
   if (pattern.starts_with('^')) pattern.remove_prefix(1);
   size_t end = pattern.find_first_of(".[]{})*+?^$");
   if (end == std::string_view::npos || pattern[end] == '.' || pattern[end] == '[') return pattern.substr(0, end);
-  while (end > 0 && (pattern[--end] & 0xC0) == 0x80) {
-  }  // a quantifier may follow the last character
+  // A quantifier may follow the last character, so that is left out with all its bytes.
+  if (end > 0) --end;
+  while (end > 0 && (pattern[end] & 0xC0) == 0x80) --end;
   return pattern.substr(0, end);
 }
 
