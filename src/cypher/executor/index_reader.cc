@@ -37,18 +37,6 @@ Value storable_equal(const Value& value) {
   return {};
 }
 
-// For `=` a byte array equals the list of its numbers. Returns the one for the other, or null.
-Value other_form_of_bytes(QueryContext& context, const Value& value) {
-  if (value.type() == ValueType::kBytes) return bytes_as_list(context, value);
-  if (value.type() != ValueType::kList) return {};
-  std::string bytes;
-  for (const Value& item : value.items()) {
-    if (!item.is_number() || item.as_number() != std::clamp(std::trunc(item.as_number()), -128.0, 127.0)) return {};
-    bytes.push_back(static_cast<char>(static_cast<int>(item.as_number())));
-  }
-  return Value::bytes(bytes);
-}
-
 // The least byte string above all that start with the prefix; null if there is none.
 Value end_of_prefix(std::string prefix) {
   while (prefix.ends_with('\xff')) prefix.pop_back();
@@ -120,7 +108,6 @@ bool IndexReader::evaluate_values(size_t key, const Frame& frame) {
   const Value sought = keys_[key].lower->eval(frame);
   if (seek_.keys[key].kind == SeekKind::kEqual) {
     add(storable_equal(sought));
-    add(other_form_of_bytes(context_, sought));
   } else if (const Value list = coerce_to_list(context_, sought); !list.is_null()) {
     for (const Value& item : list.items()) add(storable_equal(item));
   }

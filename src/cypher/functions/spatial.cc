@@ -149,15 +149,21 @@ Value point_component(const Point& p, std::string_view written) {
 void add_spatial_functions(FunctionTable& t) {
   t.scalar("point(input :: MAP | NODE | RELATIONSHIP) :: POINT", "Spatial", make_point,
            "Makes a point from the coordinates in a map or in properties.", kReadsProperties);
+  // As in Neo4j, the signatures name points, and one stored value of another type does not fail a search.
+  const auto takes_any_values = [&t] {
+    for (TypeMask& type : t.all().back()->argument_types) type = kAnyMask;
+  };
   for (const char* name :
-       {"point.distance(from :: ANY, to :: ANY) :: FLOAT", "distance(from :: ANY, to :: ANY) :: FLOAT"}) {
+       {"point.distance(from :: POINT, to :: POINT) :: FLOAT", "distance(from :: POINT, to :: POINT) :: FLOAT"}) {
     t.scalar(
         name, "Spatial", distance,
         "The distance between two points of one system: in metres on the globe, else in the unit of the coordinates. "
         "Null for other values.");
+    takes_any_values();
   }
-  t.scalar("point.withinBBox(point :: ANY, lowerLeft :: ANY, upperRight :: ANY) :: BOOLEAN", "Spatial", within_box,
-           "True for a point inside or on a box. Null for values that are not points.");
+  t.scalar("point.withinBBox(point :: POINT, lowerLeft :: POINT, upperRight :: POINT) :: BOOLEAN", "Spatial",
+           within_box, "True for a point inside or on a box. Null for values that are not points.");
+  takes_any_values();
 }
 
 }  // namespace graft::cypher

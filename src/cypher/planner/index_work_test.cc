@@ -59,10 +59,8 @@ TEST_F(IndexWork, ListsOfMixedNumbersAreFound) {
   set("at", "[52, 13.4]");
   expect("UNWIND [1, 2, 3] AS i MERGE (p:Place {at: $at}) RETURN count(DISTINCT p)", "[1]");
   run("CREATE (:Place {at: [9007199254740993, 2]})");
-  parameters_.emplace_back("bytes", graph::Value::bytes("\x01\xff"));
-  run("CREATE (:Place {at: $bytes})");
   for (const std::string test :
-       {"= [52, 13.4]", "IN [$at, [52.0, 13.4]]", "<= $at", "< [53, 'a']", "= [9007199254740993, 2.0]", "= [1, -1]"})
+       {"= [52, 13.4]", "IN [$at, [52.0, 13.4]]", "<= $at", "< [53, 'a']", "= [9007199254740993, 2.0]"})
     expect("MATCH (p:Place) WHERE p.at " + test + " RETURN count(p)", "[1]");
 }
 
