@@ -16,10 +16,7 @@ class VectorDatabases {
   std::vector<graph::GraphView> views(const storage::VersionRef& newest) {
     for (const graph::DatabaseNo database : newest.changed_roots(&seen_)) {
       const graph::GraphView view(newest.in(database));
-      const auto is_vector = [](const graph::IndexDefinition& index) {
-        return index.kind == graph::IndexKind::kVector;
-      };
-      if (std::ranges::any_of(view.catalog().indexes(), is_vector)) databases_.insert(database);
+      if (!view.catalog().indexes_of_kind(graph::IndexKind::kVector).empty()) databases_.insert(database);
       else databases_.erase(database);
     }
     std::vector<graph::GraphView> all;

@@ -63,10 +63,10 @@ std::unique_ptr<graph::NodeCursor> candidates(const GraphView& view, const std::
                                               const PropertyList& identity) {
   graph::IndexId best = graph::kNoToken;
   std::vector<Value> key;
-  for (const graph::IndexDefinition& index : view.planning_catalog().indexes()) {
-    std::vector<Value> values = seek_key(index, labels, identity);
+  for (const graph::IndexDefinition* index : view.planning_catalog().indexes_on(graph::EntityKind::kNode, labels)) {
+    std::vector<Value> values = seek_key(*index, labels, identity);
     if (values.size() <= key.size()) continue;
-    best = index.id;
+    best = index->id;
     key = std::move(values);
   }
   if (!key.empty()) return view.index_seek(best, key);

@@ -27,8 +27,8 @@ bool still_there(const graph::Catalog& then, const graph::Catalog& now) {
     if (then.property_key(name) != now.property_key(name)) return false;
   return std::all_of(then.indexes().begin(), then.indexes().end(), [&](const graph::IndexDefinition& index) {
     if (index.kind == graph::IndexKind::kFulltext) return true;  // found by name; a rebuild changes its number
-    return std::any_of(now.indexes().begin(), now.indexes().end(),
-                       [&](const graph::IndexDefinition& i) { return i.id == index.id; });
+    const graph::IndexDefinition* same = now.index(index.name);
+    return same != nullptr && same->id == index.id;
   });
 }
 

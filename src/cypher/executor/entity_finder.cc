@@ -105,13 +105,12 @@ const graph::IndexDefinition* EntityFinder::best_index() const {
     return at < keys_.size() && values_[at].type() != ValueType::kBytes && is_storable(values_[at]);
   };
   const graph::IndexDefinition* best = nullptr;
-  for (const graph::IndexDefinition& index : context_.view().planning_catalog().indexes()) {
-    if (index.entity != entity_ || index.kind != graph::IndexKind::kRange ||
-        index.state != graph::IndexState::kOnline || std::ranges::count(names_, index.labels_or_types[0]) == 0 ||
-        !std::ranges::all_of(index.keys, has_value))
+  for (const graph::IndexDefinition* index : context_.view().planning_catalog().indexes_on(entity_, names_)) {
+    if (index->kind != graph::IndexKind::kRange || index->state != graph::IndexState::kOnline ||
+        !std::ranges::all_of(index->keys, has_value))
       continue;
-    if (best == nullptr || std::pair(index.unique, index.keys.size()) > std::pair(best->unique, best->keys.size()))
-      best = &index;
+    if (best == nullptr || std::pair(index->unique, index->keys.size()) > std::pair(best->unique, best->keys.size()))
+      best = index;
   }
   return best;
 }

@@ -18,9 +18,8 @@ size_t search_count(const graph::Value& value) {
 
 const graph::IndexDefinition& searched_index(const ProcedureCall& call, graph::IndexKind kind) {
   const std::string name(call.arguments[0].as_string());
-  const auto& indexes = call.caller.view->catalog().indexes();
-  const auto index = std::ranges::find(indexes, name, &graph::IndexDefinition::name);
-  if (index == indexes.end())
+  const graph::IndexDefinition* index = call.caller.view->catalog().index(name);
+  if (index == nullptr)
     throw_error(ErrorCode::kIndexNotFound, "The index '" + name + "' does not exist: SHOW INDEXES lists them");
   if (index->kind != kind) {
     throw_error(ErrorCode::kArgument, "The index '" + name + "' is not a " +

@@ -25,8 +25,8 @@ Value entity_value(EntityKind entity, uint64_t id) {
 const IndexDefinition& index_named(const ProcedureCall& call, std::string_view name, IndexKind kind,
                                    EntityKind entity) {
   std::string_view what = kind == IndexKind::kFulltext ? "fulltext" : "vector";
-  for (const IndexDefinition& index : call.caller.view->catalog().indexes()) {
-    if (index.name != name || index.kind != kind) continue;
+  if (const IndexDefinition* found = call.caller.view->catalog().index(name); found != nullptr && found->kind == kind) {
+    const IndexDefinition& index = *found;
     if (index.entity != entity) {
       bool nodes = index.entity == EntityKind::kNode;
       throw_error(ErrorCode::kProcedureCallFailed, "The " + std::string(what) + " index '" + index.name + "' is for " +

@@ -126,8 +126,8 @@ void VectorIndexes::work() {
   std::vector<VectorIndexKey> present;
   bool more = false;
   for (const graph::GraphView& view : views) {
-    for (const graph::IndexDefinition& index : view.catalog().indexes()) {
-      if (index.kind != graph::IndexKind::kVector) continue;
+    for (const graph::IndexDefinition* vectors : view.catalog().indexes_of_kind(graph::IndexKind::kVector)) {
+      const graph::IndexDefinition& index = *vectors;
       present.push_back(vector_index_key(view, index.id));
       if (index.state != graph::IndexState::kOnline) continue;
       std::unique_ptr<Build>& build = builds_[present.back()];

@@ -1,7 +1,7 @@
 #include "graph/catalog/catalog.h"
 
 #include "base/check.h"
-#include "graph/catalog/catalog_data.h"
+#include "graph/catalog/schema_lookup.h"
 
 namespace graft::graph {
 namespace {
@@ -14,21 +14,16 @@ const CatalogData& whole_catalog(const Catalog& catalog) {
 
 }  // namespace
 
-std::vector<SchemaTask> schema_tasks(const Catalog& catalog) {
-  std::vector<SchemaTask> tasks;
-  for (const IndexDefinition& index : catalog.indexes()) {
-    if (index.state != IndexState::kPopulating) continue;
-    SchemaTask task{SchemaTask::Kind::kBuildIndex, index.id};
-    for (const ConstraintDefinition& c : catalog.constraints())
-      if (c.backing_index == index.id) task.constraint = c.name;
-    tasks.push_back(std::move(task));
-  }
-  for (const ConstraintDefinition& c : catalog.constraints())
-    if (c.validating) tasks.push_back({SchemaTask::Kind::kCheckConstraint, kNoToken, c.name});
-  for (const LabelSchema& s : whole_catalog(catalog).schemas())
-    if (s.validating) tasks.push_back({SchemaTask::Kind::kCheckSchema, kNoToken, {}, s.entity, s.label_or_type});
-  return tasks;
+std::vector<const IndexDefinition*> indexes_on(const Catalog& catalog, EntityKind entity,
+                                               const std::vector<std::string>& labels_or_types) {
+  std::vector<uint32_t> tokens;
+  for (const std::string& name : labels_or_types)
+    if (const auto token = entity == EntityKind::kNode ? catalog.label(name) : catalog.type(name))
+      tokens.push_back(*token);
+  return catalog.indexes_on(entity, tokens);
 }
+
+std::vector<SchemaTask> schema_tasks(const Catalog& catalog) { return whole_catalog(catalog).lookup().tasks(); }
 
 TaskState task_state(const Catalog& catalog, const SchemaTask& task, std::string* failure) {
   const auto& data = whole_catalog(catalog);

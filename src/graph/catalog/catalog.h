@@ -87,7 +87,16 @@ class Catalog {
   virtual const std::vector<IndexDefinition>& indexes() const = 0;
   virtual const std::vector<ConstraintDefinition>& constraints() const = 0;
   virtual const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const = 0;
+  // Parts of indexes(), in its order. Their cost does not depend on how many others there are.
+  virtual const IndexDefinition* index(std::string_view name) const = 0;
+  virtual std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const = 0;
+  virtual std::vector<const IndexDefinition*> indexes_on(EntityKind entity,
+                                                         const std::vector<uint32_t>& labels_or_types) const = 0;
 };
+
+// Catalog::indexes_on, by the names of labels or types.
+std::vector<const IndexDefinition*> indexes_on(const Catalog& catalog, EntityKind entity,
+                                               const std::vector<std::string>& labels_or_types);
 
 // All unfinished tasks, in a fixed order. Here and below, the catalog must be neither restricted nor recorded.
 std::vector<SchemaTask> schema_tasks(const Catalog& catalog);

@@ -167,7 +167,6 @@ Result<std::shared_ptr<CatalogData>> CatalogData::decode(std::string_view bytes)
   for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->constraints_.push_back(decode_constraint(&in));
   for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->schemas_.push_back(decode_schema(&in));
   if (!in.ok() || !in.done()) return Error{ErrorCode::kCorruption, "catalog: malformed"};
-  catalog->index_changed();
   return catalog;
 }
 

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/mutex.h"
 #include "graph/catalog/decoded_cache.h"
+#include "graph/catalog/schema_lookup.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -64,9 +65,9 @@ CatalogData::CatalogData(const CatalogData& o)
       indexes_(o.indexes_),
       constraints_(o.constraints_),
       schemas_(o.schemas_),
-      node_indexes_(o.node_indexes_),
-      relationship_indexes_(o.relationship_indexes_),
       revision_(o.revision_) {}
+
+CatalogData::~CatalogData() { delete lookup_.load(); }
 
 uint64_t CatalogData::next_revision() {
   static std::atomic<uint64_t> last{0};
@@ -75,41 +76,47 @@ uint64_t CatalogData::next_revision() {
 
 uint64_t CatalogData::version() const { return hash().low; }
 
+const SchemaLookup& CatalogData::make_lookup() const {
+  auto made = std::make_unique<const SchemaLookup>(*this);
+  const SchemaLookup* other = nullptr;  // another thread's
+  return lookup_.compare_exchange_strong(other, made.get()) ? *made.release() : *other;
+}
+
+void CatalogData::touch_schema() {
+  touch();
+  delete lookup_.exchange(nullptr);
+}
+
 const LabelSchema* CatalogData::schema(EntityKind entity, uint32_t label_or_type) const {
-  for (const LabelSchema& s : schemas_)
-    if (s.entity == entity && s.label_or_type == label_or_type) return &s;
-  return nullptr;
+  return schemas_.empty() ? nullptr : lookup().schema(entity, label_or_type);
 }
 
+// Without the look-up table, which a transaction that creates many indexes would make anew for each.
 const IndexDefinition* CatalogData::index(IndexId id) const {
-  for (const IndexDefinition& d : indexes_)
-    if (d.id == id) return &d;
-  return nullptr;
+  const auto found = std::ranges::lower_bound(indexes_, id, {}, &IndexDefinition::id);
+  return found != indexes_.end() && found->id == id ? &*found : nullptr;
 }
 
-const IndexDefinition* CatalogData::index(std::string_view name) const {
-  for (const IndexDefinition& d : indexes_)
-    if (d.name == name) return &d;
-  return nullptr;
-}
+const IndexDefinition* CatalogData::index(std::string_view name) const { return lookup().index(name); }
 
 const ConstraintDefinition* CatalogData::constraint(std::string_view name) const {
-  for (const ConstraintDefinition& c : constraints_)
-    if (c.name == name) return &c;
-  return nullptr;
+  const auto found = std::ranges::lower_bound(constraints_, name, std::less<>(), &ConstraintDefinition::name);
+  return found != constraints_.end() && found->name == name ? &*found : nullptr;
 }
 
-bool CatalogData::any_rule(EntityKind entity) const {
-  auto of_kind = [&](const auto& x) { return x.entity == entity; };
-  return std::any_of(constraints_.begin(), constraints_.end(), of_kind) ||
-         std::any_of(schemas_.begin(), schemas_.end(), of_kind);
+std::vector<const IndexDefinition*> CatalogData::indexes_of_kind(IndexKind kind) const {
+  const SchemaLookup::Indexes found = lookup().indexes_of_kind(kind);
+  return {found.begin(), found.end()};
 }
 
-void CatalogData::index_changed() {
-  touch();
-  node_indexes_ = relationship_indexes_ = false;
-  for (const IndexDefinition& d : indexes_)
-    (d.entity == EntityKind::kNode ? node_indexes_ : relationship_indexes_) = true;
+std::vector<const IndexDefinition*> CatalogData::indexes_on(EntityKind entity,
+                                                            const std::vector<uint32_t>& labels_or_types) const {
+  std::vector<const IndexDefinition*> found;
+  for (const uint32_t token : labels_or_types)
+    for (const IndexDefinition* index : lookup().indexes_on(entity, token)) found.push_back(index);
+  std::ranges::sort(found);
+  found.erase(std::unique(found.begin(), found.end()), found.end());
+  return found;
 }
 
 bool CatalogData::empty() const {

@@ -2,6 +2,7 @@
 
 // The one implementation of Catalog, its encoding, and the numbering of label sets.
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +15,8 @@
 #include "storage/store.h"
 
 namespace graft::graph {
+
+class SchemaLookup;
 
 // Names of one kind with their numbers. Numbers may have gaps (they are assigned outside the versions).
 class TokenTable {
@@ -39,6 +42,7 @@ class CatalogData final : public Catalog {
   CatalogData() = default;
   CatalogData(const CatalogData& o);
   CatalogData& operator=(const CatalogData&) = delete;
+  ~CatalogData() override;
 
   uint64_t version() const override;
   // Differs after every change, also within a transaction. Unlike version() it costs nothing, and means nothing outside
@@ -56,19 +60,22 @@ class CatalogData final : public Catalog {
   const std::vector<IndexDefinition>& indexes() const override { return indexes_; }
   const std::vector<ConstraintDefinition>& constraints() const override { return constraints_; }
   const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const override;
+  const IndexDefinition* index(std::string_view name) const override;
+  std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override;
+  std::vector<const IndexDefinition*> indexes_on(EntityKind entity,
+                                                 const std::vector<uint32_t>& labels_or_types) const override;
 
   const TokenTable& label_tokens() const { return labels_; }
   const TokenTable& type_tokens() const { return types_; }
   const TokenTable& key_tokens() const { return keys_; }
   const std::vector<LabelSchema>& schemas() const { return schemas_; }
   const IndexDefinition* index(IndexId id) const;
-  const IndexDefinition* index(std::string_view name) const;
   const ConstraintDefinition* constraint(std::string_view name) const;
-  // Range indexes that have entries for entities of this label or type.
-  bool any_index(EntityKind entity) const {
-    return entity == EntityKind::kNode ? node_indexes_ : relationship_indexes_;
+  // Valid until an index, constraint or schema is edited. Any thread.
+  const SchemaLookup& lookup() const {
+    const SchemaLookup* made = lookup_.load(std::memory_order_acquire);
+    return made != nullptr ? *made : make_lookup();
   }
-  bool any_rule(EntityKind entity) const;  // a constraint or schema for this kind of entity
 
   TokenTable& edit_labels() {
     touch();
@@ -82,19 +89,19 @@ class CatalogData final : public Catalog {
     touch();
     return keys_;
   }
+  // Finish the change before the next look-up.
   std::vector<IndexDefinition>& edit_indexes() {
-    touch();
+    touch_schema();
     return indexes_;
-  }  // then index_changed()
+  }
   std::vector<ConstraintDefinition>& edit_constraints() {
-    touch();
+    touch_schema();
     return constraints_;
   }
   std::vector<LabelSchema>& edit_schemas() {
-    touch();
+    touch_schema();
     return schemas_;
   }
-  void index_changed();
 
   bool empty() const;
   std::string encode() const;
@@ -107,12 +114,14 @@ class CatalogData final : public Catalog {
     hashed_ = false;
     revision_ = next_revision();
   }
+  void touch_schema();
+  const SchemaLookup& make_lookup() const;
 
   TokenTable labels_, types_, keys_;
   std::vector<IndexDefinition> indexes_;
   std::vector<ConstraintDefinition> constraints_;
   std::vector<LabelSchema> schemas_;
-  bool node_indexes_ = false, relationship_indexes_ = false;
+  mutable std::atomic<const SchemaLookup*> lookup_{nullptr};  // owned; made at the first use
   uint64_t revision_ = next_revision();
   mutable Mutex hash_mutex_;
   mutable bool hashed_ ABSL_GUARDED_BY(hash_mutex_) = false;

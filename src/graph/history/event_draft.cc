@@ -4,7 +4,7 @@
 
 #include <absl/algorithm/container.h>
 
-#include "graph/catalog/catalog_data.h"
+#include "graph/catalog/schema_lookup.h"
 
 namespace graft::graph {
 namespace {
@@ -41,11 +41,22 @@ void write_event_relationship(const RelationshipRecord& record, ByteWriter w) {
 bool is_logical_key(const ConstraintDefinition& c, const CatalogData& catalog) {
   if (c.kind != ConstraintKind::kUnique) return c.kind == ConstraintKind::kKey;
   return absl::c_all_of(c.keys, [&](PropertyKeyId key) {
-    return absl::c_any_of(catalog.constraints(), [&](const ConstraintDefinition& other) {
-      return other.kind == ConstraintKind::kExists && other.entity == c.entity &&
-             other.label_or_type == c.label_or_type && absl::c_linear_search(other.keys, key);
+    return absl::c_any_of(catalog.lookup().constraints_on(c.entity, c.label_or_type), [&](const auto* other) {
+      return other->kind == ConstraintKind::kExists && absl::c_linear_search(other->keys, key);
     });
   });
+}
+
+// In the catalog's order.
+std::vector<const ConstraintDefinition*> logical_keys(EntityKind entity, std::span<const uint32_t> labels_or_type,
+                                                      const CatalogData& catalog) {
+  std::vector<const ConstraintDefinition*> found;
+  if (!catalog.lookup().checks_presence(entity)) return found;
+  for (const uint32_t token : labels_or_type)
+    for (const ConstraintDefinition* c : catalog.lookup().constraints_on(entity, token))
+      if (is_logical_key(*c, catalog)) found.push_back(c);
+  std::ranges::sort(found);
+  return found;
 }
 
 // type: of a relationship.
@@ -56,12 +67,9 @@ void write_identity(EntityRef entity, const OldEntity& old, TypeId type, const G
   ByteWriter w(out);
   write_event_labels(labels, {}, w);
   std::vector<EntityKey> keys;
-  const CatalogData& catalog = after.catalog_data();
-  for (const ConstraintDefinition& c : catalog.constraints()) {
-    if (c.entity != entity.kind()) continue;
-    const bool applies =
-        entity.is_node() ? std::ranges::binary_search(labels, c.label_or_type) : c.label_or_type == type;
-    if (!applies || !is_logical_key(c, catalog)) continue;
+  const std::span<const uint32_t> tokens = entity.is_node() ? labels : std::span<const uint32_t>(&type, 1);
+  for (const ConstraintDefinition* logical : logical_keys(entity.kind(), tokens, after.catalog_data())) {
+    const ConstraintDefinition& c = *logical;
     EntityKey key{c.label_or_type, {}};
     for (const PropertyKeyId property : c.keys) {
       const Value* written = old.existed ? find_property(old.written, property) : nullptr;

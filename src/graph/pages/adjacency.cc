@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "graph/pages/adjacency_entries.h"
+#include "graph/pages/adjacency_writer.h"
 
 namespace graft::graph {
 namespace {

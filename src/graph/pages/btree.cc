@@ -152,9 +152,9 @@ bool TreeCursor::usable(const TreeNode& node) {
   return false;
 }
 
-void TreeCursor::descend_to(std::string_view key) {
-  storage::PageNo page = root_;
-  depth_ = 0;
+void TreeCursor::descend_to(std::string_view key, uint32_t from_depth) {
+  depth_ = from_depth;
+  storage::PageNo page = depth_ == 0 ? root_ : levels_[depth_ - 1].node.value(levels_[depth_ - 1].index);
   for (;;) {
     TreeNode node(table_.page(page));
     if (!usable(node)) return;
@@ -201,6 +201,22 @@ bool TreeCursor::seek(std::string_view key) {
   level.index = level.node.lower_bound(key);
   if (level.index < level.node.count()) return true;
   return step_up(true);
+}
+
+bool TreeCursor::seek_ahead(std::string_view key) {
+  if (depth_ == 0) return seek(key);
+  // The path holds as far as the key is below the next separator.
+  for (uint32_t depth = 0; depth + 1 < depth_; ++depth) {
+    Level& level = levels_[depth];
+    if (level.index + 1 == level.node.count() || key < level.node.key(level.index + 1)) continue;
+    level.index = level.node.child_for(key);
+    descend_to(key, depth + 1);
+    if (depth_ == 0) return false;
+    break;
+  }
+  Level& level = levels_[depth_ - 1];
+  level.index = level.node.lower_bound(key);
+  return level.index < level.node.count() || step_up(true);
 }
 
 bool TreeCursor::seek_before(std::string_view key) {

@@ -72,6 +72,7 @@ class TreeCursor {
   bool seek(std::string_view key);         // first entry >= key
   bool seek_floor(std::string_view key);   // last entry <= key
   bool seek_before(std::string_view key);  // last entry < key
+  bool seek_ahead(std::string_view key);   // as seek, for a key that is not below that of the last seek or next
   bool seek_first();
   bool seek_last();
   bool next();
@@ -86,7 +87,7 @@ class TreeCursor {
     TreeNode node;
     uint32_t index;
   };
-  void descend_to(std::string_view key);
+  void descend_to(std::string_view key, uint32_t from_depth = 0);
   void descend_edge(uint32_t from_depth, bool last);
   bool step_up(bool forward);
   bool usable(const TreeNode& node);

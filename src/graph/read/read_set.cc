@@ -31,12 +31,20 @@ enum TermKind : uint64_t {
 
 constexpr size_t kMaxRanges = 64;
 constexpr size_t kMaxIndexKeys = 4096;
-constexpr size_t kFirstWords = 14;  // enough for most transactions
+constexpr size_t kFirstWords = 16, kFirstKinds = 12;  // enough for most transactions
+constexpr size_t kFastGrowthWords = 1 << 14;
 constexpr uint64_t kInWord = (uint64_t{1} << TermSet::kWordBits) - 1;
 
-uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 0) {
-  uint64_t words[4] = {kind, a, b, c};
-  return checksum64({reinterpret_cast<const char*>(words), sizeof(words)});
+// Each bit of the result depends on all bits of x.
+constexpr uint64_t mix_bits(uint64_t x) {
+  x = (x ^ (x >> 32)) * 0xd6e8feb86659fd93;
+  x = (x ^ (x >> 32)) * 0xd6e8feb86659fd93;
+  return x ^ (x >> 32);
+}
+
+// Inline, since a write makes a dozen terms, and most parts of them are constants.
+constexpr uint64_t term(TermKind kind, uint64_t a, uint64_t b = 0, uint64_t c = 0) {
+  return mix_bits(mix_bits(mix_bits(kind + (c << 8)) + b) + a);
 }
 
 uint64_t index_value_term(IndexId index, std::string_view key) { return term(kIndexValue, index, checksum64(key)); }
@@ -57,47 +65,73 @@ uint64_t adjacency_term(NodeId id, Direction direction, TypeId type_or_none) {
 
 }  // namespace
 
-void TermSet::add(uint64_t term) {
-  if (everything_) return;
-  if (words_.empty()) words_.reserve(kFirstWords);
-  uint64_t& word = words_[term >> kWordBits];
-  const uint64_t bit = uint64_t{1} << (term & kInWord);
-  if ((word & bit) != 0) return;
-  word |= bit;
-  ++size_;
-  const uint64_t mixed = term * 0x9e3779b97f4a7c15 >> 55;  // nine bits
-  filter_[mixed >> 6] |= uint64_t{1} << (mixed & 63);
-  if (words_.size() > kMaxWords) add_everything();
+size_t TermSet::place_of(uint64_t key) const {
+  const size_t mask = words_.size() - 1;
+  size_t at = key & mask;
+  while (words_[at].bits != 0 && words_[at].key != key) at = (at + 1) & mask;
+  return at;
+}
+
+void TermSet::grow() {
+  // Small sets grow faster: moving their words costs more than the memory.
+  const size_t size = words_.empty() ? kFirstWords : words_.size() * (words_.size() < kFastGrowthWords ? 4 : 2);
+  for (const Word& word : std::exchange(words_, std::vector<Word>(size)))
+    if (word.bits != 0) words_[place_of(word.key)] = word;
+}
+
+void TermSet::add_word(uint64_t key, uint64_t bits) {
+  if (everything_ || bits == 0) return;
+  if (used_ * 4 >= words_.size() * 3) [[unlikely]] {
+    if (used_ >= kMaxWords) return add_everything();
+    grow();
+  }
+  Word& word = words_[place_of(key)];
+  if (word.bits == 0) {
+    word.key = key;
+    ++used_;
+    const uint64_t mixed = key * 0x9e3779b97f4a7c15 >> 55;  // nine bits
+    filter_[mixed >> 6] |= uint64_t{1} << (mixed & 63);
+  }
+  for (uint64_t added = bits & ~word.bits; added != 0; added &= added - 1) ++size_;
+  word.bits |= bits;
+}
+
+void TermSet::add(const TermSet& other) {
+  if (other.everything_) return add_everything();
+  // Words that come in the order of another table's places would pile up in a smaller one.
+  while (!everything_ && words_.size() < other.words_.size()) grow();
+  for (const Word& word : other.words_) add_word(word.key, word.bits);
 }
 
 void TermSet::add_everything() {
   everything_ = true;
   ++size_;
   words_ = decltype(words_)();
+  used_ = 0;
 }
 
 bool TermSet::contains(uint64_t term) const {
-  const auto word = words_.find(term >> kWordBits);
-  return word == words_.end() ? everything_ : (word->second >> (term & kInWord) & 1) != 0;
+  if (used_ == 0) return everything_;
+  return (words_[place_of(term >> kWordBits)].bits >> (term & kInWord) & 1) != 0;
 }
 
 bool TermSet::meets(const TermSet& other) const {
   if (empty() || other.empty()) return false;
   if (everything_ || other.everything_) return true;
-  if (words_.size() > other.words_.size()) return other.meets(*this);
+  if (used_ > other.used_) return other.meets(*this);
   uint64_t common = 0;
   for (size_t i = 0; i < filter_.size(); ++i) common |= filter_[i] & other.filter_[i];
   if (common == 0) return false;
-  return std::any_of(words_.begin(), words_.end(), [&](const auto& word) {
-    const auto others = other.words_.find(word.first);
-    return others != other.words_.end() && (others->second & word.second) != 0;
+  return std::ranges::any_of(words_, [&](const Word& word) {
+    return word.bits != 0 && (other.words_[other.place_of(word.key)].bits & word.bits) != 0;
   });
 }
 
-size_t TermSet::heap_bytes() const { return words_.capacity() * (sizeof(*words_.begin()) + 1); }
+size_t TermSet::heap_bytes() const { return words_.capacity() * sizeof(Word); }
 
 void Outline::add(uint64_t kind) {
   if (everything_ || std::ranges::find(kinds_, kind) != kinds_.end()) return;
+  kinds_.reserve(kFirstKinds);
   kinds_.push_back(kind);
   everything_ = kinds_.size() > kMaxKinds;
 }
@@ -243,13 +277,15 @@ void WriteSet::write_type_membership(TypeId type) {
   write_whole(term(kTypeScan, kNoToken));
 }
 
-void WriteSet::write_index_key(IndexId index, std::string_view key, const std::vector<size_t>& prefix_lengths) {
+void WriteSet::write_index_key(IndexId index, std::string_view key, std::span<const size_t> prefix_lengths) {
   outline_.add(kind_of(kIndexWhole, index));
   if (terms_.crowded()) return terms_.add(term(kIndexExists, index));
   for (size_t length : prefix_lengths) terms_.add(index_value_term(index, key.substr(0, length)));
   terms_.add(term(kIndexWhole, index));
-  if (index_keys_.size() < kMaxIndexKeys) index_keys_.emplace_back(index, key);
-  else index_keys_lost_ = true;
+  index_keys_lost_ |= index_keys_.size() == kMaxIndexKeys;
+  if (index_keys_lost_) return;
+  index_key_bytes_ += key;
+  index_keys_.push_back({index, static_cast<uint32_t>(index_key_bytes_.size())});
 }
 
 void WriteSet::write_name(NameKind kind, std::string_view name) {
@@ -272,9 +308,7 @@ void WriteSet::write_system_records() {
 }
 
 size_t WriteSet::heap_bytes() const {
-  size_t bytes = terms_.heap_bytes() + index_keys_.capacity() * sizeof(index_keys_[0]);
-  for (const auto& [index, key] : index_keys_) bytes += key.size();
-  return bytes;
+  return terms_.heap_bytes() + index_keys_.capacity() * sizeof(index_keys_[0]) + index_key_bytes_.size();
 }
 
 bool conflicts(const ReadSet& read, const WriteSet& written) {
@@ -282,8 +316,12 @@ bool conflicts(const ReadSet& read, const WriteSet& written) {
   for (const IndexRangeRead& range : read.ranges_) {
     if (!written.wrote(term(kIndexWhole, range.index))) continue;
     if (written.index_keys_lost_) return true;
-    for (const auto& [index, key] : written.index_keys_)
+    uint32_t begin = 0;
+    for (const auto& [index, end] : written.index_keys_) {
+      const std::string_view key = std::string_view(written.index_key_bytes_).substr(begin, end - begin);
       if (range.index == index && key >= range.low && (range.high.empty() || key < range.high)) return true;
+      begin = end;
+    }
   }
   return false;
 }

@@ -6,12 +6,10 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include <absl/container/flat_hash_map.h>
-#include <absl/container/inlined_vector.h>
 
 #include "graph/catalog/catalog.h"
 #include "graph/value/ids.h"
@@ -31,27 +29,32 @@ class TermSet {
   static constexpr size_t kCrowdedWords = 1 << 20;
   static constexpr size_t kMaxWords = 3 << 19;  // a larger set meets every other
 
-  void add(uint64_t term);
+  void add(uint64_t term) { add_word(term >> kWordBits, uint64_t{1} << (term & ((1 << kWordBits) - 1))); }
+  void add_word(uint64_t key, uint64_t bits);  // key: the terms without their last bits
+  void add(const TermSet& other);
   void add_everything();
-  bool empty() const { return !everything_ && words_.empty(); }
-  bool crowded() const { return words_.size() >= kCrowdedWords; }
+  bool empty() const { return !everything_ && used_ == 0; }
+  bool crowded() const { return used_ >= kCrowdedWords; }
   size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
   bool meets(const TermSet& other) const;
   size_t heap_bytes() const;
 
  private:
-  absl::flat_hash_map<uint64_t, uint64_t> words_;  // bitmaps, by the term without its last bits
-  std::array<uint64_t, 8> filter_{};  // a bit for each term: most small sets are told apart without a lookup
+  struct Word {
+    uint64_t key = 0, bits = 0;  // no bits: unused
+  };
+  size_t place_of(uint64_t key) const;  // where it is, or belongs
+  void grow();
+
+  // Linear probing: the keys are hashes already, and one cache line answers most look-ups.
+  std::vector<Word> words_;
+  size_t used_ = 0;
+  std::array<uint64_t, 8> filter_{};  // a bit for each word: most small sets are told apart without a lookup
   size_t size_ = 0;
   bool everything_ = false;
 };
 
-// Moving an InlinedVector copies its unused room too, which GCC takes for a fault.
-#pragma GCC diagnostic push
-#ifndef __clang__
-#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
-#endif
 // The terms of a set without their entities and values: which property keys, labels, types and indexes they concern.
 // It also covers what another run of the same statement may touch.
 class Outline {
@@ -66,10 +69,9 @@ class Outline {
  private:
   bool empty() const { return !everything_ && kinds_.empty(); }
 
-  absl::InlinedVector<uint64_t, 12> kinds_;
+  std::vector<uint64_t> kinds_;
   bool everything_ = false;
 };
-#pragma GCC diagnostic pop
 
 struct IndexRangeRead {
   IndexId index;
@@ -127,7 +129,7 @@ class WriteSet {
   void write_label_membership(LabelId label);
   void write_any_node();
   void write_type_membership(TypeId type);
-  void write_index_key(IndexId index, std::string_view key, const std::vector<size_t>& prefix_lengths);
+  void write_index_key(IndexId index, std::string_view key, std::span<const size_t> prefix_lengths);
   void write_name(NameKind kind, std::string_view name);  // a new one
   void write_indexes();
   void write_dropped_index(IndexId index);
@@ -147,7 +149,12 @@ class WriteSet {
   void write_adjacency(NodeId id, Direction direction, TypeId type);
 
   TermSet terms_;
-  std::vector<std::pair<IndexId, std::string>> index_keys_;
+  struct IndexKeyWritten {
+    IndexId index;
+    uint32_t end;  // in index_key_bytes_
+  };
+  std::vector<IndexKeyWritten> index_keys_;
+  std::string index_key_bytes_;
   Outline outline_;
   std::array<uint64_t, 2> created_{kNoId, kNoId};  // the last node and relationship
   bool system_records_written_ = false;

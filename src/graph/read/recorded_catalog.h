@@ -32,9 +32,14 @@ class RecordedCatalog final : public Catalog {
   std::vector<std::string> labels() const override { return all_names().labels(); }
   std::vector<std::string> types() const override { return all_names().types(); }
   std::vector<std::string> property_keys() const override { return all_names().property_keys(); }
-  const std::vector<IndexDefinition>& indexes() const override {
-    read_set_->read_indexes();
-    return now().indexes();
+  const std::vector<IndexDefinition>& indexes() const override { return all_indexes().indexes(); }
+  const IndexDefinition* index(std::string_view name) const override { return all_indexes().index(name); }
+  std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override {
+    return all_indexes().indexes_of_kind(kind);
+  }
+  std::vector<const IndexDefinition*> indexes_on(EntityKind entity,
+                                                 const std::vector<uint32_t>& labels_or_types) const override {
+    return all_indexes().indexes_on(entity, labels_or_types);
   }
   const std::vector<ConstraintDefinition>& constraints() const override {
     read_set_->read_rules();
@@ -49,6 +54,10 @@ class RecordedCatalog final : public Catalog {
   const CatalogData& now() const { return *graph_.catalog; }
   const CatalogData& all_names() const {
     read_set_->read_names();
+    return now();
+  }
+  const CatalogData& all_indexes() const {
+    read_set_->read_indexes();
     return now();
   }
   std::optional<uint32_t> found(NameKind kind, std::string_view name, std::optional<uint32_t> id) const {

@@ -103,6 +103,25 @@ const std::vector<ConstraintDefinition>& RestrictedCatalog::constraints() const 
   return shown(all().constraints(), &constraints_);
 }
 
+const IndexDefinition* RestrictedCatalog::index(std::string_view name) const {
+  const IndexDefinition* found = all().index(name);
+  return found != nullptr && shows(*found) ? found : nullptr;
+}
+
+std::vector<const IndexDefinition*> RestrictedCatalog::shown(std::vector<const IndexDefinition*> indexes) const {
+  std::erase_if(indexes, [&](const IndexDefinition* index) { return !shows(*index); });
+  return indexes;
+}
+
+std::vector<const IndexDefinition*> RestrictedCatalog::indexes_of_kind(IndexKind kind) const {
+  return shown(all().indexes_of_kind(kind));
+}
+
+std::vector<const IndexDefinition*> RestrictedCatalog::indexes_on(EntityKind entity,
+                                                                  const std::vector<uint32_t>& labels_or_types) const {
+  return shown(all().indexes_on(entity, labels_or_types));
+}
+
 const LabelSchema* RestrictedCatalog::schema(EntityKind entity, uint32_t token) const {
   const LabelSchema* found = all().schema(entity, token);
   return found != nullptr && shows(entity, token) ? found : nullptr;

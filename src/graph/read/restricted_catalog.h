@@ -33,6 +33,10 @@ class RestrictedCatalog final : public Catalog {
   const std::vector<IndexDefinition>& indexes() const override;
   const std::vector<ConstraintDefinition>& constraints() const override;
   const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const override;
+  const IndexDefinition* index(std::string_view name) const override;
+  std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override;
+  std::vector<const IndexDefinition*> indexes_on(EntityKind entity,
+                                                 const std::vector<uint32_t>& labels_or_types) const override;
 
  private:
   const Catalog& all() const;  // a transaction may replace it
@@ -47,6 +51,7 @@ class RestrictedCatalog final : public Catalog {
   bool shows(EntityKind entity, uint32_t label_or_type) const;
   bool shows(const IndexDefinition& index) const;
   bool shows(const ConstraintDefinition& constraint) const;
+  std::vector<const IndexDefinition*> shown(std::vector<const IndexDefinition*> indexes) const;
   template <class T>
   const std::vector<T>& shown(const std::vector<T>& all, Kept<T>* kept) const;
 

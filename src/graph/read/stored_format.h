@@ -26,10 +26,12 @@ inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
 inline constexpr uint8_t kFormatWithImpersonation = 4;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
-inline bool may_write_format(const GraphView& view, uint8_t format) {
+inline uint8_t writable_format(const GraphView& view) {
   const std::string record = view.system_record(kClusterFormatKey);
-  if (record.empty()) return view.system_record(kClusterIdentityKey).empty();
-  return static_cast<uint8_t>(record[0]) >= format;
+  if (!record.empty()) return static_cast<uint8_t>(record[0]);
+  return view.system_record(kClusterIdentityKey).empty() ? UINT8_MAX : 1;
 }
+
+inline bool may_write_format(const GraphView& view, uint8_t format) { return writable_format(view) >= format; }
 
 }  // namespace graft::graph

@@ -213,6 +213,10 @@ class GraphView {  // many methods: every read passes here, so that read sets an
 
   // Exact matches of a prefix of the index's keys. Ids are node or relationship ids by the index's entity kind.
   std::unique_ptr<NodeCursor> index_seek(IndexId index, std::span<const Value> values) const;
+  // Many such seeks with `width` values each, made in the order of the index. Appends the matches of the i-th to *ids,
+  // up to (*ends)[i]. Stops before a seek with more than `most` matches: ends->size() tells how many it has answered.
+  void index_seeks(IndexId index, std::span<const Value> values, size_t width, size_t most, std::vector<uint64_t>* ids,
+                   std::vector<uint32_t>* ends) const;
   // In index order (ascending or descending). Null bounds are open. With at least one bound, only values of the bound's
   // type are returned, as Cypher compares (all numbers are one type; NaN is excluded); without bounds, all values. For
   // a string prefix see index_prefix.
@@ -250,6 +254,7 @@ class GraphView {  // many methods: every read passes here, so that read sets an
 
   // Internal to the graph layer.
   const storage::PageReader& reader() const { return reader_; }
+  void write_pending() const;  // before reader() is used on adjacency or on range indexes: see pending_writes.h
   const Meta& meta() const { return *meta_; }
   const CatalogData& catalog_data() const;
   const LabelSets& label_sets() const;
@@ -264,8 +269,9 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   storage::PageView adjacency(NodeId id, Direction direction) const {
     if (open_ == nullptr) [[likely]]
       return (direction == Direction::kOutgoing ? out_ : in_).page(adjacency_page(id));
-    return page(direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn, adjacency_page(id));
+    return open_adjacency(id, direction);
   }
+  storage::PageView open_adjacency(NodeId id, Direction direction) const;  // in a transaction
   const NodeBlock* node_block(NodeId id) const;                          // null: the node does not exist
   const RelationshipBlock* relationship_block(RelationshipId id) const;  // as above
   RelationshipRecord read_relationship(RelationshipId id) const;

@@ -16,6 +16,10 @@ bool contains(std::span<const TypeId> types, TypeId type) {
 
 }  // namespace
 
+storage::PageView GraphView::open_adjacency(NodeId id, Direction direction) const {
+  return page(direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn, adjacency_page(id));
+}
+
 void GraphView::note_adjacency(NodeId id, Direction direction, std::span<const TypeId> types) const {
   if (types.empty()) read_set_->read_adjacency(id, direction, kNoToken);
   for (TypeId type : types) read_set_->read_adjacency(id, direction, type);

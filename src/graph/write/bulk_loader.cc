@@ -51,7 +51,6 @@ BulkLoader::BulkLoader(storage::Store& store, const CatalogData& catalog, env::T
     if (successor_of(index)) set_analysis(analysis_of(index), &index);  // a rebuild starts over
     meta.next_index = std::max(meta.next_index, index.id + 1);
   }
-  own->index_changed();
   writer_->restore_catalog(std::move(own));
 }
 

@@ -47,13 +47,23 @@ uint64_t GraphTransaction::State::entities_within_text(const IndexDefinition& in
   return all.ok() ? max_entities : entities;
 }
 
+Status GraphTransaction::State::charge_text_of_label(NodeId id, LabelId label) {
+  if (!recording) return {};
+  uint64_t bytes = 0;
+  for (const IndexDefinition* index : writer.catalog().lookup().indexes_on(EntityKind::kNode, label)) {
+    if (index->kind != IndexKind::kFulltext) continue;
+    for (PropertyKeyId indexed : index->keys) bytes += writer.property(EntityKind::kNode, id, indexed).heap_bytes();
+  }
+  return charge(bytes * kCostOfTextByte);
+}
+
 Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key,
                                                     const Value& added) {
   if (!recording) return {};
   uint64_t bytes = 0;
-  for (const IndexDefinition& index : writer.catalog().indexes()) {
-    if (index.kind != IndexKind::kFulltext || index.entity != kind) continue;
-    for (PropertyKeyId indexed : index.keys) {
+  for (const IndexDefinition* index : writer.indexes_of(kind, id, key)) {
+    if (index->kind != IndexKind::kFulltext) continue;
+    for (PropertyKeyId indexed : index->keys) {
       if (key == kNoToken || key == indexed)
         bytes += writer.property(kind, id, indexed).heap_bytes() + added.heap_bytes();
     }
@@ -109,7 +119,6 @@ void GraphTransaction::State::change_index(const IndexDefinition& changed) {
   CatalogData& catalog = writer.edit_catalog();
   for (IndexDefinition& d : catalog.edit_indexes())
     if (d.id == changed.id) d = changed;
-  catalog.index_changed();
 }
 
 void GraphTransaction::State::change_progress(IndexId index, uint64_t next) {
@@ -143,7 +152,6 @@ void GraphTransaction::State::fail_index(const IndexDefinition& index, const std
       d.failure = why;
     }
   }
-  catalog.index_changed();
 }
 
 Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entities, std::string* failure) {
@@ -187,7 +195,7 @@ Error GraphTransaction::State::creation_failed(const ConstraintDefinition& c, co
 }
 
 Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
-  if (!absl::c_linear_search(labels_or_type(c.entity, id), c.label_or_type)) return {};
+  if (!absl::c_linear_search(writer.labels_or_type(c.entity, id), c.label_or_type)) return {};
   for (PropertyKeyId key : c.keys) {
     const bool of_type = c.kind == ConstraintKind::kPropertyType;
     const Value value = of_type ? writer.property(c.entity, id, key) : Value();
@@ -206,7 +214,7 @@ Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint
 }
 
 Status GraphTransaction::State::check_entity(const LabelSchema& schema, uint64_t id) {
-  if (!absl::c_linear_search(labels_or_type(schema.entity, id), schema.label_or_type)) return {};
+  if (!absl::c_linear_search(writer.labels_or_type(schema.entity, id), schema.label_or_type)) return {};
   GRAFT_TRY(check_present(schema.entity, id));
   for (PropertyKeyId key : writer.property_keys(schema.entity, id)) {
     Value value = writer.property(schema.entity, id, key), fitted = value;

@@ -201,8 +201,8 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
 void GraphTransaction::State::HeldCommit::note(const ChangeTarget& written, const CatalogData& catalog) {
   if (events.contains(written.entity)) stale.insert(written.entity);
   if (events.mode() == Enrichment::kOff || !written.entity.is_node()) return;
-  const auto has_key = [&](const ConstraintDefinition& c) { return absl::c_linear_search(c.keys, written.token); };
-  if (written.is_label || absl::c_any_of(catalog.constraints(), has_key)) stale_ends.insert(written.entity.id());
+  if (written.is_label || catalog.lookup().is_constrained(EntityKind::kNode, written.token))
+    stale_ends.insert(written.entity.id());
 }
 
 void GraphTransaction::State::HeldCommit::note(std::span<const UndoRecord> records, const CatalogData& catalog) {

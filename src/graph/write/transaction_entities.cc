@@ -145,7 +145,7 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
     GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
-    if (!value->is_null() && writer.catalog().any_index(kind)) GRAFT_TRY(check_unique(kind, id, key, *value));
+    if (!value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
   }
@@ -195,7 +195,7 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   if (add && !writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
   if (add && recording) GRAFT_TRY(check_new_label(id, label));
   GRAFT_TRY(charge(kCostOfChange));
-  GRAFT_TRY(charge_indexed_text(EntityKind::kNode, id));
+  GRAFT_TRY(charge_text_of_label(id, label));
   if (add) labels.insert(at, label);
   else labels.erase(at);
   writer.set_labels(id, writer.label_set_id(labels));

@@ -44,7 +44,6 @@ void GraphTransaction::State::finish_rebuild(IndexId id, const IndexDefinition& 
   std::vector<IndexDefinition>& indexes = catalog.edit_indexes();
   std::erase_if(indexes, [&](const IndexDefinition& d) { return d.id == id; });
   indexes.insert(std::ranges::upper_bound(indexes, successor.id, {}, &IndexDefinition::id), successor);
-  catalog.index_changed();
 }
 
 // Drops its pages. The caller changes or removes the definition.

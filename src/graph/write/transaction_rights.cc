@@ -54,7 +54,7 @@ Status GraphTransaction::State::may_delete(EntityKind kind, uint64_t id) {
   GRAFT_TRY(check_names());
   const bool exists = kind == EntityKind::kNode ? writer.node_exists(id) : writer.relationship_exists(id);
   if (!exists) return missing(kind, id);
-  return rights->check_delete(kind, names_of(kind, labels_or_type(kind, id)));
+  return rights->check_delete(kind, names_of(kind, writer.labels_or_type(kind, id)));
 }
 
 Status GraphTransaction::State::may_set(EntityKind kind, uint64_t id, PropertyKeyId key) {
@@ -62,7 +62,7 @@ Status GraphTransaction::State::may_set(EntityKind kind, uint64_t id, PropertyKe
   const bool exists = kind == EntityKind::kNode ? writer.node_exists(id) : writer.relationship_exists(id);
   if (!exists) return missing(kind, id);
   if (!writer.catalog().key_tokens().has(key)) return {};
-  return rights->check_set_property(kind, names_of(kind, labels_or_type(kind, id)),
+  return rights->check_set_property(kind, names_of(kind, writer.labels_or_type(kind, id)),
                                     writer.catalog().key_tokens().name(key));
 }
 

@@ -24,13 +24,9 @@ Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
 
 }  // namespace
 
-std::vector<uint32_t> GraphTransaction::State::labels_or_type(EntityKind kind, uint64_t id) const {
-  if (kind == EntityKind::kRelationship) return {writer.relationship(id).type};
-  return writer.label_sets().set(writer.label_set_of(id));
-}
-
 void GraphTransaction::State::touch(EntityKind kind, uint64_t id) {
-  if (recording && writer.catalog().any_rule(kind)) pending.push_back({id, kind == EntityKind::kRelationship, false});
+  if (!recording || !writer.catalog().lookup().checks_presence(kind)) return;
+  pending.push_back({id, kind == EntityKind::kRelationship, false});
 }
 
 // twin: the other entity with the same values, when both exist.
@@ -71,9 +67,9 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
                  "this is not: " +
                      std::string(type_name(value->type()))};
   const CatalogData& catalog = writer.catalog();
-  if (!catalog.any_rule(kind)) return {};
+  if (!catalog.lookup().checks_values(kind)) return {};
   if (reads() != nullptr && kind == EntityKind::kNode) reads()->read_labels(id);
-  std::vector<uint32_t> tokens = labels_or_type(kind, id);
+  const std::span<const uint32_t> tokens = writer.labels_or_type(kind, id);
   const std::string& name = catalog.property_key_name(key);
   size_t schemas = 0;
   bool declared = false;
@@ -86,13 +82,11 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
         GRAFT_TRY(fit_field(field, value));
       }
     }
-    for (const ConstraintDefinition& c : catalog.constraints()) {
-      if (c.kind != ConstraintKind::kPropertyType || c.entity != kind || c.label_or_type != token ||
-          !absl::c_linear_search(c.keys, key))
-        continue;
-      if (!conforms(c.property_type, *value))
-        return Error{ErrorCode::kConstraintViolation, "Property `" + name + "` must be " + c.property_type +
-                                                          " (constraint `" + c.name + "`), not " + to_text(*value)};
+    for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
+      if (c->kind != ConstraintKind::kPropertyType || !absl::c_linear_search(c->keys, key)) continue;
+      if (!conforms(c->property_type, *value))
+        return Error{ErrorCode::kConstraintViolation, "Property `" + name + "` must be " + c->property_type +
+                                                          " (constraint `" + c->name + "`), not " + to_text(*value)};
     }
   }
   if (schemas != 0 && schemas == tokens.size() && !declared) {
@@ -104,10 +98,12 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
 
 Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   IndexKey found;
-  for (const IndexDefinition& index : writer.catalog().indexes()) {
-    if (index.entity != kind || !absl::c_linear_search(index.keys, key) || !has_tree(index) ||
-        !writer.covers(index, id))
-      continue;
+  const SchemaLookup& lookup = writer.catalog().lookup();
+  // Another label would bring other indexes.
+  if (reads() != nullptr && kind == EntityKind::kNode && lookup.is_constrained(kind, key)) reads()->read_labels(id);
+  for (const IndexDefinition* covering : writer.indexes_of(kind, id, key)) {
+    const IndexDefinition& index = *covering;
+    if (!has_tree(index)) continue;
     bool indexed = writer.index_key_with(index, id, key, value, &found);
     GRAFT_TRY(check_key_size(index, found));
     GRAFT_TRY(check_pair_unique(index, id, value));
@@ -135,8 +131,9 @@ Status GraphTransaction::State::check_pair_unique(const IndexDefinition& index, 
 Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
   const CatalogData& catalog = writer.catalog();
   IndexKey key;
-  for (const IndexDefinition& index : catalog.indexes()) {
-    if (index.entity != EntityKind::kNode || !has_tree(index) || index.labels_or_types[0] != label) continue;
+  for (const IndexDefinition* on_label : catalog.lookup().indexes_on(EntityKind::kNode, label)) {
+    const IndexDefinition& index = *on_label;
+    if (!has_tree(index)) continue;
     if (reads() != nullptr && index.unique)
       for (PropertyKeyId k : index.keys) reads()->read_property(id, false, k);
     const bool indexed = writer.index_key(index, id, &key);
@@ -146,8 +143,9 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
     uint64_t other = writer.other_with_key(index, key.bytes, id);
     if (other != kNoId) return duplicate(index, other);
   }
-  for (const ConstraintDefinition& c : catalog.constraints()) {
-    if (c.kind != ConstraintKind::kPropertyType || c.entity != EntityKind::kNode || c.label_or_type != label) continue;
+  for (const ConstraintDefinition* on_label : catalog.lookup().constraints_on(EntityKind::kNode, label)) {
+    const ConstraintDefinition& c = *on_label;
+    if (c.kind != ConstraintKind::kPropertyType) continue;
     if (reads() != nullptr) reads()->read_property(id, false, c.keys[0]);
     if (!conforms(c.property_type, writer.property(EntityKind::kNode, id, c.keys[0])))
       return Error{ErrorCode::kConstraintViolation, "Node(" + std::to_string(id) + "): a property is not " +
@@ -172,8 +170,7 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
 
 Status GraphTransaction::State::check_ends(TypeId type, NodeId start, NodeId end) {
   const CatalogData& catalog = writer.catalog();
-  const LabelSchema* schema =
-      catalog.any_rule(EntityKind::kRelationship) ? catalog.schema(EntityKind::kRelationship, type) : nullptr;
+  const LabelSchema* schema = catalog.schema(EntityKind::kRelationship, type);
   if (schema == nullptr || schema->end_labels.empty()) return {};
   if (reads() != nullptr) {
     reads()->read_labels(start);
@@ -206,11 +203,10 @@ Status GraphTransaction::State::check_present(EntityKind kind, uint64_t id) {
                                                       "` must have the property `" + catalog.property_key_name(key) +
                                                       "`"};
   };
-  for (uint32_t token : labels_or_type(kind, id)) {
-    for (const ConstraintDefinition& c : catalog.constraints()) {
-      bool asks = c.kind == ConstraintKind::kExists || c.kind == ConstraintKind::kKey;
-      if (!asks || c.entity != kind || c.label_or_type != token) continue;
-      for (PropertyKeyId key : c.keys) GRAFT_TRY(present(token, key));
+  for (uint32_t token : writer.labels_or_type(kind, id)) {
+    for (const ConstraintDefinition* c : catalog.lookup().constraints_on(kind, token)) {
+      if (c->kind != ConstraintKind::kExists && c->kind != ConstraintKind::kKey) continue;
+      for (PropertyKeyId key : c->keys) GRAFT_TRY(present(token, key));
     }
     const LabelSchema* schema = catalog.schema(kind, token);
     if (schema == nullptr) continue;

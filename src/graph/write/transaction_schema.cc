@@ -79,7 +79,6 @@ Status GraphTransaction::State::apply_create_index(IndexDefinition definition) {
   auto& indexes = catalog.edit_indexes();
   indexes.insert(std::find_if(indexes.begin(), indexes.end(), [&](const auto& d) { return d.id > definition.id; }),
                  definition);
-  catalog.index_changed();
   writer.edit_meta().next_index = std::max(writer.meta().next_index, definition.id + 1);
   if (definition.state == IndexState::kOnline && has_pages(definition)) {
     if (Status s = build_whole(definition); !s.ok()) {
@@ -104,7 +103,6 @@ Status GraphTransaction::State::apply_drop_index(IndexId id) {
   }
   CatalogData& catalog = writer.edit_catalog();
   std::erase_if(catalog.edit_indexes(), [&](const IndexDefinition& d) { return d.id == id; });
-  catalog.index_changed();
   record(ChangeKind::kDropIndex, [&](ByteWriter& w) { w.varint(id); });
   ++counters.indexes_removed;
   return {};

@@ -15,7 +15,7 @@
 #include "base/codec.h"
 #include "graph/access/access_rights.h"
 #include "graph/catalog/catalog_codec.h"
-#include "graph/catalog/catalog_data.h"
+#include "graph/catalog/schema_lookup.h"
 #include "graph/history/history_writer.h"
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
@@ -139,7 +139,6 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::vector<std::string_view> names_of(EntityKind kind, std::span<const uint32_t> labels_or_type) const;
 
   // Rules (transaction_rules.cc).
-  std::vector<uint32_t> labels_or_type(EntityKind kind, uint64_t id) const;
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
@@ -172,6 +171,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
                                 uint64_t max_bytes) const;
   // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
   Status charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key = kNoToken, const Value& added = {});
+  Status charge_text_of_label(NodeId id, LabelId label);  // that is added or removed
   bool is_large(EntityKind entity, const std::vector<uint32_t>& labels_or_types) const;
   Status index_existing(const IndexDefinition& index, uint64_t id);
   Status build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next);

@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "graph/pages/adjacency.h"
+#include "graph/pages/adjacency_writer.h"
 #include "graph/pages/column.h"
 
 namespace graft::graph {
@@ -296,7 +296,7 @@ void GraphWriter::widen_ends(uint64_t block) {
 }
 
 void GraphWriter::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value) {
-  if (graph_.catalog->any_index(kind)) update_indexes(kind, id, key, old, value);
+  update_indexes(kind, id, key, old, value);
   int change = write_column(*graph_.fork, graph_.meta.generation, kind, key, id, value);
   if (change != 0) note_key(kind, id, key, change > 0);
   if (!old.is_null()) graph_.meta.sums.properties -= property_item(kind, id, key, old);

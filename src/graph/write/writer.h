@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/inlined_vector.h>
+
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/column_values.h"
 #include "graph/pages/layout.h"
@@ -75,6 +77,11 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   bool relationship_exists(RelationshipId id) const;
   RelationshipRecord relationship(RelationshipId id) const;  // of an existing one
 
+  std::span<const uint32_t> labels_or_type(EntityKind kind, uint64_t id) const;  // valid until the next change
+
+  // The indexes that cover an existing entity and have this key (kNoToken: any), in the catalog's order.
+  using Indexes = absl::InlinedVector<const IndexDefinition*, 4>;
+  Indexes indexes_of(EntityKind kind, uint64_t id, PropertyKeyId key) const;
   // Whether an existing entity belongs in an index, provided it has the properties.
   bool covers(const IndexDefinition& index, uint64_t id) const;
   // Index entries. The entity's key, without the id; false when a property is missing or the kind has no tree.
@@ -98,6 +105,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   // In root 0, whichever database this writes (writer_records.cc).
   void set_system_record(std::string_view key, std::string_view value);
   std::string system_record(std::string_view key) const;
+  bool may_write(uint8_t format) const;  // may_write_format (stored_format.h), cheap enough for each change
 
   // Drops the whole graph except system records, by starting a new generation.
   struct Dropped {
@@ -145,6 +153,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   OpenGraph graph_;
   WriteSet* terms_ = nullptr;
   ReplayCost cost_{0};
+  mutable uint8_t writable_format_ = 0;  // the newest one; 0: not looked up yet
   // Catalogs that were shared when changed: views may keep reading the old ones until the flush.
   std::vector<std::shared_ptr<const CatalogData>> retired_;
   bool catalog_changed_ = false, label_sets_changed_ = false;

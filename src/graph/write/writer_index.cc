@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "graph/catalog/schema_lookup.h"
 #include "graph/pages/btree.h"
 #include "graph/pages/column.h"
 #include "graph/read/stored_format.h"
@@ -45,6 +46,30 @@ bool GraphWriter::covers(const IndexDefinition& index, uint64_t id) const {
          wanted.end();
 }
 
+std::span<const uint32_t> GraphWriter::labels_or_type(EntityKind kind, uint64_t id) const {
+  if (kind == EntityKind::kNode) return graph_.label_sets->set(label_set_of(id));
+  const storage::PageView block = page(LocalTable::kRelationships, block_of(id));
+  if (block.data() == nullptr) return {};  // damaged, and reported by the store
+  return {&reinterpret_cast<const RelationshipBlock*>(block.data())->type, 1};
+}
+
+GraphWriter::Indexes GraphWriter::indexes_of(EntityKind kind, uint64_t id, PropertyKeyId key) const {
+  Indexes found;
+  const SchemaLookup& lookup = catalog().lookup();
+  if (key != kNoToken && !lookup.is_indexed(kind, key)) return found;
+  const std::span<const uint32_t> tokens = labels_or_type(kind, id);
+  for (const uint32_t token : tokens) {
+    for (const IndexDefinition* index :
+         key == kNoToken ? lookup.indexes_on(kind, token) : lookup.indexes_on(kind, token, key))
+      if (has_pages(*index)) found.push_back(index);
+  }
+  if (tokens.size() > 1 && found.size() > 1) {
+    std::ranges::sort(found);
+    found.erase(std::unique(found.begin(), found.end()), found.end());
+  }
+  return found;
+}
+
 bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& value,
                                  IndexKey* out) const {
   out->bytes.clear();
@@ -59,7 +84,7 @@ bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, Prop
     out->lengths.push_back(out->bytes.size());
   }
   if (out->bytes.size() + 8 <= kMaxTreeKeyBytes) return true;
-  if (index.unique || !may_write_format(GraphView(graph_, nullptr), kFormatWithLongKeys)) return false;
+  if (index.unique || !may_write(kFormatWithLongKeys)) return false;
   // Readers take the rest from the properties (view_index.cc).
   constexpr size_t kCut = kMaxTreeKeyBytes - 8;
   out->bytes.resize(kCut);
@@ -113,13 +138,13 @@ uint64_t GraphWriter::other_with_key(const IndexDefinition& index, std::string_v
 void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old,
                                  const Value& value) {
   IndexKey before, after;
-  for (const IndexDefinition& index : graph_.catalog->indexes()) {
-    if (index.entity != kind || std::find(index.keys.begin(), index.keys.end(), key) == index.keys.end()) continue;
+  for (const IndexDefinition* covering : indexes_of(kind, id, key)) {
+    const IndexDefinition& index = *covering;
     if (has_search_pages(index)) {
       update_search_property(index, id, key, old, value);
       continue;
     }
-    if (!is_built(*this, index, id) || !covers(index, id)) continue;
+    if (!is_built(*this, index, id)) continue;
     bool had = !old.is_null() && index_key_with(index, id, key, old, &before);
     bool has = !value.is_null() && index_key_with(index, id, key, value, &after);
     if (had && has && before.bytes == after.bytes) continue;
@@ -130,12 +155,10 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
 
 void GraphWriter::update_label_indexes(NodeId id, LabelId label, bool added) {
   IndexKey key;
-  for (const IndexDefinition& index : graph_.catalog->indexes()) {
-    if (index.entity != EntityKind::kNode || !has_tree(index) || index.labels_or_types.empty() ||
-        index.labels_or_types[0] != label || !is_built(*this, index, id) || !index_key(index, id, &key))
-      continue;
-    if (added) insert_index_entry(index, key, id);
-    else erase_index_entry(index, key, id);
+  for (const IndexDefinition* index : catalog().lookup().indexes_on(EntityKind::kNode, label)) {
+    if (!has_tree(*index) || !is_built(*this, *index, id) || !index_key(*index, id, &key)) continue;
+    if (added) insert_index_entry(*index, key, id);
+    else erase_index_entry(*index, key, id);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "graph/access/database_records.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -49,6 +50,7 @@ void erase_graph(storage::Fork& fork) {
 
 void GraphWriter::set_system_record(std::string_view key, std::string_view value) {
   if (const std::optional<DatabaseNo> number = number_in_database_key(key)) named_databases_.push_back(*number);
+  writable_format_ = 0;
   storage::Fork& fork = *graph_.fork;
   const DatabaseNo own = fork.root();
   if (own == 0) return put_record(fork, &graph_.meta, key, value);
@@ -61,6 +63,11 @@ void GraphWriter::set_system_record(std::string_view key, std::string_view value
 
 std::string GraphWriter::system_record(std::string_view key) const {
   return GraphView(graph_, nullptr).system_record(key);
+}
+
+bool GraphWriter::may_write(uint8_t format) const {
+  if (writable_format_ == 0) writable_format_ = writable_format(GraphView(graph_, nullptr));
+  return writable_format_ >= format;
 }
 
 // Left to the end, so that undoing the change of the records undoes everything.

@@ -101,8 +101,11 @@ bool GraphWriter::change_vector(const IndexDefinition& index, uint64_t id, const
 
 void GraphWriter::update_search_labels(NodeId id, const std::vector<LabelId>& before,
                                        const std::vector<LabelId>& after) {
-  for (const IndexDefinition& index : graph_.catalog->indexes()) {
-    if (!has_search_pages(index) || index.entity != EntityKind::kNode) continue;
+  std::vector<LabelId> changed;
+  std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
+  for (const IndexDefinition* on_label : catalog().indexes_on(EntityKind::kNode, changed)) {
+    const IndexDefinition& index = *on_label;
+    if (!has_search_pages(index)) continue;
     bool was = any_common(before, index.labels_or_types), is = any_common(after, index.labels_or_types);
     if (was == is) continue;
     with_successor(*this, index, id, [&](const IndexDefinition& kept) {
@@ -113,7 +116,6 @@ void GraphWriter::update_search_labels(NodeId id, const std::vector<LabelId>& be
 
 void GraphWriter::update_search_property(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& old,
                                          const Value& value) {
-  if (!covers(index, id)) return;
   with_successor(*this, index, id, [&](const IndexDefinition& kept) {
     change_search_entry(kept, id, key, old, false);
     change_search_entry(kept, id, key, value, true);

@@ -33,8 +33,8 @@ std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
   if (cluster_format(view) >= graph::kFormatWithAnalysisVersions) {
     const graph::AnalysisVersion wanted = graph::cluster_analysis(view);
-    for (const graph::IndexDefinition& index : view.catalog().indexes())
-      if (graph::successor_of(index) || graph::needs_successor(index, wanted)) tasks.push_back({.index = index.id});
+    for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
+      if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
   }
   for (SchemaTask& task : tasks) task.database = view.database();
   return tasks;

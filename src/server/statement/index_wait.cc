@@ -18,9 +18,8 @@ using AwaitedTasks = Result<std::vector<graph::SchemaTask>>;
 
 AwaitedTasks task_of_named_index(const cypher::ServerCall& call, const graph::GraphView& view) {
   const std::string name(call.arguments[0].as_string());
-  for (const graph::IndexDefinition& index : view.catalog().indexes()) {
-    if (index.name == name) return std::vector<graph::SchemaTask>{{.index = index.id, .database = view.database()}};
-  }
+  if (const graph::IndexDefinition* index = view.catalog().index(name))
+    return std::vector<graph::SchemaTask>{{.index = index->id, .database = view.database()}};
   return Error{ErrorCode::kIndexNotFound, "No such index '" + name + "'"};
 }
 
@@ -64,10 +63,10 @@ void add_index_wait_handlers(cypher::ProcedureRegistry& registry) {
 std::vector<graph::SchemaTask> unfinished_searched_indexes(const cypher::PreparedQuery& query,
                                                            const Statement& statement, const graph::GraphView& view) {
   std::vector<graph::SchemaTask> tasks;
-  for (const graph::IndexDefinition& index : view.planning_catalog().indexes()) {
-    if (index.kind != graph::IndexKind::kFulltext || index.state != graph::IndexState::kPopulating) continue;
-    if (std::ranges::count(query.searched_indexes(statement.parameters), index.name) != 0)
-      tasks.push_back({.index = index.id, .may_be_dropped = true, .database = view.database()});
+  for (const graph::IndexDefinition* index : view.planning_catalog().indexes_of_kind(graph::IndexKind::kFulltext)) {
+    if (index->state != graph::IndexState::kPopulating) continue;
+    if (std::ranges::count(query.searched_indexes(statement.parameters), index->name) != 0)
+      tasks.push_back({.index = index->id, .may_be_dropped = true, .database = view.database()});
   }
   return tasks;
 }

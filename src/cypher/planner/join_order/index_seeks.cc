@@ -64,12 +64,12 @@ bool AccessPaths::seek_key(const graph::IndexDefinition& index, KeyConditions* c
     return conditions->by_values(out) || conditions->by_bounds(out) || conditions->by_existence(out);
   // For a value of another type than the index holds, the seek scans the label. An empty index suggests such values,
   // and a range index serves them all.
-  const bool holds_values =
-      indexed_share(index) > 0 && std::ranges::none_of(catalog_.indexes(), [&](const graph::IndexDefinition& other) {
-        return other.kind == graph::IndexKind::kRange && other.state == graph::IndexState::kOnline &&
-               other.entity == index.entity && other.labels_or_types == index.labels_or_types &&
-               other.keys == index.keys;
-      });
+  const auto serves_all = [&](const graph::IndexDefinition* other) {
+    return other->kind == graph::IndexKind::kRange && other->state == graph::IndexState::kOnline &&
+           other->keys == index.keys;
+  };
+  const bool holds_values = indexed_share(index) > 0 &&
+                            std::ranges::none_of(catalog_.indexes_on(index.entity, index.labels_or_types), serves_all);
   if (holds_values && conditions->by_values(out)) return true;
   if (index.kind == graph::IndexKind::kPoint) return conditions->by_area(out);
   return (conditions->by_bounds(out) && (holds_values || out->kind == SeekKind::kPrefix)) ||
@@ -130,15 +130,13 @@ void AccessPaths::index_leaves(const QueryGraph& g, Slot entity, graph::EntityKi
                                const std::vector<std::string>& labels_or_types, const MatchState& state,
                                std::vector<LeafChoice>* out) const {
   const bool nodes = kind == graph::EntityKind::kNode;
-  for (const graph::IndexDefinition& index : catalog_.indexes()) {
+  for (const graph::IndexDefinition* on_name : graph::indexes_on(catalog_, kind, labels_or_types)) {
+    const graph::IndexDefinition& index = *on_name;
     const bool seekable = index.kind == graph::IndexKind::kRange || index.kind == graph::IndexKind::kText ||
                           index.kind == graph::IndexKind::kPoint;
-    if (index.entity != kind || !seekable || index.state != graph::IndexState::kOnline ||
-        index.labels_or_types.size() != 1)
-      continue;
+    if (!seekable || index.state != graph::IndexState::kOnline) continue;
     const std::string& name =
         nodes ? catalog_.label_name(index.labels_or_types[0]) : catalog_.type_name(index.labels_or_types[0]);
-    if (std::find(labels_or_types.begin(), labels_or_types.end(), name) == labels_or_types.end()) continue;
     LeafChoice leaf;
     leaf.op = nodes ? PlanOp::kNodeIndexSeek : PlanOp::kRelationshipIndexSeek;
     leaf.node = entity;

@@ -132,12 +132,11 @@ class LookupPlanner {
     all.reserve(predicates.size());
     for (const Expr* e : predicates) all.push_back({e});
     const PlanIndexSeek* best = nullptr;
-    for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
-      if (index.entity != entity || index.kind != graph::IndexKind::kRange || index.state != graph::IndexState::kOnline)
-        continue;
+    for (const graph::IndexDefinition* on_name : graph::indexes_on(draft_.catalog(), entity, key.names)) {
+      const graph::IndexDefinition& index = *on_name;
+      if (index.kind != graph::IndexKind::kRange || index.state != graph::IndexState::kOnline) continue;
       PlanIndexSeek seek(entity == graph::EntityKind::kNode ? PlanOp::kNodeIndexSeek : PlanOp::kRelationshipIndexSeek);
       set_index(index, draft_.catalog(), &seek);
-      if (std::ranges::count(key.names, seek.label_or_type.name) == 0) continue;
       const bool sought = std::ranges::all_of(seek.properties, [&](const Token& property) {
         KeyConditions conditions(all, key.entity, property.name,
                                  [&](const Expr* e) { return is_repeatable(e) && slots_of(e, found).empty(); });

@@ -1,0 +1,82 @@
+#pragma once
+
+// A catalog's indexes, constraints and schemas by what they concern, so that a write costs the same beside thousands of
+// others. Made once for each revision of the catalog, into which it points. Lists keep the catalog's order.
+
+#include <array>
+#include <span>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+
+#include "graph/catalog/catalog_data.h"
+
+namespace graft::graph {
+
+class SchemaLookup {
+ public:
+  using Indexes = std::span<const IndexDefinition* const>;
+  using Constraints = std::span<const ConstraintDefinition* const>;
+
+  explicit SchemaLookup(const CatalogData& catalog);
+
+  const IndexDefinition* index(std::string_view name) const { return find(index_by_name_, name); }
+  const LabelSchema* schema(EntityKind entity, uint32_t token) const { return find(schemas_, Token(entity, token)); }
+
+  Indexes indexes_of_kind(IndexKind kind) const { return list(indexes_by_kind_, kind); }
+  Indexes indexes_on(EntityKind entity, uint32_t token) const { return list(indexes_by_token_, Token(entity, token)); }
+  Indexes indexes_on(EntityKind entity, uint32_t token, PropertyKeyId key) const {
+    return list(indexes_by_key_, TokenAndKey(entity, token, key));
+  }
+  Constraints constraints_on(EntityKind entity, uint32_t token) const {
+    return list(constraints_by_token_, Token(entity, token));
+  }
+
+  bool is_indexed(EntityKind entity, PropertyKeyId key) const { return (uses(key) & bit(entity, kIndexed)) != 0; }
+  bool is_constrained(EntityKind entity, PropertyKeyId key) const {
+    return (uses(key) & bit(entity, kConstrained)) != 0;
+  }
+  // Whether a type constraint or a schema may refuse or convert a value.
+  bool checks_values(EntityKind entity) const { return checks_values_[static_cast<size_t>(entity)]; }
+  // Whether a constraint or a schema may demand a property.
+  bool checks_presence(EntityKind entity) const { return checks_presence_[static_cast<size_t>(entity)]; }
+
+  const std::vector<SchemaTask>& tasks() const { return tasks_; }  // see schema_tasks
+
+ private:
+  using Token = std::pair<EntityKind, uint32_t>;  // a label or type
+  using TokenAndKey = std::tuple<EntityKind, uint32_t, PropertyKeyId>;
+  enum KeyUse : uint8_t { kIndexed = 1, kConstrained = 4 };
+
+  template <class Map, class Key>
+  static typename Map::mapped_type find(const Map& map, const Key& key) {
+    const auto found = map.find(key);
+    return found == map.end() ? nullptr : found->second;
+  }
+  template <class Map, class Key>
+  static std::span<const typename Map::mapped_type::value_type> list(const Map& map, const Key& key) {
+    const auto found = map.find(key);
+    if (found == map.end()) return {};
+    return found->second;
+  }
+  static uint8_t bit(EntityKind entity, KeyUse use) { return static_cast<uint8_t>(use << static_cast<int>(entity)); }
+  uint8_t uses(PropertyKeyId key) const { return key < key_uses_.size() ? key_uses_[key] : 0; }
+  void note_use(EntityKind entity, PropertyKeyId key, KeyUse use);
+  void add(const IndexDefinition& index);
+  void add(const ConstraintDefinition& constraint);
+  void find_tasks(const CatalogData& catalog);
+
+  absl::flat_hash_map<std::string_view, const IndexDefinition*> index_by_name_;
+  absl::flat_hash_map<Token, const LabelSchema*> schemas_;
+  absl::flat_hash_map<IndexKind, std::vector<const IndexDefinition*>> indexes_by_kind_;
+  absl::flat_hash_map<Token, std::vector<const IndexDefinition*>> indexes_by_token_;
+  absl::flat_hash_map<TokenAndKey, std::vector<const IndexDefinition*>> indexes_by_key_;
+  absl::flat_hash_map<Token, std::vector<const ConstraintDefinition*>> constraints_by_token_;
+  std::vector<uint8_t> key_uses_;  // by property key
+  std::array<bool, 2> checks_values_{}, checks_presence_{};
+  std::vector<SchemaTask> tasks_;
+};
+
+}  // namespace graft::graph
