@@ -122,6 +122,7 @@ bench: programs
 	build/bench-venv/bin/python bench/peers/algorithms.py $(ALGORITHMS)
 	build/bench-venv/bin/python bench/peers/short.py $(SHORT)
 	build/bench-venv/bin/python bench/peers/service.py $(SERVICE)
+	build/bench-venv/bin/python bench/peers/write_cost.py $(WRITE_COST)
 
 # Against loops over plain arrays.
 bench-loops: build

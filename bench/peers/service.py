@@ -4,6 +4,7 @@ import argparse
 import logging
 import multiprocessing
 import os
+import statistics
 import tempfile
 import time
 from concurrent.futures import Future, ProcessPoolExecutor
@@ -22,6 +23,7 @@ from harness import BUILD, Cluster, Server  # loaded_servers has put its folder 
 
 PAUSE_S = 0.01  # between the small writes beside a step
 IDLE_FACTOR = 1.5  # a small write may take this many times as long as the step on an idle graph
+TICK_S = 0.01  # the least processor time that the system reports
 FORK = multiprocessing.get_context("fork")
 # The clients' processes inherit these.
 traffic_runs, step_is_over = FORK.Event(), FORK.Event()
@@ -168,6 +170,13 @@ def summary(sides: dict[str, Side]) -> None:
         worst = max(shares, key=lambda step: shares[step])
         title = f"slowest small write, over Neo4j's or {IDLE_FACTOR} times the idle step"
         print(f"{title:64}{shares[worst]:10.2f} ({worst}; the target is 1 at most)")
+    if "neo4j" in sides:
+        theirs = sides["neo4j"].measures
+        ratios = {step: max(own[step].cpu_s, TICK_S) / theirs[step].cpu_s for step in own if theirs[step].cpu_s}
+        if ratios:
+            row("CPU over Neo4j's, geometric mean", [f"{statistics.geometric_mean(ratios.values()):.2f}"])
+            worst = max(ratios, key=lambda step: ratios[step])
+            row(f"at worst ({worst})", [f"{ratios[worst]:.2f}"])
     if "small writes" in own and "earlier" in sides and (earlier := sides["earlier"].measures["small writes"].cpu_s):
         row("CPU of small writes, over the earlier program's", [f"{own['small writes'].cpu_s / earlier:.2f}"])
 
