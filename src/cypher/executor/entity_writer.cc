@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/container/inlined_vector.h>
+
 #include "cypher/executor/executor.h"
 #include "cypher/plan/graph_access.h"
 
@@ -22,6 +24,18 @@ bool is_deleted_between_batches(const QueryContext& context, const Value& entity
 }
 
 }  // namespace
+
+LateToken& PropertyKeys::token(std::string_view name) {
+  constexpr size_t kMaxKept = 4096, kMaxNameBytes = 128;
+  if (const auto found = tokens_.find(name); found != tokens_.end()) return *found->second;
+  if (tokens_.size() == kMaxKept || name.size() > kMaxNameBytes) {
+    other_ = std::make_unique<LateToken>(LateToken::kPropertyKey, std::string(name));
+    return *other_;
+  }
+  auto token = std::make_unique<LateToken>(LateToken::kPropertyKey, std::string(name));
+  const std::string_view own_name = token->name();
+  return *tokens_.emplace(own_name, std::move(token)).first->second;
+}
 
 LabelNames::LabelNames(Executor& executor, QueryContext& context, const std::vector<std::string>& names,
                        const std::vector<Expr*>& dynamic) {
@@ -76,7 +90,7 @@ PatternCreator::PatternCreator(Executor& executor, QueryContext& context, const 
   }
 }
 
-graph::PropertyList PatternCreator::properties(const Frame& frame, Evaluator* expression) const {
+graph::PropertyList PatternCreator::properties(const Frame& frame, Evaluator* expression) {
   if (expression == nullptr) return {};
   Value map = expression->eval(frame);
   if (merge_ && map.type() == ValueType::kMap) {
@@ -86,7 +100,14 @@ graph::PropertyList PatternCreator::properties(const Frame& frame, Evaluator* ex
       }
     }
   }
-  return to_properties(context_, map);
+  if (map.type() != ValueType::kMap) return to_properties(context_, map);
+  graph::PropertyList properties;
+  properties.reserve(map.as_map().size());
+  for (const auto& [key, value] : map.as_map()) {
+    context_.tick();
+    if (!value.is_null()) properties.emplace_back(keys_.token(key).make(context_), stored_value(value, key));
+  }
+  return properties;
 }
 
 void PatternCreator::create(Batch* batch, uint32_t row) {
@@ -165,7 +186,7 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
 size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t first) {
   size_t last = first;
   while (last + 1 < items_.size() && are_set_together(*items_[last].item, *items_[last + 1].item)) ++last;
-  std::vector<Value> keys, values;
+  absl::InlinedVector<Value, 4> keys, values;
   for (size_t i = first; i <= last; ++i) {
     keys.push_back(items_[i].key == nullptr ? Value() : items_[i].key->eval(frame));
     values.push_back(items_[i].value->eval(frame));
@@ -182,8 +203,7 @@ size_t SetWriter::set_together(const Frame& frame, const Value& entity, size_t f
 
 void SetWriter::set_dynamic(const Value& entity, const Value& key, const Value& value) {
   if (key.type() != ValueType::kString) throw_type("String", key);
-  LateToken token(LateToken::kPropertyKey, std::string(key.as_string()));
-  set_property(entity, token, value);
+  set_property(entity, keys_.token(key.as_string()), value);
 }
 
 void SetWriter::write(const Value& entity, graph::PropertyKeyId key, const Value& value) {
@@ -214,10 +234,7 @@ void SetWriter::set_properties(const Value& entity, const Value& source, bool re
       if (map.find(key) == nullptr) write(entity, context_.writer().property_key(key), Value());
     }
   }
-  for (const auto& [key, value] : map.as_map()) {
-    LateToken token(LateToken::kPropertyKey, key);
-    set_property(entity, token, value);
-  }
+  for (const auto& [key, value] : map.as_map()) set_property(entity, keys_.token(key), value);
 }
 
 void SetWriter::set_labels(const Frame& frame, const Value& entity, Item& item) {

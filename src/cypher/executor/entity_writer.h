@@ -2,7 +2,10 @@
 
 // Writes entities from expressions, for CREATE, MERGE and SET.
 
+#include <memory>
 #include <vector>
+
+#include <absl/container/flat_hash_map.h>
 
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/entities.h"
@@ -12,6 +15,16 @@
 namespace graft::cypher {
 
 class Executor;
+
+// The keys of the maps that a statement stores: most rows have the same ones.
+class PropertyKeys {
+ public:
+  LateToken& token(std::string_view name);  // valid until the next call
+
+ private:
+  absl::flat_hash_map<std::string_view, std::unique_ptr<LateToken>> tokens_;
+  std::unique_ptr<LateToken> other_;
+};
 
 // Labels named in the query and labels computed by expressions (a string or a list of strings).
 class LabelNames {
@@ -47,7 +60,7 @@ class PatternCreator {
     LateToken type;
     EvaluatorPtr dynamic_type, properties;
   };
-  graph::PropertyList properties(const Frame& frame, Evaluator* expression) const;
+  graph::PropertyList properties(const Frame& frame, Evaluator* expression);
   void create_relationship(const Frame& frame, RelationshipItem& item, Batch* batch, uint32_t row);
   graph::TypeId type_of(const Frame& frame, RelationshipItem& item) const;
   graph::NodeId end_of(const Batch& batch, uint32_t row, Slot slot) const;
@@ -57,6 +70,7 @@ class PatternCreator {
   bool merge_;
   std::vector<NodeItem> nodes_;
   std::vector<RelationshipItem> relationships_;
+  PropertyKeys keys_;
 };
 
 // Items of SET and REMOVE, applied to one row in order.
@@ -85,6 +99,7 @@ class SetWriter {
   QueryContext& context_;
   bool remove_;
   std::vector<Item> items_;
+  PropertyKeys keys_;
 };
 
 }  // namespace graft::cypher

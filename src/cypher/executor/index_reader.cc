@@ -20,23 +20,6 @@ namespace {
 
 bool sorts_before(const Value& a, const Value& b) { return compare_order(a, b) < 0; }
 
-// An equal value that a property can hold, or null. A stored list has only floats or only integers.
-Value storable_equal(const Value& value) {
-  if (is_storable(value)) return compare_equal(value, value) == 1 ? value : Value();  // NaN equals nothing
-  if (value.type() != ValueType::kList || !std::ranges::all_of(value.items(), &Value::is_number)) return {};
-  List floats, integers;
-  for (const Value& item : value.items()) {
-    const double number = item.as_number();
-    floats.push_back(Value::floating(number));
-    const bool converts = item.type() == ValueType::kFloat && number >= -0x1p63 && number < 0x1p63;
-    integers.push_back(converts ? Value::integer(static_cast<int64_t>(number)) : item);
-  }
-  for (const Value& form : {Value::list(std::move(floats)), Value::list(std::move(integers))}) {
-    if (is_storable(form) && compare_equal(form, value) == 1) return form;
-  }
-  return {};
-}
-
 // The least byte string above all that start with the prefix; null if there is none.
 Value end_of_prefix(std::string prefix) {
   while (prefix.ends_with('\xff')) prefix.pop_back();
@@ -71,6 +54,22 @@ class RelationshipIdCursor final : public graph::NodeCursor {
 };
 
 }  // namespace
+
+Value storable_equal(const Value& value) {
+  if (is_storable(value)) return compare_equal(value, value) == 1 ? value : Value();  // NaN equals nothing
+  if (value.type() != ValueType::kList || !std::ranges::all_of(value.items(), &Value::is_number)) return {};
+  List floats, integers;
+  for (const Value& item : value.items()) {
+    const double number = item.as_number();
+    floats.push_back(Value::floating(number));
+    const bool converts = item.type() == ValueType::kFloat && number >= -0x1p63 && number < 0x1p63;
+    integers.push_back(converts ? Value::integer(static_cast<int64_t>(number)) : item);
+  }
+  for (const Value& form : {Value::list(std::move(floats)), Value::list(std::move(integers))}) {
+    if (is_storable(form) && compare_equal(form, value) == 1) return form;
+  }
+  return {};
+}
 
 IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek)
     : context_(context), seek_(seek), nodes_(seek.op != PlanOp::kRelationshipIndexSeek) {

@@ -12,6 +12,9 @@
 
 namespace graft::cypher {
 
+// An equal value that a property can hold, or null. A stored list has only floats or only integers.
+graph::Value storable_equal(const graph::Value& value);
+
 class IndexReader {
  public:
   IndexReader(QueryContext& context, SubqueryFactory* subqueries, const PlanIndexSeek& seek);

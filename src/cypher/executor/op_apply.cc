@@ -1,5 +1,6 @@
 // Apply, SemiApply, AntiSemiApply: run the right side once per left row.
 
+#include "cypher/executor/batched_seek.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/neighbour_lists.h"
 #include "cypher/executor/operators.h"
@@ -19,32 +20,59 @@ class Apply final : public Operator {
   void start() override {
     left().open(argument());
     in_ = nullptr;
+    open_ = false;
   }
 
   Batch* next() override {
     while (true) {
-      if (in_ == nullptr) {
-        in_ = left().pull();
-        if (in_ == nullptr) return nullptr;
-        position_ = 0;
+      if (open_) {
+        if (Batch* batch = right().pull()) return batch;
         open_ = false;
       }
-      if (!open_) {
-        if (position_ == in_->count()) {
-          in_ = nullptr;
-          continue;
-        }
-        right().open({in_, in_->rows()[position_++]});
-        open_ = true;
-      }
-      if (Batch* batch = right().pull()) return batch;
-      open_ = false;
+      if ((in_ == nullptr || position_ == in_->count()) && !next_left()) return nullptr;
+      if (sought_ && give_sought()) return &*out_;
+      if (position_ == in_->count()) continue;
+      right().open({in_, in_->rows()[position_++]});
+      open_ = true;
     }
+  }
+
+  bool next_left() {
+    in_ = left().pull();
+    position_ = 0;
+    if (in_ == nullptr) return false;
+    if (in_->count() > 1 && !out_) {  // a statement of one row never pays for these
+      out_ = make_batch();
+      seek_ = BatchedSeek::make(executor_, *plan_node_.right);
+      if (seek_ != nullptr) keep_ = slots_only_in(plan_node_.right->available, {seek_->slot()});
+    }
+    sought_ = seek_ != nullptr && in_->count() > 1;
+    if (sought_) seek_->prepare(*in_, in_->rows());
+    return true;
+  }
+
+  // The results of the next rows, up to one that has no answer yet. False: these have no result.
+  bool give_sought() {
+    out_->clear_all();
+    sources_.clear();
+    std::vector<uint64_t>& nodes = out_->column(seek_->slot()).set_ids(Column::Form::kNodes);
+    for (const auto rows = in_->rows(); position_ < rows.size() && nodes.size() < kBatchRows; ++position_) {
+      const auto found = seek_->matches(position_);
+      if (!found) break;
+      nodes.insert(nodes.end(), found->begin(), found->end());
+      sources_.resize(nodes.size(), rows[position_]);
+    }
+    if (!nodes.empty()) out_->append(*in_, sources_, keep_);
+    return !nodes.empty();
   }
 
   Batch* in_ = nullptr;
   uint32_t position_ = 0;
-  bool open_ = false;
+  bool open_ = false, sought_ = false;
+  std::unique_ptr<BatchedSeek> seek_;
+  std::optional<Batch> out_;
+  std::vector<Slot> keep_;
+  std::vector<uint32_t> sources_;
 };
 
 // EXISTS { (a)--(b) } and EXISTS { (a)--() }: answered from the neighbour lists, without running a plan per row.

@@ -1,3 +1,7 @@
+#include <algorithm>
+
+#include <absl/container/btree_set.h>
+
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/search/neighbours.h"
@@ -17,7 +21,11 @@ class Delete final : public Operator {
   }
 
  private:
-  void start() override { left().open(argument()); }
+  void start() override {
+    left().open(argument());
+    relationships_.clear();  // the last run may have failed
+    nodes_.clear();
+  }
 
   Batch* next() override {
     Batch* batch = left().pull();
@@ -25,23 +33,50 @@ class Delete final : public Operator {
     for (uint32_t row : batch->rows()) {
       for (const EvaluatorPtr& expression : expressions_) {
         context().tick();
-        remove(expression->eval(frame(*batch, row)));
+        if (expression->plain_slot() == kNoSlot) remove_gathered();  // it may read the graph
+        gather(expression->eval(frame(*batch, row)));
+        if (relationships_.size() >= kMaxGathered) remove_gathered();
       }
     }
+    remove_gathered();
     return batch;
   }
 
-  void remove(const Value& v) {
+  void gather(const Value& v) {
     switch (v.type()) {
       case ValueType::kNull: return;
-      case ValueType::kNode: return remove_node(v.as_node());
-      case ValueType::kRelationship: return remove_relationship(v.as_relationship());
+      case ValueType::kNode: return gather_node(v.as_node());
+      case ValueType::kRelationship: return relationships_.push_back(v.as_relationship());
       case ValueType::kPath:
-        for (graph::RelationshipId id : v.as_path().relationships) remove_relationship(id);
-        for (graph::NodeId id : v.as_path().nodes) remove_node(id);
+        for (graph::RelationshipId id : v.as_path().relationships) relationships_.push_back(id);
+        for (graph::NodeId id : v.as_path().nodes) gather_node(id);
         return;
       default: throw_type("Node, Relationship or Path", v);
     }
+  }
+
+  void gather_node(graph::NodeId id) {
+    if (!context().view().node_exists(id)) return;
+    if (!nodes_.insert(id).second || !delete_.detach) return;
+    neighbours_.open(id, all_types_);
+    for (ends_.clear(); neighbours_.next(4096, &ends_, &relationships_) > 0; ends_.clear()) context().check();
+  }
+
+  // Relationships first: deleting a node reads its lists, which would have their changes written one node at a time.
+  // One by one, so that the statement can be ended in the middle of a node with a million relationships.
+  void remove_gathered() {
+    std::ranges::sort(relationships_);
+    for (const graph::RelationshipId id : relationships_) {
+      context().tick();
+      remove_relationship(id);
+    }
+    for (const graph::NodeId id : nodes_) {
+      context().tick();
+      unwrap(context().writer().delete_node(id));
+      context().mark_deleted_node(id);
+    }
+    relationships_.clear();
+    nodes_.clear();
   }
 
   void remove_relationship(graph::RelationshipId id) {
@@ -51,30 +86,14 @@ class Delete final : public Operator {
     context().mark_deleted_relationship(id, type);
   }
 
-  void remove_node(graph::NodeId id) {
-    if (!context().view().node_exists(id)) return;
-    if (delete_.detach) detach(id);
-    unwrap(context().writer().delete_node(id));
-    context().mark_deleted_node(id);
-  }
-
-  // One by one, so that the statement can be ended in the middle of a node with a million relationships.
-  void detach(graph::NodeId id) {
-    Neighbours neighbours(context(), graph::Direction::kBoth);
-    neighbours.open(id, all_types_);
-    nodes_.clear();
-    relationships_.clear();
-    while (neighbours.next(4096, &nodes_, &relationships_) > 0) context().check();
-    for (graph::RelationshipId r : relationships_) {
-      context().tick();
-      remove_relationship(r);
-    }
-  }
+  static constexpr size_t kMaxGathered = 1 << 16;
 
   const PlanDelete& delete_;
   TypeList all_types_;
+  Neighbours neighbours_{context(), graph::Direction::kBoth};
   std::vector<EvaluatorPtr> expressions_;
-  std::vector<uint64_t> nodes_, relationships_;
+  absl::btree_set<graph::NodeId> nodes_;
+  std::vector<uint64_t> relationships_, ends_;
 };
 
 }  // namespace

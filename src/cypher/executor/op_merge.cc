@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
+#include "cypher/executor/batched_seek.h"
 #include "cypher/executor/entity_writer.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -55,6 +57,7 @@ class Merge final : public Operator {
   // A batch may have the results of several left rows.
   Batch* next() override {
     out_.clear_all();
+    sought_from_ = kNotSought;  // the operators above may have begun another transaction
     while (out_.size < kBatchRows && !ended_) {
       if (given_ < matches_.size()) {
         give_matches();
@@ -64,19 +67,60 @@ class Merge final : public Operator {
         in_ = left().pull();
         ended_ = in_ == nullptr;
         position_ = 0;
+        sought_from_ = kNotSought;
         continue;
       }
       if (position_ == in_->count()) {
         in_ = nullptr;
         continue;
       }
-      merge_row(in_->rows()[position_++]);
+      context().tick();
+      const uint32_t row = in_->rows()[position_];
+      if (const auto found = sought_matches(row)) merge_sought(row, *found);
+      else merge_row(row);
+      ++position_;
     }
     return out_.size > 0 ? &out_ : nullptr;
   }
 
+  // Of the row at position_, if its seek was made with those of its batch and still holds.
+  std::optional<std::span<const graph::NodeId>> sought_matches(uint32_t row) {
+    if (in_->count() == 1) return std::nullopt;
+    if (!std::exchange(has_asked_for_seek_, true)) seek_ = BatchedSeek::make(executor_, *merge_.right);
+    if (seek_ == nullptr) {
+      prefetch_lists();
+      return std::nullopt;
+    }
+    if (sought_from_ == kNotSought) {
+      sought_from_ = position_;
+      seek_->prepare(*in_, in_->rows().subspan(position_, std::min(in_->count() - position_, kBatchRows - out_.size)));
+    }
+    return seek_->present_matches(position_ - sought_from_, *in_, row);
+  }
+
+  // The lists in which the next rows will look for a relationship: each is in another part of the memory.
+  void prefetch_lists() {
+    constexpr uint32_t kRows = 32;
+    const PlanNode& right = *merge_.right;
+    if (position_ % kRows != 0 || right.op != PlanOp::kExpandInto || right.left->op != PlanOp::kArgument) return;
+    const auto& expand = static_cast<const PlanExpand&>(right);
+    const Column& from = in_->column(expand.from);
+    if (from.form() != Column::Form::kNodes) return;
+    const auto rows = in_->rows().subspan(position_, std::min(kRows, in_->count() - position_));
+    context().view().prefetch_adjacency(nodes_at(from, rows, &nodes_), expand.direction);
+  }
+
+  void merge_sought(uint32_t row, std::span<const graph::NodeId> found) {
+    if (found.empty()) return create(row);
+    const uint32_t first = out_.size;
+    out_.append_repeated(*in_, row, static_cast<uint32_t>(found.size()), keep_);
+    for (uint32_t at = first; at < out_.size; ++at) {
+      out_.column(seek_->slot()).set(at, graph::Value::node(found[at - first]));
+      on_match_.apply(out_, at);
+    }
+  }
+
   void merge_row(uint32_t row) {
-    context().tick();
     matches_.clear();
     given_ = 0;
     right().open({in_, row});
@@ -92,6 +136,10 @@ class Merge final : public Operator {
       }
       return;
     }
+    create(row);
+  }
+
+  void create(uint32_t row) {
     uint32_t at = out_.size;
     out_.append_repeated(*in_, row, 1, keep_);
     creator_.create(&out_, at);
@@ -114,7 +162,11 @@ class Merge final : public Operator {
   SetWriter on_create_, on_match_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0, given_ = 0;
-  bool ended_ = false;
+  bool ended_ = false, has_asked_for_seek_ = false;
+  static constexpr uint32_t kNotSought = UINT32_MAX;
+  std::unique_ptr<BatchedSeek> seek_;
+  uint32_t sought_from_ = kNotSought;  // the position of the first row that seek_ has prepared
+  std::vector<graph::NodeId> nodes_;
 };
 
 }  // namespace

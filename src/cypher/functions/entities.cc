@@ -49,8 +49,8 @@ Value property_map(QueryContext& context, graph::EntityKind entity, uint64_t id)
 
 uint32_t LateToken::look_up(const QueryContext& context) {
   const graph::Catalog& catalog = context.view().catalog();
-  if (catalog.version() == version_) return id_;
-  version_ = catalog.version();
+  const uint64_t revision = context.view().catalog_data().revision();  // the version would be hashed for each new name
+  if (std::exchange(version_, revision) == revision) return id_;
   std::optional<uint32_t> found = kind_ == kLabel  ? catalog.label(name_)
                                   : kind_ == kType ? catalog.type(name_)
                                                    : catalog.property_key(name_);

@@ -2,92 +2,71 @@
 
 // Adjacency entries in memory, while a group or leaf is rebuilt.
 
-#include <algorithm>
 #include <cstring>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "graph/pages/adjacency.h"
 
 namespace graft::graph {
 
-inline bool needs_wide(uint64_t id) { return (id >> 32) != 0; }
+// The two arrays of a group or leaf.
+struct EntryArrays {
+  const char* neighbours = nullptr;
+  const char* relationships = nullptr;
+  uint32_t count = 0;
+  bool wide = false;
 
-// The arrays of a group or leaf with an entry inserted at i, after `head` bytes for the caller; 8-byte ids if needed.
-inline void image_with_entry(const char* neighbours, const char* relationships, bool wide, uint32_t count, uint32_t i,
-                             NodeId neighbour, RelationshipId relationship, std::string* out, size_t head) {
-  bool to_wide = wide || needs_wide(neighbour) || needs_wide(relationship);
-  size_t width = to_wide ? 8 : 4;
-  out->resize(head + (size_t{count} + 1) * 2 * width);
-  char* at = out->data() + head;
-  const std::pair<const char*, uint64_t> arrays[] = {{neighbours, neighbour}, {relationships, relationship}};
-  for (const auto& [from, id] : arrays) {
-    if (wide == to_wide) {
-      std::memcpy(at, from, i * width);
-      std::memcpy(at + (i + 1) * width, from + i * width, (count - i) * width);
-      std::memcpy(at + i * width, &id, width);
-    } else {
-      auto* ids = reinterpret_cast<uint64_t*>(at);
-      for (uint32_t k = 0; k < i; ++k) ids[k] = load_id(from, false, k);
-      ids[i] = id;
-      for (uint32_t k = i; k < count; ++k) ids[k + 1] = load_id(from, false, k);
-    }
-    at += (size_t{count} + 1) * width;
-  }
-}
+  NodeId neighbour(uint32_t i) const { return load_id(neighbours, wide, i); }
+  RelationshipId relationship(uint32_t i) const { return load_id(relationships, wide, i); }
+};
 
-class Entries {
+// Its ids have 4 bytes until one needs 8.
+class EntryBuffer {
  public:
-  Entries() = default;
-  Entries(const char* neighbours, const char* relationships, bool wide, uint32_t count) {
-    list_.reserve(count + 1);
-    for (uint32_t i = 0; i < count; ++i) add(load_id(neighbours, wide, i), load_id(relationships, wide, i));
+  void clear() {
+    neighbours_.clear();
+    relationships_.clear();
+    wide_ = false;
   }
-  void add(NodeId neighbour, RelationshipId relationship) { list_.emplace_back(neighbour, relationship); }
-  void insert(NodeId neighbour, RelationshipId relationship) {
-    std::pair<uint64_t, uint64_t> entry(neighbour, relationship);
-    list_.insert(std::lower_bound(list_.begin(), list_.end(), entry), entry);
-  }
-  bool remove(NodeId neighbour, RelationshipId relationship) {
-    std::pair<uint64_t, uint64_t> entry(neighbour, relationship);
-    auto at = std::lower_bound(list_.begin(), list_.end(), entry);
-    if (at == list_.end() || *at != entry) return false;
-    list_.erase(at);
-    return true;
-  }
-  bool empty() const { return list_.empty(); }
-  size_t size() const { return list_.size(); }
-  NodeId neighbour(size_t i) const { return list_[i].first; }
-  RelationshipId relationship(size_t i) const { return list_[i].second; }
+  uint32_t count() const { return static_cast<uint32_t>(neighbours_.size() / width()); }
+  bool wide() const { return wide_; }
+  size_t bytes(uint32_t count) const { return 2 * width() * count; }
+  EntryArrays arrays() const { return {neighbours_.data(), relationships_.data(), count(), wide_}; }
 
-  std::string group(TypeId type) const {
-    bool wide = any_wide(0, list_.size());
-    AdjacencyGroup header{type, static_cast<uint32_t>(list_.size()) | (wide ? AdjacencyGroup::kWide : 0)};
-    std::string out(reinterpret_cast<const char*>(&header), sizeof(header));
-    write(0, list_.size(), wide, &out);
-    return out;
+  void add(NodeId neighbour, RelationshipId relationship) {
+    if (!wide_ && ((neighbour | relationship) >> 32) != 0) widen();
+    neighbours_.append(reinterpret_cast<const char*>(&neighbour), width());
+    relationships_.append(reinterpret_cast<const char*>(&relationship), width());
   }
-  std::string leaf(size_t from, size_t to) const {
-    bool wide = any_wide(from, to);
-    HubLeaf header{static_cast<uint32_t>(to - from), wide ? 1u : 0u};
-    std::string out(reinterpret_cast<const char*>(&header), sizeof(header));
-    write(from, to, wide, &out);
-    return out;
+  void add(const EntryArrays& others, uint32_t from, uint32_t to) {
+    if (from == to) return;
+    if (others.wide != wide_) {
+      for (uint32_t i = from; i < to; ++i) add(others.neighbour(i), others.relationship(i));
+      return;
+    }
+    neighbours_.append(others.neighbours + from * width(), (to - from) * width());
+    relationships_.append(others.relationships + from * width(), (to - from) * width());
+  }
+  // Writes bytes(to - from).
+  void write(uint32_t from, uint32_t to, char* out) const {
+    const size_t half = (to - from) * width();
+    std::memcpy(out, neighbours_.data() + from * width(), half);
+    std::memcpy(out + half, relationships_.data() + from * width(), half);
   }
 
  private:
-  bool any_wide(size_t from, size_t to) const {
-    for (size_t i = from; i < to; ++i)
-      if (needs_wide(list_[i].first) || needs_wide(list_[i].second)) return true;
-    return false;
+  size_t width() const { return wide_ ? 8 : 4; }
+  void widen() {
+    for (std::string* ids : {&neighbours_, &relationships_}) {
+      std::string wide(2 * ids->size(), '\0');
+      for (size_t at = 0; at < ids->size(); at += 4) std::memcpy(wide.data() + 2 * at, ids->data() + at, 4);
+      ids->swap(wide);
+    }
+    wide_ = true;
   }
-  void write(size_t from, size_t to, bool wide, std::string* out) const {
-    size_t width = wide ? 8 : 4;
-    for (size_t i = from; i < to; ++i) out->append(reinterpret_cast<const char*>(&list_[i].first), width);
-    for (size_t i = from; i < to; ++i) out->append(reinterpret_cast<const char*>(&list_[i].second), width);
-  }
-  std::vector<std::pair<uint64_t, uint64_t>> list_;
+
+  std::string neighbours_, relationships_;
+  bool wide_ = false;
 };
 
 }  // namespace graft::graph

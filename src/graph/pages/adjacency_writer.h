@@ -1,39 +1,65 @@
 #pragma once
 
+// Changes the lists of one direction (adjacency.h) by a sorted batch: each page that it concerns is written once.
+
+#include <span>
+#include <string>
+#include <tuple>
+
 #include "graph/pages/adjacency.h"
+#include "graph/pages/adjacency_entries.h"
 
 namespace graft::graph {
 
-// Writes the lists of one direction.
+struct AdjacencyChange {
+  NodeId node = 0, neighbour = 0;
+  RelationshipId relationship = 0;
+  TypeId type = 0;
+  int32_t sign = 0;  // 1 adds the entry, -1 erases it
+
+  auto entry() const { return std::tie(node, type, neighbour, relationship); }
+};
+
 class AdjacencyWriter {
  public:
-  AdjacencyWriter(storage::Fork& fork, uint32_t generation, Direction direction);
+  // *meta numbers the hubs' leaves.
+  AdjacencyWriter(storage::Fork& fork, Meta* meta, Direction direction);
 
-  // False: the entry already existed (insert), or did not exist (erase).
-  bool insert(NodeId node, TypeId type, NodeId neighbour, RelationshipId relationship, uint64_t* next_hub_leaf);
-  bool erase(NodeId node, TypeId type, NodeId neighbour, RelationshipId relationship);
+  // The entries must be ascending and distinct. Also updates the nodes' degrees.
+  void apply(std::span<const AdjacencyChange> changes);
+  void add_to_degree(NodeId node, int32_t change);
 
  private:
-  struct Place {
-    size_t section, end, group;
-    bool found;
-  };
-  Place find_group(storage::PageView page, NodeId node, TypeId type) const;
-  void splice(NodeId node, storage::PageView page, size_t at, size_t removed, std::string_view bytes);
-  bool insert_inline(NodeId node, storage::PageView page, size_t at, NodeId neighbour, RelationshipId relationship);
-  void insert_narrow(NodeId node, storage::PageView page, size_t at, uint32_t i, uint32_t neighbour,
-                     uint32_t relationship);
-  bool insert_spilled(NodeId node, TypeId type, NodeId neighbour, RelationshipId relationship, uint64_t* next_hub_leaf);
-  bool erase_spilled(NodeId node, TypeId type, NodeId neighbour, RelationshipId relationship);
-  void spill_large(NodeId node, TypeId type, uint64_t* next_hub_leaf);
-  void spill(NodeId node, TypeId type, uint64_t* next_hub_leaf);
-  void unspill(NodeId node, TypeId type);
-  void add_to_count(NodeId node, TypeId type, int64_t change);
+  using Changes = std::span<const AdjacencyChange>;
+
+  void prefetch(Changes changes) const;
+  void change_page(Changes changes);
+  void begin_page(storage::PageNo no);
+  const AdjacencyGroup* begin_group(NodeId node, TypeId type);
+  void end_page();
+  void merge(const EntryArrays& old, Changes changes);
+  void change_group(const AdjacencyGroup* group, Changes changes);
+  void append_group(TypeId type);
+  void append_spilled(TypeId type, uint64_t count);
+  void spill(NodeId node, TypeId type);
+  bool spill_largest(storage::PageNo no);
+  int64_t change_leaves(Changes changes);
+  void write_leaves(NodeId node, TypeId type, storage::PageNo first, bool appends);
+  void take_leaves(NodeId node, TypeId type);
+  void change_degrees(Changes changes);
+  uint32_t* edit_degrees(storage::PageNo no);
 
   storage::Fork& fork_;
-  storage::TableId table_, leaves_;
-  TreeWriter tree_;
-  storage::TableId tree_table_;
+  Meta& meta_;
+  storage::TableId table_, leaves_, tree_, degrees_;
+  EntryBuffer entries_;  // of the group or leaf that is being changed
+
+  // The page that is being changed: the image has the bytes of the old one before `copied_`, as they will be.
+  storage::PageNo no_ = 0;
+  storage::PageView old_;
+  std::string image_;
+  size_t copied_ = 0;
+  uint32_t next_slot_ = 0;  // the first whose offset in the image is not set
 };
 
 }  // namespace graft::graph

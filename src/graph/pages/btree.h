@@ -99,6 +99,7 @@ class TreeCursor {
   Level levels_[kMaxDepth];
 };
 
+// One entry at a time; tree_changes.h has the same for many.
 class TreeWriter {
  public:
   TreeWriter(storage::Fork& fork, storage::TableId table, bool values);
@@ -112,19 +113,7 @@ class TreeWriter {
   TreeHeader header() const { return read_tree_header(fork_.reader(), table_); }
 
  private:
-  struct Step {
-    storage::PageNo page;
-    uint32_t index;
-  };
-  static constexpr uint32_t kMaxDepth = 12;
   TreeHeader* edit_header();
-  TreeNode node(storage::PageNo page) const;
-  storage::PageNo descend(std::string_view key, Step* path, uint32_t* depth) const;
-  void insert_cell(Step* path, uint32_t depth, storage::PageNo page, uint32_t at, std::string_view key, uint64_t value);
-  void grow_root(storage::PageNo left, std::string_view separator, storage::PageNo right);
-  void remove_cell(Step* path, uint32_t depth, storage::PageNo page, uint32_t at);
-  // Whether a neighbour of `key` in its leaf differs from it only in the last 8 bytes.
-  bool shares_value(const TreeNode& leaf, uint32_t at, std::string_view key, bool present) const;
 
   storage::Fork& fork_;
   storage::TableId table_;

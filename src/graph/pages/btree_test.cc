@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 
+#include "graph/pages/tree_changes.h"
 #include "testing/test_graph.h"
 
 namespace graft::graph {
@@ -96,6 +97,51 @@ TEST(BTree, AgreesWithAMap) {
     fork->reader().for_each_page(kTreeUnderTest, 0, [&](storage::PageNo, storage::PageView) { return ++pages != 0; });
     EXPECT_EQ(pages, 1u);  // the header
   }
+}
+
+TEST(BTree, SortedBatchesAgreeWithAMap) {
+  for (int kind = 0; kind < 3; ++kind) {
+    TestGraph graph;
+    std::mt19937_64 rng(static_cast<uint64_t>(kind) + 1);
+    ReferenceMap expected;
+    for (int round = 0; round < 30; ++round) {
+      std::map<std::string, bool> adds;
+      for (uint64_t i = rng() % (round % 3 == 0 ? 6000 : 30); round < 25 && i > 0; --i)
+        adds[random_key(rng, kind)] = rng() % 8 != 0;
+      const std::string from = round == 29 ? "" : random_key(rng, kind);  // whole subtrees go
+      uint64_t erased = round == 29 ? UINT64_MAX : rng() % 2500;
+      for (auto at = expected.lower_bound(from); at != expected.end() && erased-- > 0; ++at) adds[at->first] = false;
+      std::vector<TreeChange> changes;
+      for (const auto& [key, add] : adds) changes.push_back({.key = key, .value = rng(), .add = add});
+      auto fork = graph.store().fork(graph.store().head());
+      change_tree(*fork, kTreeUnderTest, true, changes);
+      for (const TreeChange& change : changes) {
+        const std::string key(change.key);
+        ASSERT_EQ(change.done, change.add ? expected.insert_or_assign(key, change.value).second : expected.erase(key));
+      }
+      expect_tree(fork->reader(), expected);
+      TreeCursor cursor(fork->reader(), kTreeUnderTest);
+      for (const auto& [key, add] : adds) {
+        const auto at = expected.lower_bound(key);
+        ASSERT_EQ(cursor.seek_ahead(key), at != expected.end());
+        ASSERT_TRUE(at == expected.end() || cursor.key() == at->first);
+      }
+      graph.store().append_head(std::move(fork));
+      graph.store().advance_applied();
+      if (::testing::Test::HasFatalFailure()) return;
+    }
+    EXPECT_EQ(graph.view().reader().table_bytes(kTreeUnderTest), sizeof(TreeHeader));
+  }
+}
+
+TEST(BTree, KeysWithALongCommonStartMakeNoDeepTree) {
+  TestGraph graph;
+  auto fork = graph.store().fork(graph.store().head());
+  TreeWriter tree(*fork, kTreeUnderTest, false);
+  std::mt19937_64 rng(1);
+  for (int i = 0; i < 2000; ++i) tree.insert(std::string(8000, 'x') + std::to_string(rng()));
+  EXPECT_EQ(tree.header().entries, 2000u);
+  EXPECT_LE(tree.header().height, 7u);
 }
 
 TEST(BTree, AscendingLoadsFillTheNodes) {

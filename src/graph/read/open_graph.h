@@ -6,6 +6,7 @@
 
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/layout.h"
+#include "graph/read/pending_writes.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -15,6 +16,7 @@ struct OpenGraph {
   Meta meta;
   std::shared_ptr<CatalogData> catalog;
   std::shared_ptr<LabelSets> label_sets;
+  PendingWrites* pending = nullptr;  // the writer's
 };
 
 }  // namespace graft::graph

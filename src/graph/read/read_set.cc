@@ -96,13 +96,6 @@ void TermSet::add_word(uint64_t key, uint64_t bits) {
   word.bits |= bits;
 }
 
-void TermSet::add(const TermSet& other) {
-  if (other.everything_) return add_everything();
-  // Words that come in the order of another table's places would pile up in a smaller one.
-  while (!everything_ && words_.size() < other.words_.size()) grow();
-  for (const Word& word : other.words_) add_word(word.key, word.bits);
-}
-
 void TermSet::add_everything() {
   everything_ = true;
   ++size_;
@@ -309,6 +302,10 @@ void WriteSet::write_system_records() {
 
 size_t WriteSet::heap_bytes() const {
   return terms_.heap_bytes() + index_keys_.capacity() * sizeof(index_keys_[0]) + index_key_bytes_.size();
+}
+
+bool WriteSet::may_have_written(IndexId index, std::string_view key) const {
+  return wrote(index_value_term(index, key)) || wrote(term(kIndexExists, index));
 }
 
 bool conflicts(const ReadSet& read, const WriteSet& written) {

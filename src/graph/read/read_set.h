@@ -31,7 +31,6 @@ class TermSet {
 
   void add(uint64_t term) { add_word(term >> kWordBits, uint64_t{1} << (term & ((1 << kWordBits) - 1))); }
   void add_word(uint64_t key, uint64_t bits);  // key: the terms without their last bits
-  void add(const TermSet& other);
   void add_everything();
   bool empty() const { return !everything_ && used_ == 0; }
   bool crowded() const { return used_ >= kCrowdedWords; }
@@ -139,6 +138,7 @@ class WriteSet {
   void write_everything();
   bool empty() const { return terms_.empty(); }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
+  bool may_have_written(IndexId index, std::string_view key) const;  // an entry with these first values
   size_t size() const { return terms_.size(); }
   size_t heap_bytes() const;
   const Outline& outline() const { return outline_; }

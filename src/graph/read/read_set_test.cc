@@ -201,7 +201,7 @@ TEST(CrowdedTerms, MissNoConflict) {
     for (const size_t others_written : {size_t{0}, TermSet::kCrowdedWords}) {
       const SameItems before(others_read, others_written);
       SameItems value = before, range = before, pair = before, apart = before;
-      for (SameItems* each : {&value, &range, &apart}) each->written.write_index_key(1, "k", {1});
+      for (SameItems* each : {&value, &range, &apart}) each->written.write_index_key(1, "k", std::array{size_t{1}});
       for (SameItems* each : {&pair, &apart}) each->written.write_relationship(0, 1, 2);
       value.read.read_index_value(1, "k");
       range.read.read_index_range(1, "a", "z");

@@ -205,6 +205,7 @@ void GraphView::prefetch_property(EntityKind kind, std::span<const uint64_t> ids
 }
 
 uint64_t GraphView::counter(LocalTable table, storage::PageNo no, uint32_t index) const {
+  if (open_ != nullptr) open_->pending->write_counts();
   storage::PageView view = page(table, no);
   return view.data() == nullptr ? 0 : reinterpret_cast<const uint64_t*>(view.data())[index];
 }
@@ -255,6 +256,10 @@ void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t>
   for (const uint64_t id : ids) {
     if (id != kNoId) read_set_->read_property(id, kind == EntityKind::kRelationship, key);
   }
+}
+
+void GraphView::write_pending() const {
+  if (open_ != nullptr) open_->pending->write_all();
 }
 
 DatabaseNo GraphView::database() const { return open_ == nullptr ? version_.root() : open_->fork->root(); }

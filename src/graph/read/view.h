@@ -214,7 +214,8 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   // Exact matches of a prefix of the index's keys. Ids are node or relationship ids by the index's entity kind.
   std::unique_ptr<NodeCursor> index_seek(IndexId index, std::span<const Value> values) const;
   // Many such seeks with `width` values each, made in the order of the index. Appends the matches of the i-th to *ids,
-  // up to (*ends)[i]. Stops before a seek with more than `most` matches: ends->size() tells how many it has answered.
+  // up to (*ends)[i]. A seek with over `most` matches or a very long key gets kNoId instead, and is left to index_seek.
+  // A restricted view answers none, and appends nothing.
   void index_seeks(IndexId index, std::span<const Value> values, size_t width, size_t most, std::vector<uint64_t>* ids,
                    std::vector<uint32_t>* ends) const;
   // In index order (ascending or descending). Null bounds are open. With at least one bound, only values of the bound's
@@ -269,9 +270,9 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   storage::PageView adjacency(NodeId id, Direction direction) const {
     if (open_ == nullptr) [[likely]]
       return (direction == Direction::kOutgoing ? out_ : in_).page(adjacency_page(id));
-    return open_adjacency(id, direction);
+    return page(direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn, adjacency_page(id));
   }
-  storage::PageView open_adjacency(NodeId id, Direction direction) const;  // in a transaction
+  void write_pending_adjacency() const;                                  // in a transaction
   const NodeBlock* node_block(NodeId id) const;                          // null: the node does not exist
   const RelationshipBlock* relationship_block(RelationshipId id) const;  // as above
   RelationshipRecord read_relationship(RelationshipId id) const;
@@ -321,6 +322,7 @@ inline void GraphView::expand(NodeId id, Direction direction, std::span<const Ty
   if (!direct_) [[unlikely]] {
     if (restriction_ != nullptr) return expand_visible(id, direction, types, cursor);
     if (read_set_ != nullptr) note_adjacency(id, direction, types);
+    if (open_ != nullptr) write_pending_adjacency();
   }
   const Direction first = direction == Direction::kBoth ? Direction::kOutgoing : direction;
   open_section(id, direction, types, adjacency_section(adjacency(id, first), id), cursor);

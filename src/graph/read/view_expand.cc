@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/read/view.h"
@@ -16,9 +17,7 @@ bool contains(std::span<const TypeId> types, TypeId type) {
 
 }  // namespace
 
-storage::PageView GraphView::open_adjacency(NodeId id, Direction direction) const {
-  return page(direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn, adjacency_page(id));
-}
+void GraphView::write_pending_adjacency() const { open_->pending->write_adjacency(); }
 
 void GraphView::note_adjacency(NodeId id, Direction direction, std::span<const TypeId> types) const {
   if (types.empty()) read_set_->read_adjacency(id, direction, kNoToken);
@@ -119,12 +118,16 @@ uint64_t count_in(AdjacencySection section, std::span<const TypeId> types) {
 }  // namespace
 
 void GraphView::prefetch_adjacency(std::span<const NodeId> ids, Direction direction) const {
-  if (open_ != nullptr) return;  // its tables move while it writes
   ids = ids.first(std::min(ids.size(), kPrefetchNodes));
   for (bool outgoing : {true, false}) {
     if (direction == (outgoing ? Direction::kIncoming : Direction::kOutgoing)) continue;
     const char* pages[kPrefetchNodes];
-    prefetch_pages(outgoing ? out_ : in_, ids, pages);
+    // A transaction's tables move while it writes.
+    const LocalTable local = outgoing ? LocalTable::kOut : LocalTable::kIn;
+    const storage::TableReader table = open_ != nullptr ? reader_.table(table_of(meta_->generation, local))
+                                       : outgoing       ? out_
+                                                        : in_;
+    prefetch_pages(table, ids, pages);
     for (size_t i = 0; i < ids.size(); ++i) prefetch_section(pages[i], ids[i]);
   }
 }
@@ -154,6 +157,7 @@ uint64_t GraphView::read_degree(NodeId id, Direction direction, std::span<const 
   if (restriction_ != nullptr) return restriction_->degree(id, direction, types);
   if (read_set_ != nullptr) note_adjacency(id, direction, types);
   if (id > kMaxEntityId) return 0;
+  if (open_ != nullptr) open_->pending->write_adjacency_of(id);
   uint64_t total = 0;
   if (direction != Direction::kIncoming) total += count_one(id, Direction::kOutgoing, types);
   if (direction != Direction::kOutgoing) total += count_one(id, Direction::kIncoming, types);
@@ -222,10 +226,13 @@ void GraphView::relationships_between(NodeId from, NodeId to, Direction directio
   if (restriction_ != nullptr) return restriction_->relationships_between(from, to, direction, types, out);
   out->clear();
   if (from > kMaxEntityId || to > kMaxEntityId) return;
+  if (open_ != nullptr) open_->pending->write_adjacency_between(from, to);
   auto one = [&](Direction d) {
     Direction opposite = d == Direction::kOutgoing ? Direction::kIncoming : Direction::kOutgoing;
     if (read_set_ != nullptr) note_between(from, to, d, types);
-    if (count_one(from, d, types) <= count_one(to, opposite, types)) between(from, to, d, types, out);
+    // A short list is searched sooner than the other one is fetched.
+    const uint64_t own = count_one(from, d, types);
+    if (own < kUnspillEntries || own <= count_one(to, opposite, types)) between(from, to, d, types, out);
     else between(to, from, opposite, types, out);
   };
   if (direction != Direction::kIncoming) one(Direction::kOutgoing);

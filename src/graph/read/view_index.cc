@@ -7,9 +7,12 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.h"
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/btree.h"
+#include "graph/pages/key_order.h"
+#include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/read/view.h"
@@ -50,12 +53,16 @@ uint64_t id_of_entry(std::string_view entry) {
 // The entries of a range of keys, in their order. Seeks again for each batch: the tree may have changed.
 class IndexScan final : public NodeCursor {
  public:
-  IndexScan(const GraphView& view, IndexId index, KeyRange range, bool descending)
+  // one_value: the range is that of the entries that begin with the values in range.low.
+  IndexScan(const GraphView& view, PendingWrites* pending, IndexId index, KeyRange range, bool descending,
+            bool one_value)
       : view_(view),
+        pending_(pending),
         index_(index),
         generation_(view.meta().generation),
         entries_(std::move(range)),
-        descending_(descending) {
+        descending_(descending),
+        one_value_(one_value) {
     if (entries_.is_long()) long_range_ = std::exchange(entries_, entries_.cut());
   }
 
@@ -63,6 +70,8 @@ class IndexScan final : public NodeCursor {
     if (view_.meta().generation != generation_) return 0;
     size_t n = take_waiting(out);
     if (done_ || n == out.size()) return n;
+    if (pending_ != nullptr && one_value_) pending_->write_index_entries(index_, entries_.low);
+    else if (pending_ != nullptr) pending_->write_index(index_);
     TreeCursor cursor(view_.reader(), index_table(generation_, index_));
     bool more = position(&cursor);
     while (more && n < out.size() && inside(cursor.key())) {
@@ -134,23 +143,26 @@ class IndexScan final : public NodeCursor {
   }
 
   const GraphView& view_;
+  PendingWrites* pending_;  // null: the view is of a version
   IndexId index_;
   uint32_t generation_;
   KeyRange entries_;
   std::optional<KeyRange> long_range_;  // the range that was asked for, if it differs
   std::string last_;
   std::vector<uint64_t> waiting_;  // ids of cut entries, the next one last
-  bool descending_;
+  bool descending_, one_value_;
   bool done_ = false;
 };
 
-std::unique_ptr<NodeCursor> scan_key_range(const GraphView& view, ReadSet* reads, IndexId index, KeyRange range,
-                                           bool descending) {
+PendingWrites* pending_in(const OpenGraph* open) { return open == nullptr ? nullptr : open->pending; }
+
+std::unique_ptr<NodeCursor> scan_key_range(const GraphView& view, const OpenGraph* open, ReadSet* reads, IndexId index,
+                                           KeyRange range, bool descending) {
   if (reads != nullptr) {
     const KeyRange entries = range.cut();
     reads->read_index_range(index, entries.low, entries.high);
   }
-  return std::make_unique<IndexScan>(view, index, std::move(range), descending);
+  return std::make_unique<IndexScan>(view, pending_in(open), index, std::move(range), descending, false);
 }
 
 std::string encode_values(std::span<const Value> values) {
@@ -194,7 +206,62 @@ std::unique_ptr<NodeCursor> GraphView::index_seek(IndexId index, std::span<const
   std::string key = encode_values(values);
   if (read_set_ != nullptr) read_set_->read_index_value(index, std::string_view(key).substr(0, kMaxIndexedBytes));
   std::string high = after_prefix(key);
-  return std::make_unique<IndexScan>(*this, index, KeyRange{std::move(key), std::move(high)}, false);
+  return std::make_unique<IndexScan>(*this, pending_in(open_), index, KeyRange{std::move(key), std::move(high)}, false,
+                                     !values.empty());
+}
+
+void GraphView::index_seeks(IndexId index, std::span<const Value> values, size_t width, size_t most,
+                            std::vector<uint64_t>* ids, std::vector<uint32_t>* ends) const {
+  struct Seek {
+    uint64_t head;
+    uint32_t begin, end, place;  // its key in `keys`, and its number
+  };
+  GRAFT_CHECK(width != 0 && values.size() % width == 0);
+  if (restriction_ != nullptr) return;                                        // it decides on each entry by itself
+  std::vector<std::pair<uint32_t, uint32_t>> matches(values.size() / width);  // of each seek, in `found`
+  std::vector<uint64_t> found = {kNoId};
+  std::vector<Seek> seeks;
+  std::string keys;
+  for (uint32_t place = 0; place < matches.size(); ++place) {
+    const std::span<const Value> own = values.subspan(place * width, width);
+    if (!std::ranges::all_of(own, [](const Value& v) { return is_storable(v); })) continue;
+    const size_t begin = keys.size();
+    for (const Value& v : own) encode_index_key(v, &keys);
+    const std::string_view key = std::string_view(keys).substr(begin);
+    if (key.size() >= kMaxIndexedBytes) {
+      matches[place] = {0, 1};
+      keys.resize(begin);
+      continue;
+    }
+    if (read_set_ != nullptr) read_set_->read_index_value(index, key);
+    if (open_ != nullptr) open_->pending->write_index_entries(index, key);
+    seeks.push_back({key_head(key), static_cast<uint32_t>(begin), static_cast<uint32_t>(keys.size()), place});
+  }
+  const auto key_of = [&](const Seek& seek) { return std::string_view(&keys[seek.begin], seek.end - seek.begin); };
+  std::ranges::sort(seeks, [&](const Seek& a, const Seek& b) {
+    return a.head != b.head ? a.head < b.head : key_below(key_of(a), key_of(b));
+  });
+  TreeCursor cursor(reader_, index_table(meta_->generation, index));
+  for (size_t i = 0; i < seeks.size(); ++i) {
+    const std::string_view key = key_of(seeks[i]);
+    auto& [begin, end] = matches[seeks[i].place];
+    if (i > 0 && key == key_of(seeks[i - 1])) {
+      std::tie(begin, end) = matches[seeks[i - 1].place];
+      continue;
+    }
+    begin = static_cast<uint32_t>(found.size());
+    bool answered = true;
+    for (bool more = cursor.seek_ahead(key); answered && more && cursor.key().starts_with(key); more = cursor.next()) {
+      answered = found.size() - begin < most && cursor.key().size() < kMaxTreeKeyBytes;  // cut keys need sorting
+      found.push_back(id_of_entry(cursor.key()));
+    }
+    end = static_cast<uint32_t>(found.size());
+    if (!answered) std::tie(begin, end) = std::pair(0, 1);
+  }
+  for (const auto& [begin, end] : matches) {
+    ids->insert(ids->end(), found.begin() + begin, found.begin() + end);
+    ends->push_back(static_cast<uint32_t>(ids->size()));
+  }
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBound* lower, const IndexBound* upper,
@@ -217,7 +284,7 @@ std::unique_ptr<NodeCursor> GraphView::index_range(IndexId index, const IndexBou
     else narrow({}, bound->inclusive ? after_prefix(key) : key);
   }
   if (!high.empty() && high <= low) return std::make_unique<NoEntries>();
-  return scan_key_range(*this, read_set_.get(), index, {std::move(low), std::move(high)}, descending);
+  return scan_key_range(*this, open_, read_set_.get(), index, {std::move(low), std::move(high)}, descending);
 }
 
 std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_view prefix) const {
@@ -225,7 +292,7 @@ std::unique_ptr<NodeCursor> GraphView::index_prefix(IndexId index, std::string_v
   std::string low;
   encode_index_string_prefix(prefix, &low);
   std::string high = after_prefix(low);
-  return scan_key_range(*this, read_set_.get(), index, {std::move(low), std::move(high)}, false);
+  return scan_key_range(*this, open_, read_set_.get(), index, {std::move(low), std::move(high)}, false);
 }
 
 uint64_t GraphView::index_progress(IndexId index) const {
@@ -244,10 +311,12 @@ double GraphView::index_populated_percent(const IndexDefinition& index) const {
 }
 
 uint64_t GraphView::index_entries(IndexId index) const {
+  if (open_ != nullptr) open_->pending->write_index(index);
   return read_tree_header(reader_, index_table(meta_->generation, index)).entries;
 }
 
 uint64_t GraphView::index_distinct(IndexId index) const {
+  if (open_ != nullptr) open_->pending->write_index(index);
   return read_tree_header(reader_, index_table(meta_->generation, index)).distinct;
 }
 

@@ -19,7 +19,8 @@ constexpr char kListEnd = 0x00;  // below every tag: a shorter list comes first
 constexpr uint64_t kSign = uint64_t{1} << 63;
 
 void put_big_endian(uint64_t v, int bytes, std::string* out) {
-  for (int shift = (bytes - 1) * 8; shift >= 0; shift -= 8) out->push_back(static_cast<char>(v >> shift));
+  const uint64_t big_endian = __builtin_bswap64(v << (64 - 8 * bytes));
+  out->append(reinterpret_cast<const char*>(&big_endian), static_cast<size_t>(bytes));
 }
 
 void put_signed(int64_t v, std::string* out) { put_big_endian(static_cast<uint64_t>(v) ^ kSign, 8, out); }
@@ -47,10 +48,11 @@ void put_integer(int64_t i, std::string* out) {
 
 // A zero byte becomes 00 FF; the end is 00 01.
 void put_escaped(std::string_view s, std::string* out) {
-  for (char c : s) {
-    out->push_back(c);
-    if (c == 0) out->push_back(static_cast<char>(0xFF));
+  for (size_t zero = s.find('\0'); zero != std::string_view::npos; zero = s.find('\0')) {
+    out->append(s.substr(0, zero + 1)).push_back(static_cast<char>(0xFF));
+    s.remove_prefix(zero + 1);
   }
+  out->append(s);
 }
 
 void put_text(std::string_view s, std::string* out) {

@@ -156,6 +156,7 @@ std::string StateSums::to_string() const {
 }
 
 StateSums state_sums(const GraphView& view) {
+  view.write_pending();
   StateSums sums = sums_of(view.meta().sums, view.reader());
   sums.catalog = view.catalog_data().hash();  // in a transaction it is written only at the end
   if (view.database() != 0) return sums;
@@ -166,6 +167,7 @@ StateSums state_sums(const GraphView& view) {
 }
 
 StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
+  view_.write_pending();
   parts_.push_back(nodes_part(view_, &sums_));
   parts_.push_back(relationships_part(view_, &sums_));
   parts_.push_back(history_part(view_, &sums_.history));

@@ -71,7 +71,7 @@ Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id
   return charge(bytes * kCostOfTextByte);
 }
 
-// Adds the entity's entries to the index, unless they are already there.
+// Adds the entity's entries to the index. Writes have left them to the build.
 Status GraphTransaction::State::index_existing(const IndexDefinition& index, uint64_t id) {
   if (!writer.covers(index, id)) return {};
   // An index that is built at once is undone as a whole.
@@ -95,7 +95,8 @@ Status GraphTransaction::State::index_existing(const IndexDefinition& index, uin
   uint64_t other = index.unique ? writer.other_with_key(index, key.bytes, id) : kNoId;
   if (other != kNoId) return duplicate(index, other, id);
   if (is_pair_unique(index)) GRAFT_TRY(check_pair_unique(index, id, writer.property(index.entity, id, index.keys[0])));
-  if (writer.insert_index_entry(index, key, id)) added(kNoToken);
+  writer.change_index_entry(index, key, id, true);
+  added(kNoToken);
   return {};
 }
 

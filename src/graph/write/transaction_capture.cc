@@ -220,6 +220,7 @@ void GraphTransaction::hold_commit(Enrichment mode) {
   draft_events(s.undo, mode, GraphView(s.writer.graph(), nullptr), &s.held->events);
   s.forget_changes();
   s.undo.shrink_to_fit();
+  s.writer.batch().write_all();  // not on the lane, where the commit ends
 }
 
 bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTargets& targets) {
@@ -232,6 +233,7 @@ bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTarg
   for (Change change; reader.next(&change);)
     if (const std::optional<ChangeTarget> target = target_of(change)) s.held->note(*target, s.writer.catalog());
   s.forget_changes();
+  s.writer.batch().write_all();
   s.terms = WriteSet();
   return true;
 }

@@ -4,10 +4,23 @@
 
 #include <absl/cleanup/cleanup.h>
 
-#include "graph/pages/adjacency.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
+namespace {
+
+// Stricter than `identical`: the state sums tell one NaN from another.
+bool are_stored_alike(const Value& a, const Value& b) {
+  if (a.type() != b.type()) return false;
+  if (a.type() == ValueType::kString) return a.as_string() == b.as_string();
+  if (a.type() == ValueType::kInteger) return a.as_integer() == b.as_integer();
+  std::string bytes_of_a, bytes_of_b;
+  encode_value(a, &bytes_of_a);
+  encode_value(b, &bytes_of_b);
+  return bytes_of_a == bytes_of_b;
+}
+
+}  // namespace
 
 Error GraphTransaction::State::unknown_token(const char* what, uint32_t most) const {
   if (refused_name) return *refused_name;
@@ -21,14 +34,17 @@ Status GraphTransaction::State::missing(EntityKind kind, uint64_t id) const {
 }
 
 void GraphTransaction::State::put_properties(const PropertyList& properties, ByteWriter& w) {
-  std::string bytes;
   w.varint(properties.size());
-  for (const auto& [key, value] : properties) {
-    w.varint(key);
-    bytes.clear();
-    encode_value(value, &bytes);
-    w.bytes(bytes);
-  }
+  for (const auto& [key, value] : properties) put_property(key, value, w);
+}
+
+void GraphTransaction::State::put_property(PropertyKeyId key, const Value& value, ByteWriter& w) {
+  constexpr size_t kKeptBytes = 4096;
+  w.varint(key);
+  value_bytes.clear();
+  encode_value(value, &value_bytes);
+  w.bytes(value_bytes);
+  if (value_bytes.capacity() > kKeptBytes) std::string().swap(value_bytes);
 }
 
 void GraphTransaction::State::label_terms(NodeId id, LabelSetId set) {
@@ -77,7 +93,6 @@ Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId ty
     reads()->read_entity(end, false);
   }
   if (!writer.catalog().type_tokens().has(type)) return unknown_token("relationship type", kMaxTokens);
-  if (start <= kMaxEntityId && end <= kMaxEntityId) writer.prefetch_relationship(start, end);
   for (NodeId node : {start, end})
     if (node > kMaxEntityId || !writer.node_exists(node)) return missing(EntityKind::kNode, node);
   if (id > kMaxEntityId || writer.relationship_exists(id))
@@ -144,14 +159,17 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
-    GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
-    if (!value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
   } else if (!value->is_null() && !is_storable(*value)) {
     return Error{ErrorCode::kCorruption, "a property value that cannot be stored"};
   }
   Value old = writer.property(kind, id, key);
   if (old.is_null() && value->is_null()) return {};
-  writer.set_property(kind, id, key, old, *value);
+  // An equal value is still a change for the log: the version that this is replayed on may have another.
+  if (!are_stored_alike(old, *value)) {
+    GRAFT_TRY(charge_indexed_text(kind, id, key, *value));
+    if (recording && !value->is_null()) GRAFT_TRY(check_unique(kind, id, key, *value));
+    writer.set_property(kind, id, key, old, *value);
+  }
   if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
   remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
   return {};
@@ -174,7 +192,8 @@ Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, Prope
   touch(kind, id);
   record(relationship ? ChangeKind::kSetRelationshipProperty : ChangeKind::kSetNodeProperty, [&](ByteWriter& w) {
     w.varint(id);
-    put_properties({{key, value}}, w);
+    w.varint(1);
+    put_property(key, value, w);
   });
   if (count) ++counters.properties_set;
   return {};

@@ -5,7 +5,6 @@
 #include <absl/algorithm/container.h>
 
 #include "graph/catalog/schema_check.h"
-#include "graph/pages/adjacency.h"
 #include "graph/pages/btree.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
@@ -97,7 +96,7 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
 }
 
 Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
-  IndexKey found;
+  IndexKey& found = checked_key;
   const SchemaLookup& lookup = writer.catalog().lookup();
   // Another label would bring other indexes.
   if (reads() != nullptr && kind == EntityKind::kNode && lookup.is_constrained(kind, key)) reads()->read_labels(id);
@@ -237,13 +236,7 @@ Error GraphTransaction::State::still_connected(NodeId id) const {
 Status GraphTransaction::State::check_pending() {
   for (const Pending& p : pending) {
     if (p.deleted) {
-      bool left = false;
-      for (LocalTable table : {LocalTable::kOut, LocalTable::kIn}) {
-        AdjacencySection s = adjacency_section(
-            writer.reader().page(table_of(writer.meta().generation, table), adjacency_page(p.id)), p.id);
-        left = left || s.begin != s.end;
-      }
-      if (left && !writer.node_exists(p.id)) return still_connected(p.id);
+      if (!writer.node_exists(p.id) && writer.has_relationships(p.id)) return still_connected(p.id);
       continue;
     }
     bool exists = p.relationship ? writer.relationship_exists(p.id) : writer.node_exists(p.id);

@@ -232,20 +232,24 @@ void GraphTransaction::State::apply_drop_schema(EntityKind entity, uint32_t labe
   });
 }
 
-void GraphTransaction::State::drop_all() {
-  auto dropped = std::make_shared<GraphWriter::Dropped>(writer.drop_all());
-  remember({.kind = UndoRecord::Kind::kDropAll, .text = end_window(writer.fork()), .object = std::move(dropped)});
+void GraphTransaction::State::drop_graph() {
+  auto dropped = std::make_shared<UndoRecord::DroppedGraph>();
+  dropped->graph = writer.drop_all();
+  dropped->window = end_window(writer.fork());
+  remember({.kind = UndoRecord::Kind::kDropAll, .object = std::move(dropped)});
   if (recording) terms.write_everything();
+}
+
+void GraphTransaction::State::drop_all() {
+  drop_graph();
   record(ChangeKind::kDropAll, [](ByteWriter&) {});
 }
 
 // As drop_all, but names, indexes, constraints and schemas stay.
 void GraphTransaction::State::drop_entities() {
   auto catalog = writer.shared_catalog();
-  auto dropped = std::make_shared<GraphWriter::Dropped>(writer.drop_all());
+  drop_graph();
   writer.restore_catalog(std::move(catalog));
-  remember({.kind = UndoRecord::Kind::kDropAll, .text = end_window(writer.fork()), .object = std::move(dropped)});
-  if (recording) terms.write_everything();
   record(ChangeKind::kDropEntities, [](ByteWriter&) {});
 }
 
@@ -254,7 +258,8 @@ void GraphTransaction::State::set_system_record(std::string_view key, std::strin
   if (old == value) return;
   writer.set_system_record(key, value);
   if (recording) terms.write_system_records();
-  remember({.kind = UndoRecord::Kind::kSystemRecord, .name = std::string(key), .text = std::move(old)});
+  remember({.kind = UndoRecord::Kind::kSystemRecord,
+            .object = std::make_shared<UndoRecord::SystemRecord>(UndoRecord::SystemRecord{std::string(key), old})});
   record(ChangeKind::kSystemRecord, [&](ByteWriter& w) {
     w.bytes(key);
     w.bytes(value);

@@ -50,13 +50,19 @@ struct UndoRecord {
     kForgottenParts,
     kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
   };
+  struct DroppedGraph {
+    GraphWriter::Dropped graph;
+    std::string window;  // see end_window
+  };
+  struct SystemRecord {
+    std::string key, value;
+  };
   Kind kind;
   EntityKind entity = EntityKind::kNode;
   uint32_t token = 0;  // token, property key, type, label set, index
   uint64_t id = 0, start = 0, end = 0;
   Value value;                         // the old one
-  std::string name, text;              // system record; text of kDropAll: see end_window
-  std::shared_ptr<const void> object;  // the old catalog, or GraphWriter::Dropped
+  std::shared_ptr<const void> object;  // the old catalog, DroppedGraph or SystemRecord
 };
 
 // The key constraint that enforces a schema's primary field.
@@ -124,6 +130,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
   void put_properties(const PropertyList& properties, ByteWriter& w);
+  void put_property(PropertyKeyId key, const Value& value, ByteWriter& w);
   Status missing(EntityKind kind, uint64_t id) const;
   void label_terms(NodeId id, LabelSetId set);
 
@@ -193,6 +200,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   void drop_successor(const IndexDefinition& index);
   std::optional<IndexDefinition> maintained_index(IndexId id) const;  // one in the catalog, or the successor of one
 
+  void drop_graph();  // what the next two have in common
   void drop_all();
   void drop_entities();
   void set_system_record(std::string_view key, std::string_view value);
@@ -250,8 +258,9 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   bool capturing = false;                      // replay without check, but with an undo log
   std::optional<DecodedHeader> replayed_header;
   std::unique_ptr<HeldCommit> held;
-  EventDraft events;  // these two only keep their buffers from one commit to the next
-  std::string header_bytes;
+  EventDraft events;  // these only keep their buffers from one use to the next
+  std::string header_bytes, value_bytes;
+  IndexKey checked_key;
 };
 
 }  // namespace graft::graph

@@ -65,15 +65,21 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
         writer.change_search_entry(*index, r.id, property, writer.property(index->entity, r.id, property), false);
         break;
       }
-      if (writer.index_key(*index, r.id, &key)) writer.erase_index_entry(*index, key, r.id);
+      if (writer.index_key(*index, r.id, &key)) writer.change_index_entry(*index, key, r.id, false);
       break;
     }
     case Kind::kIndexProgress: writer.set_index_progress(r.token, r.id); break;
-    case Kind::kDropAll:
-      writer.undo_drop_all(*static_cast<const GraphWriter::Dropped*>(r.object.get()));
-      reopen_window(writer.fork(), r.text);
+    case Kind::kDropAll: {
+      const auto& dropped = *static_cast<const UndoRecord::DroppedGraph*>(r.object.get());
+      writer.undo_drop_all(dropped.graph);
+      reopen_window(writer.fork(), dropped.window);
       break;
-    case Kind::kSystemRecord: writer.set_system_record(r.name, r.text); break;
+    }
+    case Kind::kSystemRecord: {
+      const auto& record = *static_cast<const UndoRecord::SystemRecord*>(r.object.get());
+      writer.set_system_record(record.key, record.value);
+      break;
+    }
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
     case Kind::kTrimHistory: break;

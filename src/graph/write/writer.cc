@@ -1,10 +1,10 @@
 #include "graph/write/writer.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "base/check.h"
-#include "graph/pages/adjacency_writer.h"
 #include "graph/pages/column.h"
 
 namespace graft::graph {
@@ -20,6 +20,7 @@ std::string_view as_bytes(const T& object) {
 
 GraphWriter::GraphWriter(std::unique_ptr<storage::Fork> fork) {
   graph_.fork = std::move(fork);
+  graph_.pending = &batch_;
   storage::PageView page = reader().page(kMetaTable, kMetaPage);
   if (page.data() != nullptr) std::memcpy(&graph_.meta, page.data(), sizeof(graph_.meta));
   graph_.catalog = std::const_pointer_cast<CatalogData>(load_catalog(reader(), graph_.meta.sums.catalog));
@@ -57,6 +58,19 @@ LabelSetId GraphWriter::label_set_id(const std::vector<LabelId>& labels) {
 bool GraphWriter::node_exists(NodeId id) const {
   storage::PageView block = page(LocalTable::kNodes, block_of(id));
   return block.data() != nullptr && reinterpret_cast<const NodeBlock*>(block.data())->live.test(slot_of(id));
+}
+
+AdjacencySection GraphWriter::section_of(NodeId id, Direction direction) const {
+  graph_.pending->write_adjacency_of(id);
+  const LocalTable table = direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn;
+  return adjacency_section(page(table, adjacency_page(id)), id);
+}
+
+bool GraphWriter::has_relationships(NodeId id) const {
+  return std::ranges::any_of(std::array{Direction::kOutgoing, Direction::kIncoming}, [&](Direction direction) {
+    const AdjacencySection section = section_of(id, direction);
+    return section.begin != section.end;
+  });
 }
 
 bool GraphWriter::relationship_exists(RelationshipId id) const {
@@ -205,51 +219,11 @@ bool GraphWriter::insert_relationship(RelationshipId id, TypeId type, NodeId sta
     widen_ends(block);
   }
   write_ends(block, slot_of(id), b->wide != 0, start, end);
-  AdjacencyWriter(*graph_.fork, graph_.meta.generation, Direction::kOutgoing)
-      .insert(start, type, end, id, &graph_.meta.next_hub_leaf);
-  AdjacencyWriter(*graph_.fork, graph_.meta.generation, Direction::kIncoming)
-      .insert(end, type, start, id, &graph_.meta.next_hub_leaf);
+  batch_.change_relationship(id, type, start, end, 1);
   graph_.meta.next_relationship_block = std::max(graph_.meta.next_relationship_block, block + 1);
   count_relationship(type, start, end, 1);
   relationship_sums(id, type, start, end, true);
   return true;
-}
-
-void GraphWriter::prefetch_relationship(NodeId start, NodeId end) const {
-  struct Look {
-    storage::TableReader table;
-    storage::PageNo no;
-    size_t at;  // offset of the bytes that are read first
-  };
-  auto look = [&](LocalTable local, storage::PageNo no, size_t at) {
-    return Look{reader().table(id_of(local)), no, at};
-  };
-  auto adjacency_at = [](NodeId id) { return (id & (kRunNodes - 1)) * sizeof(uint32_t); };
-  auto degree_at = [](NodeId id) { return (id & (kDegreesPerPage - 1)) * sizeof(uint32_t); };
-  const Look looks[] = {
-      look(LocalTable::kOut, adjacency_page(start), adjacency_at(start)),
-      look(LocalTable::kIn, adjacency_page(end), adjacency_at(end)),
-      look(LocalTable::kNodes, block_of(start), 0),
-      look(LocalTable::kNodes, block_of(end), 0),
-      look(LocalTable::kDegreesOut, degrees_page(start), degree_at(start)),
-      look(LocalTable::kDegreesIn, degrees_page(end), degree_at(end)),
-  };
-  constexpr size_t kLine = 64, kLooks = std::size(looks);
-  const uint64_t* entries[kLooks];
-  for (size_t i = 0; i < kLooks; ++i) entries[i] = looks[i].table.entry(looks[i].no);
-  const char* pages[kLooks];
-  for (size_t i = 0; i < kLooks; ++i) {
-    pages[i] = looks[i].table.peek(entries[i]);
-    if (pages[i] == nullptr) continue;
-    __builtin_prefetch(pages[i] - kLine / 2);  // the page's header, with the stamp of its maker
-    __builtin_prefetch(pages[i] + looks[i].at);
-  }
-  for (size_t i = 0; i < 2; ++i) {
-    if (pages[i] == nullptr) continue;
-    const char* section = pages[i] + *reinterpret_cast<const uint32_t*>(pages[i] + looks[i].at);
-    __builtin_prefetch(section);
-    __builtin_prefetch(section + kLine);
-  }
 }
 
 void GraphWriter::erase_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end) {
@@ -262,8 +236,7 @@ void GraphWriter::erase_relationship(RelationshipId id, TypeId type, NodeId star
     graph_.fork->erase(id_of(LocalTable::kRelationshipEnds), block);
     set_block_bit(LocalTable::kTypeBlocks, type, block, false);
   }
-  AdjacencyWriter(*graph_.fork, graph_.meta.generation, Direction::kOutgoing).erase(start, type, end, id);
-  AdjacencyWriter(*graph_.fork, graph_.meta.generation, Direction::kIncoming).erase(end, type, start, id);
+  batch_.change_relationship(id, type, start, end, -1);
   count_relationship(type, start, end, -1);
   relationship_sums(id, type, start, end, false);
 }
@@ -342,6 +315,7 @@ void GraphWriter::note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool
 }
 
 GraphWriter::Dropped GraphWriter::drop_all() {
+  batch_.write_all();
   Dropped before{graph_.meta, graph_.catalog, graph_.label_sets};
   dropped_generations_.push_back(graph_.meta.generation);
   Meta next;
@@ -363,6 +337,7 @@ GraphWriter::Dropped GraphWriter::drop_all() {
 }
 
 void GraphWriter::undo_drop_all(const Dropped& before) {
+  batch_.write_all();
   // Changes made under the newer generation have already been undone; its number becomes free again.
   for (storage::TableId table : reader().tables())
     if (table >> kGenerationShift == graph_.meta.generation) graph_.fork->drop_table(table);
@@ -376,6 +351,7 @@ void GraphWriter::undo_drop_all(const Dropped& before) {
 }
 
 void GraphWriter::flush() {
+  batch_.write_all();
   if (catalog_changed_) {
     graph_.meta.sums.catalog = graph_.catalog->hash();
     if (graph_.catalog->empty()) graph_.fork->erase(kMetaTable, kCatalogPage);

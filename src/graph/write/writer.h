@@ -17,6 +17,7 @@
 #include "graph/read/read_set.h"
 #include "graph/read/view.h"
 #include "graph/write/replay_cost.h"
+#include "graph/write/write_batch.h"
 #include "storage/store.h"
 
 namespace graft::graph {
@@ -24,8 +25,8 @@ namespace graft::graph {
 struct BlockAdjacency;
 
 struct IndexKey {
-  std::string bytes;            // encoded values, concatenated
-  std::vector<size_t> lengths;  // the end of each value
+  std::string bytes;                       // encoded values, concatenated
+  absl::InlinedVector<size_t, 4> lengths;  // the end of each value
 };
 
 class GraphWriter {  // many methods: one change keeps all tables of a fork consistent
@@ -38,6 +39,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   Meta& edit_meta() { return graph_.meta; }
   storage::PageReader reader() const { return graph_.fork->reader(); }
   storage::Fork& fork() { return *graph_.fork; }
+  WriteBatch& batch() { return batch_; }
   bool cancelled() const { return graph_.fork->cancelled(); }
   // The writer adds the cost of index entries and counts; its caller adds that of the changes themselves.
   ReplayCost cost() const { return cost_; }
@@ -53,12 +55,11 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   LabelSetId label_set_id(const std::vector<LabelId>& sorted_labels);
   LabelSetId label_set_of(NodeId id) const;  // of an existing node
   bool node_exists(NodeId id) const;
+  bool has_relationships(NodeId id) const;  // also of a node that has been erased
 
   void insert_node(NodeId id, LabelSetId labels);
   void erase_node(NodeId id);                     // its properties must be gone; relationships may be left
   void set_labels(NodeId id, LabelSetId labels);  // updates index entries too
-  // Prefetches all the memory that insert_relationship will read: it spends most of its time waiting for that.
-  void prefetch_relationship(NodeId start, NodeId end) const;
   // False: the slot's block holds relationships of another type.
   bool insert_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end);
   void erase_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end);
@@ -89,8 +90,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   // The same, with one property's value given.
   bool index_key_with(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& value,
                       IndexKey* out) const;
-  bool insert_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id);
-  void erase_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id);
+  void change_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id, bool add);
   // An entity other than `id` with exactly this key, or kNoId.
   uint64_t other_with_key(const IndexDefinition& index, std::string_view key, uint64_t id) const;
   // Full text and vector indexes: adds or removes the entries for a property's value. False: nothing to do, as for a
@@ -125,6 +125,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
     return reader().page(table_of(graph_.meta.generation, table), no);
   }
   storage::TableId id_of(LocalTable table) const { return table_of(graph_.meta.generation, table); }
+  AdjacencySection section_of(NodeId id, Direction direction) const;
   void erase_dropped_databases();
   void set_block_bit(LocalTable table, uint32_t token, uint64_t block, bool on);
   bool block_has_label(uint64_t block, LabelId label) const;
@@ -136,7 +137,6 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void count_pairs_of_node(NodeId id, std::span<const LabelId> labels, int64_t change);
   void count_type(TypeId type, int64_t change);
   void count_relationship(TypeId type, NodeId start, NodeId end, int64_t change);
-  void add_degree(LocalTable table, NodeId id, int32_t change);
   void write_ends(uint64_t block, uint32_t slot, bool wide, NodeId start, NodeId end);
   void widen_ends(uint64_t block);
   void note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool added);
@@ -151,12 +151,14 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void relationship_sums(RelationshipId id, TypeId type, NodeId start, NodeId end, bool add);
 
   OpenGraph graph_;
+  WriteBatch batch_{&graph_};
   WriteSet* terms_ = nullptr;
   ReplayCost cost_{0};
   mutable uint8_t writable_format_ = 0;  // the newest one; 0: not looked up yet
   // Catalogs that were shared when changed: views may keep reading the old ones until the flush.
   std::vector<std::shared_ptr<const CatalogData>> retired_;
   bool catalog_changed_ = false, label_sets_changed_ = false;
+  IndexKey key_before_, key_after_;  // only keep their buffers
   std::vector<storage::TableId> dropped_tables_;
   std::vector<uint32_t> dropped_generations_;
   std::vector<DatabaseNo> named_databases_;  // whose number has got or lost a name

@@ -37,8 +37,9 @@ void GraphWriter::insert_adjacency(const BlockAdjacency& lists) {
     fork().put(id_of(out ? LocalTable::kHubLeafOut : LocalTable::kHubLeafIn), leaf, image);
     TreeWriter(fork(), id_of(out ? LocalTable::kHubTreeOut : LocalTable::kHubTreeIn), true).insert(key.view(), leaf);
   }
+  AdjacencyWriter adjacency(fork(), &meta, lists.direction);
   for (const auto& [node, type, count] : lists.groups) {
-    add_degree(out ? LocalTable::kDegreesOut : LocalTable::kDegreesIn, node, static_cast<int32_t>(count));
+    adjacency.add_to_degree(node, static_cast<int32_t>(count));
     count_pairs(label_sets().set(label_set_of(node)), type, lists.direction, count);
     if (out) count_type(type, count);
   }

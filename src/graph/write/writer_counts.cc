@@ -10,28 +10,7 @@ namespace graft::graph {
 
 void GraphWriter::add_count(LocalTable table, storage::PageNo no, uint32_t index, int64_t change) {
   cost_ += kCostOfCount;
-  storage::TableId id = id_of(table);
-  char* p;
-  if (reader().page(id, no).data() == nullptr) {
-    p = graph_.fork->put(id, no, 8 * kCountersPerPage);
-    std::memset(p, 0, 8 * kCountersPerPage);
-  } else {
-    p = graph_.fork->edit(id, no);
-  }
-  reinterpret_cast<uint64_t*>(p)[index] += static_cast<uint64_t>(change);
-}
-
-void GraphWriter::add_degree(LocalTable table, NodeId id, int32_t change) {
-  storage::TableId number = id_of(table);
-  storage::PageNo no = degrees_page(id);
-  char* p;
-  if (reader().page(number, no).data() == nullptr) {
-    p = graph_.fork->put(number, no, 4 * kDegreesPerPage);
-    std::memset(p, 0, 4 * kDegreesPerPage);
-  } else {
-    p = graph_.fork->edit(number, no);
-  }
-  reinterpret_cast<uint32_t*>(p)[id & (kDegreesPerPage - 1)] += static_cast<uint32_t>(change);
+  batch_.change_count(table, no, index, change);
 }
 
 void GraphWriter::count_labels(LabelSetId labels, int64_t change) {
@@ -47,9 +26,7 @@ void GraphWriter::count_pairs(std::span<const LabelId> labels, TypeId type, Dire
 void GraphWriter::count_pairs_of_node(NodeId id, std::span<const LabelId> labels, int64_t change) {
   if (labels.empty()) return;
   for (Direction direction : {Direction::kOutgoing, Direction::kIncoming}) {
-    storage::PageView view =
-        page(direction == Direction::kOutgoing ? LocalTable::kOut : LocalTable::kIn, adjacency_page(id));
-    for_each_group(adjacency_section(view, id), [&](const AdjacencyGroup& group) {
+    for_each_group(section_of(id, direction), [&](const AdjacencyGroup& group) {
       count_pairs(labels, group.type, direction, change * static_cast<int64_t>(group.count()));
     });
   }
@@ -64,11 +41,13 @@ void GraphWriter::count_type(TypeId type, int64_t change) {
 
 void GraphWriter::count_relationship(TypeId type, NodeId start, NodeId end, int64_t change) {
   count_type(type, change);
-  add_degree(LocalTable::kDegreesOut, start, static_cast<int32_t>(change));
-  add_degree(LocalTable::kDegreesIn, end, static_cast<int32_t>(change));
-  // The relationships of a deleted node may be erased after it: they no longer count.
-  if (node_exists(start)) count_pairs(graph_.label_sets->set(label_set_of(start)), type, Direction::kOutgoing, change);
-  if (node_exists(end)) count_pairs(graph_.label_sets->set(label_set_of(end)), type, Direction::kIncoming, change);
+  const storage::TableReader nodes = reader().table(id_of(LocalTable::kNodes));
+  for (const auto& [node, direction] : {std::pair(start, Direction::kOutgoing), std::pair(end, Direction::kIncoming)}) {
+    const auto* block = reinterpret_cast<const NodeBlock*>(nodes.page(block_of(node)).data());
+    // The relationships of a deleted node may be erased after it: they no longer count.
+    if (block != nullptr && block->live.test(slot_of(node)))
+      count_pairs(graph_.label_sets->set(block->label_set_of(slot_of(node))), type, direction, change);
+  }
 }
 
 namespace {
@@ -97,11 +76,13 @@ Sum128 node_item(NodeId id, std::span<const LabelId> labels) {
 
 Sum128 property_item(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   uint64_t words[3] = {kPropertyItem | static_cast<uint64_t>(kind) << 8, id, key};
-  std::string bytes;
-  bytes.reserve(2 * sizeof(words));  // most values then fit without a second allocation
-  bytes.append(reinterpret_cast<const char*>(words), sizeof(words));
+  constexpr size_t kKeptBytes = 4096;
+  thread_local std::string bytes;
+  bytes.assign(reinterpret_cast<const char*>(words), sizeof(words));
   encode_value(value, &bytes);
-  return hash128(bytes);
+  const Sum128 item = hash128(bytes);
+  if (bytes.capacity() > kKeptBytes) std::string().swap(bytes);
+  return item;
 }
 
 Sum128 relationship_item(RelationshipId id, TypeId type, NodeId start, NodeId end) {

@@ -13,11 +13,6 @@ namespace graft::graph {
 
 namespace {
 
-void append_id(uint64_t id, std::string* key) {
-  uint64_t big_endian = __builtin_bswap64(id);
-  key->append(reinterpret_cast<const char*>(&big_endian), 8);
-}
-
 // Entities that a build in slices has not reached yet are left to it. (If writes indexed them too, undoing a write
 // would add an entry that had not existed.)
 bool is_built(const GraphWriter& writer, const IndexDefinition& index, uint64_t id) {
@@ -88,7 +83,7 @@ bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, Prop
   // Readers take the rest from the properties (view_index.cc).
   constexpr size_t kCut = kMaxTreeKeyBytes - 8;
   out->bytes.resize(kCut);
-  std::erase_if(out->lengths, [](size_t length) { return length >= kCut; });
+  out->lengths.erase(std::ranges::lower_bound(out->lengths, kCut), out->lengths.end());
   out->lengths.push_back(kCut);
   return true;
 }
@@ -97,32 +92,14 @@ bool GraphWriter::index_key(const IndexDefinition& index, uint64_t id, IndexKey*
   return index_key_with(index, id, kNoToken, Value(), key);
 }
 
-bool GraphWriter::insert_index_entry(const IndexDefinition& index, const IndexKey& key_of, uint64_t id) {
+void GraphWriter::change_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id, bool add) {
   cost_ += kCostOfChange;
-  std::string key = key_of.bytes;
-  append_id(id, &key);
-  TreeWriter tree(*graph_.fork, index_table(graph_.meta.generation, index.id), false);
-  if (!tree.insert(key)) return false;
-  if (terms_ != nullptr) terms_->write_index_key(index.id, key_of.bytes, key_of.lengths);
-  Sum128 item = index_item(index.id, key);
-  tree.add_to_sum(item);
-  graph_.meta.sums.indexes += item;
-  return true;
-}
-
-void GraphWriter::erase_index_entry(const IndexDefinition& index, const IndexKey& key_of, uint64_t id) {
-  cost_ += kCostOfChange;
-  std::string key = key_of.bytes;
-  append_id(id, &key);
-  TreeWriter tree(*graph_.fork, index_table(graph_.meta.generation, index.id), false);
-  if (!tree.erase(key)) return;
-  if (terms_ != nullptr) terms_->write_index_key(index.id, key_of.bytes, key_of.lengths);
-  Sum128 item = index_item(index.id, key);
-  tree.subtract_from_sum(item);
-  graph_.meta.sums.indexes -= item;
+  batch_.change_index(index.id, key.bytes, key.lengths, id, add);
+  if (terms_ != nullptr) terms_->write_index_key(index.id, key.bytes, key.lengths);
 }
 
 uint64_t GraphWriter::other_with_key(const IndexDefinition& index, std::string_view key, uint64_t id) const {
+  graph_.pending->write_index_entries(index.id, key);
   TreeCursor cursor(reader(), index_table(graph_.meta.generation, index.id));
   for (bool more = cursor.seek(key); more; more = cursor.next()) {
     std::string_view found = cursor.key();
@@ -137,7 +114,7 @@ uint64_t GraphWriter::other_with_key(const IndexDefinition& index, std::string_v
 
 void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old,
                                  const Value& value) {
-  IndexKey before, after;
+  IndexKey &before = key_before_, &after = key_after_;
   for (const IndexDefinition* covering : indexes_of(kind, id, key)) {
     const IndexDefinition& index = *covering;
     if (has_search_pages(index)) {
@@ -148,21 +125,21 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
     bool had = !old.is_null() && index_key_with(index, id, key, old, &before);
     bool has = !value.is_null() && index_key_with(index, id, key, value, &after);
     if (had && has && before.bytes == after.bytes) continue;
-    if (had) erase_index_entry(index, before, id);
-    if (has) insert_index_entry(index, after, id);
+    if (had) change_index_entry(index, before, id, false);
+    if (has) change_index_entry(index, after, id, true);
   }
 }
 
 void GraphWriter::update_label_indexes(NodeId id, LabelId label, bool added) {
   IndexKey key;
   for (const IndexDefinition* index : catalog().lookup().indexes_on(EntityKind::kNode, label)) {
-    if (!has_tree(*index) || !is_built(*this, *index, id) || !index_key(*index, id, &key)) continue;
-    if (added) insert_index_entry(*index, key, id);
-    else erase_index_entry(*index, key, id);
+    if (has_tree(*index) && is_built(*this, *index, id) && index_key(*index, id, &key))
+      change_index_entry(*index, key, id, added);
   }
 }
 
 void GraphWriter::forget_index(IndexId index) {
+  batch_.write_index(index);
   storage::TableId table = index_table(graph_.meta.generation, index);
   graph_.meta.sums.indexes -= read_tree_header(reader(), table).sum;
   dropped_tables_.push_back(table);

@@ -247,6 +247,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
     constexpr uint64_t kCopiesOfAChange = 8;
+    transaction.view().write_pending();  // so that the guard sees all its pages
     guard_.note_growth(job->database, std::max(writer.fork().bytes_made(), made_before) - made_before +
                                           kCopiesOfAChange * transaction.change_bytes());
     if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());

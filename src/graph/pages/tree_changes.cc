@@ -1,0 +1,258 @@
+#include "graph/pages/tree_changes.h"
+
+#include <algorithm>
+#include <cstring>
+#include <string>
+#include <vector>
+
+#include "base/check.h"
+#include "graph/pages/btree.h"
+#include "graph/pages/key_order.h"
+
+namespace graft::graph {
+namespace {
+
+constexpr size_t kMaxNodeBytes = 4096, kNodeHeaderBytes = 8;
+// Fewer would make a tree of long keys too deep. Twice as many of the longest keys still fit the 16-bit offsets.
+constexpr uint32_t kMinSplitCells = 3;
+static_assert(size_t{2} * kMinSplitCells * (kMaxTreeKeyBytes + 8) <= UINT16_MAX);
+
+// The cells of a node while it is rebuilt, which may be more than a page holds.
+class NodeCells {
+ public:
+  void reset(bool leaf, uint32_t value_bytes) {
+    leaf_ = leaf;
+    value_bytes_ = value_bytes;
+    cells_.clear();
+    offsets_.assign(1, 0);
+  }
+  bool leaf() const { return leaf_; }
+  uint32_t count() const { return static_cast<uint32_t>(offsets_.size() - 1); }
+  size_t page_bytes(uint32_t from, uint32_t to) const {
+    return kNodeHeaderBytes + 2 * (size_t{to} - from + 1) + (offsets_[to] - offsets_[from]);
+  }
+  std::string_view key(uint32_t i) const {
+    return {cells_.data() + offsets_[i], offsets_[i + 1] - offsets_[i] - value_bytes_};
+  }
+
+  void add(std::string_view key, uint64_t value) {
+    cells_.append(key).append(reinterpret_cast<const char*>(&value), value_bytes_);
+    offsets_.push_back(cells_.size());
+  }
+  void add(const TreeNode& node, uint32_t from, uint32_t to) {
+    const uint16_t* offsets = node.offsets();
+    const size_t shift = cells_.size() - offsets[from], first = offsets_.size();  // wraps, as does the addition
+    cells_.append(node.cells() + offsets[from], offsets[to] - offsets[from]);
+    offsets_.resize(first + (to - from));
+    std::transform(offsets + from + 1, offsets + to + 1, offsets_.begin() + static_cast<ptrdiff_t>(first),
+                   [shift](uint16_t offset) { return offset + shift; });
+  }
+
+  void write(storage::Fork& fork, storage::TableId table, storage::PageNo page, uint32_t from, uint32_t to) const {
+    const size_t base = offsets_[from], bytes = offsets_[to] - base;
+    GRAFT_CHECK(bytes <= UINT16_MAX);
+    char* out = fork.put(table, page, page_bytes(from, to));
+    const uint64_t header = (to - from) | uint64_t{leaf_} << 16 | uint64_t{value_bytes_} << 24;
+    std::memcpy(out, &header, kNodeHeaderBytes);
+    uint16_t* end = std::transform(offsets_.begin() + from, offsets_.begin() + to + 1,
+                                   reinterpret_cast<uint16_t*>(out + kNodeHeaderBytes),
+                                   [base](size_t offset) { return static_cast<uint16_t>(offset - base); });
+    std::memcpy(end, cells_.data() + base, bytes);
+  }
+
+ private:
+  bool leaf_ = true;
+  uint32_t value_bytes_ = 0;
+  std::string cells_;
+  std::vector<size_t> offsets_;
+};
+
+// The shortest key that is > left and <= right.
+std::string_view shortest_separator(std::string_view left, std::string_view right) {
+  const auto common = static_cast<size_t>(std::ranges::mismatch(left, right).in2 - right.begin());
+  return right.substr(0, common + 1);
+}
+
+// Whether two entries of an index differ only in their entity.
+bool have_same_value(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && a.size() >= 8 && std::memcmp(a.data(), b.data(), a.size() - 8) == 0;
+}
+
+class TreeMerge {
+ public:
+  TreeMerge(storage::Fork& fork, storage::TableId table, bool values)
+      : fork_(fork), table_(table), value_bytes_(values ? 8 : 0), header_(read_tree_header(fork.reader(), table)) {}
+
+  void run(std::span<TreeChange> changes) {
+    const TreeHeader before = header_;
+    if (header_.root == 0) {
+      if (std::ranges::none_of(changes, &TreeChange::add)) return;
+      header_.root = header_.next_page++;
+      header_.height = 1;
+    }
+    std::vector<Sibling> siblings;
+    if (!merge(header_.root, changes, &siblings)) header_.root = header_.height = 0;
+    while (!siblings.empty()) grow_root(&siblings);
+    shrink_root();
+    if (std::memcmp(&before, &header_, sizeof(header_)) != 0)
+      fork_.put(table_, 0, {reinterpret_cast<const char*>(&header_), sizeof(header_)});
+  }
+
+ private:
+  struct Sibling {  // a node that was split off
+    std::string separator;
+    storage::PageNo page;
+    uint32_t after = 0;  // the parent's cell that it follows
+  };
+
+  // A damaged page reads as absent: the store has failed then, and changes made from now on are discarded. An empty
+  // leaf in its place lets the writer finish, and is the root of an empty tree too.
+  TreeNode node(storage::PageNo page) const {
+    alignas(uint16_t) static constexpr char kEmptyLeaf[kNodeHeaderBytes + 2] = {0, 0, 1};
+    const storage::PageView found = fork_.reader().page(table_, page);
+    return TreeNode(found.data() != nullptr ? found : storage::PageView(kEmptyLeaf, sizeof(kEmptyLeaf)));
+  }
+
+  // False: the node has become empty, and is gone.
+  bool merge(storage::PageNo page, std::span<TreeChange> changes, std::vector<Sibling>* siblings) {
+    const TreeNode at = node(page);
+    return at.leaf() ? merge_leaf(page, at, changes, siblings) : merge_children(page, changes, siblings);
+  }
+
+  bool merge_leaf(storage::PageNo page, const TreeNode& leaf, std::span<TreeChange> changes,
+                  std::vector<Sibling>* siblings) {
+    cells_.reset(true, value_bytes_);
+    uint32_t copied = 0;
+    bool changed = false, appends = true;
+    for (TreeChange& change : changes) {
+      const uint32_t at = copied == leaf.count() ? copied : leaf.lower_bound(change.key);
+      cells_.add(leaf, copied, at);
+      const bool exists = at < leaf.count() && leaf.key(at) == change.key;
+      copied = exists ? at + 1 : at;
+      change.done = change.add != exists;
+      changed |= change.done || (exists && value_bytes_ != 0 && leaf.value(at) != change.value);
+      appends &= at == leaf.count();
+      if (change.done) count(change, copied < leaf.count() ? leaf.key(copied) : std::string_view());
+      if (change.add) cells_.add(change.key, change.value);
+    }
+    if (!changed) return true;
+    cells_.add(leaf, copied, leaf.count());
+    return write(page, appends, siblings);
+  }
+
+  // The key stands, or stood, between the last of cells_ and `next`.
+  void count(const TreeChange& change, std::string_view next) {
+    const bool shared = have_same_value(change.key, next) ||
+                        (cells_.count() != 0 && have_same_value(change.key, cells_.key(cells_.count() - 1)));
+    if (change.add) ++header_.entries;
+    else --header_.entries;
+    if (shared) return;
+    if (change.add) ++header_.distinct;
+    else if (header_.distinct > 0) --header_.distinct;
+  }
+
+  bool merge_children(storage::PageNo page, std::span<TreeChange> changes, std::vector<Sibling>* siblings) {
+    std::vector<Sibling> added;
+    std::vector<uint32_t> removed;
+    for (uint32_t child = node(page).child_for(changes.front().key); !changes.empty();) {
+      const TreeNode parent = node(page);
+      const auto is_in_child = [&](const TreeChange& change) {
+        return child + 1 == parent.count() || key_below(change.key, parent.key(child + 1));
+      };
+      const std::span<TreeChange> own(changes.begin(),
+                                      std::find_if_not(changes.begin() + 1, changes.end(), is_in_child));
+      changes = changes.subspan(own.size());
+      const uint32_t next = changes.empty() ? child : parent.child_for(changes.front().key);
+      if (next != child) prefetch(parent.value(next));
+      const size_t first_added = added.size();
+      if (!merge(parent.value(child), own, &added)) removed.push_back(child);
+      for (size_t i = first_added; i < added.size(); ++i) added[i].after = child;
+      child = next;
+    }
+    if (added.empty() && removed.empty()) return true;
+    const TreeNode parent = node(page);
+    cells_.reset(false, 8);
+    auto sibling = added.begin();
+    for (uint32_t i = 0; i < parent.count(); ++i) {
+      if (!std::ranges::binary_search(removed, i)) cells_.add(parent.key(i), parent.value(i));
+      for (; sibling != added.end() && sibling->after == i; ++sibling) cells_.add(sibling->separator, sibling->page);
+    }
+    return write(page, !added.empty() && added.front().after + 1 == parent.count(), siblings);
+  }
+
+  // All of it will be copied, and memory can deliver it while the node before it is merged.
+  void prefetch(storage::PageNo page) const {
+    constexpr size_t kLineBytes = 64;
+    const storage::TableReader table = fork_.reader().table(table_);
+    const uint64_t* entry = table.entry(page);
+    const char* bytes = table.peek(entry);
+    if (bytes == nullptr) return;
+    const size_t size = std::min<size_t>(storage::slot_length_field(*entry), kMaxNodeBytes);
+    for (size_t at = 0; at < size; at += kLineBytes) __builtin_prefetch(bytes + at);
+  }
+
+  // Writes cells_ to the page, and what does not fit to new ones of equal size. A node that grew at its end is left
+  // full, since an ascending load goes on behind it.
+  bool write(storage::PageNo page, bool appends, std::vector<Sibling>* siblings) {
+    const uint32_t count = cells_.count();
+    if (count == 0) fork_.erase(table_, page);
+    for (uint32_t from = 0, to = 0; from < count; from = to) {
+      to = end_of_node(from, appends);
+      if (from != 0) {
+        page = header_.next_page++;
+        const std::string_view first = cells_.key(from);
+        siblings->push_back(
+            {std::string(cells_.leaf() ? shortest_separator(cells_.key(from - 1), first) : first), page});
+      }
+      cells_.write(fork_, table_, page, from, to);
+    }
+    return count != 0;
+  }
+
+  uint32_t end_of_node(uint32_t from, bool appends) const {
+    const uint32_t count = cells_.count();
+    const size_t left = cells_.page_bytes(from, count), nodes = (left + kMaxNodeBytes - 1) / kMaxNodeBytes;
+    if (nodes == 1 || count - from < 2 * kMinSplitCells) return count;
+    const size_t wanted = appends ? kMaxNodeBytes : left / nodes;
+    uint32_t to = from + kMinSplitCells;
+    while (to + kMinSplitCells < count && cells_.page_bytes(from, to + 1) <= wanted) ++to;
+    return to;
+  }
+
+  void grow_root(std::vector<Sibling>* siblings) {
+    cells_.reset(false, 8);
+    cells_.add({}, header_.root);
+    for (const Sibling& sibling : *siblings) cells_.add(sibling.separator, sibling.page);
+    siblings->clear();
+    header_.root = header_.next_page++;
+    ++header_.height;
+    write(header_.root, true, siblings);
+  }
+
+  void shrink_root() {
+    while (header_.height > 1) {
+      const TreeNode root = node(header_.root);
+      if (root.leaf() || root.count() != 1) return;
+      const storage::PageNo child = root.value(0);
+      fork_.erase(table_, header_.root);
+      header_.root = child;
+      --header_.height;
+    }
+  }
+
+  storage::Fork& fork_;
+  const storage::TableId table_;
+  const uint32_t value_bytes_;
+  TreeHeader header_;
+  NodeCells cells_;  // of the node that is being written: the nodes above it wait for their children
+};
+
+}  // namespace
+
+void change_tree(storage::Fork& fork, storage::TableId table, bool values, std::span<TreeChange> changes) {
+  for (size_t i = 0; i < changes.size(); ++i)
+    GRAFT_CHECK(changes[i].key.size() <= kMaxTreeKeyBytes && (i == 0 || key_below(changes[i - 1].key, changes[i].key)));
+  if (!changes.empty()) TreeMerge(fork, table, values).run(changes);
+}
+
+}  // namespace graft::graph

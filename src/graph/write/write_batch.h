@@ -1,0 +1,83 @@
+#pragma once
+
+// Gathers the changes of one fork that pending_writes.h names, and writes them in the order of their pages.
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include <absl/container/flat_hash_set.h>
+#include <absl/container/inlined_vector.h>
+
+#include "graph/pages/adjacency_writer.h"
+#include "graph/read/open_graph.h"
+#include "graph/read/pending_writes.h"
+
+namespace graft::graph {
+
+class WriteBatch final : public PendingWrites {
+ public:
+  // Of relationships, and of each index's entries. Larger batches touch fewer pages for each change, but take memory,
+  // and their writing cannot be interrupted.
+  static constexpr size_t kMaxChanges = 1 << 15;
+
+  explicit WriteBatch(OpenGraph* graph) : graph_(*graph) {}
+  WriteBatch(const WriteBatch&) = delete;
+  WriteBatch& operator=(const WriteBatch&) = delete;
+  ~WriteBatch() = default;
+
+  void change_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end, int32_t sign);
+  // values: encoded, each ending at one of `ends`. Adding an entry that exists, or erasing one that does not, is no
+  // change.
+  void change_index(IndexId index, std::string_view values, std::span<const size_t> ends, uint64_t id, bool add);
+  void change_count(LocalTable table, storage::PageNo page, uint32_t place, int64_t change);
+
+  void write_all() override;
+  void write_counts() override;
+  void write_adjacency() override;
+  void write_adjacency_of(NodeId node) override;
+  void write_adjacency_between(NodeId a, NodeId b) override;
+  void write_index(IndexId index) override;
+  void write_index_entries(IndexId index, std::string_view values) override;
+
+ private:
+  // Hashes of what the changes concern, added only when somebody asks: a replay never does. A collision writes early.
+  struct Concerned {
+    absl::flat_hash_set<uint64_t> hashes;
+    size_t covered = 0;  // the changes that have been added
+  };
+  struct IndexChanges {
+    struct Change {
+      uint64_t head;
+      uint32_t begin;  // in `keys`
+      uint16_t size;
+      bool add;
+    };
+    struct Prefix {
+      uint32_t begin, size;
+    };
+    IndexId index;
+    std::string keys;
+    std::vector<Change> changes;
+    std::vector<Prefix> prefixes;
+    Concerned values;
+  };
+  struct Count {
+    LocalTable table;
+    uint32_t place;
+    storage::PageNo page;
+    int64_t change;
+  };
+
+  void write_direction(Direction direction);
+  IndexChanges* changes_of(IndexId index);
+  void write(IndexChanges* pending);
+
+  OpenGraph& graph_;
+  std::vector<AdjacencyChange> relationships_;  // as entries of their start nodes
+  Concerned nodes_, pairs_;
+  std::vector<IndexChanges> indexes_;
+  absl::InlinedVector<Count, 8> counts_;
+};
+
+}  // namespace graft::graph
