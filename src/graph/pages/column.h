@@ -8,7 +8,10 @@
 // A page is fixed when its first value has a type of 8 bytes or less (boolean, integer, float, date, local time); a
 // value of another type goes to the exceptions, and when these are many the page becomes variable. A long value is a
 // page of its own (cell offset kLongCell, or an exception of length kLongException).
+//
+// Where a key has no column page, its values may be in rows: see property_writer.h.
 
+#include <optional>
 #include <span>
 #include <string>
 
@@ -38,38 +41,45 @@ struct ColumnHeader {
 };
 static_assert(sizeof(ColumnHeader) == 64);
 
-// Reads columns of one (entity kind, key): keeps the last id's page, so that ids of one block cost one look-up.
+// Reads one (entity kind, key) from columns and rows. Keeps the last id's column page, so that its neighbours cost no
+// look-up.
 class ColumnReader {
  public:
   ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key);
   Value get(uint64_t id);
   bool has(uint64_t id);
-  size_t long_value_bytes(uint64_t id);  // without decoding it; 0 if the value is short or absent
   // Prefetches what get() will read for these ids, from the disk too. Looks at no more than kPrefetchIds.
   static constexpr size_t kPrefetchIds = 64;
   void prefetch(std::span<const uint64_t> ids) const;
 
  private:
   void prefetch_long_values(std::span<const uint64_t> ids) const;
+  void prefetch_rows(std::span<const uint64_t> ids) const;
   const ColumnHeader* load(uint64_t id);
-  Value variable_value(uint32_t slot, uint64_t id) const;
-  Value exception_value(uint32_t slot, uint64_t id) const;
-  Value long_value(uint64_t id) const;
+  std::optional<std::string_view> row_cell(uint64_t id) const;  // as find_in_row
 
   storage::PageReader reader_;
   storage::TableReader columns_;
-  storage::TableId long_table_;
+  storage::TableReader rows_;  // set once a column page was absent
+  storage::TableId long_table_, row_table_;
+  PropertyKeyId key_;
   storage::PageNo page_no_ = ~storage::PageNo{0};
   storage::PageView page_;
 };
 
-// Sets (or, for null, removes) one value. The caller knows the old one. Returns 1 when the column page was created, -1
-// when it was erased, else 0.
-int write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id,
-                 const Value& value);
+// Sets (or, for null, removes) one value in an existing column page. False: the page became empty, and was erased.
+bool write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, storage::PageView page,
+                  uint64_t id, const Value& value);
 
-// The slots of a column page that hold a value: bitmap words, or null when the page is absent.
-const ColumnHeader* column_header(const storage::PageReader& reader, uint32_t generation, EntityKind kind,
-                                  PropertyKeyId key, storage::PageNo page);
+constexpr storage::TableId column_keys_table(uint32_t generation, EntityKind kind) {
+  return table_of(generation, kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys);
+}
+
+// The keys that have a column page of this number, ascending.
+inline std::span<const PropertyKeyId> column_keys(const storage::PageReader& reader, uint32_t generation,
+                                                  EntityKind kind, storage::PageNo no) {
+  const storage::PageView list = reader.page(column_keys_table(generation, kind), no);
+  return {reinterpret_cast<const PropertyKeyId*>(list.data()), list.size() / sizeof(PropertyKeyId)};
+}
 
 }  // namespace graft::graph

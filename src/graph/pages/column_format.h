@@ -81,4 +81,38 @@ void for_each_exception(std::string_view page, F&& visit) {
   }
 }
 
+// A value as it lies in a page: encoded, or as the bits of a fixed type.
+struct StoredValue {
+  std::string_view encoded;
+  ValueType type = ValueType::kNull;  // of the bits
+  uint64_t bits = 0;
+
+  bool empty() const { return encoded.empty() && type == ValueType::kNull; }
+  Value decode() const;  // null if empty
+  // Of a string, whose encoding is its type, its length as a varint, and the text.
+  std::optional<std::string_view> text() const {
+    if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;
+    size_t last = 1;
+    while ((encoded[last] & 0x80) != 0) ++last;
+    return encoded.substr(last + 1);
+  }
+};
+
+// The value of a slot that has one. Empty if it is long.
+inline StoredValue column_cell(std::string_view page, uint32_t slot) {
+  const ColumnHeader* h = header_of(page);
+  if (h->variable != 0) {
+    const uint16_t offset = cell_offsets(h)[slot];
+    if (offset == kLongCell) return {};
+    uint16_t length;
+    std::memcpy(&length, page.data() + offset, 2);
+    return {{page.data() + offset + 2, length}};
+  }
+  std::optional<std::string_view> stray;
+  for_each_exception(page, [&](const Exception& e) {
+    if (e.slot == slot) stray = e.encoded;
+  });
+  return stray ? StoredValue{*stray} : StoredValue{{}, h->type, fixed_slots(h)[slot]};
+}
+
 }  // namespace graft::graph

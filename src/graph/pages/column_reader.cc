@@ -1,29 +1,32 @@
 #include "graph/pages/column_format.h"
 
 #include "base/check.h"
+#include "graph/pages/row.h"
 
 namespace graft::graph {
 
-namespace {
-
-Value decode(std::string_view bytes) {
+Value StoredValue::decode() const {
+  if (encoded.empty()) return fixed_value(type, bits);
+  if (const std::optional<std::string_view> string = text()) return Value::string(*string);
+  std::string_view bytes = encoded;
   Value value;
   GRAFT_CHECK(decode_value(&bytes, &value));
   return value;
 }
 
-}  // namespace
-
 ColumnReader::ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key)
     : reader_(reader),
       columns_(reader.table(column_table(generation, kind, key))),
-      long_table_(long_value_table(generation, kind, key)) {}
+      long_table_(long_value_table(generation, kind, key)),
+      row_table_(row_table(generation, kind)),
+      key_(key) {}
 
 const ColumnHeader* ColumnReader::load(uint64_t id) {
   storage::PageNo no = column_page(id);
   if (no != page_no_) {
     page_ = columns_.page(no);
     page_no_ = no;
+    if (page_.data() == nullptr) rows_ = reader_.table(row_table_);
   }
   return page_.data() == nullptr ? nullptr : header_of(page_);
 }
@@ -41,13 +44,24 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
     entries[count++] = columns_.entry(no);
     last = no;
   }
+  bool any_absent = false;
   for (size_t i = 0; i < count; ++i) {
+    any_absent |= entries[i] == nullptr || *entries[i] == 0;
     columns_.fetch(entries[i]);
     // Where the cell lies if the page holds words. To find that out would be to wait for the page.
     if (const char* const page = columns_.peek(entries[i]))
       __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * sizeof(uint64_t));
   }
+  if (any_absent) prefetch_rows(ids);
   prefetch_long_values(ids);
+}
+
+void ColumnReader::prefetch_rows(std::span<const uint64_t> ids) const {
+  const storage::TableReader rows = reader_.table(row_table_);
+  if (rows.empty()) return;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (i == 0 || row_page(ids[i]) != row_page(ids[i - 1])) rows.fetch(rows.entry(row_page(ids[i])));
+  }
 }
 
 // Each is a page of its own. Those of consecutive ids lie together, and are read ahead.
@@ -59,56 +73,30 @@ void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
   }
 }
 
-bool ColumnReader::has(uint64_t id) {
-  const ColumnHeader* h = load(id);
-  return h != nullptr && h->test(column_slot(id));
+std::optional<std::string_view> ColumnReader::row_cell(uint64_t id) const {
+  return rows_.empty() ? std::nullopt : find_in_row(rows_.page(row_page(id)), id, key_);
 }
 
-size_t ColumnReader::long_value_bytes(uint64_t id) {
+bool ColumnReader::has(uint64_t id) {
   const ColumnHeader* h = load(id);
-  const uint32_t slot = column_slot(id);
-  if (h == nullptr || !h->test(slot)) return 0;
-  const bool may_be_long = h->variable != 0 ? cell_offsets(h)[slot] == kLongCell : h->exceptions != 0;
-  return may_be_long ? reader_.page(long_table_, id).size() : 0;
+  return h != nullptr ? h->test(column_slot(id)) : row_cell(id).has_value();
 }
 
 Value ColumnReader::get(uint64_t id) {
   const ColumnHeader* h = load(id);
-  uint32_t slot = column_slot(id);
-  if (h == nullptr || !h->test(slot)) return Value();
-  if (h->variable != 0) return variable_value(slot, id);
-  if (h->exceptions != 0) {
-    Value stray = exception_value(slot, id);
-    if (!stray.is_null()) return stray;
+  const uint32_t slot = column_slot(id);
+  StoredValue value;
+  if (h != nullptr) {
+    if (!h->test(slot)) return Value();
+    if (h->variable == 0 && h->exceptions == 0) return fixed_value(h->type, fixed_slots(h)[slot]);
+    value = column_cell(page_, slot);
+  } else {
+    const std::optional<std::string_view> cell = row_cell(id);
+    if (!cell) return Value();
+    value.encoded = *cell;
   }
-  return fixed_value(h->type, fixed_slots(h)[slot]);
-}
-
-Value ColumnReader::variable_value(uint32_t slot, uint64_t id) const {
-  uint16_t offset = cell_offsets(header_of(page_))[slot];
-  if (offset == kLongCell) return long_value(id);
-  uint16_t length;
-  std::memcpy(&length, page_.data() + offset, 2);
-  return decode(page_.substr(size_t{offset} + 2, length));
-}
-
-Value ColumnReader::exception_value(uint32_t slot, uint64_t id) const {
-  Value value;
-  for_each_exception(page_, [&](const Exception& e) {
-    if (e.slot == slot) value = e.length == kLongException ? long_value(id) : decode(e.encoded);
-  });
-  return value;
-}
-
-Value ColumnReader::long_value(uint64_t id) const {
-  storage::PageView page = reader_.page(long_table_, id);
-  return page.data() == nullptr ? Value() : decode(page);  // absent: damaged, and reported by the store
-}
-
-const ColumnHeader* column_header(const storage::PageReader& reader, uint32_t generation, EntityKind kind,
-                                  PropertyKeyId key, storage::PageNo page) {
-  storage::PageView view = reader.page(column_table(generation, kind, key), page);
-  return view.data() == nullptr ? nullptr : header_of(view);
+  if (value.empty()) value.encoded = reader_.page(long_table_, id);  // absent: damaged, and reported by the store
+  return value.decode();
 }
 
 }  // namespace graft::graph

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -11,8 +12,13 @@ namespace graft::graph {
 // Entity ids of one column page, each with its value. At least one; no nulls.
 using ColumnValues = std::vector<std::pair<uint64_t, Value>>;
 
-// Writes a column page (column.h) that does not exist yet.
+struct EncodedCell {
+  uint32_t slot;
+  std::string encoded;  // empty: a long value that is already in its page
+};
+
+// Writes a column page (column.h) that does not exist yet, with the values and the cells of other slots.
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells);
 
 }  // namespace graft::graph

@@ -39,26 +39,30 @@ class ColumnWriter {
         page_no_(column_page(id)),
         slot_(column_slot(id)) {}
 
-  int write(const Value& value) {
-    storage::PageView page = fork_.reader().page(table_, page_no_);
-    const ColumnHeader* h = page.data() == nullptr ? nullptr : header_of(page);
-    bool was = h != nullptr && h->test(slot_);
-    if (value.is_null()) {
+  bool write(storage::PageView page, const Value& value) {
+    const ColumnHeader* h = header_of(page);
+    const bool was = h->test(slot_);
+    const bool stray = was && h->exceptions != 0 && column_cell(page, slot_).type == ValueType::kNull;
+    if (value.is_null() && !stray) {
       if (was) remove(page);
-    } else if (h != nullptr && h->variable == 0 && h->exceptions == 0 && value.type() == h->type) {
-      write_fixed(value, h->slots, was);
-    } else if (h != nullptr && h->variable != 0) {
+    } else if (h->variable != 0) {
       write_variable(value, page, was);
+    } else if (!stray && value.type() == h->type) {
+      write_fixed(fixed_bits(value), page, was);
     } else {
       rebuild(page, value);
     }
-    return erased_ ? -1 : h == nullptr && !value.is_null() ? 1 : 0;
+    return !erased_;
   }
 
-  void fill(const ColumnValues& values) {
+  void fill(const ColumnValues& values, const std::vector<EncodedCell>& cells) {
     std::vector<Item> items;
-    items.reserve(values.size());
+    items.reserve(values.size() + cells.size());
     for (const auto& [id, value] : values) items.push_back(item_of(column_slot(id), value));
+    for (const auto& [slot, encoded] : cells) {
+      items.push_back(encoded.empty() ? Item{slot, false, ValueType::kNull, 0, {}}
+                                      : item_of(slot, StoredValue{encoded}.decode()));
+    }
     build(items, items.front().type);
   }
 
@@ -78,56 +82,59 @@ class ColumnWriter {
     return item;
   }
 
-  void write_fixed(const Value& value, uint32_t slots, bool was) {
-    uint64_t bits = fixed_bits(value);
+  // Here and below the page grows before it is edited: the other order would copy a shared page twice.
+  void write_fixed(uint64_t bits, storage::PageView page, bool was) {
+    static constexpr char kZeros[8 * kColumnSlots] = {};
+    if (was && fixed_slots(header_of(page))[slot_] == bits) return;
+    const size_t slots = header_of(page)->slots, end = sizeof(ColumnHeader) + 8 * slots;
+    const size_t more = slot_ < slots ? 0 : 8 * (slot_ + 1 - slots);
+    if (more != 0) fork_.append(table_, page_no_, {kZeros, more});
     char* p = fork_.edit(table_, page_no_);
     auto* h = reinterpret_cast<ColumnHeader*>(p);
+    if (more != 0) {
+      if (h->exceptions != 0) std::memmove(p + end + more, p + end, page.size() - end);
+      h->slots = static_cast<uint16_t>(slot_ + 1);
+    }
     mark(h, was);
     widen(h, bits);
-    if (slot_ < slots) {
-      std::memcpy(p + sizeof(ColumnHeader) + 8 * size_t{slot_}, &bits, 8);
-      return;
-    }
-    h->slots = static_cast<uint16_t>(slot_ + 1);
-    std::string tail(8 * size_t{slot_ - slots}, '\0');
-    tail.append(reinterpret_cast<const char*>(&bits), 8);
-    fork_.append(table_, page_no_, tail);
+    std::memcpy(p + sizeof(ColumnHeader) + 8 * size_t{slot_}, &bits, 8);
   }
 
   void write_variable(const Value& value, storage::PageView page, bool was) {
-    std::string encoded;
-    encode_value(value, &encoded);
-    uint32_t freed = 0;
-    if (was) {
-      uint16_t old = cell_offsets(header_of(page))[slot_];
-      if (old == kLongCell) fork_.erase(long_table_, id_);
-      else freed = 2 + cell_length(page, old);
+    std::string cell(2, '\0');
+    encode_value(value, &cell);
+    const std::string_view encoded = std::string_view(cell).substr(2);
+    const auto length = static_cast<uint16_t>(encoded.size());  // not used for a long value
+    std::memcpy(cell.data(), &length, 2);
+    const std::string_view old = was ? column_cell(page, slot_).encoded : std::string_view();
+    if (old == encoded) return;
+    if (encoded.size() <= old.size()) return overwrite(cell, cell_offsets(header_of(page))[slot_], 2 + old.size());
+    const bool is_long = !fits(encoded.size(), page.size());
+    if (was && old.empty()) {
+      if (fork_.reader().page(long_table_, id_) == encoded) return;
+      fork_.erase(long_table_, id_);
     }
-    bool is_long = !fits(encoded.size(), page.size());
-    uint32_t garbage = header_of(page)->garbage + freed;
-    size_t offset = page.size();
-    if (!is_long && (garbage > 1024 + (page.size() - kVariableCells) / 2 || offset + encoded.size() > 0xfff0)) {
-      rebuild(page, value);
-      return;
-    }
+    const size_t garbage = header_of(page)->garbage + (old.empty() ? 0 : 2 + old.size());
+    if (!is_long && (garbage > 1024 + (page.size() - kVariableCells) / 2 || page.size() + encoded.size() > 0xfff0))
+      return rebuild(page, value);
     if (is_long) fork_.put(long_table_, id_, encoded);
+    else fork_.append(table_, page_no_, cell);
     char* p = fork_.edit(table_, page_no_);
     auto* h = reinterpret_cast<ColumnHeader*>(p);
     mark(h, was);
-    h->garbage = garbage;
-    uint16_t cell = is_long ? kLongCell : static_cast<uint16_t>(offset);
-    std::memcpy(p + sizeof(ColumnHeader) + 2 * size_t{slot_}, &cell, 2);
-    if (is_long) return;
-    std::string tail;
-    uint16_t length = static_cast<uint16_t>(encoded.size());
-    tail.append(reinterpret_cast<const char*>(&length), 2);
-    tail += encoded;
-    fork_.append(table_, page_no_, tail);
+    h->garbage = static_cast<uint32_t>(garbage);
+    const uint16_t offset = is_long ? kLongCell : static_cast<uint16_t>(page.size());
+    std::memcpy(p + sizeof(ColumnHeader) + 2 * size_t{slot_}, &offset, 2);
+  }
+
+  void overwrite(std::string_view cell, uint16_t offset, size_t old_bytes) {
+    char* p = fork_.edit(table_, page_no_);
+    std::memcpy(p + offset, cell.data(), cell.size());
+    reinterpret_cast<ColumnHeader*>(p)->garbage += static_cast<uint32_t>(old_bytes - cell.size());
   }
 
   void remove(storage::PageView page) {
     const ColumnHeader* h = header_of(page);
-    if (h->variable == 0 && h->exceptions != 0) return rebuild(page, Value());
     uint32_t freed = 0;
     if (h->variable != 0) {
       uint16_t old = cell_offsets(h)[slot_];
@@ -163,11 +170,9 @@ class ColumnWriter {
   // All values but the one being written, then that one.
   std::vector<Item> collect(storage::PageView page, const Value& value) {
     std::vector<Item> items;
-    if (page.data() != nullptr) {
-      const ColumnHeader* h = header_of(page);
-      if (h->variable != 0) collect_variable(page, &items);
-      else collect_fixed(page, &items);
-    }
+    items.reserve(header_of(page)->valid_count + 1);
+    if (header_of(page)->variable != 0) collect_variable(page, &items);
+    else collect_fixed(page, &items);
     if (!value.is_null()) items.push_back(item_of(slot_, value));
     return items;
   }
@@ -201,9 +206,7 @@ class ColumnWriter {
   }
 
   void rebuild(storage::PageView page, const Value& value) {
-    ValueType type = ValueType::kNull;  // of the resulting fixed page
-    bool variable = page.data() != nullptr && header_of(page)->variable != 0;
-    if (!variable) type = page.data() != nullptr ? header_of(page)->type : value.type();
+    const ValueType type = header_of(page)->variable != 0 ? ValueType::kNull : header_of(page)->type;
     std::vector<Item> items = collect(page, value);
     if (items.empty()) {
       fork_.erase(table_, page_no_);
@@ -299,14 +302,14 @@ class ColumnWriter {
 
 }  // namespace
 
-int write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id,
-                 const Value& value) {
-  return ColumnWriter(fork, generation, kind, key, id).write(value);
+bool write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, storage::PageView page,
+                  uint64_t id, const Value& value) {
+  return ColumnWriter(fork, generation, kind, key, id).write(page, value);
 }
 
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values) {
-  ColumnWriter(fork, generation, kind, key, values.front().first).fill(values);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells) {
+  ColumnWriter(fork, generation, kind, key, values.front().first).fill(values, cells);
 }
 
 }  // namespace graft::graph

@@ -20,6 +20,7 @@
 //   kIndexProgress            index                      u64: the next entity to build, while the index is populated
 //   kNodeKeys, ...Keys        entity id >> 8             sorted u32 keys that have a column page of that number
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
+//   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
 //   long values (per key)     entity id                  one encoded value
 //   index                     B+tree                     encoded values, entity id (big-endian)
 //   full text index           B+tree, statistics         terms, entity id, positions: see fulltext.h
@@ -55,6 +56,8 @@ enum class LocalTable : uint32_t {
   kDegreesOut,
   kDegreesIn,
   kIndexProgress,
+  kNodeRows,
+  kRelationshipRows,
   kFixedEnd = 32,
 };
 inline constexpr storage::TableId kMetaTable = 0;

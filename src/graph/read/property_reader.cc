@@ -5,12 +5,13 @@
 #include <utility>
 
 #include "graph/pages/column_format.h"
+#include "graph/pages/row.h"
 
 namespace graft::graph {
 
 namespace {
 
-constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe;  // in a tag, instead of a type
+constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd;  // in a tag, instead of a type
 constexpr size_t kIdsPerPrefetch = 128;
 constexpr size_t kPrefetchedLines = 33;  // a full page of words
 constexpr size_t kMaxCachedPages = size_t{1} << 18;
@@ -81,6 +82,14 @@ void PropertyReader::prefetch_cells(std::span<const uint64_t> ids) const {
 
 bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, size_t end, uint64_t* words,
                                 std::vector<uint8_t>* nulls) {
+  const auto accept = [&](Cell cell, size_t at) {
+    if (cell == Cell::kNull) {
+      nulls->resize(ids.size());
+      (*nulls)[at] = 1;
+      words[at] = 0;
+    }
+    return cell != Cell::kUnfit;
+  };
   for (size_t i = begin; i < end;) {
     const uint64_t id = ids[i];
     Page& page = pages_[column_page(id) & (pages_.size() - 1)];
@@ -93,14 +102,13 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
       for (; in_page(); ++i) {
         if (!read_string(header, column_slot(ids[i]), &words[i])) return false;
       }
-    } else {
-      const Cell cell = id > kMaxEntityId ? Cell::kNull : read_cell(header, column_slot(id), &words[i]);
-      if (cell == Cell::kUnfit) return false;
-      if (cell == Cell::kNull) {
-        nulls->resize(ids.size());
-        (*nulls)[i] = 1;
-        words[i] = 0;
+    } else if (page.tag == page_tag(id, kInRows)) {
+      const storage::TableReader rows = row_pages();
+      for (; in_page(); ++i) {
+        if (!accept(read_row_cell(rows, ids[i], &words[i]), i)) return false;
       }
+    } else {
+      if (!accept(id > kMaxEntityId ? Cell::kNull : read_cell(header, column_slot(id), &words[i]), i)) return false;
       ++i;
     }
   }
@@ -119,7 +127,7 @@ void PropertyReader::load(std::span<const uint64_t> ids, size_t at, Page* page) 
   }
   const storage::PageView bytes = table_.page(no);
   const ColumnHeader* header = bytes.data() == nullptr ? nullptr : header_of(bytes);
-  uint64_t contents = kNotFull;
+  uint64_t contents = header == nullptr && has_rows(row_pages(), no) ? kInRows : kNotFull;
   if (header != nullptr && header->valid_count == kColumnSlots && (header->variable != 0 || header->exceptions == 0))
     contents = header->variable != 0 ? kFullOfCells : static_cast<uint64_t>(header->type);
   *page = {page_tag(ids[at], contents), header};
@@ -140,6 +148,23 @@ inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header
     return Cell::kValue;
   }
   return strings_ && read_string(header, slot, word) && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+}
+
+storage::TableReader PropertyReader::row_pages() const {
+  return view_.reader().table(row_table(view_.meta().generation, kind_));
+}
+
+PropertyReader::Cell PropertyReader::read_row_cell(const storage::TableReader& rows, uint64_t id, uint64_t* word) {
+  const std::optional<std::string_view> encoded = find_in_row(rows.page(row_page(id)), id, key_);
+  if (!encoded) return Cell::kNull;
+  const StoredValue stored{*encoded};
+  if (const std::optional<std::string_view> text = stored.text()) {
+    *word = string_word(*text);
+    return strings_ && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+  }
+  const Value value = stored.decode();
+  *word = fixed_bits(value);
+  return is_fixed(value.type()) && accepts(value.type()) ? Cell::kValue : Cell::kUnfit;
 }
 
 }  // namespace graft::graph

@@ -46,6 +46,8 @@ class PropertyReader {
                   std::vector<uint8_t>* nulls);
   void load(std::span<const uint64_t> ids, size_t at, Page* page);
   Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
+  storage::TableReader row_pages() const;
+  Cell read_row_cell(const storage::TableReader& rows, uint64_t id, uint64_t* word);
   bool accepts(ValueType type);
 
   const GraphView& view_;

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/pages/column_format.h"
+#include "graph/pages/entity_cells.h"
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/recorded_catalog.h"
@@ -147,16 +147,12 @@ Value GraphView::relationship_property(RelationshipId id, PropertyKeyId key) con
 }
 
 PropertyList GraphView::properties(EntityKind kind, uint64_t id) const {
-  PropertyList out;
-  if (id > kMaxEntityId) return out;
-  storage::PageView list =
-      page(kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys, column_page(id));
-  const auto* keys = reinterpret_cast<const PropertyKeyId*>(list.data());
-  for (size_t i = 0; i < list.size() / 4; ++i) {
-    Value v = ColumnReader(reader_, meta_->generation, kind, keys[i]).get(id);
-    if (!v.is_null()) out.emplace_back(keys[i], std::move(v));
-  }
-  return out;
+  if (id > kMaxEntityId) return {};
+  absl::InlinedVector<PropertyList::value_type, 32> found;
+  EntityCells(reader_, meta_->generation, kind).for_each(id, [&](PropertyKeyId key, const StoredValue& value) {
+    found.emplace_back(key, value.decode());
+  });
+  return {std::make_move_iterator(found.begin()), std::make_move_iterator(found.end())};
 }
 
 PropertyList GraphView::node_properties(NodeId id) const {

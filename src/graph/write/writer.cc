@@ -5,7 +5,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "graph/pages/column.h"
 
 namespace graft::graph {
 
@@ -266,52 +265,6 @@ void GraphWriter::widen_ends(uint64_t block) {
   auto* to = reinterpret_cast<uint64_t*>(image.data());
   for (size_t i = 0; i < view.size() / 4; ++i) to[i] = from[i];
   if (!image.empty()) graph_.fork->put(table, block, image);
-}
-
-void GraphWriter::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value) {
-  update_indexes(kind, id, key, old, value);
-  int change = write_column(*graph_.fork, graph_.meta.generation, kind, key, id, value);
-  if (change != 0) note_key(kind, id, key, change > 0);
-  if (!old.is_null()) graph_.meta.sums.properties -= property_item(kind, id, key, old);
-  if (!value.is_null()) graph_.meta.sums.properties += property_item(kind, id, key, value);
-}
-
-Value GraphWriter::property(EntityKind kind, uint64_t id, PropertyKeyId key) const {
-  return ColumnReader(reader(), graph_.meta.generation, kind, key).get(id);
-}
-
-bool GraphWriter::has_property(EntityKind kind, uint64_t id, PropertyKeyId key) const {
-  return ColumnReader(reader(), graph_.meta.generation, kind, key).has(id);
-}
-
-size_t GraphWriter::long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const {
-  return ColumnReader(reader(), graph_.meta.generation, kind, key).long_value_bytes(id);
-}
-
-std::vector<PropertyKeyId> GraphWriter::property_keys(EntityKind kind, uint64_t id) const {
-  std::vector<PropertyKeyId> keys;
-  storage::PageView list =
-      page(kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys, column_page(id));
-  const auto* all = reinterpret_cast<const PropertyKeyId*>(list.data());
-  for (size_t i = 0; i < list.size() / 4; ++i)
-    if (has_property(kind, id, all[i])) keys.push_back(all[i]);
-  return keys;
-}
-
-void GraphWriter::note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool added) {
-  storage::TableId table = id_of(kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys);
-  storage::PageView list = reader().page(table, column_page(id));
-  const auto* begin = reinterpret_cast<const PropertyKeyId*>(list.data());
-  if (added && (list.empty() || begin[list.size() / 4 - 1] < key)) {  // as for all new keys
-    graph_.fork->append(table, column_page(id), {reinterpret_cast<const char*>(&key), 4});
-    return;
-  }
-  std::vector<PropertyKeyId> keys(begin, begin + list.size() / 4);
-  auto at = std::lower_bound(keys.begin(), keys.end(), key);
-  if (added) keys.insert(at, key);
-  else if (at != keys.end()) keys.erase(at);
-  if (keys.empty()) graph_.fork->erase(table, column_page(id));
-  else graph_.fork->put(table, column_page(id), {reinterpret_cast<const char*>(keys.data()), keys.size() * 4});
 }
 
 GraphWriter::Dropped GraphWriter::drop_all() {

@@ -66,7 +66,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value);
   Value property(EntityKind kind, uint64_t id, PropertyKeyId key) const;
   bool has_property(EntityKind kind, uint64_t id, PropertyKeyId key) const;
-  size_t long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const;  // see ColumnReader
+  size_t long_value_bytes(EntityKind kind, uint64_t id, PropertyKeyId key) const;  // 0 if it is short or absent
   std::vector<PropertyKeyId> property_keys(EntityKind kind, uint64_t id) const;
 
   // Whole pages at a time, for BulkLoader. These do not update indexes.
@@ -139,7 +139,6 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void count_relationship(TypeId type, NodeId start, NodeId end, int64_t change);
   void write_ends(uint64_t block, uint32_t slot, bool wide, NodeId start, NodeId end);
   void widen_ends(uint64_t block);
-  void note_key(EntityKind kind, uint64_t id, PropertyKeyId key, bool added);
   void update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value);
   bool change_text(const IndexDefinition& index, uint8_t field, uint64_t id, const Value& value, bool add);
   bool change_vector(const IndexDefinition& index, uint64_t id, const Value& value, bool add);

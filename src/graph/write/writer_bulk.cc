@@ -2,22 +2,10 @@
 
 #include <algorithm>
 
-#include "graph/pages/column.h"
 #include "graph/write/bulk_adjacency.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
-
-void GraphWriter::insert_properties(EntityKind kind, PropertyKeyId key, const ColumnValues& values) {
-  const uint32_t generation = graph_.meta.generation;
-  if (column_header(reader(), generation, kind, key, column_page(values.front().first)) == nullptr) {
-    write_column_page(fork(), generation, kind, key, values);
-    note_key(kind, values.front().first, key, true);
-  } else {
-    for (const auto& [id, value] : values) write_column(fork(), generation, kind, key, id, value);
-  }
-  for (const auto& [id, value] : values) graph_.meta.sums.properties += property_item(kind, id, key, value);
-}
 
 void GraphWriter::put_relationship_block(uint64_t block, const RelationshipBlock& header,
                                          std::span<const uint32_t> ends) {

@@ -11,6 +11,7 @@
 #include "base/work_meter.h"
 #include "cypher/query.h"
 #include "env/printable.h"
+#include "graph/read/entity_reader.h"
 #include "graph/read/virtual_counts.h"
 #include "graph/value/calendar.h"
 #include "graph/value/element_id.h"
@@ -35,8 +36,12 @@ Error malformed(std::string message) { return Error{ErrorCode::kRequestInvalid, 
 
 class Encoder {
  public:
-  Encoder(const ValueFormat& format, const graph::GraphView* view, const graph::MadeEntities* made, PackWriter* out)
-      : format_(format), view_(view), made_(made), out_(*out) {}
+  Encoder(const ValueFormat& format, graph::EntityReader* entities, const graph::MadeEntities* made, PackWriter* out)
+      : format_(format),
+        entities_(entities),
+        view_(entities == nullptr ? nullptr : &entities->view()),
+        made_(made),
+        out_(*out) {}
 
   void write(const Value& v) {
     switch (v.type()) {
@@ -76,11 +81,14 @@ class Encoder {
     out_.string(text);
   }
 
-  void properties(const graph::PropertyList& list) {
+  void properties(graph::EntityKind kind, uint64_t id) {
+    const graph::Catalog& catalog = view_->catalog();
+    const std::span<const graph::StoredProperty> list = entities_->properties(kind, id);
     out_.map_header(list.size());
     for (const auto& [key, value] : list) {
-      out_.string(view_->catalog().property_key_name(key));
-      write(value);
+      out_.string(catalog.property_key_name(key));
+      if (const std::optional<std::string_view> string = value.text()) text(*string);
+      else write(value.decode());
     }
   }
 
@@ -192,10 +200,10 @@ class Encoder {
     out_.structure_header(format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
     if (view_ != nullptr && view_->node_exists(id)) {
-      const std::vector<graph::LabelId> labels = view_->labels(id);
+      const std::span<const graph::LabelId> labels = entities_->labels(id);
       out_.list_header(labels.size());
       for (graph::LabelId label : labels) out_.string(view_->catalog().label_name(label));
-      properties(view_->node_properties(id));
+      properties(graph::EntityKind::kNode, id);
     } else {
       out_.list_header(0);
       out_.map_header(0);
@@ -213,7 +221,7 @@ class Encoder {
       out_.map_header(0);
     } else {
       out_.string(view_->catalog().type_name(r.type));
-      properties(view_->relationship_properties(id));
+      properties(graph::EntityKind::kRelationship, id);
     }
   }
 
@@ -334,6 +342,7 @@ class Encoder {
   const ValueFormat& format_;
   graph::DatabaseNo database() const { return view_ == nullptr ? 0 : view_->database(); }
 
+  graph::EntityReader* entities_;
   const graph::GraphView* view_;
   const graph::MadeEntities* made_;
   PackWriter& out_;
@@ -559,9 +568,9 @@ class Decoder {
 
 }  // namespace
 
-void encode_value(const Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out,
+void encode_value(const Value& value, const ValueFormat& format, graph::EntityReader* entities, PackWriter* out,
                   const graph::MadeEntities* made) {
-  Encoder(format, view, made, out).write(value);
+  Encoder(format, entities, made, out).write(value);
 }
 
 Result<Value> decode_value(PackReader* in, DecodeLimits* limits) { return Decoder(in, limits).read(); }

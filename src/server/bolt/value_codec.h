@@ -12,6 +12,10 @@
 #include "server/bolt/packstream.h"
 #include "server/bolt/version.h"
 
+namespace graft::graph {
+class EntityReader;
+}
+
 namespace graft::server {
 
 // How a connection writes values. Fixed once HELLO is answered.
@@ -23,9 +27,9 @@ struct ValueFormat {
   bool java_zones = true;      // zone ids that only Java has, such as GMT+08:00; otherwise the offset is sent
 };
 
-// Appends `value`; entities are read from `view`. An entity that no longer exists is written without labels or
-// properties. view may be null when the value cannot hold entities.
-void encode_value(const graph::Value& value, const ValueFormat& format, const graph::GraphView* view, PackWriter* out,
+// Appends `value`; `entities` may be null when it cannot hold any. An entity that no longer exists is written without
+// labels or properties.
+void encode_value(const graph::Value& value, const ValueFormat& format, graph::EntityReader* entities, PackWriter* out,
                   const graph::MadeEntities* made = nullptr);
 
 struct DecodeLimits {

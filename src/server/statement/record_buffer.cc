@@ -1,5 +1,6 @@
 #include "server/statement/record_buffer.h"
 
+#include "graph/read/entity_reader.h"
 #include "server/bolt/framing.h"
 #include "server/bolt/replies.h"
 
@@ -12,6 +13,7 @@ Error too_many_rows() {
 
 Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view) {
   std::string message;
+  graph::EntityReader entities(view);
   const size_t rows = batch.rows();
   for (size_t row = 0; row < rows; ++row) {
     message.clear();
@@ -19,7 +21,7 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
     writer.structure_header(1, static_cast<uint8_t>(ReplyTag::kRecord));
     writer.list_header(batch.columns);
     for (size_t column = 0; column < batch.columns; ++column) {
-      encode_value(batch.values[row * batch.columns + column], format, &view, &writer, batch.made_entities);
+      encode_value(batch.values[row * batch.columns + column], format, &entities, &writer, batch.made_entities);
     }
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());

@@ -1,0 +1,68 @@
+#pragma once
+
+// All properties of an entity, from its columns and its row, without copying them.
+
+#include <absl/container/inlined_vector.h>
+
+#include "graph/pages/column_format.h"
+#include "graph/pages/property_writer.h"
+#include "graph/pages/row.h"
+
+namespace graft::graph {
+
+// Keeps the column pages of the last id, so that its neighbours cost no look-ups. On a fork: valid until that changes.
+class EntityCells {
+ public:
+  EntityCells(const storage::PageReader& reader, uint32_t generation, EntityKind kind)
+      : reader_(reader), generation_(generation), kind_(kind), rows_(reader.table(row_table(generation, kind))) {}
+
+  // Calls visit(key, StoredValue) in the order of the keys.
+  template <class F>
+  void for_each(uint64_t id, const F& visit) {
+    for_each_cell(id, [&](PropertyKeyId key, StoredValue value) {
+      if (value.empty()) value.encoded = reader_.page(long_value_table(generation_, kind_, key), id);
+      if (!value.empty()) visit(key, value);  // else damaged, and reported by the store
+    });
+  }
+
+  // The same without reading long values: these are empty.
+  template <class F>
+  void for_each_cell(uint64_t id, const F& visit) {
+    if (column_page(id) != page_no_) load(column_page(id));
+    RowCursor row(rows_.page(row_page(id)), id);
+    const auto visit_row_below = [&](PropertyKeyId end) {
+      for (; !row.done() && row.key() < end; row.next()) visit(row.key(), StoredValue{row.encoded()});
+    };
+    for (const Column& column : columns_) {
+      if (!header_of(column.page)->test(column_slot(id))) continue;
+      visit_row_below(column.key);
+      visit(column.key, column_cell(column.page, column_slot(id)));
+    }
+    visit_row_below(kMaxPropertyKeys);
+  }
+
+ private:
+  struct Column {
+    PropertyKeyId key;
+    storage::PageView page;
+  };
+
+  void load(storage::PageNo no) {
+    page_no_ = no;
+    columns_.resize(0);  // clear() would free the memory
+    for (const PropertyKeyId key : column_keys(reader_, generation_, kind_, no)) {
+      const storage::PageView page = reader_.page(column_table(generation_, kind_, key), no);
+      __builtin_prefetch(page.data());
+      if (page.data() != nullptr) columns_.push_back({key, page});
+    }
+  }
+
+  const storage::PageReader reader_;
+  const uint32_t generation_;
+  const EntityKind kind_;
+  const storage::TableReader rows_;
+  storage::PageNo page_no_ = ~storage::PageNo{0};
+  absl::InlinedVector<Column, 2 * kFreeColumns> columns_;
+};
+
+}  // namespace graft::graph
