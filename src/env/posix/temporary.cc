@@ -52,14 +52,17 @@ Result<uint16_t> reserve_port() {
 
 pid_t parent_process() { return ::getppid(); }
 
+Result<std::string> make_scratch_directory(std::string parent, std::string_view prefix, std::string_view setting) {
+  if (const char* const usual = std::getenv("TMPDIR"); parent.empty())
+    parent = usual != nullptr && *usual != '\0' ? usual : "/tmp";
+  std::string path = fmt::format("{}/{}-XXXXXX", parent, prefix);
+  if (::mkdtemp(path.data()) != nullptr) return path;
+  return Error{ErrorCode::kIo, fmt::format("cannot create a directory in {}: {}. Give another as {}", parent,
+                                           std::strerror(errno), setting)};
+}
+
 Result<std::unique_ptr<TemporaryFolder>> TemporaryFolder::create() {
-  const char* const given = std::getenv("TMPDIR");
-  const std::string parent = given == nullptr || *given == '\0' ? "/tmp" : given;
-  std::string path = parent + "/graft-XXXXXX";
-  if (::mkdtemp(path.data()) == nullptr) {
-    return Error{ErrorCode::kIo, fmt::format("no folder can be made in {}: {}. Name another place in TMPDIR.", parent,
-                                             std::strerror(errno))};
-  }
+  GRAFT_TRY_ASSIGN(const std::string path, make_scratch_directory("", "graft", "TMPDIR"));
   std::unique_ptr<TemporaryFolder> folder(new TemporaryFolder(path));
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return Error{ErrorCode::kIo, fmt::format("pipe: {}", std::strerror(errno))};

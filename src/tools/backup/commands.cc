@@ -3,9 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -15,6 +12,7 @@
 #include "backup/lease.h"
 #include "backup/maintenance.h"
 #include "env/duration_text.h"
+#include "env/posix/temporary.h"
 #include "replication/disk/disk_room.h"
 #include "tools/backup/database_restore.h"
 #include "tools/backup/listing.h"
@@ -355,11 +353,8 @@ Status BackupCommands::restore(const RestoreOptions& options) {
                  "give --to DIRECTORY to restore everything for a new cluster, or --database NAME to restore one "
                  "database into a running cluster"};
   }
-  std::string scratch = options.scratch + "/lgraph_backup-XXXXXX";  // only its owner can read it
-  if (mkdtemp(scratch.data()) == nullptr) {
-    return Error{ErrorCode::kIo, fmt::format("cannot create a directory in {}: {}. Give another as --scratch",
-                                             options.scratch, std::strerror(errno))};
-  }
+  GRAFT_TRY_ASSIGN(const std::string scratch,
+                   env::make_scratch_directory(options.scratch, "lgraph_backup", "--scratch"));
   Status done = restore_database(options, scratch);
   if (const Status removed = fs_.remove_tree(scratch); !removed.ok()) backup_warning(removed.error().message);
   return done;

@@ -2,12 +2,11 @@
 
 #include <absl/strings/str_replace.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 
 #include "env/ordered_tasks.h"
 #include "env/posix/process.h"
+#include "env/posix/temporary.h"
 #include "env/posix/thread_runner.h"
 #include "tools/backup/database_restore.h"
 #include "tools/client/answer_parts.h"
@@ -64,14 +63,6 @@ class ScratchRemover {
   env::OrderedTasks<void> waiting_{thread_};
 };
 
-Result<std::string> make_scratch_directory(std::string parent) {
-  if (const char* usual = std::getenv("TMPDIR"); parent.empty())
-    parent = usual != nullptr && *usual != 0 ? usual : "/tmp";
-  std::string path = parent + "/lgraph_import-XXXXXX";  // only its owner can read it
-  if (mkdtemp(path.data()) != nullptr) return path;
-  return bad_input("cannot create a directory in {}: {}. Give another as --scratch", parent, std::strerror(errno));
-}
-
 Result<std::string> name_of_writable_database(Client& client) {
   GRAFT_TRY_ASSIGN(const auto info, client.rows("CALL db.info() YIELD name"));
   const graph::Value name = info.at(0).at(0);
@@ -114,7 +105,7 @@ Result<Importer::Counts> copy_into_database(env::FileSystem& files, const Server
   const auto new_restore = [&] { return DatabaseRestore(named.session_in(graph::kSystemDatabase), true); };
   GRAFT_TRY(new_restore().begin(name));  // a trial, so that a refusal does not come after hours
   env::take_signals();
-  GRAFT_TRY_ASSIGN(const std::string scratch, make_scratch_directory(copy.scratch));
+  GRAFT_TRY_ASSIGN(const std::string scratch, env::make_scratch_directory(copy.scratch, "lgraph_import", "--scratch"));
   const ScratchRemover remover(files, scratch);
   return copy_through(files, source, copy, scratch, "", [&](DirectorySink& sink) -> Status {
     DatabaseRestore restore = new_restore();
