@@ -62,9 +62,8 @@ Status leave_root(const Config& config) {
 bool announce(const Config& config) {
   const std::string host = own_member(config).ip;
   const bool tls = config.ssl_auth == "required";
-  std::fprintf(stderr, "The browser page is at %s://%s%s\n", tls ? "https" : "http",
-               env::Address{host, config.port}.to_string().c_str(),
-               config.disable_auth ? " (leave the password empty)" : "");
+  std::fprintf(stderr, "The browser page is at %s://%s\n", tls ? "https" : "http",
+               env::Address{host, config.port}.to_string().c_str());
   std::printf("%s://%s\n", tls ? "bolt+s" : "bolt", env::Address{host, config.bolt_port}.to_string().c_str());
   return std::fflush(stdout) == 0;
 }

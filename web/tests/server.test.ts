@@ -267,9 +267,27 @@ it.skipIf(!ready)(
     onTestFinished(() => browser.close());
     const leader = await (await servers.start()).leader();
     const { page } = await visit(browser, servers.site((leader % 3) + 1));
-    await signIn(page);
     await run(page, 'CREATE (:Pear) RETURN 1');
     await summary(page, '1 row');
+  },
+  slow,
+);
+
+it.skipIf(!ready)(
+  'goes straight in when the server needs no login, also after a reload',
+  async ({ onTestFinished }) => {
+    const servers = new Servers(1, { disable_auth: true });
+    onTestFinished(() => servers.stop());
+    const browser = await open();
+    onTestFinished(() => browser.close());
+    const { page, problems } = await visit(browser, (await servers.start()).site(1));
+    await run(page, 'RETURN 1');
+    await summary(page, '1 row');
+    await page.reload();
+    await page.getByTitle('Your account').click();
+    await page.getByRole('menuitem', { name: 'Keyboard shortcuts' }).waitFor();
+    expect(await page.getByRole('menuitem').count()).toBe(1);
+    expect(problems).toEqual([]);
   },
   slow,
 );

@@ -64,12 +64,14 @@ HttpAnswer Site::answer(const env::HttpReader& request) const {
   return page_file(request, path.substr(path.starts_with('/') ? 1 : 0), bolt);
 }
 
-HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) {
-  return json_answer(200, {{"bolt_routing", "neo4j://" + bolt},
+HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) const {
+  ordered_json document = {{"bolt_routing", "neo4j://" + bolt},
                            {"bolt_direct", "bolt://" + bolt},
                            {"query", http + "/db/{databaseName}/query/v2"},
                            {"neo4j_version", kNeo4jVersion},
-                           {"neo4j_edition", "enterprise"}});
+                           {"neo4j_edition", "enterprise"}};
+  if (sources_.config.disable_auth) document["auth_disabled"] = true;
+  return json_answer(200, document);
 }
 
 HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const {

@@ -25,7 +25,7 @@ class Site {
 
  private:
   // bolt, http: this member's addresses as seen by the client.
-  static HttpAnswer discovery(const std::string& bolt, const std::string& http);
+  HttpAnswer discovery(const std::string& bolt, const std::string& http) const;
   HttpAnswer page_file(const env::HttpReader& request, std::string_view name, const std::string& bolt) const;
   std::string policy(const std::string& bolt) const;
   HttpAnswer leader() const;

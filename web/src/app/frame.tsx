@@ -17,7 +17,7 @@ import { number } from '../ui/text';
 import { openPalette } from './palette';
 import { openPassword } from './password';
 import { pages, route, type Page } from './routes';
-import { session, signOut } from './session';
+import { authDisabled, session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
 import { switchTheme } from './theme';
 
@@ -49,13 +49,16 @@ const Navigation = () => {
   );
 };
 
-const openAccount = (event: Event) =>
+const openAccount = (event: Event) => {
+  const shortcuts = { text: 'Keyboard shortcuts', note: '?', run: openShortcuts };
+  if (authDisabled.value) return openMenu(event, [shortcuts]);
   openMenu(event, [
     { text: 'Change password…', run: openPassword },
-    { text: 'Keyboard shortcuts', note: '?', run: openShortcuts },
+    shortcuts,
     '-',
     { text: 'Sign out', run: signOut },
   ]);
+};
 
 const Top = () => {
   const { user, usesFirstPassword } = session.value!;

@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import { findAddress } from '../bolt/discovery';
+import { discover } from '../bolt/discovery';
 import { readFailure } from '../bolt/errors';
 import { Mark } from '../cluster/sign';
 import { NewPassword } from './password';
-import { signIn } from './session';
+import { authDisabled, signIn } from './session';
 
 // The raft floats on the log: every row is a copy of the same entries, each a little behind the one above.
 const Sea = () => (
@@ -44,7 +44,18 @@ export const LoginPage = () => {
   const [busy, setBusy] = useState(false);
   const [expired, setExpired] = useState(false);
   useEffect(() => document.querySelector<HTMLInputElement>('[name=next]')?.focus(), [expired]);
-  useEffect(() => void findAddress().then(setAddress), []);
+  const [shown, setShown] = useState(false);
+  useEffect(() => {
+    void discover().then(async (found) => {
+      authDisabled.value = found.authDisabled;
+      if (found.authDisabled)
+        await signIn({ address: found.address, user: 'admin', password: '' }).catch((error) =>
+          setProblem(reasonOf(error, found.address)),
+        );
+      setAddress(found.address);
+      setShown(true);
+    });
+  }, []);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -63,6 +74,7 @@ export const LoginPage = () => {
       (form.elements.namedItem('password') as HTMLInputElement).select();
     }
   };
+  if (!shown) return null;
   return (
     <main class="login" id="main">
       <div class="login-in">

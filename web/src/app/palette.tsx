@@ -13,7 +13,7 @@ import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { Picker } from '../ui/picker';
 import { openPassword } from './password';
 import { go } from './routes';
-import { session, signOut } from './session';
+import { authDisabled, session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
 import { switchTheme } from './theme';
 
@@ -67,8 +67,12 @@ const commands = (): Command[] => [
   ...clusterCommands(),
   { group: 'View', text: 'Switch between light and dark', keys: 'T', run: switchTheme },
   { group: 'View', text: 'Keyboard shortcuts', keys: '?', run: openShortcuts },
-  { group: 'View', text: 'Change the password…', run: openPassword },
-  { group: 'View', text: 'Sign out', run: signOut },
+  ...(authDisabled.value
+    ? []
+    : [
+        { group: 'View', text: 'Change the password…', run: openPassword },
+        { group: 'View', text: 'Sign out', run: signOut },
+      ]),
 ];
 
 const Palette = () => {

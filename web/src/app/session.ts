@@ -12,6 +12,8 @@ export interface SignedIn {
 }
 
 export const session = signal<SignedIn | null>(null);
+// The server lets everybody in, so there is no password to ask for or to change, and no signing out.
+export const authDisabled = signal(false);
 // The password that every new Graft has; only compared, to advise a change.
 const firstPassword = '73@TuGraph';
 

@@ -5,20 +5,22 @@ export interface Discovery {
   bolt_routing?: string;
   neo4j_version?: string;
   neo4j_edition?: string;
+  auth_disabled?: boolean;
 }
 
 const defaultPort = 7687;
 
 export const addressIn = (uri: string | undefined): string | undefined => /:\/\/(.+:\d+)\/?$/.exec(uri ?? '')?.[1];
 
-// "host:port"; brackets around an IPv6 host stay.
-export const findAddress = async (): Promise<string> => {
+// address: "host:port"; brackets around an IPv6 host stay.
+export const discover = async (): Promise<{ address: string; authDisabled: boolean }> => {
   const fallback = `${location.hostname || 'localhost'}:${defaultPort}`; // an older server, or a file server in front
   try {
     const answer = await fetch('/', { headers: { Accept: 'application/json' } });
     const document = (await answer.json()) as Discovery;
-    return addressIn(document.bolt_direct ?? document.bolt_routing) ?? fallback;
+    const address = addressIn(document.bolt_direct ?? document.bolt_routing) ?? fallback;
+    return { address, authDisabled: document.auth_disabled === true };
   } catch {
-    return fallback;
+    return { address: fallback, authDisabled: false };
   }
 };
