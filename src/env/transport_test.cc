@@ -57,6 +57,34 @@ TEST(AsioTransport, EchoesOverNamesIPv4AndIPv6) {
   }
 }
 
+TEST(AsioTransport, TasksThatInputPostsFollowItAndLetMoreInputIn) {
+  // Passes its input on by a task. After "busy" the role's queue is never empty again.
+  struct Relay : Collector {
+    void on_data(std::string_view bytes) override {
+      role->post([this, text = std::string(bytes)] { Collector::on_data(text); });
+      if (bytes == "busy") keep_busy();
+      Collector::on_data("<");
+    }
+    void keep_busy() {
+      role->post([this] { keep_busy(); });
+    }
+    TaskRunner* role = nullptr;
+  };
+  AsioTransport transport("io"), clients("clients");
+  const auto relay = std::make_shared<Relay>();
+  relay->role = transport.runners()[0];
+  const auto listener = transport.listen({"127.0.0.1", 0}, nullptr, [relay](auto) { return relay; }).value();
+  const auto client = connect_to(clients, listener->address());
+  std::string all;
+  for (const std::string text : {"a", "b", "c", "busy", "d", "e"}) {
+    client->connection_->send(text);
+    EXPECT_TRUE(relay->wait_data(all += "<" + text)) << text;
+  }
+  client->connection_.reset();
+  transport.stop();
+  clients.stop();
+}
+
 TEST(AsioTransport, ListensAgainOnAPortWhoseListenerEnded) {
   AsioTransport transport("io");
   uint16_t port = 0;

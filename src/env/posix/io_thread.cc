@@ -12,8 +12,8 @@ namespace graft::env {
 namespace {
 constexpr size_t kReadBufferBytes = 64 << 10;
 // Asio asks the kernel about the sockets before it runs what a handler has posted. So many tasks that others have
-// posted run without that system call; then the sockets have their turn.
-constexpr size_t kFollowUpTasks = 4;
+// posted run without that system call; then the sockets have their turn. A leader's message to two followers takes six.
+constexpr size_t kFollowUpTasks = 8;
 }  // namespace
 
 IoThread::IoThread(const std::string& name) : work_(asio::make_work_guard(context_)), read_buffer_(kReadBufferBytes) {
@@ -65,6 +65,16 @@ void IoThread::post_arrival(Task task) {
     task();
     --load_;
   });
+}
+
+void IoThread::serve(const StreamConnection* connection, Task read) {
+  bool follow_up = false;
+  if (served_ == connection) {
+    std::lock_guard lock(tasks_mutex_);
+    follow_up = !std::exchange(scheduled_, true);
+  }
+  read();
+  if (follow_up) run_tasks();
 }
 
 void IoThread::run_tasks() {

@@ -37,6 +37,9 @@ class IoThread final : public TaskRunner {
   std::vector<char>& read_buffer() { return read_buffer_; }
   // Notes that a connection has input. True: the last one was of the same connection. This thread only.
   bool served_last(const StreamConnection* connection) { return std::exchange(served_, connection) == connection; }
+  // Lets a connection read. If the last input was its own too, the tasks that it posts follow at once: a turn of the
+  // event loop would hardly find others' input to handle with it. This thread only, and not from a task.
+  void serve(const StreamConnection* connection, Task read);
   void add(const std::shared_ptr<StreamConnection>& connection) { load_ += connections_.insert(connection).second; }
   void remove(const std::shared_ptr<StreamConnection>& connection) { load_ -= connections_.erase(connection); }
 

@@ -141,7 +141,7 @@ void StreamConnection::wait_readable() {
   waiting_readable_ = true;
   socket_.async_wait(Tcp::socket::wait_read, [self = shared_from_this()](const SystemError& error) {
     self->waiting_readable_ = false;
-    if (!error) self->on_readable();
+    if (!error) self->thread_.serve(self.get(), [&self] { self->on_readable(); });
   });
 }
 
