@@ -19,14 +19,11 @@ function(graft_crate package folder output)
   set(source ${CMAKE_SOURCE_DIR}/${folder})
   set(target ${GRAFT_CARGO_TARGET_DIR}/${package})  # one per crate, because cargo locks it
   set(options --release --locked --quiet --target-dir ${target} --manifest-path ${source}/Cargo.toml)
-  cmake_path(GET output FILENAME artifact)
   file(GLOB_RECURSE inputs CONFIGURE_DEPENDS ${source}/src/*.rs)
   add_custom_command(
     OUTPUT ${output}
-    # Cargo goes by file times, and would take another checkout's crate for ours.
-    COMMAND ${CARGO_PROGRAM} clean ${options} --package ${package}
-    COMMAND ${CARGO_PROGRAM} build ${options}
-    COMMAND ${CMAKE_COMMAND} -E copy ${target}/release/${artifact} ${output}
+    COMMAND ${CMAKE_COMMAND} -DCARGO=${CARGO_PROGRAM} "-DOPTIONS=${options}" -DPACKAGE=${package}
+      -DTARGET_DIR=${target} -DOUTPUT=${output} -P ${CMAKE_SOURCE_DIR}/cmake/BuildCrate.cmake
     DEPENDS ${inputs} ${source}/Cargo.toml ${source}/Cargo.lock
     COMMENT "Building ${folder} (Rust)"
     VERBATIM)
