@@ -70,11 +70,13 @@ class PathAutomaton {
   uint32_t mirrored_step(const Place& p) const;
 
   // ---- Local conditions
-  // Appends the relationships by which a path may go on, and the nodes behind them. may_take() is left to the caller.
+  // Appends the relationships by which a path may go on (unless null), and the nodes behind them. may_take() is left to
+  // the caller.
   void expand(const ProductState& state, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
   bool may_take(const Step& step, graph::NodeId from, graph::RelationshipId relationship, graph::NodeId to) const {
-    return (step.condition.empty() && search_.excluded.empty()) || test_step(step, from, relationship, to);
+    return takes_all(step) || test_step(step, from, relationship, to);
   }
+  bool takes_all(const Step& step) const { return step.condition.empty() && search_.excluded.empty(); }
   bool may_pass_through(const ProductState& state) const;
   // Whether the node may be the junction at the end of the state's segment.
   bool may_end_segment(const ProductState& state) const;

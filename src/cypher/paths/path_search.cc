@@ -20,7 +20,8 @@ PathSearch::PathSearch(SearchContext* search, const SearchPattern& forward, cons
       back_(&backward_),
       from_tree_(&forward_, &backward_),
       to_tree_(&backward_, &forward_),
-      table_(&forward_) {
+      table_(&forward_),
+      reach_(&forward_) {
   const auto wants = [&](Slot slot) { return slot != kNoSlot && wanted[static_cast<size_t>(slot)]; };
   int variable = 0;
   bool lengths = false;
@@ -62,7 +63,10 @@ void PathSearch::start(graph::NodeId from, graph::NodeId to, const PathSelection
     onward_.start({from, to, nullptr, 0, max_length_to(to)});
     phase_ = Phase::kSelecting;
   } else if (open_end_) {
-    distances_.start_at(from);
+    reaching_ =
+        lengths_only_ && one_path_is_enough() && reach_.covers_pattern() && !forward_.context().options().row_by_row;
+    if (reaching_) reach_.start(from);
+    else distances_.start_at(from);
     next_visit_ = 0;
     phase_ = Phase::kFindingEnds;
   } else {
@@ -136,7 +140,9 @@ SearchProgress PathSearch::next() {
     switch (phase_) {
       case Phase::kDone: return SearchProgress::kDone;
       case Phase::kOnePath: phase_ = Phase::kDone; return SearchProgress::kFound;
-      case Phase::kFindingEnds: progress = table_.is_complete() ? next_end_of_table() : next_end(); break;
+      case Phase::kFindingEnds:
+        progress = reaching_ ? next_reached() : table_.is_complete() ? next_end_of_table() : next_end();
+        break;
       case Phase::kReadingTable: progress = next_of_table(); break;
       case Phase::kSelecting: progress = next_selected(); break;
       case Phase::kListing:
@@ -178,6 +184,27 @@ std::optional<SearchProgress> PathSearch::next_end() {
   tree.expand_next();
   if (relaxed) table_.earn(forward_.search().work - before);
   return SearchProgress::kPaused;
+}
+
+std::optional<SearchProgress> PathSearch::next_reached() {
+  Reach::End end;
+  const SearchProgress progress = reach_.next(&end);
+  if (progress != SearchProgress::kFound) return progress;
+  forward_.context().tick();
+  if (end.depth > max_length_to(end.node) || !forward_.may_end_segment({end.node, {}})) return SearchProgress::kPaused;
+  end_ = end.node;
+  found_ = 0;
+  const bool may_have_turned_back = forward_.step(0).pattern->direction == graph::Direction::kBoth;
+  if (end_ == from_ && end.depth > 0 && may_have_turned_back && forward_.pattern().trail) {
+    distances_.start_at(from_);
+    start_selecting(from_, end.depth);
+    return std::nullopt;
+  }
+  found_ = 1;
+  found_length_ = end.depth;
+  source_ = nullptr;
+  phase_ = after_end();
+  return SearchProgress::kFound;
 }
 
 std::optional<SearchProgress> PathSearch::next_selected() {

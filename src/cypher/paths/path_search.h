@@ -14,6 +14,7 @@
 #include "cypher/paths/kept_tree.h"
 #include "cypher/paths/path_selection.h"
 #include "cypher/paths/path_table.h"
+#include "cypher/paths/reach.h"
 
 namespace graft::cypher {
 
@@ -40,6 +41,7 @@ class PathSearch {
   void start_selecting(graph::NodeId to, uint64_t shortest_walk);
   uint64_t max_length_to(graph::NodeId to) const;
   std::optional<SearchProgress> next_end();
+  std::optional<SearchProgress> next_reached();
   std::optional<SearchProgress> next_selected();
   bool count_selected(uint64_t length);
   void note_given(const Route& backward);
@@ -61,10 +63,12 @@ class PathSearch {
   DepthFirst onward_, back_;
   KeptTree from_tree_, to_tree_;
   PathTable table_;
+  Reach reach_;
 
   PathSelection selection_;
   graph::NodeId from_ = graph::kNoId, end_ = graph::kNoId;
   bool open_end_ = false;
+  bool reaching_ = false;  // the ends come from reach_, since no path is wanted
   Phase phase_ = Phase::kDone;
   uint32_t next_visit_ = 0;
   uint64_t found_ = 0, found_length_ = 0;  // paths or groups to this end

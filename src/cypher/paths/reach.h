@@ -1,0 +1,64 @@
+#pragma once
+
+// The nodes that one repeated step reaches, and their distances. Unlike BreadthFirst it keeps no paths: only a set of
+// the visited nodes and two levels, each of which becomes a bitmap once it is dense.
+
+#include <absl/container/flat_hash_set.h>
+
+#include <array>
+#include <cstdint>
+#include <vector>
+
+#include "cypher/paths/depth_first.h"
+
+namespace graft::cypher {
+
+class Reach {
+ public:
+  struct End {
+    graph::NodeId node = graph::kNoId;
+    uint32_t depth = 0;
+  };
+
+  explicit Reach(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {}
+  // Whether the pattern is one step, which need not be taken more than once.
+  bool covers_pattern() const { return automaton_.step_count() == 1 && automaton_.step(0).min <= 1; }
+
+  void start(graph::NodeId origin);
+  // Gives each node once, the nearest first, without testing the last junction. The walk to it repeats no node, unless
+  // it returns to the origin; then it may also repeat a relationship. Pauses after each node that it expands.
+  SearchProgress next(End* end);
+
+ private:
+  // Nodes of one depth: the first ones in the order in which they were found, then the others in that of their ids,
+  // which is also the order of their lists and properties in the pages.
+  struct Level {
+    std::vector<graph::NodeId> listed;
+    std::vector<uint64_t> bits;
+    // *position begins as 0. The bits may be read only once nothing more is added.
+    bool read(uint64_t* position, bool with_bits, graph::NodeId* node) const;
+  };
+
+  bool visit(graph::NodeId node);  // false: not for the first time
+  bool visit_hashed(graph::NodeId node);
+  void add_to_next(graph::NodeId node);
+  void allocate(std::vector<uint64_t>* bits);
+  void begin_level();
+  bool look_ahead();
+  void expand(graph::NodeId from);
+
+  PathAutomaton& automaton_;
+  MemoryAccount memory_;
+  uint64_t words_ = 0;  // of a bitmap. A transaction's own nodes may lie beyond it
+  std::vector<uint64_t> visited_bits_;
+  absl::flat_hash_set<graph::NodeId> visited_;  // those that the bits do not reach
+  Level frontier_, next_;
+  uint32_t depth_ = 0;             // of next_
+  uint64_t read_ = 0, given_ = 0;  // positions in frontier_ and next_
+  bool next_is_complete_ = false;
+  std::array<graph::NodeId, 16> ahead_{};  // of the frontier; their lists are being fetched
+  size_t ahead_at_ = 0, ahead_size_ = 0;
+  std::vector<uint64_t> nodes_, relationships_;
+};
+
+}  // namespace graft::cypher
