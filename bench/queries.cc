@@ -130,6 +130,11 @@ class Bench {
     compare("the same, not acquainted",
             two + "-[:HAS_INTEREST]->(t:Tag) WHERE a <> c AND NOT (a)-[:KNOWS]-(c) RETURN count(*)",
             [&] { return two_hops_interest(true); });
+    compare("the same, by ids and directions",
+            two +
+                "-[:HAS_INTEREST]->(t:Tag) WHERE a.id <> c.id AND NOT ((a)-[:KNOWS]->(c) OR (a)<-[:KNOWS]-(c)) "
+                "RETURN count(*)",
+            [&] { return two_hops_interest(true); });
     compare("common interest of acquaintances",
             "MATCH (a:Person)-[:KNOWS]->(b:Person)-[:HAS_INTEREST]->(t:Tag)<-[:HAS_INTEREST]-(a) RETURN count(*)",
             [&] { return common_interest(); });

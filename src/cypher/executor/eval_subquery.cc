@@ -170,7 +170,7 @@ const MultiwayEdge* plain_degree(const Expr& e) {
   if (!join.steps.empty() || join.branches[0].size() != 1 || !join.branches[0][0].children.empty()) return nullptr;
   const MultiwayStep& step = join.branches[0][0].step;
   const bool plain = step.edges.size() == 1 && step.labels.empty() && step.predicates.empty() && step.differs.empty() &&
-                     step.tests.empty();
+                     step.tests.empty() && join.branches[0][0].correlated.empty();
   return plain && step.edges[0].unique_with.empty() && step.edges[0].unique_slots.empty() ? &step.edges[0] : nullptr;
 }
 

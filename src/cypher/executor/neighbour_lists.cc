@@ -10,12 +10,11 @@ namespace graft::cypher {
 using graph::Direction;
 using graph::NodeId;
 
-void ListReader::mark(NodeMarks* marks, NodeId node, Direction direction) const {
-  if (marks->holds(node)) return;
-  marks->begin(node);
-  if (!known || node == graph::kNoId) return;
-  visit_neighbours(view(), node, direction, ids(),
-                   [&](const graph::NeighbourRun&, NodeId neighbour, uint32_t) { marks->add(neighbour); });
+std::vector<ListReader> read_lists(QueryContext& context, const std::vector<MultiwayEdge>& edges) {
+  std::vector<ListReader> lists;
+  lists.reserve(edges.size());
+  for (const MultiwayEdge& edge : edges) lists.emplace_back(context, edge);
+  return lists;
 }
 
 // The self-loops that the view's degree counts twice.

@@ -47,8 +47,6 @@ inline Walked walked_of(const graph::NeighbourRun& run, graph::NodeId node, grap
   return {run.relationship(i), run.type, outgoing ? node : neighbour, outgoing ? neighbour : node};
 }
 
-inline constexpr uint64_t kListSearchCost = 16;  // the cost of searching a list for one node, in steps through the list
-
 // Reads the neighbour lists of an edge.
 struct ListReader {
   ListReader(QueryContext& c, const MultiwayEdge& e) : context(c), edge(e), types(e.types) {}
@@ -65,17 +63,20 @@ struct ListReader {
   // A self-loop counts once. enough: a degree of at least this many may be reported as any such number.
   uint64_t degree(graph::NodeId from, uint64_t enough = UINT64_MAX) const;
   void degrees(std::span<const graph::NodeId> from, std::span<uint64_t> out, uint64_t enough = UINT64_MAX) const;
-  // An upper bound of degree(), found quickly.
-  uint64_t most(graph::NodeId from) const { return view().everything().degree(from, edge.direction, {}); }
+  // The entries that reading the list passes: at least degree(), and found quickly.
+  uint64_t length(graph::NodeId from, graph::Direction direction) const {
+    return known && from != graph::kNoId ? view().everything().degree(from, direction, ids()) : 0;
+  }
+  // The same, but a length of at most `few` may be reported as any greater number up to that.
+  uint64_t rough_length(graph::NodeId from, uint64_t few) const {
+    if (!known || from == graph::kNoId || !view().is_version()) return length(from, edge.direction);
+    const uint64_t of_all_types = view().everything().degree(from, edge.direction, {});  // needs no look at the list
+    return of_all_types <= few ? of_all_types : length(from, edge.direction);
+  }
   // Whether the list of `from` has this relationship.
   bool leads_over(graph::NodeId from, const Walked& r) const;
   // The relationships between the two nodes, in the edge's direction.
   void between(graph::NodeId from, graph::NodeId to, std::vector<graph::RelationshipId>* out) const;
-  // Marks the nodes whose lists have `to`.
-  void mark_reversed(NodeMarks* marks, graph::NodeId to) const { mark(marks, to, graph::reversed(edge.direction)); }
-  void mark(NodeMarks* marks, graph::NodeId from) const {
-    if (!marks->holds(from)) mark(marks, from, edge.direction);
-  }
 
   QueryContext& context;
   const MultiwayEdge& edge;
@@ -83,7 +84,6 @@ struct ListReader {
   bool known = false;
 
  private:
-  void mark(NodeMarks* marks, graph::NodeId node, graph::Direction direction) const;
   uint64_t loops(graph::NodeId node) const;
   uint64_t visible_degree(graph::NodeId from, uint64_t enough) const;
 
@@ -92,6 +92,8 @@ struct ListReader {
   mutable NodeCounts counted_;
   mutable std::pair<const graph::GraphView*, size_t> counted_in_;
 };
+
+std::vector<ListReader> read_lists(QueryContext& context, const std::vector<MultiwayEdge>& edges);
 
 // The labels that a step requires, without those that all neighbours by its edges have anyway.
 class StepLabels {

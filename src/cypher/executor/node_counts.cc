@@ -19,14 +19,12 @@ uint32_t NodeMarks::Reader::counted(NodeId node, uint32_t otherwise) const {
   return found == counts_->end() ? otherwise : found->second;
 }
 
-void NodeMarks::begin(NodeId owner) {
+void NodeMarks::clear() {
   for (const NodeId node : nodes_) {
     if (node / 64 < bits_.size()) bits_[node / 64] = 0;
   }
   if (!counts_.empty()) counts_.clear();
   nodes_.clear();
-  filled_ = true;
-  owner_ = owner;
 }
 
 void NodeMarks::add_rare(NodeId node) {
@@ -95,7 +93,7 @@ bool NodeCounts::find_known(std::span<const NodeId> nodes, uint64_t* out) {
   }
   places_.resize(unknown);
   if (unknown == 0) return false;
-  unknown_.begin(graph::kNoId);
+  unknown_.clear();
   for (const uint32_t place : places_) unknown_.add(nodes[place]);
   return true;
 }

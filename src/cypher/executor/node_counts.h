@@ -18,14 +18,12 @@ namespace graft::cypher {
 // How often each node is in one list.
 class NodeMarks {
  public:
-  void begin(graph::NodeId owner);  // an empty list
+  void clear();
   void add(graph::NodeId node) {
     if (node / 64 >= bits_.size() || (bits_[node / 64] >> node % 64 & 1) != 0) return add_rare(node);
     bits_[node / 64] |= uint64_t{1} << node % 64;
     nodes_.push_back(node);
   }
-  void forget() { filled_ = false; }
-  bool holds(graph::NodeId owner) const { return filled_ && owner_ == owner; }
   uint32_t count(graph::NodeId node) const { return reader().count(node); }
   const std::vector<graph::NodeId>& nodes() const { return nodes_; }  // each once
 
@@ -58,8 +56,6 @@ class NodeMarks {
   void add_rare(graph::NodeId node);
   void grow(graph::NodeId node);
 
-  bool filled_ = false;
-  graph::NodeId owner_ = graph::kNoId;
   size_t beyond_ = 0;  // nodes of all lists that the bitmap did not reach
   std::vector<uint64_t> bits_;
   absl::flat_hash_map<graph::NodeId, uint32_t> counts_;  // of repeated nodes, and of those beyond the bitmap

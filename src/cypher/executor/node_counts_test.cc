@@ -32,7 +32,7 @@ TEST(NodeMarksTest, CountsWhileTheBitmapGrows) {
   std::mt19937_64 random(2);
   NodeMarks marks;
   for (uint64_t ids = 10; ids < uint64_t{1} << 40; ids *= 3) {
-    marks.begin(0);
+    marks.clear();
     std::map<graph::NodeId, uint32_t> model;
     for (int i = 0; i < 500; ++i) {
       const graph::NodeId node = i % 7 == 6 ? marks.nodes()[0] : random() % ids;

@@ -2,7 +2,7 @@
 
 #include "cypher/executor/batched_seek.h"
 #include "cypher/executor/executor.h"
-#include "cypher/executor/neighbour_lists.h"
+#include "cypher/executor/neighbour_set.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/pipeline_reader.h"
 
@@ -91,16 +91,16 @@ class PlainTest {
   // Call first for each batch; then holds() for its rows, in their order.
   void begin(const Batch& batch) {
     reader_.resolve();
-    marks_.forget();
-    last_ = graph::kNoId;
+    onward_.forget();
+    back_.forget();
     asked_ = 0;
     if (to_ != kNoSlot || !reader_.known) return;
     degrees_.resize(batch.count());
     reader_.degrees(nodes_at(batch.column(edge_.from), batch.rows(), &from_), degrees_, 1);
   }
-  bool reads_degrees() const { return to_ == kNoSlot; }
+  uint64_t take_work() { return std::exchange(work_, 0); }
   bool holds(const Batch& batch, uint32_t row) {
-    return reader_.known && (reads_degrees() ? degrees_[asked_++] > 0 : are_related(batch, row));
+    return reader_.known && (to_ == kNoSlot ? degrees_[asked_++] > 0 : are_related(batch, row));
   }
 
  private:
@@ -109,13 +109,11 @@ class PlainTest {
     if (from == graph::kNoId) return false;
     const graph::NodeId to = batch.column(to_).node(row);
     if (to == graph::kNoId) return false;
-    if (from == last_) {  // the same node again, as in a product: its list is marked once
-      reader_.mark(&marks_, from);
-      return marks_.count(to) > 0;
-    }
-    last_ = from;
-    reader_.between(from, to, &between_);
-    return !between_.empty();
+    // An end that stays the same from row to row, as in a product or behind an expansion, answers from its own list
+    const bool back = to == back_.owner() && from != onward_.owner();
+    onward_.open(from);
+    back_.open(to);
+    return (back ? back_.count(from) : onward_.count(to)) > 0;
   }
 
   static MultiwayEdge edge_of(const PlanExpand& expand) {
@@ -129,9 +127,8 @@ class PlainTest {
   Slot to_;
   MultiwayEdge edge_;
   ListReader reader_;
-  NodeMarks marks_;
-  graph::NodeId last_ = graph::kNoId;
-  std::vector<graph::RelationshipId> between_;
+  uint64_t work_ = 0;
+  NeighbourSet onward_{reader_, &work_}, back_{reader_, &work_, true};
   std::vector<graph::NodeId> from_;
   std::vector<uint64_t> degrees_;
   size_t asked_ = 0;
@@ -162,7 +159,6 @@ class SemiApply final : public Operator {
       return answer_;
     }
     hit();
-    if (test_ != nullptr) return test_->holds(*batch, row);
     right().open({batch, row});
     return right().pull() != nullptr;
   }
@@ -198,11 +194,12 @@ class SemiApply final : public Operator {
       const Column& keys = batch->column(apply_.key);
       return keep_rows(*batch, [&](uint32_t row) { return joined_->count(keys.node(row)) > 0; });
     }
-    if (test_ != nullptr) test_->begin(*batch);
-    if (test_ == nullptr || !test_->reads_degrees())
+    if (test_ == nullptr || apply_.once)
       return keep_rows(*batch, [&](uint32_t row) { return right_has_rows(batch, row); });
-    hit(batch->count());
-    return keep_rows(*batch, [&](uint32_t row) { return test_->holds(*batch, row); });
+    test_->begin(*batch);
+    const size_t count = keep_rows(*batch, [&](uint32_t row) { return test_->holds(*batch, row); });
+    hit(std::max<uint64_t>(batch->count(), visible_work(context(), test_->take_work())));
+    return count;
   }
 
   Batch* next() override {

@@ -1,57 +1,85 @@
 // NodeHashJoin and ValueHashJoin: build a table of the left side, then look each right row up in it. To keep the
-// order of the left side, the right rows that match are held too, and returned for one left row after another.
+// order of the left side, the right rows that match are held too, and returned for one left row after another. A side
+// that is only counted gives the rows of the other their weights.
 
-#include <numeric>
+#include <functional>
 
 #include "cypher/executor/executor.h"
-#include "cypher/executor/group_table.h"
+#include "cypher/executor/join_table.h"
+#include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/pipeline_reader.h"
 #include "cypher/executor/row_buffer.h"
+#include "cypher/executor/team.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {
 
 namespace {
 
-struct JoinTable {
-  JoinTable(QueryContext& context, size_t slots, std::vector<Slot> kept)
-      : rows(context, slots, std::move(kept)), keys(context), memory(context) {}
-
-  void index(size_t group_count) {
-    memory.charge((group_count + 2 * groups.size()) * sizeof(uint32_t));
-    starts.assign(group_count + 2, 0);
-    for (const uint32_t group : groups) ++starts[group + 2];
-    std::partial_sum(starts.begin(), starts.end(), starts.begin());
-    members.resize(groups.size());
-    for (uint32_t row = 0; row < groups.size(); ++row) members[starts[groups[row] + 1]++] = row;
-  }
-
+struct BuiltSide {
+  BuiltSide(QueryContext& context, size_t slots, std::vector<Slot> kept)
+      : rows(context, slots, std::move(kept)), table(context) {}
   RowBuffer rows;
-  GroupTable keys;
-  std::vector<uint32_t> groups;           // of each row
-  std::vector<uint32_t> starts, members;  // the rows of group g: members[starts[g]] to before members[starts[g + 1]]
+  JoinTable table;
+};
+
+// The right rows that match, by the groups of the left side.
+struct MatchedSide {
+  MatchedSide(QueryContext& context, size_t slots, std::vector<Slot> kept)
+      : rows(context, slots, std::move(kept)), by_group(context), memory(context) {}
+  RowBuffer rows;
+  GroupedRows by_group;
+  std::vector<uint64_t> counts;  // instead of both, if they are only counted
   MemoryAccount memory;
 };
+
+// Some rows of one side, on their way from the thread that has read them.
+struct JoinPart {
+  Batch rows;
+  std::vector<Column> keys;      // of the left side
+  std::vector<uint32_t> groups;  // of the right side
+};
+
+// Appends the rows that have a match, and their groups.
+void probe_join_table(const JoinTable& table, JoinKeys& keys, std::vector<uint32_t>* rows,
+                      std::vector<uint32_t>* groups) {
+  const size_t before = groups->size(), count = keys.rows().size();
+  groups->resize(before + count);
+  rows->resize(before + count);
+  table.find(keys.columns(), static_cast<uint32_t>(count), groups->data() + before);
+  size_t end = before;
+  for (size_t i = 0; i < count; ++i) {
+    const uint32_t group = (*groups)[end] = (*groups)[before + i];
+    (*rows)[end] = keys.rows()[i];
+    end += group != GroupTable::kNone ? 1 : 0;
+  }
+  groups->resize(end);
+  rows->resize(end);
+}
 
 class HashJoin final : public Operator {
  public:
   HashJoin(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
         join_(static_cast<const PlanHashJoin&>(plan)),
+        counts_left_(join_.weight != kNoSlot && !join_.keeps_left_order),
+        counts_right_(join_.weight != kNoSlot && join_.keeps_left_order),
         out_(make_batch()),
-        right_slots_(slots_only_in(plan.right->available, plan.left->available)),
-        left_key_(plan.op == PlanOp::kValueHashJoin ? compile_expression(join_.left_key) : nullptr),
-        right_key_(plan.op == PlanOp::kValueHashJoin ? compile_expression(join_.right_key) : nullptr),
-        keys_(plan.op == PlanOp::kValueHashJoin ? 1 : join_.nodes.size()),
-        portions_(context()) {}
+        right_keys_(executor, join_, false),
+        portions_(context()) {
+    if (!counts_left_) left_slots_ = plan.left->available;
+    if (!counts_right_) right_slots_ = slots_only_in(plan.right->available, plan.left->available);
+  }
 
  private:
+  using Sink = std::function<void(JoinPart&)>;
+  static constexpr size_t kMorselsAheadPerThread = 4;
+
   void start() override {
     in_ = nullptr;
     probing_ = false;
-    matches_ = nullptr;
-    if (!join_.keeps_table || built_from_ != graph_state()) table_ = nullptr;
+    matched_ = nullptr;
+    if (!join_.keeps_table || built_from_ != graph_state()) built_ = nullptr;
   }
 
   // Changes whenever the graph may have changed. Commits count too: a batch may read a new version at the address of an
@@ -59,159 +87,200 @@ class HashJoin final : public Operator {
   using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
   GraphState graph_state() const { return {context().state_read(), executor_.batches().commits()}; }
 
-  void find_keys(const Batch& batch, std::span<const uint32_t> rows, Evaluator* expression) {
-    if (expression != nullptr) return expression->eval_rows(frame(batch), rows, keys_.data());
-    for (size_t k = 0; k < keys_.size(); ++k) {
-      keys_[k].clear();
-      keys_[k].append(batch.column(join_.nodes[k]), rows, 0);
-    }
-  }
-
-  // Not a key with a null or NaN, which equal nothing.
-  bool can_match(uint32_t row) const {
-    return std::ranges::all_of(keys_, [row](const Column& key) {
-      if (key.form() != Column::Form::kValues && key.form() != Column::Form::kFloats) return !key.is_null(row);
-      const graph::Value value = key.get(row);
-      return compare_equal(value, value) == 1;
-    });
-  }
-
-  std::shared_ptr<JoinTable> build() {
-    auto table = std::make_shared<JoinTable>(context(), executor_.slot_count(), plan_node_.left->available);
-    PipelineReader input(executor_, *plan_node_.left);
-    input.open(left(), {argument().batch, argument().row});
+  // Reads an open input on the executor's thread.
+  void read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink) const {
+    JoinKeys keys(executor, join_, of_left);
+    Portions portions(executor.context());
+    std::vector<uint32_t> matching;
     while (const Batch* batch = input.pull()) {
-      portions_.run(batch->count(), [&](size_t first, size_t count) {
-        const auto rows = batch->rows().subspan(first, count);
-        find_keys(*batch, rows, left_key_.get());
-        groups_.resize(count);
-        table->keys.find_or_add(keys_, static_cast<uint32_t>(count), groups_.data());
-        left_rows_.clear();
-        for (uint32_t i = 0; i < count; ++i) {
-          if (!can_match(i)) continue;
-          left_rows_.push_back(rows[i]);
-          table->groups.push_back(groups_[i]);
-        }
-        table->rows.add(*batch, left_rows_);
+      portions.run(batch->count(), [&](size_t first, size_t count) {
+        keys.read(*batch, batch->rows().subspan(first, count));
+        JoinPart part{batch->empty_copy()};
+        matching.clear();
+        if (of_left) part.keys = std::exchange(keys.columns(), {});
+        else probe_join_table(built_->table, keys, &matching, &part.groups);
+        part.rows.append(*batch, of_left ? keys.rows() : matching, of_left ? left_slots_ : right_slots_);
+        if (part.rows.size > 0) sink(part);
       });
     }
-    table->index(table->keys.size());
-    return table;
+  }
+
+  // Reads a whole side, on all threads if it is a large pipeline. The sink gets the parts in their order, on this one.
+  void read_side(bool of_left, const Sink& sink) {
+    const PlanNode& side = of_left ? *plan_node_.left : *plan_node_.right;
+    const Argument whole = {argument().batch, argument().row};
+    const auto morsels = has_pure_expressions(plan_node_) ? Morsels::of(executor_, side, whole) : nullptr;
+    Operator& input = of_left ? left() : right();
+    input.open(morsels == nullptr ? whole : morsels->argument(0));
+    read_parts(executor_, input, of_left, sink);
+    if (morsels == nullptr) return;
+    Team team(executor_, side);
+    for (size_t first = 1; first < morsels->size(); first += kMorselsAheadPerThread * team.size()) {
+      std::vector<std::vector<JoinPart>> parts(std::min(morsels->size() - first, kMorselsAheadPerThread * team.size()));
+      team.run(
+          parts.size(),
+          [&](size_t thread, size_t i) {
+            Operator& own = team.operator_of(thread);
+            own.open(morsels->argument(first + i));
+            read_parts(team.executor_of(thread), own, of_left,
+                       [&](JoinPart& part) { parts[i].push_back(std::move(part)); });
+          },
+          [&](size_t i) {
+            for (JoinPart& part : std::exchange(parts[i], {})) sink(part);
+            return true;
+          });
+    }
+  }
+
+  std::shared_ptr<BuiltSide> build() {
+    auto built = std::make_shared<BuiltSide>(context(), executor_.slot_count(), left_slots_);
+    read_side(true, [&](JoinPart& part) {
+      built->table.add(part.keys, part.rows.size);
+      built->rows.add(part.rows);
+    });
+    built->table.finish(!counts_left_ && !join_.keeps_left_order);
+    return built;
   }
 
   void begin_probing() {
     probing_ = true;
-    if (table_ == nullptr) {
+    if (built_ == nullptr) {
       built_from_ = graph_state();
       const Morsel* morsel = argument().morsel;
-      table_ = morsel == nullptr ? build() : morsel->shared->get<JoinTable>(&join_, [this] { return build(); });
+      built_ = morsel == nullptr ? build() : morsel->shared->get<BuiltSide>(&join_, [this] { return build(); });
     }
-    right().open(argument());
+    // match_all() opens it by itself, but is not called for an empty table
+    if (!join_.keeps_left_order || built_->rows.size() == 0) right().open(argument());
   }
 
   Batch* next() override {
     if (!probing_) begin_probing();
-    if (table_->rows.size() == 0) {
+    if (built_->rows.size() == 0) {
       while (may_write(*plan_node_.right) && right().pull() != nullptr) {
       }
       return nullptr;
     }
-    if (join_.keeps_left_order) return next_in_left_order();
-    while (in_ != nullptr || next_input()) {
-      fill();
-      if (out_.size > 0) return &out_;
+    if (join_.keeps_left_order) {
+      if (matched_ == nullptr) match_all();
+      return counts_right_ ? next_weighed_left() : next_in_left_order();
     }
-    return nullptr;
+    if (in_ == nullptr && !next_input()) return nullptr;
+    return counts_left_ ? weighed_input() : next_in_right_order();
   }
 
+  // The next batch with matches.
   bool next_input() {
-    in_ = right().pull();
-    if (in_ == nullptr) return false;
+    matching_.clear();
+    groups_.clear();
     position_ = given_ = 0;
-    probe(*in_);
+    while (matching_.empty()) {
+      in_ = right().pull();
+      if (in_ == nullptr) return false;
+      portions_.run(in_->count(), [&](size_t first, size_t count) {
+        right_keys_.read(*in_, in_->rows().subspan(first, count));
+        probe_join_table(built_->table, right_keys_, &matching_, &groups_);
+      });
+    }
     return true;
   }
 
-  void probe(const Batch& batch) {
-    groups_.resize(batch.count());
-    portions_.run(batch.count(), [&](size_t first, size_t count) {
-      find_keys(batch, batch.rows().subspan(first, count), right_key_.get());
-      table_->keys.find(keys_, static_cast<uint32_t>(count), groups_.data() + first);
-    });
+  Batch* weighed_input() {
+    uint64_t* const weights = in_->column(join_.weight).set_words(Column::Form::kIntegers, in_->size);
+    for (size_t i = 0; i < matching_.size(); ++i) weights[matching_[i]] = built_->table.rows().count(groups_[i]);
+    if (matching_.size() < in_->count()) in_->select(matching_);
+    return std::exchange(in_, nullptr);
   }
 
-  void collect_matches() {
-    matches_ = std::make_unique<JoinTable>(context(), executor_.slot_count(), right_slots_);
-    PipelineReader input(executor_, *plan_node_.right);
-    input.open(right(), argument());
-    while (const Batch* batch = input.pull()) {
-      probe(*batch);
-      const auto rows = batch->rows();
-      right_rows_.clear();
-      for (size_t i = 0; i < rows.size(); ++i) {
-        if (groups_[i] == GroupTable::kNone) continue;
-        right_rows_.push_back(rows[i]);
-        matches_->groups.push_back(groups_[i]);
-      }
-      if (!right_rows_.empty()) matches_->rows.add(*batch, right_rows_);
-    }
-    matches_->index(table_->keys.size());
-    position_ = given_ = 0;
-  }
-
-  Batch* next_in_left_order() {
-    if (matches_ == nullptr) collect_matches();
-    pair_up(table_->groups, *matches_, &left_rows_, &right_rows_);
-    if (left_rows_.empty()) return nullptr;
-    write_pairs(matches_->rows.rows());
+  Batch* next_in_right_order() {
+    pair_up(groups_, built_->table.rows(), &right_rows_, &left_rows_);
+    for (uint32_t& row : right_rows_) row = matching_[row];
+    write_pairs(*in_);
+    if (position_ == matching_.size()) in_ = nullptr;
     return &out_;
   }
 
-  void fill() {
-    pair_up(groups_, *table_, &right_rows_, &left_rows_);
-    const auto rows = in_->rows();
-    for (uint32_t& row : right_rows_) row = rows[row];
-    write_pairs(*in_);
-    if (position_ == rows.size()) in_ = nullptr;
+  void match_all() {
+    matched_ = std::make_unique<MatchedSide>(context(), executor_.slot_count(), right_slots_);
+    position_ = given_ = 0;
+    const size_t groups = built_->table.group_count();
+    if (counts_right_) {
+      matched_->memory.charge(groups * sizeof(uint64_t));
+      matched_->counts.resize(groups);
+      return read_side(false, [this](JoinPart& part) {
+        for (const uint32_t group : part.groups) ++matched_->counts[group];
+      });
+    }
+    read_side(false, [this](JoinPart& part) {
+      matched_->by_group.add(part.groups);
+      matched_->rows.add(part.rows);
+    });
+    matched_->by_group.index(groups, true);
   }
 
-  // The next batch of pairs: a position in `groups`, and a row of the table that is in that group.
-  void pair_up(const std::vector<uint32_t>& groups, const JoinTable& table, std::vector<uint32_t>* positions,
-               std::vector<uint32_t>* members) {
-    positions->clear();
-    members->clear();
-    for (; position_ < groups.size(); ++position_, given_ = 0) {
-      const uint32_t group = groups[position_];
-      if (group == GroupTable::kNone) continue;
-      const uint32_t first = table.starts[group], count = table.starts[group + 1] - first;
-      for (; given_ < count && members->size() < kBatchRows; ++given_) {
-        members->push_back(table.members[first + given_]);
-        positions->push_back(position_);
-      }
-      if (given_ < count) break;
+  Batch* next_weighed_left() {
+    const std::vector<uint32_t>& groups = built_->table.rows().groups();
+    out_.clear_all();
+    Column& weights = out_.column(join_.weight);
+    weights.set_words(Column::Form::kIntegers, 0);
+    left_rows_.clear();
+    for (; position_ < groups.size() && left_rows_.size() < kBatchRows; ++position_) {
+      const uint64_t weight = matched_->counts[groups[position_]];
+      if (weight == 0) continue;
+      left_rows_.push_back(position_);
+      weights.push_word(weight);
     }
+    out_.append(built_->rows.rows(), left_rows_, left_slots_);
+    return left_rows_.empty() ? nullptr : &out_;
+  }
+
+  Batch* next_in_left_order() {
+    pair_up(built_->table.rows().groups(), matched_->by_group, &left_rows_, &right_rows_);
+    if (left_rows_.empty()) return nullptr;
+    write_pairs(matched_->rows.rows());
+    return &out_;
+  }
+
+  // The next batch of pairs: a position in `groups`, and one of the rows that are in that group.
+  void pair_up(const std::vector<uint32_t>& groups, const GroupedRows& rows, std::vector<uint32_t>* positions,
+               std::vector<uint32_t>* members) {
+    positions->resize(kBatchRows);
+    members->resize(kBatchRows);
+    uint32_t size = 0, position = position_, given = given_;
+    for (; position < groups.size(); ++position, given = 0) {
+      const std::span<const uint32_t> all = rows.members(groups[position]);
+      for (; given < all.size() && size < kBatchRows; ++given, ++size) {
+        (*members)[size] = all[given];
+        (*positions)[size] = position;
+      }
+      if (given < all.size()) break;
+    }
+    position_ = position;
+    given_ = given;
+    positions->resize(size);
+    members->resize(size);
   }
 
   void write_pairs(const Batch& right_side) {
     out_.clear_all();
-    out_.append(table_->rows.rows(), left_rows_, table_->rows.kept());
+    out_.append(built_->rows.rows(), left_rows_, left_slots_);
     out_.size = 0;
     out_.append(right_side, right_rows_, right_slots_);
   }
 
   const PlanHashJoin& join_;
+  const bool counts_left_, counts_right_;
   Batch out_;
-  std::vector<Slot> right_slots_;
-  EvaluatorPtr left_key_, right_key_;
-  std::vector<Column> keys_;
+  std::vector<Slot> left_slots_, right_slots_;  // that are held or copied
+  JoinKeys right_keys_;
   Portions portions_;
-  std::shared_ptr<const JoinTable> table_;
-  std::unique_ptr<JoinTable> matches_;  // right rows, by the groups of table_
+  std::shared_ptr<const BuiltSide> built_;
+  std::unique_ptr<MatchedSide> matched_;
   GraphState built_from_;
   bool probing_ = false;
   Batch* in_ = nullptr;
+  std::vector<uint32_t> matching_, groups_;  // its rows that match, and their groups
   uint32_t position_ = 0, given_ = 0;
-  std::vector<uint32_t> groups_, left_rows_, right_rows_;
+  std::vector<uint32_t> left_rows_, right_rows_;
 };
 
 }  // namespace

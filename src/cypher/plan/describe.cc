@@ -234,6 +234,7 @@ std::string Describer::step_text(const MultiwayStep& n) const {
 
 std::string Describer::branch_text(const CountedBranch& branch) const {
   std::string text = step_text(branch.step);
+  if (!branch.correlated.empty()) text += " & " + texts(branch.correlated, " & ");
   for (const CountedBranch& child : branch.children) text += ", " + branch_text(child);
   return text;
 }
@@ -354,9 +355,11 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kAntiSemiApply:
       return static_cast<const PlanApply&>(node).joined ? name(static_cast<const PlanApply&>(node).key) : "";
     case PlanOp::kMultiwayJoin: return multiway_details(static_cast<const PlanMultiwayJoin&>(node));
-    case PlanOp::kValueHashJoin:
-      return to_text(*static_cast<const PlanHashJoin&>(node).left_key) + " = " +
-             to_text(*static_cast<const PlanHashJoin&>(node).right_key);
+    case PlanOp::kValueHashJoin: {
+      const auto& n = static_cast<const PlanHashJoin&>(node);
+      const char* const counted = n.weight == kNoSlot ? "" : n.keeps_left_order ? ", count(right)" : ", count(left)";
+      return to_text(*n.left_key) + " = " + to_text(*n.right_key) + counted;
+    }
     case PlanOp::kNodeHashJoin: {
       std::string text;
       for (Slot s : static_cast<const PlanHashJoin&>(node).nodes) text += (text.empty() ? "" : ", ") + name(s);

@@ -10,8 +10,9 @@
 //
 // Counted branches. Parts of the pattern that no operator above reads are only counted. A branch is a tree whose root
 // is connected to bound nodes. Its match count depends only on the node above and is cached; matches excluded at the
-// root by relationship uniqueness, <> and NOT (a)--(b) are subtracted. A row's weight is the product of its branches'
-// counts.
+// root by relationship uniqueness, <> and NOT (a)--(b) are subtracted. Where a predicate ties the root to bound
+// variables, its candidates are filtered in columns, and only the counts below them are cached. A row's weight is the
+// product of its branches' counts.
 
 #include <vector>
 
@@ -43,6 +44,9 @@ struct MultiwayStep {
 struct CountedBranch {
   MultiwayStep step;
   std::vector<CountedBranch> children;
+  // Of a root with one edge: predicates that read its relationship or other variables. Those of the step read only its
+  // node
+  std::vector<Expr*> correlated;
   bool unique_above = false;  // its relationship must differ from the one that led to the node above
   bool no_loop = false;       // the node must differ from the one above
 };

@@ -64,4 +64,13 @@ OperatorTraits traits_of(PlanOp op) {
   return {};
 }
 
+bool has_given_order(const PlanNode* n) {
+  for (; n != nullptr; n = n->left) {
+    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kUnwind || n->op == PlanOp::kUnion ||
+        has_trait(*n, OperatorTraits::kExternal) || has_given_order(n->right))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace graft::cypher

@@ -30,5 +30,7 @@ struct OperatorTraits {
 OperatorTraits traits_of(PlanOp op);
 // Whether the operator has any of the flags.
 inline bool has_trait(const PlanNode& node, int flags) { return (traits_of(node.op).flags & flags) != 0; }
+// Whether the rows are in an order that the statement has given them, and that its author will rely on.
+bool has_given_order(const PlanNode* n);
 
 }  // namespace graft::cypher

@@ -392,6 +392,8 @@ struct PlanHashJoin : PlanNode {  // kNodeHashJoin: equal nodes in slots (left i
   Expr* right_key = nullptr;
   bool keeps_table = false;       // left does not depend on the argument: its table is valid for further runs
   bool keeps_left_order = false;  // else the rows come in the order of the right side
+  // Not kNoSlot: only the side whose order is kept gives rows, and this slot says how many rows of the other match each
+  Slot weight = kNoSlot;
   // While planning, for kNodeHashJoin: the same without a hash join, or null. Taken if a multiway join of it costs less
   PlanNode* instead = nullptr;
   PlanNode* top = nullptr;  // replaced by `instead`: the join and its filters

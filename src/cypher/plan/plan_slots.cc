@@ -44,6 +44,7 @@ void each_step_expression(const MultiwayStep& step, const std::function<void(Exp
 
 void each_branch_expression(const CountedBranch& branch, const std::function<void(Expr*)>& visit) {
   each_step_expression(branch.step, visit);
+  for (Expr* e : branch.correlated) visit(e);
   for (const CountedBranch& child : branch.children) each_branch_expression(child, visit);
 }
 

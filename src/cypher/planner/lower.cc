@@ -187,6 +187,23 @@ int predicate_cost(const Expr* e) {
   return cost;
 }
 
+// If the predicate only demands that some patterns exist and others (true) do not, adds them to *out. Not if one may
+// fail: only a filter can hold an error back.
+bool add_pattern_tests(Expr* e, bool negated, PlanDraft& draft, std::vector<std::pair<Expr*, bool>>* out) {
+  for (; e->kind == ExprKind::kNot; e = e->children[0]) negated = !negated;
+  if (is_one_of(e, {ExprKind::kPatternExpression, ExprKind::kExists})) {
+    if (may_fail(*e, draft.plan().slots)) return false;
+    out->emplace_back(e, negated);
+    return true;
+  }
+  if (e->kind != (negated ? ExprKind::kOr : ExprKind::kAnd) || !draft.uses(Optimisation::kSubqueries)) return false;
+  const size_t before = out->size();
+  if (std::ranges::all_of(e->children, [&](Expr* part) { return add_pattern_tests(part, negated, draft, out); }))
+    return true;
+  out->resize(before);
+  return false;
+}
+
 }  // namespace
 
 void PlanBuilder::where(Expr* predicate, PlanStream* s) {
@@ -204,13 +221,8 @@ void PlanBuilder::filter(std::vector<Expr*> predicates, PlanStream* s) {
   for (Expr* written : predicates) {
     Expr* e = lower(written, *s);
     if (e->kind == ExprKind::kLiteral && graph::identical(e->literal, graph::Value::boolean(true))) continue;
-    bool negated = false;
-    Expr* inner = e;
-    for (; inner->kind == ExprKind::kNot; inner = inner->children[0]) negated = !negated;
-    const bool exists = is_one_of(inner, {ExprKind::kPatternExpression, ExprKind::kExists});
     if (!is_deterministic(*e)) last.push_back(e);
-    else if (exists && !may_fail(*inner, draft_.plan().slots)) semi.emplace_back(inner, negated);
-    else plain.push_back(e);  // only a filter can hold an error back
+    else if (!add_pattern_tests(e, false, draft_, &semi)) plain.push_back(e);
   }
   if (draft_.uses(Optimisation::kPredicateOrder)) std::ranges::stable_sort(plain, {}, predicate_cost);
   if (!semi.empty()) push_filter(std::exchange(plain, {}), s);

@@ -21,16 +21,6 @@
 namespace graft::cypher {
 namespace {
 
-// Whether the rows are in an order that the statement has given them, and that its author will rely on.
-bool has_given_order(const PlanNode* n) {
-  for (; n != nullptr; n = n->left) {
-    if (n->op == PlanOp::kSort || n->op == PlanOp::kTop || n->op == PlanOp::kUnwind || n->op == PlanOp::kUnion ||
-        has_trait(*n, OperatorTraits::kExternal) || has_given_order(n->right))
-      return true;
-  }
-  return false;
-}
-
 // `x IS NOT NULL` if the clause only aggregates x, by functions that pass over nulls. Else null.
 const Expr* relevant_to(const Clause& clause, Arena* arena) {
   if (clause.kind != ClauseKind::kWith && clause.kind != ClauseKind::kReturn) return nullptr;
@@ -124,7 +114,8 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
     other_filter |= g.predicates[p].expression->kind != ExprKind::kHasLabels &&
                     std::ranges::count(first.solved, static_cast<int>(p)) == 0;
   }
-  if (!other_filter && chosen.steps.size() == 1 && g.edges.empty()) return 0;
+  const bool seeks_often = first.index != nullptr && chosen.rows > first.rows;  // a hash join may replace that
+  if (!other_filter && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
   // One value may fill most of an index, and then the other filter may be the better start
   const bool doubtful = other_filter && first.index != nullptr && !estimates_.is_key(*first.index);
   const double entries = doubtful ? static_cast<double>(estimates_.statistics().index_entries(first.index->id)) : 0;

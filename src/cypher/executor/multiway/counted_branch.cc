@@ -69,9 +69,11 @@ void NodeFilter::evaluate(std::span<const NodeId> nodes) {
 }
 
 BranchNode::BranchNode(Executor& executor, const CountedBranch& branch)
-    : context_(executor.context()), branch_(branch), filter_(executor, branch.step) {
+    : context_(executor.context()),
+      branch_(branch),
+      edges_(read_lists(context_, branch.step.edges)),
+      filter_(executor, branch.step) {
   GRAFT_CHECK(!branch.step.edges.empty());
-  for (const MultiwayEdge& e : branch.step.edges) edges_.emplace_back(context_, e);
   for (const CountedBranch& child : branch.children) {
     children_.push_back(std::make_unique<BranchNode>(executor, child));
     sees_relationship_ |= child.unique_above;
@@ -117,8 +119,7 @@ void BranchNode::count_degrees(std::span<const NodeId> nodes) {
 
 void BranchNode::count_matches(std::span<const NodeId> nodes) {
   sums_.assign(nodes.size(), 0);
-  runs_.clear();
-  pending_ = 0;
+  pending_.clear();
   graph::NeighbourBatch lists;
   lists.start(context_.view(), nodes, edges_[0].edge.direction, edges_[0].ids());
   graph::NeighbourCursor cursor;
@@ -127,63 +128,63 @@ void BranchNode::count_matches(std::span<const NodeId> nodes) {
     lists.open(owner, &cursor);
     while (cursor.next(&run)) {
       add_pending(run, owner, nodes[owner]);
-      if (pending_ >= kBatchRows) count_pending(nodes);
+      if (pending_.size >= kBatchRows) add_weights(&pending_, nodes, sums_.data());
     }
   }
-  count_pending(nodes);
+  add_weights(&pending_, nodes, sums_.data());
   for (size_t i = 0; i < nodes.size(); ++i) totals_.put(nodes[i], sums_[i]);
 }
 
 inline void BranchNode::add_pending(const graph::NeighbourRun& run, uint32_t owner, NodeId from) {
-  if (neighbours_.size() < pending_ + run.count) {
-    neighbours_.resize(2 * (pending_ + run.count));
-    run_of_.resize(neighbours_.size());
+  if (pending_.nodes.size() < pending_.size + run.count) {
+    pending_.nodes.resize(2 * (pending_.size + run.count));
+    pending_.run_of.resize(pending_.nodes.size());
   }
   const bool outgoing = run.direction == graph::Direction::kOutgoing;
   const bool skip_loops = branch_.no_loop || (!outgoing && edges_[0].edge.direction == graph::Direction::kBoth);
   const NodeId skipped = skip_loops ? from : graph::kNoId;
-  const auto number = static_cast<uint32_t>(runs_.size());
-  runs_.push_back({owner, run.type, outgoing});
-  size_t end = pending_;
+  const auto number = static_cast<uint32_t>(pending_.runs.size());
+  pending_.runs.push_back({owner, run.type, outgoing});
+  size_t end = pending_.size;
   for (uint32_t i = 0; i < run.count; ++i) {
     const NodeId node = run.neighbour(i);
-    neighbours_[end] = node;
-    run_of_[end] = number;
+    pending_.nodes[end] = node;
+    pending_.run_of[end] = number;
     end += node != skipped ? 1 : 0;
   }
-  pending_ = end;
+  pending_.size = end;
 }
 
-void BranchNode::count_pending(std::span<const NodeId> owners) {
+void BranchNode::add_weights(PendingNeighbours* pending, std::span<const NodeId> owners, uint64_t* sums) {
   context_.check();
-  products_.assign(pending_, 1);
-  factors_.resize(pending_);
+  products_.assign(pending->size, 1);
+  factors_.resize(pending->size);
   if (!filter_.empty()) {
-    filter_.test({neighbours_.data(), pending_}, factors_.data());
-    multiply_pending();
+    filter_.test({pending->nodes.data(), pending->size}, factors_.data());
+    multiply(pending);
   }
   for (const auto& child : children_) {
-    child->totals({neighbours_.data(), pending_}, factors_.data());
-    if (child->branch_.unique_above) subtract_ways_back(*child, owners);
-    multiply_pending();
+    child->totals({pending->nodes.data(), pending->size}, factors_.data());
+    if (child->branch_.unique_above) subtract_ways_back(*child, *pending, owners);
+    multiply(pending);
   }
-  for (size_t i = 0; i < pending_; ++i) {
-    uint64_t& sum = sums_[runs_[run_of_[i]].owner];
+  for (size_t i = 0; i < pending->size; ++i) {
+    uint64_t& sum = sums[pending->runs[pending->run_of[i]].owner];
     sum = checked_sum(sum, products_[i]);
   }
-  runs_.clear();
-  pending_ = 0;
+  pending->clear();
 }
 
 // Which relationship of the run it was does not matter, only its type and ends.
-void BranchNode::subtract_ways_back(BranchNode& child, std::span<const NodeId> owners) {
+void BranchNode::subtract_ways_back(BranchNode& child, const PendingNeighbours& pending,
+                                    std::span<const NodeId> owners) {
   const graph::Direction onward = child.edges_[0].edge.direction;
   // A leaf without a filter loses exactly the way back, if that has one of its types.
   const std::span<const graph::TypeId> types = child.edges_[0].ids();
   const bool loses_one = child.plain() && child.edges_[0].known && !child.branch_.no_loop;
-  for (size_t i = 0; i < pending_; ++i) {
-    const PendingRun& run = runs_[run_of_[i]];
-    const NodeId from = owners[run.owner], node = neighbours_[i];
+  for (size_t i = 0; i < pending.size; ++i) {
+    const PendingNeighbours::Run& run = pending.runs[pending.run_of[i]];
+    const NodeId from = owners[run.owner], node = pending.nodes[i];
     if (from != node && onward == (run.outgoing ? graph::Direction::kOutgoing : graph::Direction::kIncoming)) continue;
     if (loses_one) {
       factors_[i] -= types.empty() || std::ranges::count(types, run.type) > 0 ? 1 : 0;
@@ -194,15 +195,16 @@ void BranchNode::subtract_ways_back(BranchNode& child, std::span<const NodeId> o
 }
 
 // Drops the neighbours without a match, so that nothing more is evaluated for them.
-void BranchNode::multiply_pending() {
+void BranchNode::multiply(PendingNeighbours* pending) {
+  const size_t size = pending->size;
   size_t kept = 0;
-  for (size_t i = 0; i < pending_; ++i) {
-    neighbours_[kept] = neighbours_[i];
-    run_of_[kept] = run_of_[i];
+  for (size_t i = 0; i < size; ++i) {
+    pending->nodes[kept] = pending->nodes[i];
+    pending->run_of[kept] = pending->run_of[i];
     products_[kept] = checked_product(products_[i], factors_[i]);
     kept += factors_[i] != 0 ? 1 : 0;
   }
-  pending_ = kept;
+  pending->size = kept;
 }
 
 uint64_t BranchNode::weight(NodeId node, const Walked& over) {

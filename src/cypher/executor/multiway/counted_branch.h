@@ -7,32 +7,10 @@
 #include <span>
 #include <vector>
 
-#include "cypher/executor/neighbour_lists.h"
+#include "cypher/executor/multiway/step_constraints.h"
 #include "cypher/executor/operator.h"
 
 namespace graft::cypher {
-
-[[noreturn]] void throw_too_many_matches();
-inline uint64_t checked_product(uint64_t a, uint64_t b) {
-  uint64_t out = 0;
-  if (__builtin_mul_overflow(a, b, &out) || out > INT64_MAX) throw_too_many_matches();
-  return out;
-}
-inline uint64_t checked_sum(uint64_t a, uint64_t b) {
-  uint64_t out = 0;
-  if (__builtin_add_overflow(a, b, &out) || out > INT64_MAX) throw_too_many_matches();
-  return out;
-}
-
-// The join's bindings so far: nodes by slot, relationships by edge.
-struct MultiwayBindings {
-  std::vector<graph::NodeId> nodes;
-  std::vector<graph::RelationshipId> relationships;  // by slot, those that are read
-  std::vector<Walked> walked;
-  Batch* in = nullptr;
-  uint32_t row = 0;
-  graph::NodeId node(Slot slot) const { return nodes[static_cast<size_t>(slot)]; }
-};
 
 // Predicates about one node alone, evaluated once for each node.
 class NodeFilter {
@@ -55,6 +33,25 @@ class NodeFilter {
   NodeCounts known_;
 };
 
+// Neighbours of several nodes, the owners, whose matches are counted together.
+struct PendingNeighbours {
+  struct Run {
+    uint32_t owner;  // its place among the owners
+    graph::TypeId type;
+    bool outgoing;
+  };
+  void clear() {
+    runs.clear();
+    size = 0;
+  }
+
+  std::vector<Run> runs;
+  // By neighbour; the first `size` count.
+  size_t size = 0;
+  std::vector<graph::NodeId> nodes;
+  std::vector<uint32_t> run_of;
+};
+
 // A node of a branch and all below it.
 class BranchNode {
  public:
@@ -68,24 +65,18 @@ class BranchNode {
   uint64_t weight(graph::NodeId node, const Walked& over);
   // Independent of the relationship that led to the node. Only if !sees_relationship().
   uint64_t weight(graph::NodeId node);
+  // Adds the weight of each pending neighbour to the sum of its owner, and clears them.
+  void add_weights(PendingNeighbours* pending, std::span<const graph::NodeId> owners, uint64_t* sums);
   bool sees_relationship() const { return sees_relationship_; }
   bool plain() const { return children_.empty() && filter_.empty(); }  // every neighbour counts as 1
   std::vector<ListReader>& edges() { return edges_; }
 
  private:
-  // A run of neighbours whose matches are being counted.
-  struct PendingRun {
-    uint32_t owner;  // the place of its node among those that are counted
-    graph::TypeId type;
-    bool outgoing;
-  };
-
   void count_degrees(std::span<const graph::NodeId> nodes);
   void count_matches(std::span<const graph::NodeId> nodes);
   void add_pending(const graph::NeighbourRun& run, uint32_t owner, graph::NodeId from);
-  void count_pending(std::span<const graph::NodeId> owners);
-  void subtract_ways_back(BranchNode& child, std::span<const graph::NodeId> owners);
-  void multiply_pending();
+  void subtract_ways_back(BranchNode& child, const PendingNeighbours& pending, std::span<const graph::NodeId> owners);
+  void multiply(PendingNeighbours* pending);
   uint64_t below(graph::NodeId node, const Walked* over);
   uint64_t less(uint64_t total, graph::NodeId parent, const Walked& over);
 
@@ -97,12 +88,8 @@ class BranchNode {
   bool sees_relationship_ = false;
   NodeCounts totals_;
   std::vector<uint64_t> sums_;  // by owner
-  std::vector<PendingRun> runs_;
-  // By pending neighbour; the first pending_ count.
-  size_t pending_ = 0;
-  std::vector<graph::NodeId> neighbours_;
-  std::vector<uint32_t> run_of_;
-  std::vector<uint64_t> products_, factors_;
+  PendingNeighbours pending_;
+  std::vector<uint64_t> products_, factors_;  // by pending neighbour
 };
 
 class MultiwayLevel;
@@ -110,7 +97,7 @@ class MultiwayLevel;
 // A whole branch, from its edges to bound nodes down.
 class BranchRoot {
  public:
-  BranchRoot(Executor& executor, const CountedBranch& branch);
+  BranchRoot(Executor& executor, const CountedBranch& branch, uint64_t* work);  // work: as for NeighbourSet
   void start(SharedStates* shared);
   uint64_t count(const MultiwayBindings& bindings);
   // The sum of count() over all candidates of the last step, each weighted by its `times`. Only if sums_over().
@@ -124,36 +111,53 @@ class BranchRoot {
 
  private:
   uint64_t sum_shared(const MultiwayLevel& level, MultiwayBindings* bindings);
-  uint64_t sum_strangers(const MultiwayLevel& level, const MultiwayBindings& bindings);
-  bool mark_others(const MultiwayBindings& bindings);
+  uint64_t sum_hanging(const MultiwayLevel& level, MultiwayBindings* bindings);
   void find_last_nodes(const MultiwayLevel& level);
-  uint64_t shared(graph::NodeId node, uint64_t ways, bool simple, const MultiwayBindings& bindings);
+  void prefetch_lists(size_t candidate);
 
-  uint64_t hanging(const MultiwayBindings& bindings);
-  uint64_t tested(const MultiwayBindings& bindings, graph::NodeId from);
+  uint64_t subtract_refused(const MultiwayBindings& bindings);
+  uint64_t refused_in_list(graph::NodeId from, const MultiwayBindings& bindings);
+  uint64_t matches_at(size_t differs, graph::NodeId from, graph::NodeId node);
+
+  void begin_listing();
+  void list(const MultiwayBindings& bindings);
+  void list_run(const graph::NeighbourRun& run, const MultiwayBindings& bindings);
+  void weigh_listed();
+
   uint64_t intersection(const MultiwayBindings& bindings);
-  uint64_t probe_each(size_t walked, const MultiwayBindings& bindings);
-  uint64_t match(graph::NodeId node, uint64_t ways, const MultiwayBindings& bindings);
+  void begin_intersection(const MultiwayBindings& bindings);
+  uint64_t shared(graph::NodeId node, const MultiwayBindings& bindings);
   uint64_t exact_ways(size_t edge, graph::NodeId node, const MultiwayBindings& bindings);
-  bool refused(graph::NodeId node, const MultiwayBindings& bindings);
   void collect_walked(const MultiwayEdge& edge, const MultiwayBindings& bindings, std::vector<Walked>* out) const;
   void find_specials(const MultiwayBindings& bindings);
   bool special(graph::NodeId node) const {
     return all_special_ || std::find(specials_.begin(), specials_.end(), node) != specials_.end();
   }
-  uint64_t ways_to(size_t differs, graph::NodeId from, graph::NodeId node);
+  bool is_forbidden(graph::RelationshipId id) const {
+    for (const Walked& r : forbidden_) {
+      if (r.id == id) return true;
+    }
+    return false;
+  }
 
   QueryContext& context_;
   const CountedBranch& branch_;
   BranchNode node_;
-  std::vector<ListReader> tests_;
-  std::vector<NodeMarks> marks_, test_marks_, differs_marks_;
-  std::vector<graph::NodeId> differs_last_;
+  StepSets sets_;
+  StepFilter correlated_;
+  const bool subtracts_;                    // there is one edge, and only few of its neighbours can be refused
+  std::vector<NeighbourSet> differs_sets_;  // the nodes from which that edge leads to each of `differs`
   std::vector<Walked> forbidden_;
   std::vector<graph::RelationshipId> chosen_, between_;
-  std::vector<graph::NodeId> specials_, done_, last_nodes_;
+  std::vector<graph::NodeId> specials_, last_nodes_;
+  NodeMarks done_;  // special nodes
   std::vector<uint64_t> degrees_;
   bool unique_ = false, own_conflicts_ = false, all_special_ = false;
+  // Of list(): each call adds an owner.
+  PendingNeighbours listed_;
+  std::vector<graph::RelationshipId> listed_over_;
+  std::vector<graph::NodeId> owners_;
+  std::vector<uint64_t> sums_;
 };
 
 }  // namespace graft::cypher

@@ -2,105 +2,40 @@
 
 #include <algorithm>
 
-#include "base/check.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/walked.h"
-#include "cypher/plan/slots_of.h"
 
 namespace graft::cypher {
 
 using graph::NodeId;
 
-MultiwayLevel::MultiwayLevel(Executor& executor, const MultiwayStep& step)
-    : executor_(executor),
-      context_(executor.context()),
+MultiwayLevel::MultiwayLevel(Executor& executor, const MultiwayStep& step, uint64_t* work)
+    : context_(executor.context()),
       step_(step),
-      marks_(step.edges.size()),
-      test_marks_(step.tests.size()),
+      edges_(read_lists(context_, step.edges)),
+      sets_(context_, step, edges_, work),
       labels_(step),
-      predicate_(&executor, executor.context(), step.predicates),
-      scratch_(executor.slot_count()),
-      chosen_(step.edges.size()) {
-  GRAFT_CHECK(!step.edges.empty());
-  for (const MultiwayEdge& e : step.edges) edges_.emplace_back(context_, e);
-  for (const MultiwayEdge& e : step.tests) tests_.emplace_back(context_, e);
-  SlotSet needed;
-  free_ = step.differs.empty() && step.tests.empty();
-  for (const Expr* e : step.predicates) collect_slots(e, &needed);
-  needed_.assign(needed.begin(), needed.end());
-}
+      filter_(executor, step, step.predicates),
+      chosen_(step.edges.size()) {}
 
 void MultiwayLevel::start() {
   for (ListReader& e : edges_) e.resolve();
-  for (ListReader& e : tests_) e.resolve();
+  sets_.start();
   labels_.resolve(context_, edges_);
-  forget_marks();
 }
 
-void MultiwayLevel::forget_marks() {
-  for (NodeMarks& m : marks_) m.forget();
-  for (NodeMarks& m : test_marks_) m.forget();
-}
-
-// Goes through the list of the node bound last. The other lists were marked when their nodes were bound.
 void MultiwayLevel::open(const MultiwayBindings& bindings) {
   context_.tick();
   at_ = 0;
   candidates_.clear();
   walked_.clear();
-  for (size_t i = 0; i < tests_.size(); ++i) tests_[i].mark(&test_marks_[i], bindings.node(tests_[i].edge.from));
-  const size_t last = edges_.size() - 1;
-  for (size_t i = 0; i < last; ++i) {
-    edges_[i].mark(&marks_[i], bindings.node(edges_[i].edge.from));
-    if (marks_[i].nodes().empty()) return;
-  }
-  const NodeId from = bindings.node(edges_[last].edge.from);
-  const uint64_t few = last > 0 ? kListSearchCost * marks_[0].nodes().size() : 0;
-  if (last > 0 && from != graph::kNoId && edges_[last].most(from) > few && edges_[last].degree(from, few + 1) > few) {
-    search(from, bindings);
-  } else {
-    walk(from, bindings);
-  }
-  if (!predicate_.empty()) filter(bindings);
-}
-
-// Searches a hub's long list for the few marked nodes.
-void MultiwayLevel::search(NodeId from, const MultiwayBindings& bindings) {
-  std::vector<graph::RelationshipId> between;
-  for (NodeId node : marks_[0].nodes()) {
-    context_.tick();
-    if (!marked_by_all(node) || !labels_.have(context_.view(), node) || refused(node, bindings)) continue;
-    edges_.back().between(from, node, &between);
-    for (graph::RelationshipId id : between) {
-      const graph::RelationshipRecord record = context_.view().relationship(id);
-      add(node, {id, record.type, record.start, record.end}, bindings);
-    }
-  }
-}
-
-bool MultiwayLevel::marked_by_all(NodeId node) const {
-  for (size_t i = 0; i + 1 < edges_.size(); ++i) {
-    if (marks_[i].count(node) == 0) return false;
-  }
-  return true;
-}
-
-void MultiwayLevel::walk(NodeId from, const MultiwayBindings& bindings) {
-  edges_.back().each(from, [&](const graph::NeighbourRun& run, NodeId node, uint32_t i) {
-    if (!marked_by_all(node)) return;
-    if ((labels_.empty() || labels_.have(context_.view(), node)) && (free_ || !refused(node, bindings)))
-      add(node, walked_of(run, from, node, i), bindings);
+  sets_.open(bindings);
+  const bool free = edges_.size() == 1 && sets_.refuses_none();
+  sets_.each_neighbour(bindings, [&](NodeId node, const Walked& over) {
+    if (!free && (sets_.ways(node) == 0 || sets_.refuses(node, bindings))) return;
+    if (labels_.empty() || labels_.have(context_.view(), node)) add(node, over, bindings);
   });
-}
-
-bool MultiwayLevel::refused(NodeId node, const MultiwayBindings& bindings) const {
-  for (Slot slot : step_.differs) {
-    if (bindings.node(slot) == node) return true;
-  }
-  for (size_t i = 0; i < tests_.size(); ++i) {
-    if ((test_marks_[i].count(node) > 0) == tests_[i].edge.negated) return true;
-  }
-  return false;
+  if (!filter_.empty()) filter(bindings);
 }
 
 bool MultiwayLevel::walked_before(const ListReader& edge, graph::RelationshipId id,
@@ -142,7 +77,8 @@ void MultiwayLevel::join(size_t edge, NodeId node, uint64_t times, const Multiwa
     return;
   }
   const ListReader& reader = edges_[edge];
-  if (!reader.edge.tracked) return join(edge + 1, node, checked_product(times, marks_[edge].count(node)), bindings);
+  if (!reader.edge.tracked && reader.edge.unique_slots.empty())
+    return join(edge + 1, node, checked_product(times, sets_.of_edge(edge).count(node)), bindings);
   std::vector<graph::RelationshipId> between;
   reader.between(bindings.node(reader.edge.from), node, &between);
   for (graph::RelationshipId id : between) {
@@ -154,37 +90,20 @@ void MultiwayLevel::join(size_t edge, NodeId node, uint64_t times, const Multiwa
   }
 }
 
-void MultiwayLevel::put_row(const Candidate& candidate, const Walked* over, const MultiwayBindings& bindings) {
-  const uint32_t row = scratch_.size++;
-  for (Slot slot : needed_) {
-    Column& column = scratch_.column(slot);
-    if (slot == step_.node) {
-      column.set(row, graph::Value::node(candidate.node));
-    } else if (bindings.node(slot) != graph::kNoId) {
-      column.set(row, graph::Value::node(bindings.node(slot)));
-    } else if (bindings.relationships[static_cast<size_t>(slot)] != graph::kNoId) {
-      column.set(row, graph::Value::relationship(bindings.relationships[static_cast<size_t>(slot)]));
-    } else {
-      column.set(row, bindings.in->column(slot).get(bindings.row));
-    }
-  }
-  for (size_t i = 0; i < edges_.size(); ++i) {
-    const Slot slot = edges_[i].edge.relationship;
-    if (slot != kNoSlot) scratch_.column(slot).set(row, graph::Value::relationship(over[i].id));
-  }
-}
-
 void MultiwayLevel::filter(const MultiwayBindings& bindings) {
   const size_t width = walked_.size() / std::max<size_t>(1, candidates_.size());
   size_t kept = 0;
   for (size_t begin = 0; begin < candidates_.size(); begin += kBatchRows) {
-    const size_t n = std::min<size_t>(kBatchRows, candidates_.size() - begin);
-    scratch_.clear(needed_);
-    for (size_t i = begin; i < begin + n; ++i) put_row(candidates_[i], walked_.data() + i * width, bindings);
-    const auto all = identity_rows(scratch_.size);
-    rows_.assign(all.begin(), all.end());
-    predicate_.filter(Frame{context_, &scratch_, 0, executor_.locals()}, &rows_);
-    for (const uint32_t row : rows_) {
+    const auto n = static_cast<uint32_t>(std::min<size_t>(kBatchRows, candidates_.size() - begin));
+    filter_.clear();
+    filter_.extend(bindings, n);
+    std::ranges::transform(std::span(candidates_).subspan(begin, n), filter_.nodes(), &Candidate::node);
+    for (size_t e = 0; e < edges_.size(); ++e) {
+      if (edges_[e].edge.relationship == kNoSlot) continue;
+      uint64_t* const ids = filter_.relationships(edges_[e].edge);
+      for (size_t i = 0; i < n; ++i) ids[i] = walked_[(begin + i) * width + e].id;
+    }
+    for (const uint32_t row : filter_.filter()) {
       for (size_t e = 0; e < width; ++e) walked_[kept * width + e] = walked_[(begin + row) * width + e];
       candidates_[kept++] = candidates_[begin + row];
     }

@@ -11,9 +11,8 @@ namespace graft::cypher {
 
 class MultiwayLevel {
  public:
-  MultiwayLevel(Executor& executor, const MultiwayStep& step);
+  MultiwayLevel(Executor& executor, const MultiwayStep& step, uint64_t* work);  // work: as for NeighbourSet
   void start();
-  void forget_marks();
   // Finds the candidates. advance() then binds the next one and returns how many matches it stands for; 0 at the end.
   void open(const MultiwayBindings& bindings);
   uint64_t advance(MultiwayBindings* bindings);
@@ -30,27 +29,17 @@ class MultiwayLevel {
   void unbind(MultiwayBindings* bindings) const;
 
  private:
-  void walk(graph::NodeId from, const MultiwayBindings& bindings);
-  void search(graph::NodeId from, const MultiwayBindings& bindings);
-  bool marked_by_all(graph::NodeId node) const;
   void add(graph::NodeId node, const Walked& first, const MultiwayBindings& bindings);
   void join(size_t edge, graph::NodeId node, uint64_t times, const MultiwayBindings& bindings);
-  bool refused(graph::NodeId node, const MultiwayBindings& bindings) const;
   bool walked_before(const ListReader& edge, graph::RelationshipId id, const MultiwayBindings& bindings) const;
   void filter(const MultiwayBindings& bindings);
-  void put_row(const Candidate& candidate, const Walked* over, const MultiwayBindings& bindings);
 
-  Executor& executor_;
   QueryContext& context_;
   const MultiwayStep& step_;
-  std::vector<ListReader> edges_, tests_;
-  std::vector<NodeMarks> marks_, test_marks_;
+  std::vector<ListReader> edges_;
+  StepSets sets_;
   StepLabels labels_;
-  Predicate predicate_;
-  std::vector<Slot> needed_;
-  bool free_ = false;  // neither `differs` nor `tests` can refuse a node
-  Batch scratch_;
-  std::vector<uint32_t> rows_;
+  StepFilter filter_;
   std::vector<Walked> chosen_;  // by edge, for the candidate under construction
   std::vector<Candidate> candidates_;
   std::vector<Walked> walked_;  // edges_.size() per candidate

@@ -22,11 +22,12 @@ class MultiwayJoin final : public Operator {
     bindings_.nodes.assign(executor.slot_count(), graph::kNoId);
     bindings_.relationships.assign(executor.slot_count(), graph::kNoId);
     bindings_.walked.resize(static_cast<size_t>(join_.edge_count));
-    for (const MultiwayStep& step : join_.steps) levels_.push_back(std::make_unique<MultiwayLevel>(executor, step));
+    for (const MultiwayStep& step : join_.steps)
+      levels_.push_back(std::make_unique<MultiwayLevel>(executor, step, &work_));
     for (const auto& list : join_.branches) {
       branches_.emplace_back();
       for (const CountedBranch& branch : list)
-        branches_.back().push_back(std::make_unique<BranchRoot>(executor, branch));
+        branches_.back().push_back(std::make_unique<BranchRoot>(executor, branch, &work_));
     }
     weights_.resize(levels_.size() + 1);
     find_slots();
@@ -141,6 +142,7 @@ class MultiwayJoin final : public Operator {
     if (join_.weight != kNoSlot) row_weights_ = &out_.column(join_.weight);
     if (row_weights_ != nullptr) row_weights_->set_words(Column::Form::kIntegers, 0);
     while (sources_.size() < kBatchRows && (repeat_ > 0 || find())) give();
+    hit(visible_work(context(), std::exchange(work_, 0)));
     if (sources_.empty()) return nullptr;
     hit(sources_.size());
     out_.append(*in_, sources_, keep_);
@@ -294,6 +296,7 @@ class MultiwayJoin final : public Operator {
 
   const PlanMultiwayJoin& join_;
   Batch out_;
+  uint64_t work_ = 0;  // of intersections
   std::vector<std::unique_ptr<MultiwayLevel>> levels_;
   std::vector<std::vector<std::unique_ptr<BranchRoot>>> branches_;
   std::vector<Slot> keep_;

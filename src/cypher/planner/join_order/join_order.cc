@@ -53,6 +53,17 @@ std::vector<JoinPart> parts_apart(const QueryGraph& g, const MatchState& state) 
   return out;
 }
 
+// Those of the nodes that a single relationship of the part connects with `middle`.
+SlotSet neighbours_among(const QueryGraph& g, const JoinPart& part, Slot middle, const SlotSet& nodes) {
+  SlotSet out;
+  for (const int i : part.edges) {
+    const GraphEdge& e = g.edges[static_cast<size_t>(i)];
+    const Slot other = e.from == middle ? e.to : e.to == middle ? e.from : kNoSlot;
+    if (e.kind == EdgeKind::kSimple && !e.bound && nodes.contains(other)) out.insert(other);
+  }
+  return out;
+}
+
 }  // namespace
 
 MatchState JoinOrder::choose(const QueryGraph& g, MatchState start) {
@@ -83,7 +94,7 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
     for (const JoinPart& part : parts_apart(g, *state)) {
       if (part.edges.size() > kExactEdges) return false;
       MatchState after = *state;
-      if (!JoinSearch(inputs_, g, *state, part).run(&after)) return false;
+      if (!search_from_both_ends(g, part, &after) && !JoinSearch(inputs_, g, *state, part).run(&after)) return false;
       if (inputs_.hash_joins && (state->has_input || state->runs > 1)) consider_apart(g, *state, part, &after);
       after.has_input = true;
       // The next part is found for each row, so the part with the fewest rows comes first
@@ -96,11 +107,40 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
   }
 }
 
+// If keys single out two nodes that have a neighbour in common, finds both first. Then their lists are intersected, and
+// it does not matter which of them is a hub, which no average tells. False: there are none, and nothing has changed.
+bool JoinOrder::search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state) {
+  const bool hinted = inputs_.goal.hints != nullptr && !inputs_.goal.hints->empty();
+  if (part.edges.size() < 2 || hinted || !options_.uses(Optimisation::kMultiwayJoins)) return false;
+  SlotSet single;
+  for (const Slot node : part.nodes) {
+    std::vector<LeafChoice> leaves;
+    paths_.node_leaves(g, node, *state, &leaves);
+    const auto seeks_one = [](const LeafChoice& leaf) {
+      return leaf.rows <= 1 && (leaf.op == PlanOp::kNodeIndexSeek || leaf.op == PlanOp::kNodeByIdSeek);
+    };
+    if (std::ranges::any_of(leaves, seeks_one)) single.insert(node);
+  }
+  for (const Slot middle : part.nodes) {
+    const SlotSet ends = single.contains(middle) ? SlotSet() : neighbours_among(g, part, middle, single);
+    if (ends.size() < 2) continue;
+    MatchState after = *state;
+    for (const JoinPart& next : {JoinPart{{}, {*ends.begin()}}, JoinPart{{}, {*ends.rbegin()}}, part}) {
+      const MatchState before = after;
+      if (!JoinSearch(inputs_, g, before, next).run(&after)) return false;
+    }
+    *state = std::move(after);
+    return true;
+  }
+  return false;
+}
+
 // `after` finds an unconnected part for each of the rows so far. Replaces this by finding the part once and joining it
 // with the rows, if that costs less: by hash if equalities tie them, else as a product. The hash table serves all runs
 // of the plan.
 void JoinOrder::consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after) {
   constexpr double kFewHeld = 1'000;  // more are not held if only a few rows are wanted
+  constexpr double kBulkProbeCost = 0.5;
   for (int edge : part.edges) {
     const SlotSet reads = read_by_steps(g.edges[static_cast<size_t>(edge)]);
     if (std::any_of(reads.begin(), reads.end(), [&](Slot slot) { return before.bound.contains(slot); })) return;
@@ -117,7 +157,11 @@ void JoinOrder::consider_apart(const QueryGraph& g, const MatchState& before, co
   const double held = tied && !build_part ? before.rows : alone.rows;
   if ((!tied && !before.has_input) || held > kMaxBuilt || (!tied && inputs_.goal.few_rows && held > kFewHeld)) return;
   double cost = (alone.cost + kBuildCost * held) / (build_part ? before.runs : 1);
-  cost += tied ? kProbeCost * (build_part ? before.rows : alone.rows) : kProductCost * before.rows * alone.rows;
+  // Many probes cost far less than as many seeks. But a write that scans a label conflicts with all others on it
+  const bool in_bulk =
+      build_part && before.rows > kFewHeld && inputs_.estimates.fixed_graph() && !inputs_.goal.few_rows;
+  cost += tied ? (in_bulk ? kBulkProbeCost : kProbeCost) * (build_part ? before.rows : alone.rows)
+               : kProductCost * before.rows * alone.rows;
   cost = inputs_.shaken(before.cost + cost, alone.steps.size());
   const int hints_alone = std::popcount(before.hints | alone.hints), hints_after = std::popcount(after->hints);
   if (hints_alone != hints_after ? hints_alone < hints_after : cost >= after->cost) return;

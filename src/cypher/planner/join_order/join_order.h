@@ -37,6 +37,7 @@ class JoinOrder {
 
  private:
   bool choose_exactly(const QueryGraph& g, MatchState* state);
+  bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
 
   // ---- ordered_start.cc

@@ -113,6 +113,7 @@ class Builder {
     out.step = step(at);
     for (const PatternPredicate& p : p_.predicates) {
       if (p.needs == SlotSet{out.step.node}) out.step.predicates.push_back(p.expression);
+      else if (positions_read(p_, order_.nodes, p).contains(at)) out.correlated.push_back(p.expression);
     }
     if (above >= 0) {
       const Slot parent_node = order_.nodes[static_cast<size_t>(above)];
@@ -140,6 +141,11 @@ class Builder {
     }
     for (const MultiwayEdge& e : root.step.tests) out = std::max(out, depth(e.from));
     for (Slot slot : root.step.differs) out = std::max(out, depth(slot));
+    for (const PatternPredicate& p : p_.predicates) {
+      const std::set<size_t> read = positions_read(p_, order_.nodes, p);
+      if (!read.contains(at)) continue;
+      for (const size_t other : read) out = std::max(out, depth_[other]);
+    }
     return out;
   }
 
@@ -149,12 +155,9 @@ class Builder {
     for (const PatternPredicate& p : p_.predicates) {
       int at = 0;
       bool in_branch = false;
-      for (Slot slot : p.needs) {
-        in_branch |= depth(slot) < 0;
-        at = std::max(at, depth(slot));
-        for (const PatternEdge& e : p_.edges) {
-          if (e.slot == slot && owner(e) >= 0) at = std::max(at, depth_[static_cast<size_t>(owner(e))]);
-        }
+      for (const size_t read : positions_read(p_, order_.nodes, p)) {
+        in_branch |= depth_[read] < 0;
+        at = std::max(at, depth_[read]);
       }
       if (!in_branch && at > 0) out->steps[static_cast<size_t>(at) - 1].predicates.push_back(p.expression);
     }

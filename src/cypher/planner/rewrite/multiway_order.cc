@@ -14,6 +14,9 @@ class Orderer {
   Orderer(const MultiwayPattern& pattern, const std::vector<Slot>& nodes, const SlotSet& needed)
       : p_(pattern), order_{nodes, std::vector<bool>(nodes.size(), true)}, needed_(needed) {
     for (const PatternEdge& e : p_.edges) owner_.push_back(later(e.from, e.to));
+    for (const PatternPredicate& p : p_.predicates) {
+      if (p.needs.size() > 1 || !p_.binds_node(*p.needs.begin())) correlated_.push_back(positions_read(p_, nodes, p));
+    }
   }
 
   MultiwayOrder run() {
@@ -32,20 +35,13 @@ class Orderer {
   int later(Slot a, Slot b) const { return std::max(position(a), position(b)); }
   bool bound(int at) const { return at < 0 || order_.bound[static_cast<size_t>(at)]; }
 
-  // Whether the node needs a step: it or a relationship that leads to it is read, or a predicate involves it and
-  // others.
+  // Whether the node needs a step: it or a relationship that leads to it is read above.
   bool pinned(int at) const {
-    const Slot node = order_.nodes[static_cast<size_t>(at)];
-    if (needed_.contains(node)) return true;
+    if (needed_.contains(order_.nodes[static_cast<size_t>(at)])) return true;
     for (size_t i = 0; i < p_.edges.size(); ++i) {
-      if (owner_[i] == at && p_.edges[i].read) return true;
+      if (owner_[i] == at && needed_.contains(p_.edges[i].slot)) return true;
     }
-    return std::any_of(p_.predicates.begin(), p_.predicates.end(), [&](const PatternPredicate& p) {
-      if (p.needs == SlotSet{node}) return false;
-      return p.needs.contains(node) || std::any_of(p_.edges.begin(), p_.edges.end(), [&](const PatternEdge& e) {
-               return p.needs.contains(e.slot) && later(e.from, e.to) == at;
-             });
-    });
+    return false;
   }
 
   // Sets the parent of each node in a branch: -1 for a root, -2 for none.
@@ -111,6 +107,15 @@ class Orderer {
     return true;
   }
 
+  // Of all that a predicate reads, only one root with a single edge may be counted.
+  bool predicate_fits(const std::set<size_t>& positions) const {
+    int counted = 0;
+    for (const size_t at : positions) {
+      if (!order_.bound[at] && (++counted > 1 || outer_[at] != 1)) return false;
+    }
+    return true;
+  }
+
   bool legal() {
     if (!p_.bottom && !order_.bound[0]) return false;  // the join starts from it
     if (!steps_connected() || !find_parents()) return false;
@@ -120,6 +125,8 @@ class Orderer {
     for (const auto& [a, b] : p_.differs) {
       if (!fits(a, b, true)) return false;
     }
+    if (!std::ranges::all_of(correlated_, [&](const auto& positions) { return predicate_fits(positions); }))
+      return false;
     return std::all_of(p_.tests.begin(), p_.tests.end(),
                        [&](const PatternTest& t) { return fits(t.from, t.to, false); });
   }
@@ -128,9 +135,24 @@ class Orderer {
   MultiwayOrder order_;
   const SlotSet& needed_;
   std::vector<int> owner_, parents_, outer_;
+  std::vector<std::set<size_t>> correlated_;  // what each predicate reads, unless that is just one node
 };
 
 }  // namespace
+
+std::set<size_t> positions_read(const MultiwayPattern& pattern, const std::vector<Slot>& nodes,
+                                const PatternPredicate& predicate) {
+  std::set<size_t> out;
+  const auto add_later = [&](Slot a, Slot b) {
+    const auto last = std::find_if(nodes.rbegin(), nodes.rend(), [&](Slot node) { return node == a || node == b; });
+    if (last != nodes.rend()) out.insert(static_cast<size_t>(nodes.rend() - last) - 1);
+  };
+  for (const Slot slot : predicate.needs) add_later(slot, slot);
+  for (const PatternEdge& e : pattern.edges) {
+    if (predicate.needs.contains(e.slot)) add_later(e.from, e.to);
+  }
+  return out;
+}
 
 MultiwayOrder order_multiway(const MultiwayPattern& pattern, const std::vector<Slot>& nodes, const SlotSet& needed) {
   return Orderer(pattern, nodes, needed).run();

@@ -4,6 +4,7 @@
 // join can match it in another order: see plan/multiway_join.h.
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "cypher/plan/multiway_join.h"
@@ -57,6 +58,10 @@ struct MultiwayOrder {
   std::vector<bool> bound;  // by position in nodes; false: only counted
 };
 
+// The positions in `nodes` at which what the predicate reads gets its value: a relationship with its later end. Without
+// the input's slots.
+std::set<size_t> positions_read(const MultiwayPattern& pattern, const std::vector<Slot>& nodes,
+                                const PatternPredicate& predicate);
 // Counts every node that is not needed, as far as branches allow.
 MultiwayOrder order_multiway(const MultiwayPattern& pattern, const std::vector<Slot>& nodes, const SlotSet& needed);
 void build_multiway(const MultiwayPattern& pattern, const MultiwayOrder& order, const SlotSet& needed,

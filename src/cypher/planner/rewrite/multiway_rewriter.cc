@@ -48,6 +48,15 @@ bool starts_free(const MultiwayPattern& p, Slot start) {
          std::none_of(p.tests.begin(), p.tests.end(), [&](const PatternTest& t) { return both(t.from, t.to); });
 }
 
+// Whether a node is related to two of the input's. Either may be a hub, whatever the estimates say.
+bool has_common_neighbour(const MultiwayPattern& p) {
+  std::map<Slot, Slot> first;  // by node of the pattern
+  return std::ranges::any_of(p.edges, [&](const PatternEdge& e) {
+    const auto [node, input] = p.binds_node(e.to) ? std::pair(e.to, e.from) : std::pair(e.from, e.to);
+    return !p.binds_node(input) && first.try_emplace(node, input).first->second != input;
+  });
+}
+
 // Whether the chain can still run once a join has replaced it: no rewrite changes an input of this form.
 bool can_be_listed_again(const MultiwayPattern& p) {
   const PlanNode* leaf = p.bottom;
@@ -215,7 +224,7 @@ void MultiwayRewriter::intersect(PlanNode** link, const SlotSet& needed) {
 bool MultiwayRewriter::intersect_chain(PlanNode** link, const SlotSet& needed, double less_than) {
   MultiwayPattern p;
   if (!is_chain_operator(**link) || !take_pattern_apart(*link, false, &p) || p.edges.size() <= p.nodes.size() ||
-      p.nodes.size() > 40 || p.rows < kNegligible)
+      p.nodes.size() > 40 || (p.rows < kNegligible && !has_common_neighbour(p)))
     return false;
   // A row per match is needed: every node is bound and nothing is counted
   const SlotSet read = defer_errors_of(&p, false, needed);

@@ -7,11 +7,12 @@
 namespace graft::cypher {
 namespace {
 
-constexpr double kFilterSteps = 2;   // reading a neighbour's properties; those of a scan lie in order, and cost 1
-constexpr double kRowSteps = 1;      // putting a row into a batch
-constexpr double kResultSteps = 3;   // of a row in the operators above the pattern
-constexpr double kBranchSteps = 2;   // asking a counted branch
-constexpr double kOpeningSteps = 8;  // starting an operator again for another row
+constexpr double kFilterSteps = 2;    // reading a neighbour's properties; those of a scan lie in order, and cost 1
+constexpr double kRowSteps = 1;       // putting a row into a batch
+constexpr double kResultSteps = 3;    // of a row in the operators above the pattern
+constexpr double kBranchSteps = 2;    // asking a counted branch
+constexpr double kOpeningSteps = 8;   // starting an operator again for another row
+constexpr double kColumnsSteps = 32;  // evaluating predicates over columns, however short
 
 std::vector<std::string> token_names(const std::vector<Token>& tokens) {
   std::vector<std::string> out;
@@ -89,10 +90,11 @@ class MultiwayCoster {
     std::vector<std::pair<size_t, double>> marked;  // the other lists
     std::vector<Expr*> predicates;
     bool linked = false, read = false, unique = false, has_branch = false;
-    double share = 1;    // that passes the predicates
-    double growth = 1;   // matches for each row before it
-    double below = 1;    // matches of the branches on it
-    double reached = 1;  // how often it is bound or visited
+    bool correlated = false;  // it is counted, and a predicate reads more than the node
+    double share = 1;         // that passes the predicates
+    double growth = 1;        // matches for each row before it
+    double below = 1;         // matches of the branches on it
+    double reached = 1;       // how often it is bound or visited
 
     double steps_each() const { return predicates.empty() ? 1 : 1 + kFilterSteps; }
   };
@@ -133,10 +135,10 @@ class MultiwayCoster {
   void add_predicates() {
     for (const PatternPredicate& predicate : p_.predicates) {
       size_t at = 0;
-      for (Slot slot : predicate.needs) at = std::max(at, place(slot));
-      for (const PatternEdge& e : p_.edges) {
-        if (predicate.needs.contains(e.slot)) at = std::max({at, place(e.from), place(e.to)});
+      for (const size_t read : positions_read(p_, order_.nodes, predicate)) {
+        if (is_bound(at)) at = read + 1;  // the last, or the one that is counted
       }
+      nodes_[at].correlated |= !is_bound(at) && predicate.needs != SlotSet{order_.nodes[at - 1]};
       nodes_[at].predicates.push_back(predicate.expression);
     }
     for (Node& node : nodes_) {
@@ -147,7 +149,7 @@ class MultiwayCoster {
 
   void add_branch(size_t i) {
     const Node& node = nodes_[i];
-    if (is_bound(i) || !node.marked.empty()) return;
+    if (is_bound(i) || !node.marked.empty() || node.correlated) return;
     Node& parent = nodes_[node.from];
     parent.has_branch = true;
     parent.below *= is_bound(node.from) ? std::min(1.0, node.growth * node.below) : node.growth * node.below;
@@ -162,7 +164,11 @@ class MultiwayCoster {
   void count(size_t i) {
     Node& node = nodes_[i];
     double lists = rows_;
-    if (node.marked.empty()) {  // the count is remembered for the node above
+    if (node.correlated) {  // the lists of a step's candidates are filtered together
+      const bool after_step = node.from > (p_.bottom == nullptr ? 1 : 0);
+      out_.steps += lists * (kOpeningSteps + kRowSteps * node.listed);
+      out_.steps += kColumnsSteps * (after_step ? nodes_[nodes_[node.from].from].reached : lists);
+    } else if (node.marked.empty()) {  // the count is remembered for the node above
       const double asked = nodes_[node.from].reached;
       out_.steps += is_bound(node.from) ? kBranchSteps * (node.unique ? std::max(asked, rows_) : asked) : asked;
       lists = node.from == 0 ? asked : std::min(asked, population(node.from));

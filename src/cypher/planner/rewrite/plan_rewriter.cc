@@ -56,6 +56,7 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
   for (PlanNode** n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
     while (unnest(n)) {
     }
+    drop_repeated_labels(*n);
   }
   while (*link != nullptr) {
     WorkMeter::steps(needed.size() + (*link)->available.size());
@@ -69,7 +70,10 @@ void PlanRewriter::rewrite(PlanNode** link, SlotSet needed, Demand demand) {
     }
     if (draft_.uses(Optimisation::kSubqueries)) optional_expand(link);
     if (draft_.uses(Optimisation::kPathPruning)) meet_demand(link, demand, &draft_);
-    if ((*link)->op == PlanOp::kEagerAggregation || (*link)->op == PlanOp::kDistinct) count_below(link, needed);
+    if ((*link)->op == PlanOp::kEagerAggregation || (*link)->op == PlanOp::kDistinct) {
+      if (draft_.uses(Optimisation::kHashJoins)) count_joined(*link, needed);
+      count_below(link, needed);
+    }
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
       multiway_.intersect(link, needed);
     in_chain = is_chain_operator(**link);
@@ -156,6 +160,29 @@ void PlanRewriter::count_below(PlanNode** top, const SlotSet& needed) {
   if (!multiway_.count(link, reads, &weight, cost).has_value()) return keep_join();
   if (aggregation) aggregation->weight = weight;
   for (PlanNode* n = (*top)->left; n != *link; n = n->left) n->available.push_back(weight);
+}
+
+// Below an aggregation or DISTINCT, only counts the side of a join by value that is not read.
+void PlanRewriter::count_joined(PlanNode* top, const SlotSet& needed) {
+  SlotSet reads = top->op == PlanOp::kDistinct ? needed : SlotSet();
+  PlanNode* n = top;
+  do {
+    if (!has_deterministic_expressions(*n)) return;
+    add_reads(*n, &reads);
+    n = n->left;
+  } while (n->op == PlanOp::kProjection || n->op == PlanOp::kFilter);
+  if (n->op != PlanOp::kValueHashJoin) return;
+  auto* join = static_cast<PlanHashJoin*>(n);
+  const auto is_read = [&](const PlanNode* side) {
+    return std::ranges::any_of(side->available, [&](Slot slot) { return reads.contains(slot); });
+  };
+  const bool left = is_read(join->left), right = is_read(join->right);
+  if (left && (right || (!join->keeps_left_order && has_given_order(join->right)))) return;
+  if (right && join->keeps_left_order) return;
+  join->keeps_left_order = left;
+  join->weight = draft_.new_slot(SlotKind::kValue);
+  if (top->op == PlanOp::kEagerAggregation) static_cast<PlanAggregation*>(top)->weight = join->weight;
+  for (n = top->left; n != join->left; n = n->left) n->available.push_back(join->weight);
 }
 
 // Replaces count(x) by count(*) if x is never null.

@@ -23,6 +23,7 @@ class PlanRewriter {
   void rewrite(PlanNode** link, SlotSet needed, Demand demand = {});
   void rewrite_expressions(PlanNode* n);
   void count_below(PlanNode** top, const SlotSet& needed);
+  void count_joined(PlanNode* top, const SlotSet& needed);
   void count_rows(PlanNode* chain, PlanAggregation* aggregation);
   bool count_from_store(PlanNode** top, PlanNode* chain);
 
@@ -32,6 +33,7 @@ class PlanRewriter {
 
   // ---- The Apply family (unnest.cc)
   static bool unnest(PlanNode** link);
+  static void drop_repeated_labels(PlanNode* apply);
   void run_once(PlanNode** link);
   void choose_semi_join(PlanApply* apply);
 

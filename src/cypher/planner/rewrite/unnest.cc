@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/work_meter.h"
 #include "cypher/plan/determinism.h"
+#include "cypher/plan/expression_traits.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
@@ -34,7 +36,51 @@ void drop_available(PlanNode* plan, const std::vector<Slot>& slots) {
   }
 }
 
+// Whether the operators of the pattern that ends in `n` let only nodes with the label through.
+bool ensures_label(const PlanNode* n, Slot node, const std::string& label) {
+  const auto is_test = [&](const Expr* e) {
+    return is_label_test(e) && e->children[0]->slot == node && e->labels->name == label;
+  };
+  for (;; n = n->left) {
+    WorkMeter::steps(1);
+    switch (n->op) {
+      case PlanOp::kFilter:
+        if (std::ranges::any_of(static_cast<const PlanFilter*>(n)->predicates, is_test)) return true;
+        break;
+      case PlanOp::kNodeHashJoin:
+        if (ensures_label(n->right, node, label)) return true;
+        break;
+      case PlanOp::kNodeByLabelScan: {
+        const auto& scan = static_cast<const PlanNodeScan&>(*n);
+        return scan.node == node && scan.labels[0].name == label;
+      }
+      case PlanOp::kNodeIndexSeek: {
+        const auto& seek = static_cast<const PlanIndexSeek&>(*n);
+        return seek.entity == node && seek.label_or_type.name == label;
+      }
+      case PlanOp::kExpandAll:
+      case PlanOp::kExpandInto:
+      case PlanOp::kSemiApply:
+      case PlanOp::kAntiSemiApply: break;
+      default: return false;
+    }
+  }
+}
+
 }  // namespace
+
+// MATCH (a:L)--(b) WHERE NOT (a:L)-->(b): without the second label test, the subquery needs no plan for each row.
+void PlanRewriter::drop_repeated_labels(PlanNode* apply) {
+  if (apply->op != PlanOp::kSemiApply && apply->op != PlanOp::kAntiSemiApply) return;
+  PlanNode** link = &apply->right;
+  while ((*link)->left != nullptr && (*link)->left->op != PlanOp::kArgument) link = &(*link)->left;
+  if ((*link)->op != PlanOp::kFilter) return;
+  std::vector<Expr*>& predicates = static_cast<PlanFilter*>(*link)->predicates;
+  std::erase_if(predicates, [&](const Expr* e) {
+    return is_label_test(e) && ensures_label(apply->left, e->children[0]->slot, e->labels->name);
+  });
+  if (predicates.empty()) *link = (*link)->left;
+}
 
 // CALL (p) { MATCH (p)-->(q) RETURN q }: the chain continues from the outer rows.
 bool PlanRewriter::unnest(PlanNode** link) {
