@@ -1,11 +1,13 @@
 #include "cypher/query.h"
 
+#include "cypher/executor/morsels.h"
 #include "cypher/executor/nested_execution.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/expression/constant.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
+#include "cypher/plan/determinism.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/plan_cache.h"
 #include "cypher/planner/informed_plan.h"
@@ -102,6 +104,10 @@ class Prepared final : public PreparedQuery {
     return copy_source_ ? used_name(*copy_source_, parameters) : std::string();
   }
   std::optional<env::Duration> waits_for_members() const override { return wait_; }
+  bool is_large_pure_read(const graph::GraphView& view) const override {
+    const PlanNode& root = *planned_.plan->root;
+    return effects_.only({Effect::kReadsGraph}) && Morsels::any_in(root, view) && is_deterministic(root);
+  }
 
   const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
   std::string_view text() const { return text_; }

@@ -79,6 +79,9 @@ class PreparedQuery {
   virtual const std::vector<Notification>& notifications() const = 0;
   virtual PlanDescription plan() const = 0;  // with estimates
   virtual uint64_t memory_bytes() const { return 0; }
+  // Whether several threads would share its work on this graph, and a second run would read the same and do nothing
+  // else.
+  virtual bool is_large_pure_read(const graph::GraphView& /*view*/) const { return false; }
   const RunningTime& running_time() const { return running_time_; }
 
  private:

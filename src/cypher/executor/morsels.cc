@@ -66,6 +66,19 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
   return {leaf, entity, *token, nodes ? view.node_count(*token) : view.relationship_count(*token)};
 }
 
+uint64_t count_morsels(const graph::GraphView& view, const PlanNode& top, uint64_t morsel_rows) {
+  const PipelineScan scan = scan_of(view.everything(), top);
+  if (scan.node == nullptr) return 1;
+  const double planned_rows = std::max(1.0, scan.node->estimated_rows);
+  double work = planned_rows;
+  for (const PlanNode* node = &top; node != scan.node; node = streamed_input(*node))
+    work = std::max(work, work_of(*node, *streamed_input(*node)));
+  work *= static_cast<double>(scan.rows) / planned_rows;  // the plan may be older than the graph
+  const auto most = static_cast<double>(std::min(kMaxMorsels, scan.rows));
+  const auto count = static_cast<uint64_t>(std::min(most, work / static_cast<double>(morsel_rows)));
+  return count > 1 && is_deterministic(top) ? count : 1;
+}
+
 }  // namespace
 
 bool has_pure_expressions(const PlanNode& node) {
@@ -74,19 +87,26 @@ bool has_pure_expressions(const PlanNode& node) {
   return pure;
 }
 
+// A read of a transaction's own state is cut too, though one thread runs it: if it repeats a read of a version, its
+// float sums have to be the same. That state does not change while it runs, unless it is nested in a statement that
+// writes.
 uint64_t Morsels::worth(Executor& executor, const PlanNode& top) {
   const QueryContext& context = executor.context();
-  if (!context.reads_one_version() || context.transaction() != nullptr) return 1;
-  const PipelineScan scan = scan_of(context.view().everything(), top);
-  if (scan.node == nullptr) return 1;
-  const double planned_rows = std::max(1.0, scan.node->estimated_rows);
-  double work = planned_rows;
-  for (const PlanNode* node = &top; node != scan.node; node = streamed_input(*node))
-    work = std::max(work, work_of(*node, *streamed_input(*node)));
-  work *= static_cast<double>(scan.rows) / planned_rows;  // the plan may be older than the graph
-  const auto most = static_cast<double>(std::min(kMaxMorsels, scan.rows));
-  const auto count = static_cast<uint64_t>(std::min(most, work / static_cast<double>(context.options().morsel_rows)));
-  return count > 1 && is_deterministic(top) ? count : 1;
+  if (context.ground().view == nullptr || context.transaction() != nullptr || context.options().batches != nullptr ||
+      (!context.view().is_version() && !executor.has_own_context()))
+    return 1;
+  return count_morsels(context.view(), top, context.options().morsel_rows);
+}
+
+bool Morsels::any_in(const PlanNode& root, const graph::GraphView& view) {
+  static const uint64_t morsel_rows = ExecutionOptions().morsel_rows;
+  bool within = false;  // a pipeline that has been looked at
+  for (const PlanNode* node = &root; node != nullptr; node = node->left) {
+    if (!within && count_morsels(view, *node, morsel_rows) > 1) return true;
+    if (node->right != nullptr && any_in(*node->right, view)) return true;
+    within = streamed_input(*node) == node->left;
+  }
+  return false;
 }
 
 std::unique_ptr<Morsels> Morsels::of(Executor& executor, const PlanNode& top, const Argument& argument) {

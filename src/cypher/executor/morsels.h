@@ -46,6 +46,8 @@ class Morsels {
  public:
   // How many morsels the pipeline that ends in `top` is worth; 1 if it is small or no pipeline.
   static uint64_t worth(Executor& executor, const PlanNode& top);
+  // Whether some pipeline of a plan is worth several of the usual size.
+  static bool any_in(const PlanNode& root, const graph::GraphView& view);
   // Null unless it is worth several, and runs once for the whole statement.
   static std::unique_ptr<Morsels> of(Executor& executor, const PlanNode& top, const Argument& argument);
 

@@ -16,7 +16,7 @@ constexpr uint64_t kMaxBytesAhead = uint64_t{16} << 20;
 void PipelineReader::open(Operator& input, const Argument& argument) {
   input_ = &input;
   team_ = nullptr;
-  const env::Processors* processors = executor_.context().options().processors;
+  const env::Processors* processors = Team::processors_of(executor_.context());
   const bool has_help = processors != nullptr && processors->threads_per_loop() > 1;
   morsels_ = has_help ? Morsels::of(executor_, plan_, argument) : nullptr;
   if (morsels_ == nullptr) return input.open(argument);

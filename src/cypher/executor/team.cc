@@ -6,14 +6,10 @@
 
 namespace graft::cypher {
 
-namespace {
-
-// A run that others wait for has to end before a helper could begin.
-env::Processors* processors_of(const QueryContext& context) {
-  return context.options().brief ? nullptr : context.options().processors;
+// A run that others wait for has to end before a helper could begin. Only one thread may read a transaction's state.
+env::Processors* Team::processors_of(const QueryContext& context) {
+  return context.options().brief || !context.reads_one_version() ? nullptr : context.options().processors;
 }
-
-}  // namespace
 
 Team::Team(Executor& statement, const PlanNode& plan)
     : statement_(statement), plan_(plan), begun_(statement.context().monotonic()) {

@@ -15,6 +15,7 @@ class Team {
  public:
   // plan: PROFILE counts the helpers' time for it, as far as no other operator has spent it.
   Team(Executor& statement, const PlanNode& plan);
+  static env::Processors* processors_of(const QueryContext& context);  // null: no helper may work for the statement
   size_t size() const { return members_.size(); }
 
   // An env::ParallelLoop. PROFILE counts only the work on items that consume() accepts.

@@ -323,4 +323,18 @@ bool conflicts(const ReadSet& read, const WriteSet& written) {
   return false;
 }
 
+void ReadSet::read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key) {
+  for (size_t i = 0; i < ids.size();) {
+    const uint64_t id = ids[i++], first = id & ~kInWord;
+    if (id == kNoId) continue;
+    read_property(id, relationship, key);
+    uint64_t others = 0;
+    for (; i < ids.size() && (ids[i] & ~kInWord) == first; ++i) others |= uint64_t{1} << (ids[i] & kInWord);
+    if (others == 0) continue;
+    const uint64_t word =
+        key == kNoToken ? entity_term(kAllProperties, id, relationship) : entity_term(kProperty, id, relationship, key);
+    terms_.add_word(word >> TermSet::kWordBits, others);
+  }
+}
+
 }  // namespace graft::graph

@@ -101,6 +101,8 @@ class ReadSet {
   size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
   size_t heap_bytes() const;
   const Outline& outline() const { return outline_; }
+  // As read_property() of one key for each id but kNoId. Ids that follow one another take one step for a word.
+  void read_properties(std::span<const uint64_t> ids, bool relationship, PropertyKeyId key);
 
  private:
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);

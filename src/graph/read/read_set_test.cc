@@ -196,6 +196,20 @@ struct SameItems {
   WriteSet written;
 };
 
+TEST(ReadProperties, RecordsExactlyItsEntities) {
+  std::vector<uint64_t> ids = {700, kNoId, 3, 5, 3};
+  for (uint64_t id = 60; id < 300; id += id % 7 == 0 ? 2 : 1) ids.push_back(id);
+  ReadSet read;
+  read.read_properties(ids, false, 4);
+  for (uint64_t id = 0; id < 800; ++id) {
+    WriteSet same_key, other_key;
+    same_key.write_property(id, false, 4);
+    other_key.write_property(id, false, 5);
+    EXPECT_EQ(conflicts(read, same_key), std::ranges::count(ids, id) > 0) << id;
+    EXPECT_FALSE(conflicts(read, other_key)) << id;
+  }
+}
+
 TEST(CrowdedTerms, MissNoConflict) {
   for (const size_t others_read : {size_t{0}, TermSet::kCrowdedWords}) {
     for (const size_t others_written : {size_t{0}, TermSet::kCrowdedWords}) {

@@ -177,10 +177,10 @@ void prefetch_next(const ColumnReader& column, std::span<const uint64_t> ids, si
 
 void GraphView::node_property_batch(std::span<const NodeId> ids, PropertyKeyId key, std::span<Value> out) const {
   if (restriction_ != nullptr) return restriction_->property_batch(EntityKind::kNode, ids, key, out);
+  record_property_reads(EntityKind::kNode, ids, key);
   ColumnReader column(reader_, meta_->generation, EntityKind::kNode, std::min(key, kMaxPropertyKeys));
   for (size_t i = 0; i < ids.size(); ++i) {
     prefetch_next(column, ids, i);
-    if (read_set_ != nullptr && ids[i] != kNoId) read_set_->read_property(ids[i], false, key);
     out[i] = ids[i] > kMaxEntityId || key >= kMaxPropertyKeys ? Value() : column.get(ids[i]);
   }
 }
@@ -188,10 +188,10 @@ void GraphView::node_property_batch(std::span<const NodeId> ids, PropertyKeyId k
 void GraphView::relationship_property_batch(std::span<const RelationshipId> ids, PropertyKeyId key,
                                             std::span<Value> out) const {
   if (restriction_ != nullptr) return restriction_->property_batch(EntityKind::kRelationship, ids, key, out);
+  record_property_reads(EntityKind::kRelationship, ids, key);
   ColumnReader column(reader_, meta_->generation, EntityKind::kRelationship, std::min(key, kMaxPropertyKeys));
   for (size_t i = 0; i < ids.size(); ++i) {
     prefetch_next(column, ids, i);
-    if (read_set_ != nullptr && ids[i] != kNoId) read_set_->read_property(ids[i], true, key);
     out[i] = ids[i] > kMaxEntityId || key >= kMaxPropertyKeys ? Value() : column.get(ids[i]);
   }
 }
@@ -248,10 +248,7 @@ void GraphView::record_index_read(IndexId index) const {
 }
 
 void GraphView::record_property_reads(EntityKind kind, std::span<const uint64_t> ids, PropertyKeyId key) const {
-  if (read_set_ == nullptr) return;
-  for (const uint64_t id : ids) {
-    if (id != kNoId) read_set_->read_property(id, kind == EntityKind::kRelationship, key);
-  }
+  if (read_set_ != nullptr) read_set_->read_properties(ids, kind == EntityKind::kRelationship, key);
 }
 
 void GraphView::write_pending() const {

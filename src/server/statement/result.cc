@@ -154,6 +154,8 @@ Status StatementResult::produce_batch(size_t max_rows) {
   GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
   if (view_->pin_cancelled()) return graph::lost_pin(*view_);  // the entities in the rows are read only now
   had_rows_ |= batch.rows() > 0;
+  told_->rows_produced += batch.rows();
+  told_->all_produced = ended;
   if (ended) {
     if (prepared_->mode() == cypher::QueryMode::kProfile) plan_ = execution_->profile();
     abandon();

@@ -17,6 +17,9 @@ namespace graft::server {
 struct Told {
   RowDigest rows;
   bool ended = false;  // the end of the result was reported
+  // How far the statement has run, which may be further.
+  uint64_t rows_produced = 0;
+  bool all_produced = false;
 };
 
 // Used by one thread at a time: a worker while it runs, otherwise the io role.

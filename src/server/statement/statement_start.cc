@@ -151,6 +151,7 @@ Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& fac
   const bool may_wait = facts.may_restart && !setting_.database->is_past();
   if (may_wait && started_.change_wait == nullptr && prepared_->effects().has(Effect::kFollowsChanges))
     started_.change_wait = std::make_shared<cypher::ChangeWait>();
+  view = view_for_read(std::move(view));
   GRAFT_TRY_ASSIGN(result_, StatementResult::read(setting_, started_, prepared_, std::move(view), facts.role));
   return result_ != nullptr;
 }

@@ -62,6 +62,8 @@ class StatementStart {
   // The setting's database, unrestricted.
   virtual PastVersions::View present() const = 0;
   virtual Result<PastVersions::View> past();
+  // What a read runs on: the view that it was planned with, or another one of the same graph.
+  virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
   // Called last, with result_ of a read, or call_, or neither for a write.
   virtual Status run_in_transaction() { return {}; }
 

@@ -15,6 +15,7 @@
 #include "server/bolt/messages.h"
 #include "server/statement/statement_start.h"
 #include "server/transaction/transaction_history.h"
+#include "server/transaction/unrecorded_reads.h"
 
 namespace graft::server {
 
@@ -63,7 +64,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   struct Graph {
     std::unique_ptr<replication::ExplicitTransaction> writer;  // on the leader, access mode WRITE
     std::shared_ptr<const graph::GraphView> reader;            // otherwise: a pinned version
-    PastVersions::View past;  // read in place of either, once a statement has needed it
+    PastVersions::View past;     // read in place of either, once a statement has needed it
+    UnrecordedReads unrecorded;  // of the writer
     const graph::GraphView& present() const { return writer != nullptr ? writer->graph().view() : *reader; }
   };
 

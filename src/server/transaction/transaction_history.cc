@@ -10,20 +10,20 @@ namespace {
 constexpr size_t kEntryBytes = 512;  // about what an entry takes beside its text and parameters
 constexpr size_t kFreeBytes = size_t{64} << 10;
 
-size_t bytes_of(const Statement& statement) {
+Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
+
+}  // namespace
+
+size_t kept_bytes(const Statement& statement) {
   size_t bytes = kEntryBytes + statement.text.size() + statement.sources->bytes();
   for (const auto& [name, value] : statement.parameters) bytes += name.size() + sizeof(value) + value.heap_bytes();
   return bytes;
 }
 
-Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
-
-}  // namespace
-
 void TransactionHistory::add(std::shared_ptr<const Statement> statement, const StatementResult& result,
                              env::Duration took) {
   if (!complete_) return;
-  bytes_ += bytes_of(*statement);
+  bytes_ += kept_bytes(*statement);
   took_ += took;
   changes_records_ |= result.prepared()->effects().changes_records();
   complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&

@@ -48,4 +48,7 @@ class TransactionHistory final : public replication::ClientWrite {
   bool changes_records_ = false;
 };
 
+// About the memory that it takes to keep a statement, which has its sources, for another run.
+size_t kept_bytes(const Statement& statement);
+
 }  // namespace graft::server

@@ -126,6 +126,14 @@ void ClientTransaction::Step::renew_version(Freshness needed, Done done) {
 
 // ---- running ----
 
+PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View planned) {
+  const Graph& graph = *transaction_->graph_;
+  unrecorded_ = graph.writer != nullptr && !setting_.database->is_past() && !graph.writer->graph().has_changes() &&
+                prepared_->is_large_pure_read(*planned) && graph.unrecorded.has_room_for(*statement_, *prepared_);
+  if (!unrecorded_) return planned;
+  return visible_part(std::make_shared<graph::GraphView>(planned->version().in(planned->database())), setting_);
+}
+
 Status ClientTransaction::Step::run_in_transaction() {
   ClientTransaction& tx = *transaction_;
   if (prepared_->mode() == cypher::QueryMode::kExplain) return {};
@@ -158,6 +166,7 @@ Status ClientTransaction::Step::run_write() {
   if (tx.graph_->writer == nullptr) return not_leader_error(services_.replica);
   // Open results must not see this write.
   for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
+  GRAFT_TRY(tx.graph_->unrecorded.record(tx.graph_->writer->graph(), *statement_));
   return result_->run_write(*statement_, tx.graph_->writer->graph(), &tx.changes_);
 }
 
@@ -195,6 +204,7 @@ void ClientTransaction::Step::opened() {
   record({});
   if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_)
     tx.history_->add(statement_, *result_, took_);
+  if (unrecorded_) tx.graph_->unrecorded.add(setting_, statement_, *result_);
   tx.results_[number] = std::move(result_);
   tx.set_idle(true);
   done_(number);

@@ -22,6 +22,7 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   Status check_own_version(std::string_view used) const override;
   PastVersions::View present() const override;
   Result<PastVersions::View> past() override;
+  PastVersions::View view_for_read(PastVersions::View planned) override;
   Status run_in_transaction() override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
   void renew_version(Freshness needed, Done done) override;
@@ -46,6 +47,7 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   env::Duration attempted_at_{0}, took_{0};
   replication::Claim claim_ = replication::Claim::kFirm;  // kStale without a result: it has yet to run
   int reruns_ = 0;
+  bool unrecorded_ = false;  // result_ is one of the UnrecordedReads
 };
 
 }  // namespace graft::server
