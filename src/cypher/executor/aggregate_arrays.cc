@@ -240,6 +240,7 @@ std::unique_ptr<AggregateStates> make_array_states(const FunctionInfo* function)
     case AggregateKind::kMin: return std::make_unique<ExtremeStates<-1>>();
     case AggregateKind::kMax: return std::make_unique<ExtremeStates<1>>();
     case AggregateKind::kObject:
+    case AggregateKind::kCollect:
     case AggregateKind::kAllValues: break;
   }
   return nullptr;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cypher/executor/group_table.h"
+#include "cypher/executor/pair_set.h"
 #include "cypher/expression/batch.h"
 
 namespace graft::cypher {
@@ -46,8 +47,11 @@ class KeptRows final : public AggregateStates {
   void detach() override { memory_ = nullptr; }
   size_t bytes_per_group() const override { return 0; }
   void grow(uint32_t) override {}
-  void add(const AggregatedRows& rows) override {
-    memory_->charge(rows.count * (sizeof(uint32_t) + rows.arguments.size() * sizeof(uint64_t)));
+  void add(const AggregatedRows& rows) override { add_numbered(rows, nullptr); }
+  // numbers: one for each row, to be kept with it; or null in all calls.
+  void add_numbered(const AggregatedRows& rows, const uint32_t* numbers) {
+    memory_->charge(rows.count *
+                    (sizeof(uint32_t) * (numbers == nullptr ? 1 : 2) + rows.arguments.size() * sizeof(uint64_t)));
     if (parts_.empty() || parts_.back().groups.size() + rows.count > kMaxBatchRows) parts_.emplace_back();
     Part& part = parts_.back();
     const auto before = static_cast<uint32_t>(part.groups.size());
@@ -55,21 +59,29 @@ class KeptRows final : public AggregateStates {
     for (size_t a = 0; a < part.arguments.size(); ++a)
       part.arguments[a].append_range(rows.arguments[a], 0, rows.count, before);
     if (rows.weights != nullptr) part.weights.insert(part.weights.end(), rows.weights, rows.weights + rows.count);
+    if (numbers != nullptr) part.numbers.insert(part.numbers.end(), numbers, numbers + rows.count);
     part.groups.resize(before + rows.count);
     if (rows.groups != nullptr) std::copy_n(rows.groups, rows.count, part.groups.begin() + before);
   }
   Value finish(uint32_t) override { return {}; }
   void merge_into(AggregateStates& total, const uint32_t* groups) override {
+    replay(groups, [&](const AggregatedRows& rows, std::span<uint32_t>) { total.add(rows); });
+  }
+  // Calls add(rows, numbers) for all rows, once. groups: as for merge_into().
+  template <class Add>
+  void replay(const uint32_t* groups, const Add& add) {
     for (Part& part : parts_) {
       for (uint32_t& group : part.groups) group = groups == nullptr ? 0 : groups[group];
-      total.add({static_cast<uint32_t>(part.groups.size()), groups == nullptr ? nullptr : part.groups.data(),
-                 part.weights.empty() ? nullptr : part.weights.data(), part.arguments});
+      add({static_cast<uint32_t>(part.groups.size()), groups == nullptr ? nullptr : part.groups.data(),
+           part.weights.empty() ? nullptr : part.weights.data(), part.arguments},
+          part.numbers);
+      part = Part();
     }
   }
 
  private:
   struct Part {
-    std::vector<uint32_t> groups;
+    std::vector<uint32_t> groups, numbers;
     std::vector<uint64_t> weights;
     std::vector<Column> arguments;
   };
@@ -77,65 +89,130 @@ class KeptRows final : public AggregateStates {
   std::unique_ptr<MemoryAccount> memory_;
 };
 
-// Passes on the first row of each group and value.
-class DistinctStates final : public AggregateStates {
+// Finds the first row of each group and value, unless the value is null.
+class FirstRows {
  public:
-  DistinctStates(QueryContext& context, std::unique_ptr<AggregateStates> states)
-      : seen_(std::make_unique<GroupTable>(context)), states_(std::move(states)) {}
-  size_t bytes_per_group() const override { return states_->bytes_per_group(); }
-  void grow(uint32_t groups) override { states_->grow(groups); }
+  explicit FirstRows(QueryContext& context) : values_(context), pairs_(context) {}
+  GroupTable& values() { return values_; }
+  DistinctCounts counts() const { return {values_.size(), pairs_seen_}; }
 
-  void add(const AggregatedRows& rows) override {
-    uint32_t next_new = seen_->size();
-    number_pairs(rows);
+  // The numbers of these values in values(). Valid until the next call.
+  std::span<uint32_t> number(const Column& values, uint32_t count) {
+    numbers_.resize(count);
+    values_.find_or_add({&values, 1}, count, numbers_.data());
+    return numbers_;
+  }
+
+  // The first ones among these rows, valid until the next call. The numbers of their values move to the front.
+  AggregatedRows choose(const AggregatedRows& rows, std::span<uint32_t> numbers) {
+    mark_new(rows, numbers);
     const Column& values = rows.arguments[0];
     const bool has_nulls = values.form() == Column::Form::kValues || values.has_ids() || !values.nulls().empty();
-    if (!has_nulls && seen_->size() - next_new == rows.count)
-      return states_->add({rows.count, rows.groups, nullptr, rows.arguments});
     rows_.resize(rows.count);
-    size_t kept = 0;
+    uint32_t kept = 0;
     for (uint32_t i = 0; i < rows.count; ++i) {
-      const uint32_t is_new = numbers_[i] == next_new ? 1 : 0;
-      next_new += is_new;
+      pairs_seen_ += is_new_[i];
       rows_[kept] = i;
-      kept += has_nulls && values.is_null(i) ? 0 : is_new;
+      kept += has_nulls && values.is_null(i) ? 0 : is_new_[i];
     }
-    if (kept == 0) return;
+    if (kept == rows.count) return {rows.count, rows.groups, nullptr, rows.arguments};
     rows_.resize(kept);
     groups_.resize(kept);
-    for (size_t i = 0; i < kept; ++i) groups_[i] = rows.group(rows_[i]);
+    for (uint32_t i = 0; i < kept; ++i) {
+      groups_[i] = rows.group(rows_[i]);
+      numbers[i] = numbers[rows_[i]];
+    }
     columns_.resize(rows.arguments.size());
     for (size_t a = 0; a < columns_.size(); ++a) {
       columns_[a].clear();
       columns_[a].append(rows.arguments[a], rows_, 0);
     }
-    states_->add(
-        {static_cast<uint32_t>(rows_.size()), rows.groups == nullptr ? nullptr : groups_.data(), nullptr, columns_});
+    return {kept, rows.groups == nullptr ? nullptr : groups_.data(), nullptr, columns_};
   }
-
-  Value finish(uint32_t group) override { return states_->finish(group); }
-  uint32_t distinct_values() const override { return seen_->size(); }
-  void reserve_distinct(size_t values) override { seen_->reserve(values); }
-  void detach() override {
-    seen_ = nullptr;
-    states_->detach();
-  }
-  void merge_into(AggregateStates& total, const uint32_t* groups) override { states_->merge_into(total, groups); }
 
  private:
-  void number_pairs(const AggregatedRows& rows) {
-    numbers_.resize(rows.count);
-    if (rows.groups == nullptr) return seen_->find_or_add(rows.arguments.first(1), rows.count, numbers_.data());
-    columns_.resize(2);
-    std::copy_n(rows.groups, rows.count, columns_[0].set_words(Column::Form::kIntegers, rows.count));
-    columns_[1] = rows.arguments[0];
-    seen_->find_or_add(columns_, rows.count, numbers_.data());
+  void mark_new(const AggregatedRows& rows, std::span<const uint32_t> numbers) {
+    is_new_.resize(rows.count);
+    if (rows.groups != nullptr)
+      return pairs_.add(rows.groups, numbers.data(), rows.count, values_.size(), is_new_.data());
+    // In the only group a value is new if it has a higher number than all before.
+    uint32_t unseen = unseen_;
+    for (uint32_t i = 0; i < rows.count; ++i) {
+      is_new_[i] = numbers[i] >= unseen ? 1 : 0;
+      unseen = std::max(unseen, numbers[i] + 1);
+    }
+    unseen_ = unseen;
   }
 
-  std::unique_ptr<GroupTable> seen_;
-  std::unique_ptr<AggregateStates> states_;
+  GroupTable values_;
+  PairSet pairs_;
+  uint32_t unseen_ = 0;
+  uint64_t pairs_seen_ = 0;
   std::vector<uint32_t> numbers_, rows_, groups_;
+  std::vector<uint8_t> is_new_;
   std::vector<Column> columns_;
+};
+
+// Passes on the first row of each group and value.
+class DistinctStates final : public AggregateStates {
+ public:
+  DistinctStates(QueryContext& context, std::unique_ptr<AggregateStates> states)
+      : first_(context), states_(std::move(states)) {}
+  size_t bytes_per_group() const override { return states_->bytes_per_group(); }
+  void grow(uint32_t groups) override { states_->grow(groups); }
+  void add(const AggregatedRows& rows) override { add_numbered(rows, first_.number(rows.arguments[0], rows.count)); }
+  Value finish(uint32_t group) override { return states_->finish(group); }
+  DistinctCounts distinct_counts() const override { return first_.counts(); }
+  void reserve_distinct(size_t values) override { first_.values().reserve(values); }
+  void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
+
+  // values: by the numbers that are kept with the rows.
+  void add_morsel(KeptRows& kept, const Column& values, const uint32_t* groups) {
+    const std::span<const uint32_t> own_numbers = first_.number(values, values.size());
+    kept.replay(groups, [&](const AggregatedRows& rows, std::span<uint32_t> numbers) {
+      for (uint32_t& number : numbers) number = own_numbers[number];
+      add_numbered(rows, numbers);
+    });
+  }
+
+ private:
+  void add_numbered(const AggregatedRows& rows, std::span<uint32_t> numbers) {
+    if (const AggregatedRows first = first_.choose(rows, numbers); first.count > 0) states_->add(first);
+  }
+
+  FirstRows first_;
+  std::unique_ptr<AggregateStates> states_;
+};
+
+// The rows of a morsel for DistinctStates, with numbers for their values. The rows keep their own values too: of 1 and
+// 1.0, which have one number, each group takes the one that it sees first.
+class NumberedRows final : public AggregateStates {
+ public:
+  NumberedRows(QueryContext& context, bool drops_repeats)
+      : first_(std::make_unique<FirstRows>(context)), kept_(context), drops_repeats_(drops_repeats) {}
+  size_t bytes_per_group() const override { return 0; }
+  void grow(uint32_t) override {}
+  void add(const AggregatedRows& rows) override {
+    const std::span<uint32_t> numbers = first_->number(rows.arguments[0], rows.count);
+    const AggregatedRows kept = drops_repeats_ ? first_->choose(rows, numbers)
+                                               : AggregatedRows{rows.count, rows.groups, nullptr, rows.arguments};
+    if (kept.count > 0) kept_.add_numbered(kept, numbers.data());
+  }
+  Value finish(uint32_t) override { return {}; }
+  void detach() override {
+    values_ = first_->values().take_keys();
+    first_ = nullptr;
+    kept_.detach();
+  }
+  void merge_into(AggregateStates& total, const uint32_t* groups) override {
+    if (!values_.empty()) static_cast<DistinctStates&>(total).add_morsel(kept_, values_[0], groups);
+  }
+
+ private:
+  std::unique_ptr<FirstRows> first_;
+  KeptRows kept_;
+  std::vector<Column> values_;  // after detach(): one column, or none if there were no rows
+  const bool drops_repeats_;
 };
 
 }  // namespace
@@ -146,14 +223,16 @@ bool AggregateCall::works_in_parts() const {
 
 std::unique_ptr<AggregateStates> AggregateCall::make_states(QueryContext& context) const {
   std::unique_ptr<AggregateStates> states = make_array_states(function);
+  if (states == nullptr && function->aggregate == AggregateKind::kCollect) states = make_list_states(context);
   if (states == nullptr) states = std::make_unique<ObjectStates>(context, *function);
   return distinct ? std::make_unique<DistinctStates>(context, std::move(states)) : std::move(states);
 }
 
-std::unique_ptr<AggregateStates> AggregateCall::make_partial_states(QueryContext& context, bool reduce) const {
+std::unique_ptr<AggregateStates> AggregateCall::make_partial_states(QueryContext& context, DistinctWork work) const {
+  if (distinct && work != DistinctWork::kNone)
+    return std::make_unique<NumberedRows>(context, work == DistinctWork::kDropRepeats);
   std::unique_ptr<AggregateStates> states = distinct ? nullptr : make_array_states(function);
-  if (states == nullptr) states = std::make_unique<KeptRows>(context);
-  return distinct && reduce ? std::make_unique<DistinctStates>(context, std::move(states)) : std::move(states);
+  return states != nullptr ? std::move(states) : std::make_unique<KeptRows>(context);
 }
 
 }  // namespace graft::cypher

@@ -21,6 +21,18 @@ struct AggregatedRows {
   int64_t weight(uint32_t row) const { return weights == nullptr ? 1 : static_cast<int64_t>(weights[row]); }
 };
 
+// With DISTINCT: how many different values there have been, and how many different pairs of group and value.
+struct DistinctCounts {
+  uint64_t values = 0, pairs = 0;
+};
+
+// What a morsel does for DISTINCT, so that less is left for the one thread that merges.
+enum class DistinctWork : uint8_t {
+  kNone,
+  kNumberValues,  // each value is then looked up once, and not for each row
+  kDropRepeats,   // that too
+};
+
 // Throws QueryError.
 class AggregateStates {
  public:
@@ -28,10 +40,9 @@ class AggregateStates {
   virtual size_t bytes_per_group() const = 0;
   virtual void grow(uint32_t groups) = 0;
   virtual void add(const AggregatedRows& rows) = 0;
-  virtual graph::Value finish(uint32_t group) = 0;
+  virtual graph::Value finish(uint32_t group) = 0;  // after all add(), once for each group, in their order
 
-  // With DISTINCT: how many different values all groups have had; and room for so many.
-  virtual uint32_t distinct_values() const { return 0; }
+  virtual DistinctCounts distinct_counts() const { return {}; }
   virtual void reserve_distinct(size_t /*values*/) {}
 
   // For the states of a morsel. After detach() they use no context, and may go to another thread.
@@ -47,11 +58,11 @@ struct AggregateCall {
   // Whether the states of a morsel take no more memory than its rows would add to the total.
   bool works_in_parts() const;
   std::unique_ptr<AggregateStates> make_states(QueryContext& context) const;
-  // reduce: false if a morsel has too few equal values for that to pay.
-  std::unique_ptr<AggregateStates> make_partial_states(QueryContext& context, bool reduce) const;
+  std::unique_ptr<AggregateStates> make_partial_states(QueryContext& context, DistinctWork work) const;
 };
 
 // count, sum, avg, min and max, whose states are arrays; null for other functions. In aggregate_arrays.cc.
 std::unique_ptr<AggregateStates> make_array_states(const FunctionInfo* function);
+std::unique_ptr<AggregateStates> make_list_states(QueryContext& context);  // collect, in aggregate_lists.cc
 
 }  // namespace graft::cypher

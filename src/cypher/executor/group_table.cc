@@ -202,12 +202,12 @@ void GroupTable::find_or_add(Keys keys, uint32_t count, uint32_t* groups) {
 inline size_t GroupTable::add_key(Keys keys, uint32_t row, bool plain) {
   size_t bytes = 0;
   for (size_t k = 0; k < keys.size(); ++k) {
-    if (plain) keys_[k].push_word(keys[k].words()[row]);
+    if (plain) keys_[k].push_word(keys[k], row);
     else keys_[k].append_repeated(keys[k], row, 1, size_);
     if (keys_[k].form() == Column::Form::kStrings) {
       outlines_[k].resize(size_);  // the column may have been unset
       outlines_[k].push_back(outline_of(graph::word_string(keys_[k].words()[size_])));
-      bytes += sizeof(Outline);
+      bytes += sizeof(Outline) + (keys[k].owns_text() ? graph::word_string(keys_[k].words()[size_]).size() : 0);
     }
     if (keys_[k].form() == Column::Form::kValues) bytes += sizeof(uint64_t) + held_.add(keys_[k].values().back());
   }

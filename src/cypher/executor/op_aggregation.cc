@@ -44,7 +44,7 @@ class AggregationOperator final : public PipelineBreaker {
     std::vector<EvaluatorPtr> arguments;
     std::vector<Column> values;  // by argument, for the current rows
     std::unique_ptr<AggregateStates> states;
-    bool reduces = true;  // parts drop their own duplicates
+    DistinctWork work = DistinctWork::kNone;  // of parts
   };
   struct Groups final : Partial {
     uint32_t count = 0;
@@ -160,9 +160,11 @@ class AggregationOperator final : public PipelineBreaker {
     reduces_groups_ = repeats(count_);
     if (!reduces_groups_ && !grouping_.empty()) table_.reserve(expected_keys(count_, morsels));
     for (Aggregation& a : aggregations_) {
-      const uint32_t values = a.states->distinct_values();
-      a.reduces = repeats(values);
-      if (a.reduces) most = std::max<uint64_t>(most, values);
+      const auto [values, pairs] = a.states->distinct_counts();
+      a.work = reduces_groups_ && repeats(pairs) ? DistinctWork::kDropRepeats
+               : repeats(values)                 ? DistinctWork::kNumberValues
+                                                 : DistinctWork::kNone;
+      if (a.work != DistinctWork::kNone) most = std::max(most, a.work == DistinctWork::kDropRepeats ? pairs : values);
       else a.states->reserve_distinct(expected_keys(values, morsels));
     }
     if (!reduces_groups_ || rows_added_ == 0) return 1;
@@ -181,7 +183,7 @@ class AggregationOperator final : public PipelineBreaker {
     const auto& planned = static_cast<const AggregationOperator&>(statements);
     reduces_groups_ = planned.reduces_groups_;
     for (size_t a = 0; a < aggregations_.size(); ++a)
-      aggregations_[a].states = aggregations_[a].call.make_partial_states(context(), planned.aggregations_[a].reduces);
+      aggregations_[a].states = aggregations_[a].call.make_partial_states(context(), planned.aggregations_[a].work);
     if (grouping_.empty()) grow(1);
   }
 

@@ -25,6 +25,9 @@ constexpr const char* kGraph[] = {
          big: [9223372036854775807, -9223372036854775808, 9007199254740993, 3037000500, 0][k % 5],
          odd: [0.0 / 0.0, 1.0 / 0.0, -1.0 / 0.0, -0.0, 0.0, 9007199254740992.0, 2.0][k % 7],
          late: CASE WHEN k < 512 THEN k % 4 ELSE k % 4 * 1.0 END, mixed: [1, 1.0, 'ab', true, null, [1], 2.5][k % 7],
+         u: ['Straße', ' ÉCOLE İ\u2003', '\tMixed Case @AZ[`az{ ', 'a😀b,ab,,ΟΔΟΣ', 'aaa', ',', 'abababab'][k % 7] + k % 2,
+         digits: ['12', '-7', '+3', '2.5', ' 4', 'x', '', '1e3', null, '9223372036854775807'][k % 10],
+         cents: (k * 37 % 2001 - 1000) / 200.0, wide: reduce(t = '', x IN range(1, 20 + k % 9) | t + 'Abcdeföghi'),
          long: CASE WHEN k % 300 = 299 THEN reduce(t = 'ab', x IN range(1, 10) | t + t) ELSE 'ab' + k % 3 END}))",
     "MATCH (n:A) WHERE n.k % 10 = 3 SET n:B",
     "MATCH (n:A) WHERE n.k % 50 = 7 SET n:Hidden",
@@ -75,35 +78,75 @@ class RandomAnalytics {
   std::string where() { return below(3) == 0 ? "" : " WHERE " + condition(2); }
 
   std::string number(int depth) {
-    const uint32_t kind = depth == 0 ? below(3) : below(8);
+    const uint32_t kind = depth == 0 ? below(3) : below(10);
+    if (kind >= 8) return number_function(depth - 1);
     if (kind == 0) return one_of({"0", "1", "-3", "2.5", "7", "null", "$n"});
     if (kind < 3) return node() + "." + one_of({"i", "f", "i", "f", "k", "ni", "nf", "late", "odd", "big", "none"});
     if (kind == 3) return "CASE WHEN " + condition(depth - 1) + " THEN " + number(0) + one_of({"", " ELSE 1"}) + " END";
     if (kind == 4)
       return one_of({"coalesce(" + number(0) + ", ", "abs(", "-(", "toInteger("}) + number(depth - 1) + ")";
-    return "(" + number(depth - 1) + one_of({" + ", " - ", " * ", " * ", " / ", " % "}) + number(depth - 1) + ")";
+    return "(" + number(depth - 1) + one_of({" + ", " - ", " * ", " * ", " / ", " % ", " ^ "}) + number(depth - 1) +
+           ")";
+  }
+  std::string number_function(int depth) {
+    switch (below(6)) {
+      case 0: return "size(" + text(depth) + ")";
+      case 1:
+        return one_of({"toInteger(", "toFloat(", "toIntegerOrNull("}) + (below(2) == 0 ? node() + ".digits" : any(0)) +
+               ")";
+      case 2: return "round(" + (below(2) == 0 ? node() + ".cents" : number(depth)) + ", " + count() + ")";
+      case 3: return node() + ".d." + one_of({"year", "month", "day", "week", "dayOfWeek", "quarterDay", "hour"});
+      default:
+        return one_of({"floor(", "ceil(", "round(", "sqrt(", "sign(", "log(", "exp(", "toFloat(", "abs("}) +
+               number(depth) + ")";
+    }
+  }
+  std::string count() { return one_of({"0", "1", "2", "2", "3", "9", "$n", node() + ".ni", node() + ".i"}); }
+  std::string text_function(int depth) {
+    const std::string part = one_of({"'ab'", "'a'", "'aa'", "','", "'ö'", "'1'", "''", node() + ".ns"});
+    switch (below(8)) {
+      case 0: return one_of({"left(", "right(", "substring("}) + text(depth) + ", " + count() + ")";
+      case 1: return "substring(" + text(depth) + ", " + count() + ", " + count() + ")";
+      case 2: return "replace(" + text(depth) + ", " + part + ", " + text(0) + ")";
+      case 3: return "split(" + text(depth) + ", " + part + ")[" + one_of({"0", "1", "2", "-1", "-3", "$n"}) + "]";
+      case 4: return "toString(" + any(depth) + ")";
+      case 5:
+        return one_of({"(" + text(depth) + " + " + number(0), "(" + number(0) + " + " + text(depth),
+                       "(" + text(depth) + " || " + text(depth)}) +
+               ")";
+      default:
+        return one_of({"toLower(", "toUpper(", "toLower(", "toUpper(", "trim(", "lTrim(", "rTrim(", "reverse("}) +
+               text(depth) + ")";
+    }
   }
   std::string text(int depth) {
-    const uint32_t kind = depth == 0 ? below(3) : below(6);
+    const uint32_t kind = depth == 0 ? below(3) : below(12);
+    if (kind >= 6) return text_function(depth - 1);
     if (kind == 0) return one_of({"''", "'ab'", "'w1'", "'1'", "$s"});
-    if (kind < 3) return node() + "." + one_of({"s", "s", "ns", "long"});
+    if (kind < 3) return node() + "." + one_of({"s", "s", "ns", "long", "u", "u", "wide"});
     if (kind == 3)
       return "CASE " + any(0) + " WHEN " + any(0) + " THEN " + text(0) + " WHEN 1 THEN 'one' ELSE " + any(0) + " END";
-    return kind == 4 ? "coalesce(" + text(0) + ", " + text(0) + ")" : "(" + text(0) + " + " + text(0) + ")";
+    return kind == 4 ? "coalesce(" + text(depth - 1) + ", " + text(depth - 1) + ")"
+                     : "(" + text(0) + " + " + text(0) + ")";
   }
   std::string any(int depth) {
-    const uint32_t kind = below(7);
+    const uint32_t kind = below(depth == 0 ? 7 : 8);
+    if (kind == 7) return below(2) == 0 ? "[" + any(depth - 1) + ", 1]" : "{v: " + any(depth - 1) + "}";
     if (kind < 3) return number(depth);
     if (kind < 5) return text(depth);
     return kind == 5 || depth == 0 ? node() + one_of({".b", ".d", ".mixed", shows_ids_ ? "" : ".k"})
                                    : "(" + condition(0) + ")";
+  }
+  std::string any_of(const std::string& variable) {
+    nodes_ = {variable};
+    return any(1);
   }
   std::string condition(int depth) {
     const std::string compare = one_of({" = ", " <> ", " < ", " <= ", " > ", " >= "});
     switch (depth == 0 ? below(7) : below(11)) {
       case 0:
       case 1: return number(depth) + compare + number(depth);
-      case 2: return text(0) + one_of({compare, " STARTS WITH ", " ENDS WITH ", " CONTAINS "}) + text(0);
+      case 2: return text(depth) + one_of({compare, " STARTS WITH ", " ENDS WITH ", " CONTAINS "}) + text(0);
       case 3: return any(0) + compare + any(0);
       case 4: return any(0) + one_of({" IS NULL", " IS NOT NULL"});
       case 5: return any(0) + " IN " + one_of({"[1, 2, 3]", "['ab', 'w1']", "[1.0, null]", "[]", "$list"});
@@ -116,7 +159,7 @@ class RandomAnalytics {
 
   // Sums are of small numbers with few binary digits, so that the order of adding does not matter.
   std::string aggregate() {
-    const std::string distinct = below(4) == 0 ? "DISTINCT " : "";
+    const std::string distinct = below(3) == 0 ? "DISTINCT " : "";
     const std::string summed = node() + "." + one_of({"i", "f", "ni", "nf", "late", "k", "i", "f", "big", "mixed"});
     switch (below(8)) {
       case 0: return "count(*)";
@@ -124,12 +167,15 @@ class RandomAnalytics {
       case 2: return "avg(" + distinct + summed + ")";
       case 3:
         return one_of({"stDev(" + summed + ")", "percentileDisc(" + summed + ", 0.3)", "sum(duration({days: a.k}))"});
-      default: return one_of({"count(", "min(", "max(", "collect("}) + distinct + any(1) + ")";
+      default: return one_of({"count(", "min(", "max(", "collect(", "collect("}) + distinct + any(1) + ")";
     }
   }
   std::string ending() {
     const std::string order = " ORDER BY x" + one_of({"", " DESC"}) + one_of({"", ", y", ", y DESC"});
-    switch (below(7)) {
+    switch (below(8)) {
+      case 7:
+        return "WITH " + text(2) + " AS x, a MATCH (a)-[:R]->(c) WITH x, " + any_of("c") + " AS y RETURN y, collect(" +
+               one_of({"", "DISTINCT "}) + "x) AS z";
       case 0: return "RETURN " + aggregate() + " AS x, " + aggregate() + " AS y";
       case 1: return "RETURN " + any(1) + " AS x, " + aggregate() + " AS y" + one_of({"", order});
       case 2: return "RETURN " + any(0) + " AS x, " + any(0) + " AS y, " + aggregate() + " AS z";
@@ -230,6 +276,49 @@ TEST_F(RandomExecution, TypedAndParallelRunsGiveTheRowsOfThePlainOne) {
   EXPECT_GT(processors_.items_helped(), 0u);
 }
 
+// A transaction that is run again compares its answers with those that a version gave.
+TEST_F(RandomExecution, AReadInATransactionGivesTheSameBitsAsOneOfAVersion) {
+  ASSERT_NO_FATAL_FAILURE(create_graph());
+  set_mode(database_, Mode::kThreads, 50);
+  std::vector<std::string> texts = {"MATCH (a:A) RETURN a.i, sum(1.0 / (a.k + 3)), avg(sqrt(a.k))"};
+  for (uint32_t seed = 1; seed <= 150; ++seed) texts.push_back(RandomAnalytics(seed, true).next());
+  const Parameters parameters = {{"n", Value::integer(2)}, {"s", Value::string("abc")}, {"list", Value()}};
+  for (const std::string& text : texts) {
+    const auto of_version = database_.run(text, parameters);
+    const uint64_t helped = processors_.items_helped();
+    database_.begin();
+    const auto in_transaction = database_.run(text, parameters);
+    database_.rollback();
+    EXPECT_EQ(processors_.items_helped(), helped) << text;
+    ASSERT_EQ(in_transaction.ok(), of_version.ok()) << text;
+    if (!of_version.ok()) continue;
+    EXPECT_EQ(rows_of(*in_transaction, true), rows_of(*of_version, true)) << text;
+  }
+}
+
+// The oracle above shares the states of aggregations, so these are compared with list comprehensions.
+TEST_F(RandomExecution, ListsAndDistinctValuesOfGroupsAreThoseOfTheirRows) {
+  ASSERT_TRUE(database_.run("UNWIND range(0, 5999) AS k CREATE (:N {k: k})").ok());
+  for (const char* groups : {"1", "3", "150"}) {
+    for (const char* value : {"k", "k % 7", "k * k % 1009", "'v' + k % 701", "[1, 1.0, null, 'a', 2.0, 2, 3][k % 7]"}) {
+      const std::string of = std::string(" k % ") + groups;
+      const auto wanted = database_.run(
+          "UNWIND range(0, " + std::string(groups) + " - 1) AS g WITH g, [v IN [k IN range(g, 5999, " + groups +
+          ") | " + value +
+          "] WHERE v IS NOT NULL] AS all WITH g, all, reduce(s = [], v IN all | CASE WHEN v IN s THEN s ELSE "
+          "s + v END) AS different RETURN g, all, different, size(different)");
+      ASSERT_TRUE(wanted.ok()) << wanted.error().message;
+      for (const uint64_t morsel_rows : {40, 1500, 100000}) {
+        set_mode(database_, Mode::kThreads, morsel_rows);
+        const auto got = database_.run("MATCH (n:N) WITH n.k AS k WITH" + of + " AS g, " + value +
+                                       " AS v RETURN g, collect(v), collect(DISTINCT v), count(DISTINCT v)");
+        ASSERT_TRUE(got.ok()) << got.error().message;
+        ASSERT_EQ(rows_of(*got, true), rows_of(*wanted, true)) << groups << ", " << value << ", " << morsel_rows;
+      }
+    }
+  }
+}
+
 TEST_F(RandomExecution, PatternsGiveTheSameRowsInMorsels) {
   const uint32_t graphs = test_setting("GRAFT_EXECUTION_QUERIES", 1500U) / 50;
   for (uint32_t seed = 1; seed <= graphs && !HasFailure(); ++seed) {
@@ -271,6 +360,8 @@ TEST_F(RandomExecution, LimitsEndAllThreads) {
   database_.set_limits(std::chrono::minutes(5), uint64_t{8} << 20);
   EXPECT_EQ(database_.run(endless + "x, count(*)").error().code, ErrorCode::kQueryMemory);
   EXPECT_EQ(database_.run(endless + "collect(x)").error().code, ErrorCode::kQueryMemory);
+  for (const char* kept : {"x % 9, collect('v' + x)", "x % 9, count(DISTINCT x / 4)", "toString(x), count(*)"})
+    EXPECT_EQ(database_.run(endless + kept).error().code, ErrorCode::kQueryMemory) << kept;
 }
 
 }  // namespace

@@ -17,6 +17,31 @@ Column::Form form_for(const Value& value) {
 
 }  // namespace
 
+Column& Column::operator=(const Column& other) {
+  if (this == &other) return *this;
+  clear();
+  form_ = other.form_;
+  words_ = other.words_;
+  nulls_ = other.nulls_;
+  values_ = other.values_;
+  if (other.owns_text()) copy_texts(0);
+  return *this;
+}
+
+TextArena& Column::texts() {
+  if (texts_ == nullptr) texts_ = std::make_unique<TextArena>();
+  return *texts_;
+}
+
+void Column::copy_texts(uint32_t first) {
+  TextArena& arena = texts();
+  uint64_t last = 0, copy = 0;  // the rows that come from one follow one another
+  for (uint64_t& word : std::span(words_).subspan(first)) {
+    if (word != last) copy = graph::string_word(arena.copy(graph::word_string(last = word)));
+    word = copy;
+  }
+}
+
 uint64_t Column::unboxed_id(uint32_t row, ValueType type) const {
   const Value value = get(row);
   if (value.is_null()) return graph::kNoId;
@@ -40,6 +65,7 @@ uint64_t* Column::set_words(Form form, size_t size) {
   form_ = form;
   nulls_.clear();
   values_.clear();
+  if (texts_ != nullptr) texts_->clear();
   words_.resize(size);
   return words_.data();
 }
@@ -125,9 +151,11 @@ void Column::scatter(const Column& from, std::span<const uint32_t> rows) {
   if (form_ == Form::kValues) {
     for (uint32_t i = 0; i < rows.size(); ++i) values_[rows[i]] = from.get(i);
   } else if (form_ != Form::kUnset) {
+    const bool copies = from.owns_text();
     for (uint32_t i = 0; i < rows.size(); ++i) {
       const bool null = from.word_is_null(i);
-      set_word(rows[i], null ? 0 : from.words_[i], null);
+      const uint64_t word = null ? 0 : from.words_[i];
+      set_word(rows[i], copies ? graph::string_word(texts().copy(graph::word_string(word))) : word, null);
     }
   }
 }
@@ -154,6 +182,7 @@ void Column::append_rows(const Column& from, uint32_t count, uint32_t size, Rows
       out[i] = in[row];
     else set_word(size + i, 0, true);
   }
+  if (from.owns_text()) copy_texts(size);
 }
 
 void Column::append(const Column& from, std::span<const uint32_t> rows, uint32_t size) {
@@ -166,6 +195,7 @@ void Column::append_range(const Column& from, uint32_t first, uint32_t count, ui
   if (!plain) return append_rows(from, count, size, [first](uint32_t i) { return first + i; });
   form_ = from.form_;
   words_.insert(words_.end(), from.words() + first, from.words() + first + count);
+  if (from.owns_text()) copy_texts(size);
 }
 
 void Column::append_repeated(const Column& from, uint32_t row, uint32_t times, uint32_t size) {

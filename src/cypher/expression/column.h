@@ -2,11 +2,17 @@
 
 // The values of one variable or expression in many rows. Values of one simple type are a plain array of words, over
 // which loops are tight; anything else is boxed. Each operation accepts every form, so the form never changes a result.
+//
+// The text of a string's word either outlives the run (pages, the plan), or was computed and belongs to its column.
+// Such a word is valid only until that column is cleared, so rows go to another column by the methods here, which copy
+// it.
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
+#include "cypher/runtime/text_arena.h"
 #include "graph/read/property_reader.h"
 #include "graph/value/value.h"
 
@@ -20,7 +26,7 @@ class Column {
     kBooleans = static_cast<uint8_t>(graph::ValueType::kBoolean),
     kIntegers = static_cast<uint8_t>(graph::ValueType::kInteger),
     kFloats = static_cast<uint8_t>(graph::ValueType::kFloat),
-    kStrings = static_cast<uint8_t>(graph::ValueType::kString),  // graph::string_word() of text that outlives the run
+    kStrings = static_cast<uint8_t>(graph::ValueType::kString),  // graph::string_word()
     kNodes = static_cast<uint8_t>(graph::ValueType::kNode),
     kRelationships = static_cast<uint8_t>(graph::ValueType::kRelationship),
     kDates = static_cast<uint8_t>(graph::ValueType::kDate),
@@ -28,6 +34,12 @@ class Column {
     kValues = 0xff,
   };
   static Form form_of(graph::ValueType type) { return static_cast<Form>(type); }
+
+  Column() = default;
+  Column(const Column& other) { *this = other; }
+  Column& operator=(const Column& other);
+  Column(Column&&) = default;
+  Column& operator=(Column&&) = default;
 
   Form form() const { return form_; }
   bool has_ids() const { return form_ == Form::kNodes || form_ == Form::kRelationships; }
@@ -38,6 +50,7 @@ class Column {
     words_.clear();
     nulls_.clear();
     values_.clear();
+    if (texts_ != nullptr) texts_->clear();
   }
 
   graph::Value get(uint32_t row) const {
@@ -74,6 +87,13 @@ class Column {
   const std::vector<uint8_t>& nulls() const { return nulls_; }
   std::vector<uint8_t>& nulls() { return nulls_; }
   void push_word(uint64_t word) { words_.push_back(word); }  // only without nulls()
+  // The same for a row of a column of this form.
+  void push_word(const Column& from, uint32_t row) {
+    words_.push_back(from.words_[row]);
+    if (from.owns_text()) copy_texts(size() - 1);
+  }
+  TextArena& texts();  // for computed strings
+  bool owns_text() const { return texts_ != nullptr && form_ == Form::kStrings && !texts_->empty(); }
   // For loops that replace the words in place.
   void reinterpret(Form form) { form_ = form; }
   // Rows that are null in `other`, a column of words of the same size, become null here. Not for ids.
@@ -105,6 +125,7 @@ class Column {
   uint64_t unboxed_id(uint32_t row, graph::ValueType type) const;
   void adopt(Form other);  // changes to a form that can also hold values of the other one
   void set_word(uint32_t row, uint64_t word, bool null);
+  void copy_texts(uint32_t first);  // of the words from this row on
   template <class Rows>
   void append_rows(const Column& from, uint32_t count, uint32_t size, Rows row_at);
 
@@ -112,6 +133,7 @@ class Column {
   std::vector<uint64_t> words_;
   std::vector<uint8_t> nulls_;
   std::vector<graph::Value> values_;
+  std::unique_ptr<TextArena> texts_;  // null: there never were any
 };
 
 // As graph::compare_order and graph::equivalent, without boxing where the forms are equal.

@@ -8,6 +8,7 @@
 #include "cypher/expression/repeated_search.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/temporal.h"
 
 namespace graft::cypher {
 
@@ -36,6 +37,7 @@ class Property final : public Evaluator {
       read_boxed(frame.context, entity, ids, key, &out->set_values());
     } else {
       subject_->eval_rows(frame, rows, out);
+      if (out->form() == Column::Form::kDates && read_date_components(out)) return;
       for (Value& value : out->box()) {
         frame.context.tick();
         value = read(frame, value);
@@ -53,6 +55,15 @@ class Property final : public Evaluator {
     }
     if (subject.type() == ValueType::kMap) return entry(subject.as_map());
     return property_of(frame.context, subject, key_.name());
+  }
+
+  bool read_date_components(Column* dates) const {
+    const DateComponent component = date_component(key_.name());
+    if (component == nullptr) return false;
+    for (uint64_t& word : std::span(dates->words(), dates->size()))
+      word = static_cast<uint64_t>(component(static_cast<int64_t>(word)));
+    dates->reinterpret(Column::Form::kIntegers);
+    return true;
   }
 
   // Successive maps mostly have the key at the same position.
@@ -126,8 +137,7 @@ class EntryTake final : public Evaluator {
 
 class Index final : public Evaluator {
  public:
-  Index(Compiler& compiler, const Expr& e)
-      : subject_(compiler.compile(*e.children[0])), index_(compiler.compile(*e.children[1])) {}
+  Index(EvaluatorPtr subject, EvaluatorPtr index) : subject_(std::move(subject)), index_(std::move(index)) {}
   Value eval(const Frame& frame) override {
     const Value subject = subject_->eval(frame), index = index_->eval(frame);
     if (subject.type() == ValueType::kMap && index.type() == ValueType::kString)
@@ -213,7 +223,14 @@ EvaluatorPtr make_access(Compiler& compiler, const Expr& e) {
     case ExprKind::kProperty:
       if (compiler.takes(e)) return std::make_unique<EntryTake>(e.children[0]->slot, e.name);
       return std::make_unique<Property>(compiler.compile(*e.children[0]), e.name);
-    case ExprKind::kIndex: return std::make_unique<Index>(compiler, e);
+    case ExprKind::kIndex: {
+      EvaluatorPtr subject = compiler.compile(*e.children[0]), index = compiler.compile(*e.children[1]);
+      const Value* constant = index->constant();
+      if (constant != nullptr && constant->type() == ValueType::kInteger &&
+          subject->select_item(constant->as_integer()))
+        return subject;
+      return std::make_unique<Index>(std::move(subject), std::move(index));
+    }
     case ExprKind::kSlice: return std::make_unique<Slice>(compiler.compile_all(e.children));
     default: return std::make_unique<HasLabels>(compiler, e);
   }

@@ -73,6 +73,7 @@ class Unary final : public Evaluator {
   Value eval(const Frame& frame) override { return operation_(child_->eval(frame)); }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     child_->eval_rows(frame, rows, out);
+    if (operation_ == negate && negate_words(out)) return;
     for (Value& value : out->box()) value = operation_(value);
     out->unbox();
   }

@@ -6,6 +6,8 @@
 #include <optional>
 
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/kernels.h"
+#include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/registry.h"
 
@@ -34,10 +36,12 @@ std::string type_words(TypeMask mask) {
 class Call final : public Evaluator {
  public:
   Call(const FunctionInfo& function, std::vector<EvaluatorPtr> arguments, Position position, bool keeps_results)
-      : function_(function), arguments_(std::move(arguments)), position_(position) {
-    // Such a result costs nothing to make, and keeping it would prevent appending in place
-    const bool is_view = function.name == "tail" || function.name == "range";
-    remembers_ = keeps_results && !is_view;
+      : function_(function),
+        arguments_(std::move(arguments)),
+        position_(position),
+        checked_(arguments_.size(), ValueType::kNull) {
+    GRAFT_CHECK(!function.sees_null || (function.kernel == nullptr && function.item_kernel == nullptr));
+    remembers_ = keeps_results && !function.returns_view;  // keeping a view would prevent appending in place
     invariant_ = keeps_results && function.effects.stability != Stability::kNever && !arguments_.empty() &&
                  std::all_of(arguments_.begin(), arguments_.end(),
                              [](const EvaluatorPtr& a) { return a->constant() != nullptr; });
@@ -57,20 +61,32 @@ class Call final : public Evaluator {
 
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     if (invariant_ || arguments_.empty()) return Evaluator::eval_rows(frame, rows, out);
-    columns_.resize(arguments_.size());
-    for (size_t i = 0; i < columns_.size(); ++i) {
-      if (arguments_[i]->constant() == nullptr) arguments_[i]->eval_rows(frame, rows, &columns_[i]);
+    columns_.resize(arguments_.size() + (item_.is_null() ? 0 : 1));
+    Values values(arguments_.size());
+    absl::InlinedVector<size_t, 4> varying;
+    for (size_t i = 0; i < arguments_.size(); ++i) {
+      if (const Value* constant = arguments_[i]->constant()) {
+        values[i] = *constant;
+      } else {
+        arguments_[i]->eval_rows(frame, rows, &columns_[i]);
+        varying.push_back(i);
+      }
     }
+    if (run_on_words(frame, rows, out)) return;
     std::vector<Value>& results = out->set_values();
     results.resize(rows.size());
-    Values values(arguments_.size());
     for (uint32_t row = 0; row < rows.size(); ++row) {
       frame.context.tick();
-      for (size_t i = 0; i < values.size(); ++i)
-        values[i] = columns_[i].form() == Column::Form::kUnset ? *arguments_[i]->constant() : columns_[i].take(row);
-      results[row] = call_with(frame, values);
+      for (const size_t i : varying) values[i] = columns_[i].take(row);
+      results[row] = item_of(frame, call_with(frame, values));
     }
     out->unbox();
+  }
+
+  bool select_item(int64_t index) override {
+    if (function_.item_kernel == nullptr || !item_.is_null()) return false;
+    item_ = Value::integer(index);
+    return true;
   }
 
  private:
@@ -80,7 +96,27 @@ class Call final : public Evaluator {
   Value call(const Frame& frame) {
     Values values(arguments_.size());
     for (size_t i = 0; i < values.size(); ++i) values[i] = arguments_[i]->eval(frame);
-    return call_with(frame, values);
+    return item_of(frame, call_with(frame, values));
+  }
+
+  Value item_of(const Frame& frame, Value result) const {
+    return item_.is_null() ? std::move(result) : element_of(frame.context, result, item_);
+  }
+
+  // A constant's column is filled once, and only for a kernel. The first argument's is replaced by the result.
+  bool run_on_words(const Frame& frame, std::span<const uint32_t> rows, Column* out) {
+    const Kernel kernel = item_.is_null() ? function_.kernel : function_.item_kernel;
+    if (kernel == nullptr) return false;
+    for (size_t i = 0; i < arguments_.size(); ++i) {
+      if (arguments_[i]->constant() != nullptr && (i == 0 || columns_[i].size() < rows.size()))
+        arguments_[i]->eval_rows(frame, rows, &columns_[i]);
+    }
+    if (!item_.is_null() && columns_.back().size() < rows.size())
+      std::fill_n(columns_.back().set_words(Column::Form::kIntegers, rows.size()), rows.size(), item_.word());
+    if (!run_kernel(kernel, columns_.data(), std::span(columns_).subspan(1))) return false;
+    std::swap(*out, columns_[0]);
+    QueryContext::tick();
+    return true;
   }
 
   Value call_with(const Frame& frame, Values& values) {
@@ -89,9 +125,12 @@ class Call final : public Evaluator {
     if (!last_values_.empty() && std::equal(values.begin(), values.end(), last_values_.begin(), same))
       return last_result_;
     for (size_t i = 0; i < values.size(); ++i) {
+      if (values[i].type() == ValueType::kString) frame.context.reads(values[i].as_string().size());
+      if (values[i].type() == checked_[i]) continue;
       if (values[i].type() == ValueType::kBytes && (allowed(i) & (kListMask | kBytesMask)) == kListMask)
         values[i] = bytes_as_list(frame.context, values[i]);
-      check(frame.context, values[i], i);
+      check(values[i], i);
+      checked_[i] = values[i].type();
     }
     Value result = function_.call(frame.context, values);
     remember(values, result);
@@ -136,9 +175,8 @@ class Call final : public Evaluator {
                : function_.argument_types[std::min(i, function_.argument_types.size() - 1)];
   }
 
-  void check(QueryContext& context, const Value& value, size_t i) const {
+  void check(const Value& value, size_t i) const {
     if (value.is_null()) return;
-    if (value.type() == ValueType::kString) context.reads(value.as_string().size());
     TypeMask actual = type_mask(value.type());
     if ((allowed(i) & actual) != 0 || (actual == kIntegerMask && (allowed(i) & kFloatMask) != 0)) return;
     throw QueryError{ErrorCode::kType,
@@ -149,8 +187,10 @@ class Call final : public Evaluator {
 
   const FunctionInfo& function_;
   std::vector<EvaluatorPtr> arguments_;
-  std::vector<Column> columns_;  // unset for a constant
+  std::vector<Column> columns_;  // of the arguments, and then of item_
+  Value item_;                   // the index of the result's item that is wanted; null: the whole result
   Position position_;
+  absl::InlinedVector<ValueType, 4> checked_;  // for each argument, the last type that was accepted
   bool invariant_ = false;  // the same for every row: called when the first row needs it, and again after a write
   std::optional<GraphState> known_in_;  // what value_ was read from
   bool remembers_ = false;
@@ -173,9 +213,12 @@ class Coalesce final : public Evaluator {
   }
 
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
-    out->clear();
+    arguments_[0]->eval_rows(frame, rows, out);
+    if (out->form() != Column::Form::kValues && !out->has_ids() && out->nulls().empty()) return;
     open_.start(rows);
-    for (const EvaluatorPtr& argument : arguments_) {
+    open_.decide([&](uint32_t i) { return !out->is_null(i); });
+    if (open_.rows().size() == rows.size()) out->clear();  // nulls alone would box the others
+    for (const EvaluatorPtr& argument : std::span(arguments_).subspan(1)) {
       if (open_.rows().empty()) break;
       argument->eval_rows(frame, open_.rows(), &part_);
       out->scatter(part_, open_.places());
@@ -198,7 +241,7 @@ EvaluatorPtr make_call(Compiler& compiler, const Expr& e) {
   if (function->call == nullptr) {
     throw QueryError{ErrorCode::kSyntax, "The aggregation " + function->name + "() cannot be used here", e.position};
   }
-  if (function->name == "coalesce") return std::make_unique<Coalesce>(compiler.compile_all(e.children));
+  if (function->takes_first_not_null) return std::make_unique<Coalesce>(compiler.compile_all(e.children));
   return std::make_unique<Call>(*function, compiler.compile_all(e.children), e.position,
                                 !compiler.context().options().row_by_row);
 }

@@ -44,33 +44,51 @@ class MapBuilder {
   absl::flat_hash_map<std::string, size_t> places_;
 };
 
-class ListConstructor final : public Evaluator {
+// A list or a map of the values of some expressions.
+class Constructor final : public Evaluator {
  public:
-  explicit ListConstructor(std::vector<EvaluatorPtr> items) : items_(std::move(items)) {}
+  // names: the keys of a map; null for a list.
+  Constructor(const std::vector<std::string>* names, std::vector<EvaluatorPtr> items)
+      : names_(names), items_(std::move(items)) {}
   Value eval(const Frame& frame) override {
+    return build([&](size_t i) { return items_[i]->eval(frame); });
+  }
+
+  void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    constexpr size_t kMaxColumns = 32, kFewRows = 8;
+    if (items_.size() > kMaxColumns || rows.size() < kFewRows) return Evaluator::eval_rows(frame, rows, out);
+    columns_.resize(items_.size());
+    for (size_t i = 0; i < items_.size(); ++i) {
+      if (items_[i]->constant() == nullptr) items_[i]->eval_rows(frame, rows, &columns_[i]);
+    }
+    std::vector<Value>& values = out->set_values();
+    values.resize(rows.size());
+    for (uint32_t row = 0; row < rows.size(); ++row) {
+      QueryContext::tick();
+      values[row] = build([&](size_t i) {
+        const Value* constant = items_[i]->constant();
+        return constant != nullptr ? *constant : columns_[i].take(row);
+      });
+    }
+  }
+
+ private:
+  template <class Item>
+  Value build(const Item& item) const {
+    if (names_ != nullptr) {
+      MapBuilder map(names_->size());
+      for (size_t i = 0; i < names_->size(); ++i) map.put((*names_)[i], item(i));
+      return make_map(map.take());
+    }
     graph::List list;
     list.reserve(items_.size());
-    for (const EvaluatorPtr& item : items_) list.push_back(item->eval(frame));
+    for (size_t i = 0; i < items_.size(); ++i) list.push_back(item(i));
     return make_list(std::move(list));
   }
 
- private:
+  const std::vector<std::string>* names_;
   std::vector<EvaluatorPtr> items_;
-};
-
-class MapConstructor final : public Evaluator {
- public:
-  MapConstructor(const std::vector<std::string>& names, std::vector<EvaluatorPtr> values)
-      : names_(names), values_(std::move(values)) {}
-  Value eval(const Frame& frame) override {
-    MapBuilder map(names_.size());
-    for (size_t i = 0; i < names_.size(); ++i) map.put(names_[i], values_[i]->eval(frame));
-    return make_map(map.take());
-  }
-
- private:
-  const std::vector<std::string>& names_;
-  std::vector<EvaluatorPtr> values_;
+  std::vector<Column> columns_;
 };
 
 class MapProjection final : public Evaluator {
@@ -110,12 +128,7 @@ EvaluatorPtr make_constructor(Compiler& compiler, const Expr& e) {
   const bool constant = std::ranges::all_of(items, [](const EvaluatorPtr& item) {
     return item->constant() != nullptr && item->constant()->depth() < graph::kMaxValueDepth;
   });
-  EvaluatorPtr made;
-  if (e.kind == ExprKind::kList) {
-    made = std::make_unique<ListConstructor>(std::move(items));
-  } else {
-    made = std::make_unique<MapConstructor>(e.names, std::move(items));
-  }
+  EvaluatorPtr made = std::make_unique<Constructor>(e.kind == ExprKind::kList ? nullptr : &e.names, std::move(items));
   return constant ? make_constant(made->eval(Frame{compiler.context()})) : std::move(made);
 }
 

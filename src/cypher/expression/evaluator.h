@@ -44,6 +44,8 @@ class Evaluator {
   virtual const graph::Value* constant() const { return nullptr; }
   // The value is only compared with this integer, so a count may stop as soon as it is greater.
   virtual void only_compared_with(int64_t) {}
+  // Only this item of the list is wanted. True: from now on the value is that item.
+  virtual bool select_item(int64_t) { return false; }
 };
 
 using EvaluatorPtr = std::unique_ptr<Evaluator>;

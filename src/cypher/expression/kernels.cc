@@ -1,10 +1,16 @@
 #include "cypher/expression/kernels.h"
 
+#include <absl/container/fixed_array.h>
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstring>
 #include <functional>
+
+#include "cypher/expression/batch.h"
+#include "cypher/functions/string_kernels.h"
 
 // A function is compiled for each instruction set, with everything that it calls, and the loader picks one. Sanitizers
 // are not ready at that time.
@@ -80,6 +86,8 @@ GRAFT_VECTORISED void compute_floats(ExprKind kind, uint64_t* left, const uint64
     case ExprKind::kSubtract: return combine_words<double>(left, right, count, std::minus<>());
     case ExprKind::kMultiply: return combine_words<double>(left, right, count, std::multiplies<>());
     case ExprKind::kDivide: return combine_words<double>(left, right, count, std::divides<>());
+    case ExprKind::kPower:
+      return combine_words<double>(left, right, count, [](double a, double b) { return std::pow(a, b); });
     default: return combine_words<double>(left, right, count, [](double a, double b) { return std::fmod(a, b); });
   }
 }
@@ -103,7 +111,19 @@ bool has_divisors(Column* divisors) {
   return !zero;
 }
 
+// Dividing floats is several times faster, and the whole part of the quotient is exact for such small numbers.
+int64_t small_quotient(int64_t a, int64_t b) {
+  return static_cast<int32_t>(double(static_cast<int32_t>(a)) / double(static_cast<int32_t>(b)));
+}
+
 GRAFT_VECTORISED void compute_integers(ExprKind kind, uint64_t* left, const uint64_t* right, size_t count) {
+  const bool divides = kind == ExprKind::kDivide || kind == ExprKind::kModulo;
+  if (divides && all_within(30, left, count) && all_within(30, right, count)) {
+    return combine_words<int64_t>(left, right, count, [kind](int64_t a, int64_t b) {
+      const int64_t quotient = small_quotient(a, b);
+      return kind == ExprKind::kDivide ? quotient : a - quotient * b;
+    });
+  }
   switch (kind) {
     case ExprKind::kAdd: return combine_words<int64_t>(left, right, count, std::plus<>());
     case ExprKind::kSubtract: return combine_words<int64_t>(left, right, count, std::minus<>());
@@ -124,7 +144,7 @@ bool holds_numbers(const Column& column) { return column.form() == Form::kIntege
 
 bool compute_numbers(ExprKind kind, Column* left, Column* right) {
   if (!holds_numbers(*left) || !holds_numbers(*right)) return false;
-  if (left->form() == Form::kIntegers && right->form() == Form::kIntegers) {
+  if (left->form() == Form::kIntegers && right->form() == Form::kIntegers && kind != ExprKind::kPower) {
     if (!integers_cannot_fail(kind, *left, right)) return false;
     compute_integers(kind, left->words(), right->words(), left->size());
   } else {
@@ -195,7 +215,9 @@ bool make_comparable(Column* left, Column* right) {
 bool compute_words(ExprKind kind, Column* left, Column* right) {
   using Text = std::string_view;
   switch (kind) {
-    case ExprKind::kAdd:
+    case ExprKind::kAdd: return compute_numbers(kind, left, right) || run_kernel(add_strings_kernel, left, {right, 1});
+    case ExprKind::kConcat: return run_kernel(concatenate_kernel, left, {right, 1});
+    case ExprKind::kPower:
     case ExprKind::kSubtract:
     case ExprKind::kMultiply:
     case ExprKind::kDivide:
@@ -219,6 +241,35 @@ bool compare_words(ExprKind kind, Column* left, Column* right) {
   }
   left->reinterpret(Form::kBooleans);
   left->add_nulls_of(*right);
+  return true;
+}
+
+bool negate_words(Column* column) {
+  const std::span<uint64_t> words(column->words(), holds_numbers(*column) ? column->size() : 0);
+  const bool floats = column->form() == Form::kFloats;
+  if (words.empty() || (!floats && !all_within(61, words.data(), words.size()))) return false;
+  for (uint64_t& word : words) word = floats ? word ^ uint64_t { 1 } << 63 : -word;
+  return true;
+}
+
+bool run_kernel(Kernel kernel, Column* left, std::span<const Column> others) {
+  absl::InlinedVector<KernelCall::Argument, 4> arguments;
+  const auto add = [&](const Column& column) {
+    arguments.push_back({static_cast<graph::ValueType>(column.form()), column.words()});
+    return column.form() != Form::kValues && column.form() != Form::kUnset && !column.has_ids();
+  };
+  if (!add(*left) || !std::ranges::all_of(others, add)) return false;
+  constexpr size_t kMaxTextBytes = size_t{2} << 20;  // a chain of operators leaves all its steps there
+  if (left->texts().most_bytes() > kMaxTextBytes) return false;
+  for (const Column& other : others) GRAFT_CHECK(other.size() >= left->size());
+  absl::FixedArray<uint64_t, kBatchRows> results(left->size());
+  KernelCall call{.arguments = arguments, .results = results, .texts = left->texts()};
+  if (!kernel(call)) return false;
+  std::copy_n(results.data(), results.size(), left->words());
+  left->reinterpret(Column::form_of(call.result_type));
+  for (const Column& other : others) left->add_nulls_of(other);
+  if (!call.nulls.empty()) left->nulls().resize(call.nulls.size());
+  for (size_t i = 0; i < call.nulls.size(); ++i) left->nulls()[i] |= call.nulls[i];
   return true;
 }
 

@@ -8,12 +8,16 @@
 #include <span>
 
 #include "cypher/expression/column.h"
+#include "cypher/functions/registry.h"
 #include "cypher/parser/ast.h"
 
 namespace graft::cypher {
 
-bool compute_words(ExprKind kind, Column* left, Column* right);  // + - * / % and the predicates on strings
+bool compute_words(ExprKind kind, Column* left, Column* right);  // + - * / % ^ || and the predicates on strings
 bool compare_words(ExprKind kind, Column* left, Column* right);  // = <> < <= > >=
+bool negate_words(Column* column);
+// A function's kernel, whose first argument is `left`.
+bool run_kernel(Kernel kernel, Column* left, std::span<const Column> others);
 
 // Moves the rows for which a column of booleans is true to the front, and returns their number.
 size_t keep_true_rows(const Column& booleans, std::span<uint32_t> rows);

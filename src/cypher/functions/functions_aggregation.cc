@@ -5,35 +5,12 @@
 #include <vector>
 
 #include "cypher/functions/function_helpers.h"
-#include "cypher/functions/operators.h"
-#include "cypher/runtime/held_values.h"
 
 namespace graft::cypher {
 namespace {
 
 using graph::List;
 using graph::Value;
-
-class Collect final : public Aggregator {
- public:
-  void add(QueryContext& context, Arguments args) override {
-    if (args[0].is_null()) return;
-    const size_t bytes = sizeof(Value) + held_.add(args[0]);
-    context.charge(bytes);
-    charged_ += bytes;
-    list_.push_back(args[0]);
-  }
-  Value finish(QueryContext& context) override {
-    context.release(charged_);
-    charged_ = 0;
-    return make_list(std::move(list_));
-  }
-
- private:
-  List list_;
-  HeldValues held_;
-  size_t charged_ = 0;
-};
 
 // Welford, "Note on a method for calculating corrected sums of squares" (1962).
 template <bool of_population>
@@ -117,8 +94,7 @@ std::unique_ptr<Aggregator> make() {
 
 void add_aggregation_functions(FunctionTable& t) {
   t.aggregation("count(input :: ANY) :: INTEGER", nullptr, "How many values are not null.", AggregateKind::kCount);
-  t.aggregation("collect(input :: ANY) :: LIST<ANY>", make<Collect>, "The values, as a list.",
-                AggregateKind::kAllValues);
+  t.aggregation("collect(input :: ANY) :: LIST<ANY>", nullptr, "The values, as a list.", AggregateKind::kCollect);
   t.aggregation("min(input :: ANY) :: ANY", nullptr, "The smallest value.", AggregateKind::kMin);
   t.aggregation("max(input :: ANY) :: ANY", nullptr, "The largest value.", AggregateKind::kMax);
   t.aggregation("sum(input :: NUMBER | DURATION) :: NUMBER | DURATION", nullptr, "The sum of numbers or durations.",

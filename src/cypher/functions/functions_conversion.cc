@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/string_kernels.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/functions/value_string.h"
 
@@ -116,6 +117,25 @@ std::optional<Value> convert_string(const Value& v) {
   }
 }
 
+bool to_integer_kernel(KernelCall& call) {
+  const auto from_text = [&](std::string_view text) -> std::optional<int64_t> {
+    if (text.empty()) return std::nullopt;
+    int64_t n = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+    if (error == std::errc() && end == text.data() + text.size()) return n;
+    const std::optional<Value> other = convert_integer(Value::string(text));
+    if (!other) return call.decline<int64_t>();
+    return other->is_null() ? std::nullopt : std::optional(other->as_integer());
+  };
+  return map_words<int64_t>(call, [](int64_t n) { return n; }) ||
+         map_words<double>(call, [](double x) { return integer_from_float(x).as_integer(); }) ||
+         map_words<std::string_view>(call, from_text);
+}
+
+bool to_float_kernel(KernelCall& call) {
+  return map_numbers(call, [](double x) { return x; }) || map_words<std::string_view>(call, &parse_float);
+}
+
 template <Converter convert>
 Value strict(QueryContext&, Arguments args) {
   if (args[0].is_null()) return Value();
@@ -156,22 +176,28 @@ Value each_to_string(QueryContext& context, Arguments args) {
 
 void add_conversion_functions(FunctionTable& t) {
   t.scalar("toInteger(input :: BOOLEAN | FLOAT | INTEGER | STRING) :: INTEGER", "Scalar", strict<convert_integer>,
-           "A number, boolean or text as an integer.");
+           "A number, boolean or text as an integer.")
+      .kernel = to_integer_kernel;
   t.scalar("toFloat(input :: FLOAT | INTEGER | STRING) :: FLOAT", "Scalar", strict<convert_float>,
-           "A number or text as a float.");
+           "A number or text as a float.")
+      .kernel = to_float_kernel;
   t.scalar("toBoolean(input :: BOOLEAN | INTEGER | STRING) :: BOOLEAN", "Scalar", strict<convert_boolean>,
            "Text or an integer as a boolean.");
   t.scalar(
-      "toString(input :: BOOLEAN | FLOAT | INTEGER | STRING | POINT | DURATION | TEMPORAL | VECTOR | UUID) :: STRING",
-      "String", strict<convert_string>, "A value as text.");
+       "toString(input :: BOOLEAN | FLOAT | INTEGER | STRING | POINT | DURATION | TEMPORAL | VECTOR | UUID) :: STRING",
+       "String", strict<convert_string>, "A value as text.")
+      .kernel = to_string_kernel;
   t.scalar("toIntegerOrNull(input :: ANY) :: INTEGER", "Scalar", or_null<convert_integer>,
-           "As toInteger(), null where that is an error.");
+           "As toInteger(), null where that is an error.")
+      .kernel = to_integer_kernel;
   t.scalar("toFloatOrNull(input :: ANY) :: FLOAT", "Scalar", or_null<convert_float>,
-           "As toFloat(), null where that is an error.");
+           "As toFloat(), null where that is an error.")
+      .kernel = to_float_kernel;
   t.scalar("toBooleanOrNull(input :: ANY) :: BOOLEAN", "Scalar", or_null<convert_boolean>,
            "As toBoolean(), null where that is an error.");
   t.scalar("toStringOrNull(input :: ANY) :: STRING", "String", or_null<convert_string>,
-           "As toString(), null where that is an error.");
+           "As toString(), null where that is an error.")
+      .kernel = to_string_kernel;
   t.scalar("toIntegerList(input :: LIST<ANY> | VECTOR) :: LIST<INTEGER>", "List", each<convert_integer>,
            "toIntegerOrNull() of each element.");
   t.scalar("toFloatList(input :: LIST<ANY> | VECTOR) :: LIST<FLOAT>", "List", each<convert_float>,
@@ -180,8 +206,8 @@ void add_conversion_functions(FunctionTable& t) {
            "toBooleanOrNull() of each element.");
   t.scalar("toStringList(input :: LIST<ANY>) :: LIST<STRING>", "List", each<convert_string>,
            "toStringOrNull() of each element.");
-  t.in_cypher25("toString(input :: ANY) :: STRING", any_to_string, kReadsEntities);
-  t.in_cypher25("toStringOrNull(input :: ANY) :: STRING", any_to_string, kReadsEntities);
+  t.in_cypher25("toString(input :: ANY) :: STRING", any_to_string, kReadsEntities).kernel = to_string_kernel;
+  t.in_cypher25("toStringOrNull(input :: ANY) :: STRING", any_to_string, kReadsEntities).kernel = to_string_kernel;
   t.in_cypher25("toStringList(input :: LIST<ANY>) :: LIST<STRING>", each_to_string, kReadsEntities);
 }
 

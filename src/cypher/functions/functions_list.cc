@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/string_kernels.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher {
@@ -108,15 +109,18 @@ Value relationships(QueryContext& context, Arguments args) {
 void add_list_functions(FunctionTable& t) {
   t.scalar("head(list :: LIST<ANY>) :: ANY", "Scalar", head, "The first element of a list.");
   t.scalar("last(list :: LIST<ANY>) :: ANY", "Scalar", last, "The last element of a list.");
-  t.scalar("tail(input :: LIST<ANY>) :: LIST<ANY>", "List", tail, "A list without its first element.");
+  t.scalar("tail(input :: LIST<ANY>) :: LIST<ANY>", "List", tail, "A list without its first element.").returns_view =
+      true;
   t.scalar("size(input :: STRING | LIST<ANY> | VECTOR) :: INTEGER", "Scalar", size,
-           "Elements of a list or vector, or characters of a string.");
+           "Elements of a list or vector, or characters of a string.")
+      .kernel = length_kernel;
   t.scalar("isEmpty(input :: STRING | LIST<ANY> | MAP) :: BOOLEAN", "Predicate", is_empty,
            "True if there are no elements.");
   t.scalar("reverse(input :: STRING | LIST<ANY>) :: STRING | LIST<ANY>", "List", reverse,
            "The elements or characters in reverse order.");
   t.scalar("range(start :: INTEGER, end :: INTEGER, step = 1 :: INTEGER) :: LIST<INTEGER>", "List", range,
-           "All integers from start to end, both included, by step.", kPure, true);
+           "All integers from start to end, both included, by step.", kPure, true)
+      .returns_view = true;
   t.scalar("nodes(input :: PATH) :: LIST<NODE>", "List", nodes, "The nodes of a path.");
   t.scalar("relationships(input :: PATH) :: LIST<RELATIONSHIP>", "List", relationships, "The relationships of a path.");
 }

@@ -213,7 +213,8 @@ std::string value_type_text(QueryContext& context, const Value& value) {
 
 void add_scalar_functions(FunctionTable& t) {
   t.scalar("coalesce(input :: ANY...) :: ANY", "Scalar", coalesce, "The first of its arguments that is not null.",
-           kPure, true);
+           kPure, true)
+      .takes_first_not_null = true;
   t.scalar("nullIf(v1 :: ANY, v2 :: ANY) :: ANY", "Scalar", null_if,
            "null where the two values are equal, else the first.", kPure, true);
   t.scalar("id(input :: NODE | RELATIONSHIP) :: INTEGER", "Scalar", entity_id,

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "cypher/functions/function_helpers.h"
+#include "cypher/functions/string_kernels.h"
 #include "cypher/functions/unicode.h"
 
 namespace graft::cypher {
@@ -169,31 +170,39 @@ Value char_length(QueryContext& context, Arguments args) {
 }  // namespace
 
 void add_string_functions(FunctionTable& t) {
-  t.scalar("left(original :: STRING, length :: INTEGER) :: STRING", "String", left,
-           "The first characters of a string.");
+  t.scalar("left(original :: STRING, length :: INTEGER) :: STRING", "String", left, "The first characters of a string.")
+      .kernel = left_kernel;
   t.scalar("right(original :: STRING, length :: INTEGER) :: STRING", "String", right,
-           "The last characters of a string.");
+           "The last characters of a string.")
+      .kernel = right_kernel;
   t.scalar("substring(original :: STRING, start :: INTEGER, length = null :: INTEGER) :: STRING", "String", substring,
-           "Part of a string, from a position counted from 0.");
+           "Part of a string, from a position counted from 0.")
+      .kernel = substring_kernel;
   t.scalar("lTrim(input :: STRING, characters = null :: STRING) :: STRING", "String", ltrim,
-           "A string without leading white space, or without the characters given.");
+           "A string without leading white space, or without the characters given.")
+      .kernel = trim_kernel<TrimSide::kLeading>;
   t.scalar("rTrim(input :: STRING, characters = null :: STRING) :: STRING", "String", rtrim,
-           "A string without trailing white space, or without the characters given.");
+           "A string without trailing white space, or without the characters given.")
+      .kernel = trim_kernel<TrimSide::kTrailing>;
   t.scalar("trim(input :: STRING, characters = null :: STRING) :: STRING", "String", trim_both,
-           "A string without white space at either end, or without the characters given.");
-  t.scalar("btrim(input :: STRING, characters = null :: STRING) :: STRING", "String", trim_both, "As trim().");
+           "A string without white space at either end, or without the characters given.")
+      .kernel = trim_kernel<TrimSide::kBoth>;
+  t.scalar("btrim(input :: STRING, characters = null :: STRING) :: STRING", "String", trim_both, "As trim().").kernel =
+      trim_kernel<TrimSide::kBoth>;
   for (const char* name : {"toUpper(input :: STRING) :: STRING", "upper(input :: STRING) :: STRING"})
-    t.scalar(name, "String", upper, "A string in upper case.");
+    t.scalar(name, "String", upper, "A string in upper case.").kernel = upper_kernel;
   for (const char* name : {"toLower(input :: STRING) :: STRING", "lower(input :: STRING) :: STRING"})
-    t.scalar(name, "String", lower, "A string in lower case.");
+    t.scalar(name, "String", lower, "A string in lower case.").kernel = lower_kernel;
   t.scalar("normalize(input :: STRING, normalForm = NFC :: STRING) :: STRING", "String", normalized,
            "A string in a Unicode normal form.");
   t.scalar("replace(original :: STRING, search :: STRING, replace :: STRING, limit = all :: INTEGER) :: STRING",
-           "String", replace, "A string with every occurrence of another replaced, or the first ones.");
+           "String", replace, "A string with every occurrence of another replaced, or the first ones.")
+      .kernel = replace_kernel;
   t.scalar("split(original :: STRING, splitDelimiters :: STRING | LIST<STRING>) :: LIST<STRING>", "String", split,
-           "The parts of a string between delimiters.");
+           "The parts of a string between delimiters.")
+      .item_kernel = split_item_kernel;
   for (const char* name : {"char_length(input :: STRING) :: INTEGER", "character_length(input :: STRING) :: INTEGER"})
-    t.scalar(name, "Scalar", char_length, "How many characters a string has.");
+    t.scalar(name, "Scalar", char_length, "How many characters a string has.").kernel = length_kernel;
 }
 
 }  // namespace graft::cypher

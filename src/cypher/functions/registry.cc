@@ -140,8 +140,9 @@ void FunctionTable::family(void (*add)(FunctionTable&), FunctionEffects usual) {
   usual_ = outer;
 }
 
-void FunctionTable::scalar(std::string_view signature, std::string_view category, ScalarFunction call,
-                           std::string_view description, std::optional<FunctionEffects> effects, bool sees_null) {
+FunctionInfo& FunctionTable::scalar(std::string_view signature, std::string_view category, ScalarFunction call,
+                                    std::string_view description, std::optional<FunctionEffects> effects,
+                                    bool sees_null) {
   FunctionInfo& function = add(signature);
   function.category = std::string(category);
   function.description = std::string(description);
@@ -149,15 +150,17 @@ void FunctionTable::scalar(std::string_view signature, std::string_view category
   GRAFT_CHECK(function.effects.stability != Stability::kForever || function.effects.reads == GraphReach::kNothing);
   function.sees_null = sees_null;
   function.call = call;
+  return function;
 }
 
-void FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects) {
+FunctionInfo& FunctionTable::in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects) {
   scalar(signature, "", call, "", effects);
   std::unique_ptr<FunctionInfo> variant = std::move(functions_.back());
   functions_.pop_back();
   FunctionInfo* const earlier = by_name_.at(to_lower(variant->name));
   GRAFT_CHECK(earlier != variant.get());
   earlier->cypher25 = std::move(variant);
+  return *earlier->cypher25;
 }
 
 void FunctionTable::alias(std::string_view name, std::string_view twin) {

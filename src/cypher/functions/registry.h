@@ -17,6 +17,7 @@
 namespace graft::cypher {
 
 class QueryContext;
+struct KernelCall;  // kernel.h
 
 // A set of types, one bit each.
 using TypeMask = uint32_t;
@@ -96,9 +97,11 @@ enum class AggregateKind : uint8_t {
   kAverage,
   kMin,
   kMax,
+  kCollect,  // executor/aggregate_lists.cc
 };
 
 using ScalarFunction = graph::Value (*)(QueryContext& context, std::span<const graph::Value> arguments);
+using Kernel = bool (*)(KernelCall& call);  // false: it declines
 
 struct FunctionInfo {
   std::string name;  // as documented: "toUpper", "duration.between"
@@ -118,6 +121,10 @@ struct FunctionInfo {
   AggregateKind aggregate = AggregateKind::kObject;
   std::unique_ptr<FunctionInfo> cypher25;  // takes its place in Cypher 25; null: the same in both
   const FunctionInfo* twin = nullptr;      // this is another name of that function
+  Kernel kernel = nullptr;                 // the same as `call`, for columns; only without sees_null
+  Kernel item_kernel = nullptr;            // the same for one item of its list, whose index is a further argument
+  bool takes_first_not_null = false;       // that argument is the result, and later ones are not evaluated
+  bool returns_view = false;               // its list costs nothing to make, however long it is
 
   // Whether it can read a graph, its schema, history or projections other than through the entities in its arguments.
   bool reaches_graph() const { return effects.reads == GraphReach::kAnything; }
@@ -136,10 +143,12 @@ class FunctionTable {
   FunctionEffects usual_effects() const { return usual_; }
 
   // signature: "name(a :: TYPE, b = default :: TYPE) :: TYPE"; "..." behind the last type: any number of them.
-  void scalar(std::string_view signature, std::string_view category, ScalarFunction call, std::string_view description,
-              std::optional<FunctionEffects> effects = std::nullopt, bool sees_null = false);
+  // The caller may declare more in the result, such as a kernel.
+  FunctionInfo& scalar(std::string_view signature, std::string_view category, ScalarFunction call,
+                       std::string_view description, std::optional<FunctionEffects> effects = std::nullopt,
+                       bool sees_null = false);
   // What the scalar function of this name, added before, takes and does in Cypher 25.
-  void in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects);
+  FunctionInfo& in_cypher25(std::string_view signature, ScalarFunction call, FunctionEffects effects);
   // Another name for a function that was added before.
   void alias(std::string_view name, std::string_view twin);
   void aggregation(std::string_view signature, std::unique_ptr<Aggregator> (*make)(), std::string_view description,

@@ -34,6 +34,9 @@ graph::Value truncate_temporal(graph::ValueType type, std::string_view unit, con
 
 // value.key for a temporal value or duration. False: it has no such component.
 bool temporal_component(const graph::Value& value, std::string_view key, graph::Value* out);
+// The same for many dates. Null: a date has no such component.
+using DateComponent = int64_t (*)(int64_t days);
+DateComponent date_component(std::string_view key);
 
 // Whether a + b (a - b) is temporal arithmetic: a temporal value and a duration, or two durations.
 bool is_temporal_sum(const graph::Value& a, const graph::Value& b);

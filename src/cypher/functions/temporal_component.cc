@@ -11,22 +11,25 @@ namespace {
 
 using namespace graph;  // calendar and values
 
-bool date_component(int64_t days, std::string_view key, int64_t* out) {
-  CivilDate c = civil_from_days(days);
-  int quarter = (c.month - 1) / 3 + 1;
-  WeekDate w = week_date_from_days(days);
-  if (names_field(key, "year")) return *out = c.year, true;
-  if (names_field(key, "quarter")) return *out = quarter, true;
-  if (names_field(key, "month")) return *out = c.month, true;
-  if (names_field(key, "week")) return *out = w.week, true;
-  if (names_field(key, "weekYear")) return *out = w.week_year, true;
-  if (names_field(key, "day")) return *out = c.day, true;
-  if (names_field(key, "ordinalDay")) return *out = days - days_from_civil(c.year, 1, 1) + 1, true;
-  if (names_field(key, "weekDay") || names_field(key, "dayOfWeek")) return *out = w.day, true;
-  if (names_field(key, "dayOfQuarter") || names_field(key, "quarterDay"))
-    return *out = days - days_from_civil(c.year, quarter * 3 - 2, 1) + 1, true;
-  return false;
+int64_t quarter_of(int64_t days) { return (civil_from_days(days).month - 1) / 3 + 1; }
+int64_t day_of_week(int64_t days) { return week_date_from_days(days).day; }
+int64_t day_of_quarter(int64_t days) {
+  return days - days_from_civil(civil_from_days(days).year, static_cast<int>(quarter_of(days)) * 3 - 2, 1) + 1;
 }
+
+constexpr std::pair<std::string_view, DateComponent> kDateComponents[] = {
+    {"year", [](int64_t days) -> int64_t { return civil_from_days(days).year; }},
+    {"quarter", quarter_of},
+    {"month", [](int64_t days) -> int64_t { return civil_from_days(days).month; }},
+    {"week", [](int64_t days) -> int64_t { return week_date_from_days(days).week; }},
+    {"weekYear", [](int64_t days) -> int64_t { return week_date_from_days(days).week_year; }},
+    {"day", [](int64_t days) -> int64_t { return civil_from_days(days).day; }},
+    {"ordinalDay", [](int64_t days) { return days - days_from_civil(civil_from_days(days).year, 1, 1) + 1; }},
+    {"weekDay", day_of_week},
+    {"dayOfWeek", day_of_week},
+    {"dayOfQuarter", day_of_quarter},
+    {"quarterDay", day_of_quarter},
+};
 
 bool time_component(int64_t nanos_of_day, std::string_view key, int64_t* out) {
   int64_t nanos = nanos_of_day % kNanosPerSecond, seconds = nanos_of_day / kNanosPerSecond;
@@ -81,6 +84,13 @@ constexpr DurationComponent kDurationComponents[] = {
 
 }  // namespace
 
+DateComponent date_component(std::string_view key) {
+  for (const auto& [name, component] : kDateComponents) {
+    if (names_field(key, name)) return component;
+  }
+  return nullptr;
+}
+
 bool temporal_component(const Value& value, std::string_view key, Value* out) {
   if (value.type() == ValueType::kDuration) {
     for (const DurationComponent& c : kDurationComponents) {
@@ -89,11 +99,11 @@ bool temporal_component(const Value& value, std::string_view key, Value* out) {
     return false;
   }
   TemporalParts parts = take_apart(value);
+  if (const DateComponent component = date_component(key); component != nullptr && parts.days)
+    return *out = Value::integer(component(*parts.days)), true;
   int64_t number = 0;
-  if ((parts.days && date_component(*parts.days, key, &number)) ||
-      (parts.nanos_of_day && time_component(*parts.nanos_of_day, key, &number))) {
+  if (parts.nanos_of_day && time_component(*parts.nanos_of_day, key, &number))
     return *out = Value::integer(number), true;
-  }
   if (value.type() == ValueType::kTime) return zone_component(value.as_time().offset_seconds, {}, key, out);
   if (value.type() != ValueType::kDateTime) return false;
   const DateTime& t = value.as_date_time();

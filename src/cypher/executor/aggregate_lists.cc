@@ -1,0 +1,131 @@
+// collect. A list that grows for each of many groups would spend its time in the allocator. So values are appended to
+// one log, which is sorted by group (a counting sort) before they move into their lists.
+
+#include <algorithm>
+#include <numeric>
+
+#include "cypher/executor/aggregate_states.h"
+#include "cypher/expression/batch.h"
+#include "cypher/functions/operators.h"
+#include "cypher/runtime/held_values.h"
+
+namespace graft::cypher {
+
+namespace {
+
+class ListStates final : public AggregateStates {
+ public:
+  explicit ListStates(QueryContext& context) : context_(context) {}
+  ~ListStates() override { context_.release(charged_); }
+  size_t bytes_per_group() const override { return sizeof(graph::List) + sizeof(uint32_t); }
+  void grow(uint32_t groups) override { groups_ = groups; }
+
+  void add(const AggregatedRows& rows) override {
+    rows_.clear();
+    for (uint32_t row = 0; row < rows.count; ++row) {
+      if (rows.arguments[0].is_null(row)) continue;
+      for (int64_t times = rows.weight(row); times > 0; --times) {
+        if (rows_.size() == kMaxBatchRows) add_chosen(rows);
+        rows_.push_back(row);
+      }
+    }
+    if (!rows_.empty()) add_chosen(rows);
+  }
+
+  graph::Value finish(uint32_t group) override {
+    if (!log_groups_.empty()) sort_log();
+    graph::List list = group < lists_.size() ? std::move(lists_[group]) : graph::List();
+    if (!order_.empty()) move_from_log(group, &list);
+    if (group + 1 == groups_) {
+      log_ = Column();
+      order_ = std::vector<uint32_t>();
+      ends_ = std::vector<uint32_t>();
+      lists_ = std::vector<graph::List>();
+    }
+    // Whoever keeps the list charges it again.
+    const size_t share = list.empty() ? 0 : charged_ / held_values_ * list.size();
+    context_.release(share);
+    charged_ -= share;
+    held_values_ -= list.size();
+    return make_list(std::move(list));
+  }
+
+  void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
+
+ private:
+  // With more, lists that grow take less memory than the log, and are seldom allocated.
+  static constexpr size_t kLoggedPerGroup = 16, kMaxLogged = size_t{1} << 30;
+
+  void add_chosen(const AggregatedRows& rows) {
+    QueryContext::tick();
+    const Column& values = rows.arguments[0];
+    charge(values);
+    if (rows.groups == nullptr) {
+      lists_.resize(1);
+      for (const uint32_t row : rows_) lists_[0].push_back(values.get(row));
+    } else {
+      log_.append(values, rows_, static_cast<uint32_t>(log_groups_.size()));
+      for (const uint32_t row : rows_) log_groups_.push_back(rows.groups[row]);
+      if (log_groups_.size() > std::min(kLoggedPerGroup * groups_ + kBatchRows, kMaxLogged)) empty_log();
+    }
+    rows_.clear();
+  }
+
+  void charge(const Column& values) {
+    size_t bytes = rows_.size() * sizeof(graph::Value);
+    if (values.form() == Column::Form::kValues) {
+      for (const uint32_t row : rows_) bytes += held_.add(values.values()[row]);
+    } else if (values.form() == Column::Form::kStrings) {
+      for (const uint32_t row : rows_) bytes += sizeof(graph::Value) + graph::word_string(values.words()[row]).size();
+    }
+    charged_ += bytes;
+    held_values_ += rows_.size();
+    context_.charge(bytes);
+  }
+
+  void sort_log() {
+    ends_.assign(groups_, 0);
+    for (const uint32_t group : log_groups_) ++ends_[group];
+    std::exclusive_scan(ends_.begin(), ends_.end(), ends_.begin(), uint32_t{0});
+    order_.resize(log_groups_.size());
+    for (uint32_t i = 0; i < order_.size(); ++i) {
+      if (i % kBatchRows == 0) QueryContext::tick();
+      order_[ends_[log_groups_[i]]++] = i;
+    }
+    log_groups_ = std::vector<uint32_t>();
+  }
+
+  void move_from_log(uint32_t group, graph::List* list) {
+    QueryContext::tick();
+    const uint32_t begin = group == 0 ? 0 : ends_[group - 1], end = ends_[group];
+    if (const size_t size = list->size() + end - begin; size > list->capacity())
+      list->reserve(std::max(size, list->capacity() * 3 / 2));
+    for (uint32_t i = begin; i < end; ++i) list->push_back(log_.take(order_[i]));
+  }
+
+  void empty_log() {
+    sort_log();
+    lists_.resize(groups_);
+    for (uint32_t group = 0; group < groups_; ++group) move_from_log(group, &lists_[group]);
+    log_.clear();
+    order_.clear();
+  }
+
+  QueryContext& context_;
+  uint32_t groups_ = 0;
+  std::vector<graph::List> lists_;  // by group: the values before those of the log
+  Column log_;
+  std::vector<uint32_t> log_groups_;    // for each row of the log, until it is sorted
+  std::vector<uint32_t> order_, ends_;  // the log's rows by group, and where those of each group end
+  std::vector<uint32_t> rows_;          // chosen from those that are being added
+  HeldValues held_;
+  size_t charged_ = 0, held_values_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<AggregateStates> make_list_states(QueryContext& context) {
+  return std::make_unique<ListStates>(context);
+}
+
+}  // namespace graft::cypher

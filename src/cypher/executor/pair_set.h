@@ -1,0 +1,36 @@
+#pragma once
+
+// The pairs of group and value that DISTINCT has seen in an aggregation. Both are numbers that count from 0.
+
+#include <cstdint>
+#include <vector>
+
+#include "cypher/runtime/query_context.h"
+
+namespace graft::cypher {
+
+class PairSet {
+ public:
+  explicit PairSet(QueryContext& context) : memory_(context) {}
+  // Adds (groups[i], values[i]), and sets is_new[i] to 1 if the pair was absent, else to 0. All values are below
+  // `limit`.
+  void add(const uint32_t* groups, const uint32_t* values, uint32_t count, uint32_t limit, uint8_t* is_new);
+
+ private:
+  static constexpr uint32_t kNone = ~uint32_t{0};
+  // 32 consecutive values of a group. The frequent values have the first numbers, so most pairs share an entry.
+  struct Entry {
+    uint32_t group = kNone, word = 0, bits = 0;
+  };
+  size_t home(uint32_t group, uint32_t word) const;
+  Entry& find(uint32_t group, uint32_t word);  // or the free entry for it
+  void reserve(size_t entries);
+
+  std::vector<uint32_t> first_groups_;  // by value. That pair has no entry: many values belong to one group only
+  std::vector<Entry> entries_;          // open addressing
+  size_t used_ = 0;
+  int shift_ = 0;
+  MemoryAccount memory_;
+};
+
+}  // namespace graft::cypher

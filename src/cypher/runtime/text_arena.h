@@ -1,0 +1,46 @@
+#pragma once
+
+// Memory for many short strings that are freed together. A string never moves.
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace graft::cypher {
+
+class TextArena {
+ public:
+  char* allocate(size_t bytes) {
+    if (bytes > size_ - used_) add_block(bytes);
+    used_ += bytes;
+    return blocks_.empty() ? nullptr : blocks_.back().get() + used_ - bytes;
+  }
+  std::string_view copy(std::string_view text) {
+    char* const at = allocate(text.size());
+    text.copy(at, text.size());
+    return {at, text.size()};
+  }
+  bool empty() const { return used_ == 0; }  // a block is added only for a string that goes into it
+  size_t most_bytes() const { return blocks_.size() * size_; }
+  // Keeps the largest block for the next strings.
+  void clear() {
+    if (blocks_.size() > 1) blocks_.erase(blocks_.begin(), blocks_.end() - 1);
+    used_ = 0;
+  }
+
+ private:
+  static constexpr size_t kFirstBlock = 128, kLargestBlock = size_t{32} << 10;
+
+  [[gnu::noinline]] void add_block(size_t bytes) {
+    const size_t size = std::max(bytes, std::clamp(2 * size_, kFirstBlock, kLargestBlock));
+    blocks_.push_back(std::make_unique_for_overwrite<char[]>(size));
+    size_ = size;
+    used_ = 0;
+  }
+
+  std::vector<std::unique_ptr<char[]>> blocks_;
+  size_t size_ = 0, used_ = 0;  // of the last block
+};
+
+}  // namespace graft::cypher
