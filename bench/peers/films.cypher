@@ -102,3 +102,77 @@ RETURN g.id AS id, count(*) AS n ORDER BY n DESC, id LIMIT 20
 
 // within-six-steps
 MATCH (a:Person)-[:KNOWS*1..6]->(b:Person) WHERE a.id = 42 AND b.id <> 42 RETURN count(DISTINCT b.id) AS n
+
+// Queries as people type them, with functions, lists and stages. Their names begin with `typed-`: `--only typed-`.
+
+// typed-upper-key
+MATCH (p:Person) RETURN toUpper(p.tariff) AS tariff, count(*) AS n ORDER BY tariff
+
+// typed-lower-search
+MATCH (p:Person) WHERE toLower(p.homepage) CONTAINS 'example/~77' RETURN count(*) AS n
+
+// typed-prefix-key
+MATCH (p:Person) RETURN left(p.surname, 9) AS prefix, count(*) AS n, avg(p.credit) AS credit ORDER BY prefix
+
+// typed-site-of-page
+MATCH (p:Person) RETURN split(p.homepage, '.')[0] AS site, count(*) AS n ORDER BY n DESC, site LIMIT 10
+// typed-site-of-page, for the peers
+MATCH (p:Person) RETURN string_split(p.homepage, '.')[1] AS site, count(*) AS n ORDER BY n DESC, site LIMIT 10
+
+// typed-text-lengths
+MATCH (p:Person) WHERE substring(p.homepage, 4, 1) <> '1' RETURN size(trim(p.homepage)) AS letters, count(*) AS n ORDER BY letters
+// typed-text-lengths, for the peers
+MATCH (p:Person) WHERE substring(p.homepage, 5, 1) <> '1' RETURN size(trim(p.homepage)) AS letters, count(*) AS n ORDER BY letters
+
+// typed-joined-key
+MATCH (p:Person) RETURN p.tariff + '-' + toString(p.born / 10 * 10) AS cohort, count(*) AS n ORDER BY cohort
+// typed-joined-key, for the peers
+MATCH (p:Person) RETURN concat(p.tariff, '-', CAST(p.born / 10 * 10, 'STRING')) AS cohort, count(*) AS n ORDER BY cohort
+
+// typed-credit-bands
+MATCH (p:Person) RETURN floor(p.credit / 25.0) AS band, count(*) AS n, max(abs(p.born - 1980)) AS spread ORDER BY band
+
+// typed-number-filter
+MATCH (p:Person) WHERE sqrt(p.credit) > 4.0 AND p.id % 7 < 5
+RETURN count(*) AS n, sum(ceil(coalesce(p.credit, 0.0))) AS total
+
+// typed-names-by-year
+MATCH (p:Person) RETURN p.born AS born, count(DISTINCT p.surname) AS names ORDER BY born
+
+// typed-names-by-year-in-stages
+MATCH (p:Person) WITH DISTINCT p.born AS born, p.surname AS surname RETURN born, count(*) AS names ORDER BY born
+
+// typed-viewers-by-genre
+MATCH (p:Person)-[:RATED]->(f:Film) RETURN f.genre AS genre, count(DISTINCT p.id) AS viewers ORDER BY genre
+
+// typed-genres-of-each
+MATCH (p:Person)-[:RATED]->(f:Film) WITH p, count(DISTINCT f.genre) AS genres RETURN genres, count(*) AS n ORDER BY genres
+
+// typed-films-of-each
+MATCH (p:Person)-[:RATED]->(f:Film) WITH p, collect(f.id) AS films RETURN size(films) AS rated, count(*) AS n ORDER BY rated
+
+// typed-namesakes
+MATCH (p:Person) WITH p.surname AS surname, collect(p.id) AS ids
+RETURN surname, size(ids) AS n ORDER BY n DESC, surname LIMIT 10
+
+// typed-years-of-name
+MATCH (p:Person) WITH p.surname AS surname, collect(DISTINCT p.born) AS years WHERE size(years) > 20
+RETURN count(*) AS n, sum(size(years)) AS total
+
+// typed-join-by-name
+MATCH (a:Person), (b:Person) WHERE a.tariff = 'staff' AND b.tariff = 'plus' AND a.surname = b.surname RETURN count(*) AS n
+
+// typed-join-by-value
+MATCH (f:Film) WHERE f.genre = 'genre3' MATCH (p:Person) WHERE p.credit = f.budget
+RETURN p.tariff AS tariff, count(*) AS n ORDER BY tariff
+
+// typed-same-age
+MATCH (a:Person)-[:KNOWS]->(b:Person) WHERE abs(a.born - b.born) <= 2 AND a.tariff <> b.tariff RETURN count(*) AS n
+
+// typed-richer-friend-of-friend
+MATCH (a:Person)-[:KNOWS]->(:Person)-[:KNOWS]->(c:Person) WHERE a.tariff = 'plus' AND c.credit > a.credit
+RETURN count(*) AS n
+
+// typed-busy-towns
+MATCH (p:Person)-[:BASED_IN]->(t:Town) WITH t, count(*) AS people, avg(p.credit) AS credit WHERE people > 200
+RETURN toUpper(t.region) AS region, sum(people) AS people, max(credit) AS best ORDER BY region
