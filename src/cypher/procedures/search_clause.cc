@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/procedures/text_rows.h"
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
@@ -42,8 +43,7 @@ struct SearchCall {
         skip(search_count(call.arguments[4])),
         limit(search_count(call.arguments[5])) {}
 
-  template <class Hit>
-  std::unique_ptr<ProcedureRows> rows_of(const std::vector<Hit>& hits) const {
+  std::unique_ptr<ProcedureRows> rows_of(const std::vector<VectorHit>& hits) const {
     std::vector<std::vector<graph::Value>> rows;
     for (size_t i = skip; i < std::min(hits.size(), skip + limit); ++i) {
       QueryContext::tick();
@@ -76,7 +76,8 @@ std::unique_ptr<ProcedureRows> search_fulltext_index(const ProcedureCall& call) 
     throw_error(ErrorCode::kArgument, "No such full text analyzer: " + graph::to_text(search.refinement));
   if (search.query.is_null() || search.limit == 0) return nullptr;
   if (search.query.type() != graph::ValueType::kString) throw_type("String", search.query);
-  return search.rows_of(search_text(call.query, search.index, search.query.as_string(), analyzer));
+  return text_rows(call.query, search_text(call.query, search.index, search.query.as_string(), analyzer),
+                   search.index.entity, search.skip, search.limit);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/search_clause.h"
+#include "cypher/procedures/text_rows.h"
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
@@ -78,14 +79,8 @@ template <EntityKind entity>
 std::unique_ptr<ProcedureRows> query_fulltext(const ProcedureCall& call) {
   const IndexDefinition& index = index_named(call, call.arguments[0].as_string(), IndexKind::kFulltext, entity);
   Page page = page_of(call.arguments[2]);
-  std::vector<TextHit> hits = search_text(call.query, index, call.arguments[1].as_string(), page.analyzer);
-  std::vector<Row> rows;
-  size_t end = page.limit < hits.size() - std::min(page.skip, hits.size()) ? page.skip + page.limit : hits.size();
-  for (size_t i = page.skip; i < end; ++i) {
-    call.query.tick();
-    rows.push_back({entity_value(entity, hits[i].id), Value::floating(hits[i].score)});
-  }
-  return make_rows(std::move(rows));
+  return text_rows(call.query, search_text(call.query, index, call.arguments[1].as_string(), page.analyzer), entity,
+                   page.skip, page.limit);
 }
 
 std::unique_ptr<ProcedureRows> list_analyzers(const ProcedureCall&) {

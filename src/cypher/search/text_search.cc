@@ -1,11 +1,10 @@
 #include "cypher/search/text_search.h"
 
-#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <algorithm>
-#include <cmath>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "cypher/functions/unicode.h"
 #include "cypher/search/phrase_frequency.h"
@@ -25,41 +24,99 @@ using graph::FulltextPosting;
 using graph::TextToken;
 using Kind = TextQuery::Kind;
 using Occur = TextQuery::Occur;
-using Scores = absl::flat_hash_map<uint64_t, float>;
 
-constexpr float kSaturation = 1.2f, kLengthWeight = 0.75f;  // Lucene's k1 and b
-constexpr size_t kMaxFuzzyTerms = 50;                       // Lucene's maxExpansions
+constexpr size_t kMaxFuzzyTerms = 50;  // Lucene's maxExpansions
 constexpr float kPartOfWord = 0.25f;
-constexpr size_t kBytesPerHit = 24, kBytesPerTerm = 80;
+constexpr size_t kBytesPerTerm = 80;
 
-float inverse_frequency(uint64_t documents, uint64_t matching) {
-  double n = static_cast<double>(documents), df = static_cast<double>(matching);
-  return static_cast<float>(std::log(1 + (n - df + 0.5) / (df + 0.5)));
+// Ascending.
+std::vector<uint64_t> ids_of(const graph::TermPostings& postings) {
+  std::vector<uint64_t> ids;
+  for (const auto& [block, hidden] : postings.blocks) {
+    WorkMeter::steps(block.count());
+    for (uint32_t i = 0; i < block.count(); ++i)
+      if (!hidden[i]) ids.push_back(block.id(i));
+  }
+  for (const graph::TermPostings::Loose& posting : postings.loose) ids.push_back(posting.id);
+  if (!std::ranges::is_sorted(ids)) std::ranges::stable_sort(ids);
+  return ids;
 }
 
-class TextSearch {
+// Entities that each score 1, however often they are added.
+class ConstantScores {
  public:
-  TextSearch(QueryContext& context, const graph::IndexDefinition& index, const graph::PostingSource& reader,
-             const graph::TextAnalyzer& analyzer)
-      : context_(context), memory_(context), reader_(reader), analyzer_(analyzer) {
-    for (graph::PropertyKeyId key : index.keys) names_.push_back(context.view().catalog().property_key_name(key));
-  }
+  explicit ConstantScores(QueryContext& context) : memory_(context) {}
 
-  Scores run(const TextQuery& query) {
-    if (query.kind == Kind::kBoolean) return boolean(query);
+  void add(uint64_t id) {
+    WorkMeter::steps(1);
+    ids_.push_back(id);
+    if (ids_.size() >= 2 * distinct_ + kSortedAtOnce) drop_repeats();
+  }
+  Scores take() {
+    drop_repeats();
     Scores scores;
-    for (size_t field = 0; field < names_.size(); ++field)
-      if (query.field.empty() || query.field == names_[field]) leaf(query, static_cast<uint8_t>(field), &scores);
-    for (auto& [id, score] : scores) score = query.kind == Kind::kAll ? query.boost : score * query.boost;
+    scores.reserve(ids_.size());
+    for (const uint64_t id : ids_) scores.push_back({id, 1});
     return scores;
   }
 
  private:
-  void add(uint64_t id, float score, Scores* scores) {
-    context_.tick();
-    auto [at, fresh] = scores->try_emplace(id, 0.0f);
-    if (fresh) memory_.charge(kBytesPerHit);
-    at->second += score;
+  static constexpr size_t kSortedAtOnce = 4096;
+
+  void drop_repeats() {
+    const auto middle = ids_.begin() + static_cast<ptrdiff_t>(distinct_);
+    std::stable_sort(middle, ids_.end());
+    std::ranges::inplace_merge(ids_, middle);
+    ids_.erase(std::ranges::unique(ids_).begin(), ids_.end());
+    memory_.charge((ids_.size() - distinct_) * sizeof(Scored));
+    distinct_ = ids_.size();
+  }
+
+  MemoryAccount memory_;
+  std::vector<uint64_t> ids_;
+  size_t distinct_ = 0;  // the first ones, which are sorted
+};
+
+// Turns a query into lists of scores.
+class TextSearch {
+ public:
+  TextSearch(QueryContext& context, const graph::IndexDefinition& index, const graph::PostingSource& reader,
+             const graph::TextAnalyzer& analyzer)
+      : context_(context), memory_(context), reader_(reader), analyzer_(analyzer), statistics_(index.keys.size()) {
+    for (graph::PropertyKeyId key : index.keys) names_.push_back(context.view().catalog().property_key_name(key));
+  }
+
+  TextClause run(const TextQuery& query) {
+    TextClause out{.boost = query.boost};
+    if (query.kind == Kind::kBoolean) {
+      for (const auto& [occur, clause] : clauses_of(query))
+        (occur == Occur::kMust     ? out.must
+         : occur == Occur::kShould ? out.should
+                                   : out.must_not)
+            .push_back(run(*clause));
+      return out;
+    }
+    ConstantScores all(context_);
+    for (size_t i = 0; i < names_.size(); ++i) {
+      const auto field = static_cast<uint8_t>(i);
+      if (!query.field.empty() && query.field != names_[field]) continue;
+      if (query.kind == Kind::kAll) reader_.documents(field, [&](uint64_t id) { return all.add(id), true; });
+      else leaf(query, field, &out);
+    }
+    if (query.kind == Kind::kAll) add(ScoreList(all.take()), &out);
+    return out;
+  }
+
+ private:
+  void add(ScoreList list, TextClause* sum) {
+    memory_.charge(sizeof(TextClause) + list.bytes());
+    sum->should.push_back({std::move(list)});
+  }
+
+  // For a restricted user they are counted.
+  const graph::FulltextStatistics& statistics(uint8_t field) {
+    std::optional<graph::FulltextStatistics>& known = statistics_[field];
+    return known ? *known : known.emplace(reader_.statistics(field));
   }
 
   // The clauses without those that consist of stop words only. AND makes both of its sides required; its left side is
@@ -73,42 +130,6 @@ class TextSearch {
       if (!is_empty(*clause.query)) out.emplace_back(occur, clause.query.get());
     }
     return out;
-  }
-
-  Scores boolean(const TextQuery& query) {
-    Scores result;
-    bool required = false;
-    auto clauses = clauses_of(query);
-    for (const auto& [occur, clause] : clauses) {
-      if (occur != Occur::kMust) continue;
-      Scores next = run(*clause);
-      if (required) intersect(next, &result);
-      else result = std::move(next);
-      required = true;
-    }
-    for (const auto& [occur, clause] : clauses) {
-      if (occur != Occur::kShould) continue;
-      for (const auto& [id, score] : run(*clause))
-        if (!required || result.contains(id)) add(id, score, &result);
-    }
-    for (const auto& [occur, clause] : clauses) {
-      if (occur != Occur::kMustNot) continue;
-      for (const auto& [id, score] : run(*clause)) result.erase(id);
-    }
-    for (auto& [id, score] : result) score *= query.boost;
-    return result;
-  }
-
-  static void intersect(const Scores& next, Scores* result) {
-    for (auto at = result->begin(); at != result->end();) {
-      auto found = next.find(at->first);
-      if (found == next.end()) {
-        result->erase(at++);
-      } else {
-        at->second += found->second;
-        ++at;
-      }
-    }
   }
 
   // Whether the analyzer removes all words of the clause (stop words).
@@ -126,93 +147,70 @@ class TextSearch {
     return tokens;
   }
 
-  void leaf(const TextQuery& query, uint8_t field, Scores* scores) {
+  void leaf(const TextQuery& query, uint8_t field, TextClause* sum) {
     switch (query.kind) {
-      case Kind::kWords: words(query, field, scores); break;
-      case Kind::kPhrase: phrase(query, field, scores); break;
-      case Kind::kFuzzy: fuzzy(query, field, scores); break;
+      case Kind::kWords: words(query, field, sum); break;
+      case Kind::kPhrase: phrase(query, field, sum); break;
+      case Kind::kFuzzy: fuzzy(query, field, sum); break;
       case Kind::kPrefix:
       case Kind::kWildcard:
       case Kind::kRange:
-      case Kind::kRegex: constant(query, field, scores); break;
-      case Kind::kAll: reader_.documents(field, [&](uint64_t id) { return add(id, 1, scores), true; }); break;
+      case Kind::kRegex: constant(query, field, sum); break;
+      case Kind::kAll:
       case Kind::kBoolean: break;
     }
   }
 
-  // The score of a term frequency in a field of this length.
-  class Weight {
-   public:
-    Weight(const graph::FulltextStatistics& s, float idf)
-        : idf_(idf),
-          average_(s.documents == 0
-                       ? 1
-                       : static_cast<float>(static_cast<double>(s.words) / static_cast<double>(s.documents))) {}
-    float score(float frequency, uint32_t length) const {
-      float norm = kSaturation * (1 - kLengthWeight + kLengthWeight * static_cast<float>(length) / average_);
-      return idf_ * frequency / (frequency + norm);
-    }
-
-   private:
-    float idf_, average_;
-  };
-
-  struct Match {
-    uint64_t id;
-    uint32_t frequency, length;
-  };
-  std::vector<Match> matches(uint8_t field, std::string_view term) {
-    std::vector<Match> out;
-    reader_.postings(field, term, false, [&](const FulltextPosting& p) {
-      context_.tick();
-      out.push_back({p.id, p.frequency, p.length});
-      return true;
-    });
-    return out;
+  void term(uint8_t field, std::string_view term, float boost, TextClause* sum) {
+    graph::TermPostings found = reader_.term_postings(field, term);
+    const uint64_t count = found.count();
+    if (count == 0) return;
+    const graph::FulltextStatistics& s = statistics(field);
+    add(ScoreList(std::move(found), Bm25(s, Bm25::inverse_frequency(s.documents, count), boost)), sum);
   }
 
-  void term(uint8_t field, std::string_view term, float boost, Scores* scores) {
-    std::vector<Match> found = matches(field, term);
-    graph::FulltextStatistics s = reader_.statistics(field);
-    Weight weight(s, inverse_frequency(s.documents, found.size()));
-    for (const Match& m : found) add(m.id, boost * weight.score(static_cast<float>(m.frequency), m.length), scores);
-  }
-
-  void words(const TextQuery& query, uint8_t field, Scores* scores) {
+  void words(const TextQuery& query, uint8_t field, TextClause* sum) {
     const std::vector<TextToken> tokens = tokens_of(query);
+    const auto is_split = [&](const TextToken& token) {
+      return graph::is_split_into_characters(analyzer_, token.term);
+    };
+    std::vector<TextToken> dictionary;
+    if (std::ranges::any_of(tokens, is_split))
+      dictionary = graph::dictionary_words(analyzer_, graph::Value::string(query.text));
     size_t next = 0;
-    for (const TextToken& word : graph::dictionary_words(analyzer_, graph::Value::string(query.text), tokens)) {
-      if (!graph::is_split_into_characters(analyzer_, word)) continue;
+    for (const TextToken& word : dictionary) {
+      if (!is_split(word)) continue;
       while (next < tokens.size() && !word.term.starts_with(tokens[next].term))
-        term(field, tokens[next++].term, 1, scores);
+        term(field, tokens[next++].term, 1, sum);
       std::vector<TextToken> characters;
       for (std::string_view rest = word.term; next < tokens.size() && rest.starts_with(tokens[next].term); ++next) {
         rest.remove_prefix(tokens[next].term.size());
         characters.push_back(tokens[next]);
       }
-      if (!characters.empty()) split_word(characters, field, scores);
+      if (!characters.empty()) split_word(characters, field, sum);
     }
-    for (; next < tokens.size(); ++next) term(field, tokens[next].term, 1, scores);
+    for (; next < tokens.size(); ++next) term(field, tokens[next].term, 1, sum);
   }
 
   // A Chinese or Japanese word scores like one term. As in Lucene, some of its characters match too, but for less.
-  void split_word(const std::vector<TextToken>& characters, uint8_t field, Scores* scores) {
+  void split_word(const std::vector<TextToken>& characters, uint8_t field, TextClause* sum) {
     const Occurrences found = occurrences(characters, 0, field);
-    const graph::FulltextStatistics s = reader_.statistics(field);
-    const Weight weight(s, inverse_frequency(s.documents, found.documents.size()));
-    Scores own;
+    const graph::FulltextStatistics& s = statistics(field);
+    const Bm25 weight(s, Bm25::inverse_frequency(s.documents, found.documents.size()));
+    TextClause parts;
     for (const TextToken& character : characters)
-      term(field, character.term, kPartOfWord / static_cast<float>(characters.size()), &own);
-    for (const Occurrence& o : found.documents) own[o.id] = weight.score(o.frequency, o.length);
-    for (const auto& [id, score] : own) add(id, score, scores);
+      term(field, character.term, kPartOfWord / static_cast<float>(characters.size()), &parts);
+    parts.must_not.push_back({ScoreList(found.scores(weight))});
+    // An entity has only one of these two, so it adds one score to the sum.
+    sum->should.push_back(std::move(parts));
+    add(ScoreList(found.scores(weight)), sum);
   }
 
-  void phrase(const TextQuery& query, uint8_t field, Scores* scores) {
+  void phrase(const TextQuery& query, uint8_t field, TextClause* sum) {
     const std::vector<TextToken> tokens = tokens_of(query);
-    if (tokens.size() == 1) return term(field, tokens[0].term, 1, scores);
+    if (tokens.size() == 1) return term(field, tokens[0].term, 1, sum);
     const Occurrences found = occurrences(tokens, query.slop, field);
-    const Weight weight(reader_.statistics(field), found.idf);
-    for (const Occurrence& o : found.documents) add(o.id, weight.score(o.frequency, o.length), scores);
+    add(ScoreList(found.scores(Bm25(statistics(field), found.idf))), sum);
   }
 
   struct Occurrence {
@@ -221,36 +219,53 @@ class TextSearch {
     uint32_t length;
   };
   struct Occurrences {
-    std::vector<Occurrence> documents;
-    float idf = 0;  // the sum over the tokens
+    Scores scores(const Bm25& weight) const {
+      Scores out;
+      for (const Occurrence& o : documents) out.push_back({o.id, weight.score(o.frequency, o.length)});
+      return out;
+    }
+    std::vector<Occurrence> documents;  // in order of ids
+    float idf = 0;                      // the sum over the tokens
   };
+
+  // The entities with all the tokens, ascending. Adds up their inverse frequencies.
+  std::vector<uint64_t> having_all(const std::vector<TextToken>& tokens, uint8_t field, float* idf) {
+    std::vector<uint64_t> common;
+    for (const TextToken& token : tokens) {
+      const graph::TermPostings postings = reader_.term_postings(field, token.term);
+      *idf += Bm25::inverse_frequency(statistics(field).documents, postings.count());
+      std::vector<uint64_t> ids = ids_of(postings), both;
+      std::ranges::set_intersection(common, ids, std::back_inserter(both));
+      common.swap(&token == tokens.data() ? ids : both);
+    }
+    return common;
+  }
+
   Occurrences occurrences(const std::vector<TextToken>& tokens, int slop, uint8_t field) {
     struct Candidate {
-      uint32_t length;
+      uint32_t length = 0;
       std::vector<std::vector<uint32_t>> positions;  // of each token
     };
-    absl::flat_hash_map<uint64_t, Candidate> candidates;
-    MemoryAccount held(context_);
-    graph::FulltextStatistics s = reader_.statistics(field);
     Occurrences found;
-    for (size_t i = 0; i < tokens.size(); ++i) {
-      uint64_t documents = 0;
-      reader_.postings(field, tokens[i].term, true, [&](const FulltextPosting& p) {
-        context_.tick();
-        ++documents;
-        auto at = candidates.find(p.id);
-        if (i == 0) at = candidates.try_emplace(p.id, Candidate{p.length, {}}).first;
-        if (at == candidates.end() || at->second.positions.size() != i) return true;
+    const std::vector<uint64_t> ids = having_all(tokens, field, &found.idf);
+    if (ids.empty()) return found;
+    MemoryAccount held(context_);
+    std::vector<Candidate> candidates(ids.size());
+    for (const TextToken& token : tokens) {
+      size_t next = 0;
+      reader_.postings(field, token.term, true, [&](const FulltextPosting& p) {
+        WorkMeter::steps(1);
+        if (p.id != ids[next]) return true;
         held.charge(64 + p.positions.size() * 4);
-        at->second.positions.push_back(p.positions);
-        return true;
+        candidates[next].length = p.length;
+        candidates[next].positions.push_back(p.positions);
+        return ++next < ids.size();
       });
-      found.idf += inverse_frequency(s.documents, documents);
     }
-    for (const auto& [id, candidate] : candidates) {
-      if (candidate.positions.size() != tokens.size()) continue;
-      float frequency = phrase_frequency(tokens, candidate.positions, slop);
-      if (frequency > 0) found.documents.push_back({id, frequency, candidate.length});
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (candidates[i].positions.size() != tokens.size()) continue;  // a page is damaged
+      const float frequency = phrase_frequency(tokens, candidates[i].positions, slop);
+      if (frequency > 0) found.documents.push_back({ids[i], frequency, candidates[i].length});
     }
     return found;
   }
@@ -274,26 +289,27 @@ class TextSearch {
   }
 
   // Every document with one of the terms scores 1, however often it has them.
-  void constant(const TextQuery& query, uint8_t field, Scores* scores) {
-    MemoryAccount held(context_);
-    absl::flat_hash_set<uint64_t> seen;
-    for (const auto& [term, weight] : expand(query, field, &held)) {
-      reader_.postings(field, term, false, [&](const FulltextPosting& p) {
+  void constant(const TextQuery& query, uint8_t field, TextClause* sum) {
+    using enum graph::PostingSource::Choice;
+    ConstantScores scores(context_);
+    for (const TermPattern& pattern : term_patterns(context_, query, analyzer_)) {
+      const auto choose = [&](std::string_view term) {
         context_.tick();
-        if (seen.insert(p.id).second) add(p.id, 1, scores);
-        return true;
-      });
+        return pattern.passed(term) ? kStop : pattern.weight(term) >= 0 ? kTake : kSkip;
+      };
+      reader_.documents_with(field, pattern.from, choose, [&](uint64_t id) { scores.add(id); });
     }
+    add(ScoreList(scores.take()), sum);
   }
 
   // The most similar terms, weighted by similarity.
-  void fuzzy(const TextQuery& query, uint8_t field, Scores* scores) {
+  void fuzzy(const TextQuery& query, uint8_t field, TextClause* sum) {
     MemoryAccount held(context_);
     const std::map<std::string, float> found = expand(query, field, &held);
     std::vector<std::pair<std::string_view, float>> near(found.begin(), found.end());
     std::stable_sort(near.begin(), near.end(), [](const auto& a, const auto& b) { return a.second > b.second; });
     if (near.size() > kMaxFuzzyTerms) near.resize(kMaxFuzzyTerms);
-    for (const auto& [word, boost] : near) term(field, word, boost, scores);
+    for (const auto& [word, boost] : near) term(field, word, boost, sum);
   }
 
   QueryContext& context_;
@@ -301,6 +317,7 @@ class TextSearch {
   const graph::PostingSource& reader_;
   const graph::TextAnalyzer& analyzer_;
   std::vector<std::string> names_;
+  std::vector<std::optional<graph::FulltextStatistics>> statistics_;  // by field
 };
 
 template <class F>
@@ -311,7 +328,7 @@ void for_each_leaf(TextQuery& query, const F& visit) {
 
 std::unique_ptr<graph::PostingSource> postings_for(QueryContext& context, const graph::IndexDefinition& index,
                                                    TextQuery& query, const graph::TextAnalyzer& analyzer) {
-  if (index.state == graph::IndexState::kOnline) return std::make_unique<graph::FulltextReader>(context.view(), index);
+  if (index.state == graph::IndexState::kOnline) return graph::FulltextReader::open(context.view(), index);
   std::vector<TextToken> tokens;
   std::vector<TermPattern> patterns;
   for_each_leaf(query, [&](const TextQuery& leaf) {
@@ -331,8 +348,8 @@ bool only_spaces(std::string_view text) { return text.find_first_not_of(" \t\n\r
 
 }  // namespace
 
-std::vector<TextHit> search_text(QueryContext& context, const graph::IndexDefinition& index, std::string_view text,
-                                 const graph::TextAnalyzer* analyzer) {
+std::unique_ptr<TextRanking> search_text(QueryContext& context, const graph::IndexDefinition& index,
+                                         std::string_view text, const graph::TextAnalyzer* analyzer) {
   if (only_spaces(text))
     throw_error(ErrorCode::kProcedureCallFailed,
                 "Cannot parse the full text query '" + std::string(text) + "': it is empty");
@@ -346,14 +363,8 @@ std::vector<TextHit> search_text(QueryContext& context, const graph::IndexDefini
       leaf.kind = Kind::kPhrase;
   });
   const std::unique_ptr<graph::PostingSource> postings = postings_for(context, index, *query, used);
-  TextSearch search(context, index, *postings, used);
-  std::vector<TextHit> hits;
-  for (const auto& [id, score] : search.run(*query)) hits.push_back({id, score});
-  std::sort(hits.begin(), hits.end(), [&](const TextHit& a, const TextHit& b) {
-    context.tick();
-    return a.score != b.score ? a.score > b.score : a.id < b.id;
-  });
-  return hits;
+  TextClause lists = TextSearch(context, index, *postings, used).run(*query);
+  return std::make_unique<TextRanking>(context, std::move(lists));
 }
 
 }  // namespace graft::cypher

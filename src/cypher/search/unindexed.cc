@@ -83,6 +83,10 @@ ScannedPostings::ScannedPostings(QueryContext& context, const graph::IndexDefini
       postings.back().positions.push_back(token.position);
     }
   });
+  for (Field& field : fields_) {  // they were scanned label by label
+    std::ranges::sort(field.documents);
+    for (auto& [term, postings] : field.postings) std::ranges::sort(postings, {}, &graph::FulltextPosting::id);
+  }
 }
 
 void ScannedPostings::postings(uint8_t field, std::string_view term, bool,

@@ -22,6 +22,7 @@ inline constexpr uint8_t kFormatWithVectorFilters = 3;
 inline constexpr uint8_t kFormatWithShapeFields = 3;
 inline constexpr uint8_t kFormatWithDatabases = 3;
 inline constexpr uint8_t kFormatWithHistory = 3;
+inline constexpr uint8_t kFormatWithPackedPostings = 4;
 inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
 inline constexpr uint8_t kFormatWithImpersonation = 4;

@@ -46,9 +46,12 @@ AnalysisVersion decode_analysis(ByteReader* in) {
 AnalysisVersion cluster_analysis(const GraphView& view) {
   if (!may_write_format(view, kFormatWithAnalysisVersions)) return {};
   const std::string record = view.system_record(kClusterAnalysisKey);
-  if (record.empty()) return {kNewestAnalyzerRevision, text_libraries()};
   ByteReader in(record);
-  return decode_analysis(&in);
+  AnalysisVersion version = record.empty() ? AnalysisVersion{.libraries = text_libraries()} : decode_analysis(&in);
+  // The record may be older than the format.
+  version.revision =
+      may_write_format(view, kFormatWithPackedPostings) ? kNewestAnalyzerRevision : kFirstPackedRevision - 1;
+  return version;
 }
 
 AnalysisVersion analysis_of(const IndexDefinition& index) {

@@ -29,7 +29,7 @@ AnalysisVersion decode_analysis(ByteReader* in);
 
 // The system record in which the leader notes the libraries of the members, once they have differed.
 inline constexpr std::string_view kClusterAnalysisKey = "cluster/text-analysis";
-// The version for new indexes: the first revision while the cluster's format allows no other.
+// The version for new indexes: the newest revision that the cluster's format allows.
 AnalysisVersion cluster_analysis(const GraphView& view);
 
 AnalysisVersion analysis_of(const IndexDefinition& index);

@@ -4,7 +4,6 @@
 // the words of ICU's dictionary all the same, which the first revision of an analyzer finds: a word then weighs as much
 // as one in any other script.
 
-#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -13,23 +12,38 @@
 
 namespace graft::graph {
 
-inline bool is_split_into_characters(const TextAnalyzer& analyzer, const TextToken& token) {
-  return token.term.size() >= 3 && static_cast<uint8_t>(token.term[0]) >= 0xE2 &&  // from U+2000 on
-         analyzer.splits_every_character(token.term);
+inline bool is_split_into_characters(const TextAnalyzer& analyzer, std::string_view term) {
+  return term.size() >= 3 && static_cast<uint8_t>(term[0]) >= 0xE2 &&  // from U+2000 on
+         analyzer.splits_every_character(term);
 }
 
-// tokens: those of the text. Empty if the dictionary has nothing to add to them.
-inline std::vector<TextToken> dictionary_words(const TextAnalyzer& analyzer, const Value& text,
-                                               const std::vector<TextToken>& tokens) {
-  if (std::ranges::none_of(tokens, [&](const TextToken& token) { return is_split_into_characters(analyzer, token); }))
-    return {};
+inline std::vector<TextToken> dictionary_words(const TextAnalyzer& analyzer, const Value& text) {
   return tokens_of(*TextAnalyzer::find(analyzer.name(), kFirstAnalyzerRevision), text);
 }
 
 // The length of a text, for scores.
+class WordCount {
+ public:
+  explicit WordCount(const TextAnalyzer& analyzer) : analyzer_(analyzer) {}
+  void add(std::string_view term) {  // each of the text's
+    ++tokens_;
+    split_ = split_ || is_split_into_characters(analyzer_, term);
+  }
+  uint32_t of(const Value& text) const {
+    const size_t words = split_ ? dictionary_words(analyzer_, text).size() : 0;
+    return words > 0 ? static_cast<uint32_t>(words) : tokens_;
+  }
+
+ private:
+  const TextAnalyzer& analyzer_;
+  uint32_t tokens_ = 0;
+  bool split_ = false;
+};
+
 inline uint32_t word_count(const TextAnalyzer& analyzer, const Value& text, const std::vector<TextToken>& tokens) {
-  const size_t words = dictionary_words(analyzer, text, tokens).size();
-  return static_cast<uint32_t>(words > 0 ? words : tokens.size());
+  WordCount count(analyzer);
+  for (const TextToken& token : tokens) count.add(token.term);
+  return count.of(text);
 }
 
 }  // namespace graft::graph

@@ -10,6 +10,7 @@
 #include "graph/read/restricted_reads.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/dictionary_words.h"
+#include "graph/search/packed_reader.h"
 #include "graph/search/search_options.h"
 
 namespace graft::graph {
@@ -81,16 +82,37 @@ void list_term(uint8_t field, uint64_t id, std::string_view term, std::vector<st
   ByteWriter(&lists->back()).bytes(term);
 }
 
+class TreeTextReader final : public FulltextReader {
+ public:
+  TreeTextReader(const GraphView& view, const IndexDefinition& index) : FulltextReader(view, index) {}
+
+  void postings(uint8_t field, std::string_view term, bool positions,
+                const std::function<bool(const FulltextPosting&)>& visit) const override;
+  void terms(uint8_t field, std::string_view from,
+             const std::function<bool(std::string_view term)>& visit) const override;
+
+ private:
+  FulltextStatistics stored_statistics(uint8_t field) const override;
+  void stored_documents(uint8_t field, const std::function<bool(uint64_t id, uint64_t words)>& visit) const override;
+  TreeCursor cursor() const { return TreeCursor(pages(), table()); }
+  bool occurs(uint8_t field, std::string_view term) const;  // in a visible text
+};
+
 }  // namespace
+
+void for_each_token(const TextAnalyzer& analyzer, const Value& text, TokenVisitor visit) {
+  if (text.type() == ValueType::kString) {
+    analyzer.analyze(text.as_string(), 0, visit);
+    return;
+  }
+  uint32_t position = 0;
+  for (const Value& item : text.as_list()) position = analyzer.analyze(item.as_string(), position, visit);
+}
 
 std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& text) {
   std::vector<TextToken> tokens;
-  if (text.type() == ValueType::kString) {
-    analyzer.analyze(text.as_string(), 0, &tokens);
-    return tokens;
-  }
-  uint32_t position = 0;
-  for (const Value& item : text.as_list()) position = analyzer.analyze(item.as_string(), position, &tokens);
+  for_each_token(analyzer, text,
+                 [&](std::string_view term, uint32_t at) { tokens.push_back({std::string(term), at}); });
   return tokens;
 }
 
@@ -166,6 +188,43 @@ std::string_view summed_part(std::string_view key) {
   return key.starts_with(kDocumentTag) ? key.substr(0, kDocumentKeyBytes) : std::string_view();
 }
 
+std::string summed_document(uint8_t field, uint64_t id) { return key_of_document(kDocumentTag, field, id); }
+
+bool is_packed(const IndexDefinition& index) { return analysis_of(index).revision >= kFirstPackedRevision; }
+
+uint64_t TermPostings::count() const {
+  uint64_t count = loose.size();
+  for (const VisibleBlock& block : blocks)
+    count += block.postings.count() - (block.hidden.any() ? block.hidden.count() : 0);
+  return count;
+}
+
+TermPostings PostingSource::term_postings(uint8_t field, std::string_view term) const {
+  TermPostings out;
+  postings(field, term, false, [&](const FulltextPosting& p) {
+    WorkMeter::steps(1);
+    out.loose.push_back({p.id, p.frequency, p.length});
+    return true;
+  });
+  return out;
+}
+
+void PostingSource::documents_with(uint8_t field, std::string_view from,
+                                   const std::function<Choice(std::string_view)>& choose,
+                                   const std::function<void(uint64_t)>& visit) const {
+  terms(field, from, [&](std::string_view term) {
+    const Choice choice = choose(term);
+    if (choice == Choice::kTake)
+      postings(field, term, false, [&](const FulltextPosting& p) { return visit(p.id), true; });
+    return choice != Choice::kStop;
+  });
+}
+
+std::unique_ptr<FulltextReader> FulltextReader::open(const GraphView& view, const IndexDefinition& index) {
+  if (is_packed(index)) return std::make_unique<PackedTextReader>(view, index);
+  return std::make_unique<TreeTextReader>(view, index);
+}
+
 FulltextReader::FulltextReader(const GraphView& view, const IndexDefinition& index)
     : view_(view),
       table_(index_table(view.meta().generation, index.id)),
@@ -176,29 +235,37 @@ FulltextReader::FulltextReader(const GraphView& view, const IndexDefinition& ind
   if (restriction_ != nullptr && restriction_->sees_all_of(index)) restriction_ = nullptr;
 }
 
-bool FulltextReader::sees(uint8_t field, uint64_t id) const {
-  if (restriction_ == nullptr) return true;
+bool FulltextReader::is_shown(uint8_t field, uint64_t id) const {
   WorkMeter::steps(1);
   return restriction_->sees_property(entity_, id, keys_[field]);
 }
 
 FulltextStatistics FulltextReader::statistics(uint8_t field) const {
+  if (!is_restricted()) return stored_statistics(field);
   FulltextStatistics out;
-  if (restriction_ != nullptr) {
-    each_document(field, [&](uint64_t, uint64_t words) {
-      out.documents += words > 0 ? 1 : 0;
+  stored_documents(field, [&](uint64_t id, uint64_t words) {
+    if (words > 0 && sees(field, id)) {
+      ++out.documents;
       out.words += words;
-      return true;
-    });
-    return out;
-  }
-  storage::PageView page = view_.reader().page(table_, kStatisticsPage);
+    }
+    return true;
+  });
+  return out;
+}
+
+void FulltextReader::documents(uint8_t field, const std::function<bool(uint64_t)>& visit) const {
+  stored_documents(field, [&](uint64_t id, uint64_t) { return !sees(field, id) || visit(id); });
+}
+
+FulltextStatistics TreeTextReader::stored_statistics(uint8_t field) const {
+  FulltextStatistics out;
+  storage::PageView page = pages().page(table(), kStatisticsPage);
   if (page.size() >= (size_t{field} + 1) * sizeof(out))
     std::memcpy(&out, page.data() + field * sizeof(out), sizeof(out));
   return out;
 }
 
-void FulltextReader::postings(uint8_t field, std::string_view term, bool positions,
+void TreeTextReader::postings(uint8_t field, std::string_view term, bool positions,
                               const std::function<bool(const FulltextPosting&)>& visit) const {
   std::string prefix = posting_key_prefix(field, term);
   TreeCursor at = cursor();
@@ -217,22 +284,17 @@ void FulltextReader::postings(uint8_t field, std::string_view term, bool positio
   }
 }
 
-void FulltextReader::each_document(uint8_t field, const std::function<bool(uint64_t, uint64_t)>& visit) const {
+void TreeTextReader::stored_documents(uint8_t field, const std::function<bool(uint64_t, uint64_t)>& visit) const {
   std::string prefix = document_key_prefix(field);
   TreeCursor at = cursor();
   for (bool more = at.seek(prefix); more && at.key().starts_with(prefix); more = at.next()) {
     const std::string_view rest = at.key().substr(prefix.size());
-    const uint64_t id = get_id(rest);
-    if (sees(field, id) && !visit(id, ByteReader(rest.substr(std::min<size_t>(8, rest.size()))).varint())) return;
+    if (!visit(get_id(rest), ByteReader(rest.substr(std::min<size_t>(8, rest.size()))).varint())) return;
   }
 }
 
-void FulltextReader::documents(uint8_t field, const std::function<bool(uint64_t)>& visit) const {
-  each_document(field, [&](uint64_t id, uint64_t) { return visit(id); });
-}
-
-bool FulltextReader::occurs(uint8_t field, std::string_view term) const {
-  if (restriction_ == nullptr) return true;
+bool TreeTextReader::occurs(uint8_t field, std::string_view term) const {
+  if (!is_restricted()) return true;
   bool found = false;
   postings(field, term, false, [&](const FulltextPosting&) {
     found = true;
@@ -241,7 +303,7 @@ bool FulltextReader::occurs(uint8_t field, std::string_view term) const {
   return found;
 }
 
-void FulltextReader::terms(uint8_t field, std::string_view from,
+void TreeTextReader::terms(uint8_t field, std::string_view from,
                            const std::function<bool(std::string_view)>& visit) const {
   std::string head = posting_key_prefix(field, "");
   head.resize(2);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Full text indexes: postings in the index's own B+tree, read here, written by GraphWriter.
+// Full text indexes: read here, written by GraphWriter. From the third revision on (analysis_version.h) their postings
+// are packed (packed_text.h). The earlier revisions keep them in a B+tree:
 //
 //   01 field id                      -> a document has this field    (then its length in words)
 //   02 field term 00 01 id           -> a posting                    (then frequency, length of the field, positions)
@@ -17,6 +18,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,7 @@
 #include "graph/catalog/catalog.h"
 #include "graph/pages/btree.h"
 #include "graph/read/view.h"
+#include "graph/search/posting_block.h"
 #include "graph/search/text_analyzer.h"
 
 namespace graft::graph {
@@ -44,6 +47,20 @@ struct FulltextPosting {
   std::vector<uint32_t> positions;
 };
 
+// The postings of a term in one field. No entity has two.
+struct TermPostings {
+  struct Loose {
+    uint64_t id;
+    uint32_t frequency, length;
+  };
+  uint64_t count() const;
+
+  std::vector<VisibleBlock> blocks;  // in order of their first ids; they may overlap
+  std::vector<Loose> loose;          // the others, in order of ids
+};
+
+bool is_packed(const IndexDefinition& index);
+
 std::string document_key_prefix(uint8_t field);
 std::string posting_key_prefix(uint8_t field, std::string_view term);
 // All keys of one document's field.
@@ -55,7 +72,9 @@ std::vector<std::string> stored_fulltext_keys(const storage::PageReader& reader,
 bool lists_terms(const IndexDefinition& index);
 // What the state sums cover of a key where lists_terms(); empty: nothing.
 std::string_view summed_part(std::string_view key);
+std::string summed_document(uint8_t field, uint64_t id);  // the same for a text of a packed index
 
+void for_each_token(const TextAnalyzer& analyzer, const Value& text, TokenVisitor visit);
 std::vector<TextToken> tokens_of(const TextAnalyzer& analyzer, const Value& text);
 bool is_text(const Value& value);  // a string, or a list of strings
 
@@ -64,35 +83,44 @@ class PostingSource {
  public:
   virtual ~PostingSource() = default;
   virtual FulltextStatistics statistics(uint8_t field) const = 0;
-  // Until visit returns false.
+  virtual TermPostings term_postings(uint8_t field, std::string_view term) const;
+  // These two in order of ids, until visit returns false.
   virtual void postings(uint8_t field, std::string_view term, bool positions,
                         const std::function<bool(const FulltextPosting&)>& visit) const = 0;
   virtual void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const = 0;
   // Distinct terms >= from, ascending, until visit returns false.
   virtual void terms(uint8_t field, std::string_view from,
                      const std::function<bool(std::string_view term)>& visit) const = 0;
+  // Visits the entities with the terms >= from that are taken, in no order and with repeats. Terms come in order.
+  enum class Choice : uint8_t { kTake, kSkip, kStop };
+  virtual void documents_with(uint8_t field, std::string_view from,
+                              const std::function<Choice(std::string_view)>& choose,
+                              const std::function<void(uint64_t id)>& visit) const;
 };
 
 // The postings of a version, or of a transaction's fork, as far as the view shows the text behind them; statistics
 // likewise. Valid as long as the view; in a transaction until its next write.
-class FulltextReader final : public PostingSource {
+class FulltextReader : public PostingSource {
  public:
   // Records in the view's read set that the whole index was read.
+  static std::unique_ptr<FulltextReader> open(const GraphView& view, const IndexDefinition& index);
+
+  FulltextStatistics statistics(uint8_t field) const final;
+  void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const final;
+
+ protected:
   FulltextReader(const GraphView& view, const IndexDefinition& index);
 
-  FulltextStatistics statistics(uint8_t field) const override;
-  // In order of ids.
-  void postings(uint8_t field, std::string_view term, bool positions,
-                const std::function<bool(const FulltextPosting&)>& visit) const override;
-  void documents(uint8_t field, const std::function<bool(uint64_t id)>& visit) const override;
-  void terms(uint8_t field, std::string_view from,
-             const std::function<bool(std::string_view term)>& visit) const override;
+  storage::PageReader pages() const { return view_.reader(); }
+  storage::TableId table() const { return table_; }
+  bool is_restricted() const { return restriction_ != nullptr; }
+  bool sees(uint8_t field, uint64_t id) const { return !is_restricted() || is_shown(field, id); }
 
  private:
-  TreeCursor cursor() const { return TreeCursor(view_.reader(), table_); }
-  bool sees(uint8_t field, uint64_t id) const;
-  bool occurs(uint8_t field, std::string_view term) const;  // in a visible text
-  void each_document(uint8_t field, const std::function<bool(uint64_t id, uint64_t words)>& visit) const;
+  // These two include hidden texts.
+  virtual FulltextStatistics stored_statistics(uint8_t field) const = 0;
+  virtual void stored_documents(uint8_t field, const std::function<bool(uint64_t id, uint64_t words)>& visit) const = 0;
+  bool is_shown(uint8_t field, uint64_t id) const;
 
   const GraphView& view_;
   storage::TableId table_;

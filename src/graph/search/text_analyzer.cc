@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "graph/search/ascii_words.h"
 #include "graph/search/language_filters.h"
 
 namespace graft::graph {
@@ -56,7 +57,7 @@ const TextAnalyzer kAnalyzers[] = {
     TextAnalyzer(STEMMED("hindi", "hindi", "Hindi words, stemmed.")),
     TextAnalyzer(STEMMED("hungarian", "hungarian", "Hungarian words, stemmed.")),
     TextAnalyzer(STEMMED("indonesian", "indonesian", "Indonesian words, stemmed.")),
-    TextAnalyzer(STEMMED("irish", "irish", "Irish words, stemmed.")),
+    TextAnalyzer({"irish", Words::kBoundaries, true, false, false, "irish", "Irish words, stemmed.", true}),
     TextAnalyzer(STEMMED("italian", "italian", "Italian words, stemmed.")),
     TextAnalyzer({"keyword", Words::kWhole, false, false, false, nullptr, "The whole text as one term, as it is."}),
     TextAnalyzer(STEMMED("lithuanian", "lithuanian", "Lithuanian words, stemmed.")),
@@ -75,7 +76,7 @@ const TextAnalyzer kAnalyzers[] = {
     TextAnalyzer({"stop", Words::kLetters, true, false, true, nullptr, "Runs of letters, without English stop words."}),
     TextAnalyzer(STEMMED("swedish", "swedish", "Swedish words, stemmed.")),
     TextAnalyzer(STEMMED("tamil", "tamil", "Tamil words, stemmed.")),
-    TextAnalyzer(STEMMED("turkish", "turkish", "Turkish words, stemmed.")),
+    TextAnalyzer({"turkish", Words::kBoundaries, true, false, false, "turkish", "Turkish words, stemmed.", true}),
     TextAnalyzer({"unicode_whitespace", Words::kSpaces, false, false, false, nullptr,
                   "What stands between white space, as it is."}),
     TextAnalyzer(
@@ -286,17 +287,43 @@ const std::string& text_libraries() {
   return libraries;
 }
 
+void TextAnalyzer::filter(std::string_view word, uint32_t position, TokenVisitor visit) const {
+  const auto is_kept = [&](std::string_view w) {
+    return !w.empty() && !(rules_.english_stop_words && is_stop_word(w));
+  };
+  if (rules_.stemmer == nullptr) {
+    if (is_kept(word)) visit(word, position);
+    return;
+  }
+  std::string term(word);
+  if (rules_.name == "english") drop_possessive(&term);
+  if (!is_first_revision()) {
+    if (is_mutation_mark(rules_.name, term)) return;
+    normalize_word(rules_.name, &term);
+  }
+  if (is_kept(term)) visit(stem(rules_.stemmer, term), position);
+}
+
 uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, std::vector<TextToken>* out) const {
+  return analyze(text, position, [&](std::string_view term, uint32_t at) { out->push_back({std::string(term), at}); });
+}
+
+uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, TokenVisitor visit) const {
+  if (rules_.words != Words::kBoundaries || !rules_.fold_case || rules_.reads_capitals)
+    return analyze_with_icu(text, position, visit);
+  const bool filters = rules_.stemmer != nullptr || rules_.english_stop_words;
+  split_ascii_words(
+      text, kMaxWordUnits,
+      [&](std::string_view word) { filters ? filter(word, position++, visit) : visit(word, position++); },
+      [&](std::string_view rest) { position = analyze_with_icu(rest, position, visit); });
+  return position;
+}
+
+uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position, TokenVisitor visit) const {
   const bool filtered = rules_.stemmer != nullptr && !is_first_revision();
   UnicodeString folded = fold(rules_, filtered ? unicode_of(split_mutations(rules_.name, text)) : unicode_of(text));
   auto add = [&](int32_t begin, int32_t end) {
-    std::string term = utf8_of(folded.tempSubStringBetween(begin, end));
-    uint32_t at = position++;
-    if (rules_.stemmer != nullptr && rules_.name == "english") drop_possessive(&term);
-    if (filtered && is_mutation_mark(rules_.name, term)) return;
-    if (filtered) normalize_word(rules_.name, &term);
-    if (term.empty() || (rules_.english_stop_words && is_stop_word(term))) return;
-    out->push_back({rules_.stemmer == nullptr ? std::move(term) : stem(rules_.stemmer, term), at});
+    filter(utf8_of(folded.tempSubStringBetween(begin, end)), position++, visit);
   };
   split(rules_.words, is_first_revision(), folded, [&](int32_t begin, int32_t end) {
     for (; end - begin > kMaxWordUnits && rules_.words != Words::kWhole;

@@ -7,11 +7,14 @@
 //
 //   1  Chinese and Japanese are split into dictionary words
 //   2  each ideograph and each hiragana is a word, as in Lucene; the filters of language_filters.h
+//   3  the same terms; an index packs its postings (packed_text.h)
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <absl/functional/function_ref.h>
 
 namespace graft::graph {
 
@@ -19,9 +22,10 @@ struct TextToken {
   std::string term;       // UTF-8
   uint32_t position = 0;  // counts words; an omitted stop word leaves a gap
 };
+using TokenVisitor = absl::FunctionRef<void(std::string_view term, uint32_t position)>;
 
 inline constexpr std::string_view kDefaultAnalyzer = "standard-no-stop-words";
-inline constexpr uint8_t kFirstAnalyzerRevision = 1, kNewestAnalyzerRevision = 2;
+inline constexpr uint8_t kFirstAnalyzerRevision = 1, kFirstPackedRevision = 3, kNewestAnalyzerRevision = 3;
 
 // Names the versions of ICU and Snowball in this process.
 const std::string& text_libraries();
@@ -36,6 +40,7 @@ class TextAnalyzer {
     bool fold_case = true, fold_accents = false, english_stop_words = false;
     const char* stemmer = nullptr;  // Snowball's name for the language
     std::string_view description;
+    bool reads_capitals = false;  // an ASCII capital is not just its small letter
   };
 
   explicit TextAnalyzer(const Rules& rules, uint8_t revision = kNewestAnalyzerRevision)
@@ -48,6 +53,9 @@ class TextAnalyzer {
 
   // Appends the terms of `text`; positions begin at `position`. Returns the position after the last word.
   uint32_t analyze(std::string_view text, uint32_t position, std::vector<TextToken>* out) const;
+  uint32_t analyze(std::string_view text, uint32_t position, TokenVisitor visit) const;
+  // The same, but plain ASCII goes through ICU too, which is much slower.
+  uint32_t analyze_with_icu(std::string_view text, uint32_t position, TokenVisitor visit) const;
   // How part of a word may be spelled in the terms, without stemming: for prefixes, wildcards, fuzzy words and ranges.
   // Stemmers change letters too, some only near the end of a word, so a term may have either spelling.
   enum class Spelling : uint8_t { kFolded, kAsStemmer };
@@ -61,6 +69,8 @@ class TextAnalyzer {
 
  private:
   bool is_first_revision() const { return revision_ == kFirstAnalyzerRevision; }
+  // Passes on the term of a folded word, if it has one.
+  void filter(std::string_view word, uint32_t position, TokenVisitor visit) const;
 
   Rules rules_;
   uint8_t revision_;

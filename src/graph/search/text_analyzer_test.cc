@@ -1,5 +1,7 @@
 #include "graph/search/text_analyzer.h"
 
+#include <random>
+
 #include <gtest/gtest.h>
 
 namespace graft::graph {
@@ -23,6 +25,29 @@ TEST(TextAnalyzer, WordsAreFoldedAndCounted) {
   EXPECT_EQ(terms("standard-no-stop-words", ""), "");
   EXPECT_EQ(terms("standard-no-stop-words", " ,.;! "), "");
   EXPECT_EQ(terms("standard-no-stop-words", "a \xff b"), "a/0 b/1");
+}
+
+TEST(TextAnalyzer, PlainAsciiGivesTheWordsOfIcu) {
+  std::vector<std::string> parts{
+      "the",  "Dogs", "nAthair", "I",      "7",      "\u00e9", "\u0301",     "\u200d",
+      "上海", "カナ", "ภาษาไทย", "\u00a0", "\u2019", "\xff",   "\U0001F600", std::string(130, 'x')};
+  for (int c = 0; c < 128; ++c) parts.emplace_back(1, static_cast<char>(c));
+  std::mt19937 random(1);
+  for (const TextAnalyzer* newest : TextAnalyzer::all()) {
+    for (int round = 0; round < 1000; ++round) {
+      std::string text, fast, slow;
+      for (int i = 0; i < 12; ++i)
+        text += random() % 4 == 0 ? " " : parts[random() % (random() % 2 == 0 ? parts.size() : 16)];
+      const auto into = [](std::string* out) {
+        return
+            [out](std::string_view term, uint32_t at) { *out += std::string(term) + "/" + std::to_string(at) + " "; };
+      };
+      const TextAnalyzer* analyzer =
+          round % 2 == 0 ? newest : TextAnalyzer::find(newest->name(), kFirstAnalyzerRevision);
+      ASSERT_EQ(analyzer->analyze(text, 0, into(&fast)), analyzer->analyze_with_icu(text, 0, into(&slow))) << text;
+      ASSERT_EQ(fast, slow) << analyzer->name() << ": " << text;
+    }
+  }
 }
 
 TEST(TextAnalyzer, StopWordsLeaveGaps) {

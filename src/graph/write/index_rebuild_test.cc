@@ -34,7 +34,7 @@ class IndexRebuild : public ::testing::Test {
   void set_libraries(const std::string& libraries, uint64_t epoch) {
     std::string record;
     ByteWriter out(&record);
-    encode_analysis({kNewestAnalyzerRevision, libraries, epoch}, &out);
+    encode_analysis({kFirstPackedRevision - 1, libraries, epoch}, &out);
     write([&](GraphTransaction& t) { t.set_system_record(kClusterAnalysisKey, record); });
   }
   void create_index(IndexKind kind) {
@@ -71,7 +71,7 @@ class IndexRebuild : public ::testing::Test {
   uint64_t documents_with(std::string_view term) {
     const GraphView view = follower_.view();
     uint64_t count = 0;
-    FulltextReader(view, index()).postings(0, term, false, [&](const FulltextPosting&) { return ++count > 0; });
+    FulltextReader::open(view, index())->postings(0, term, false, [&](const FulltextPosting&) { return ++count > 0; });
     return count;
   }
   uint64_t documents() { return leader_.view().node_count(index().labels_or_types[0]); }
@@ -101,7 +101,7 @@ TEST_F(IndexRebuild, AnOldIndexAnswersUntilItsSuccessorIsWhole) {
       t.rollback_to(savepoint);
     });
   }
-  EXPECT_EQ(analysis_of(index()), (AnalysisVersion{kNewestAnalyzerRevision, text_libraries()}));
+  EXPECT_EQ(analysis_of(index()), (AnalysisVersion{kFirstPackedRevision - 1, text_libraries()}));
   EXPECT_EQ(documents_with("ami"), documents());
   EXPECT_EQ(to_text(options_of(index())), to_text(options));
 
@@ -124,6 +124,20 @@ TEST_F(IndexRebuild, WaitsUntilTheMembersHaveTheSameLibraries) {
   EXPECT_TRUE(slice(150));  // it has started over
   EXPECT_FALSE(slice(150));
   EXPECT_EQ(analysis_of(index()).libraries, "another");
+  EXPECT_EQ(documents_with("ami"), 200u);
+}
+
+TEST_F(IndexRebuild, PostingsArePackedOnceTheFormatAllows) {
+  raise_format();
+  set_libraries("", 1);  // a record from before that format, and the members differ
+  create_nodes();
+  create_index(IndexKind::kFulltext);
+  EXPECT_FALSE(slice(150));
+  EXPECT_FALSE(is_packed(index()));
+  write([](GraphTransaction& t) { t.set_system_record(kClusterFormatKey, "\x04"); });
+  EXPECT_TRUE(slice(150));
+  EXPECT_FALSE(slice(150));
+  EXPECT_TRUE(is_packed(index()));
   EXPECT_EQ(documents_with("ami"), 200u);
 }
 

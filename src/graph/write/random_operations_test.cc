@@ -218,21 +218,21 @@ void expect_search_index(const GraphView& view, const GraphModel& model, const I
     ASSERT_EQ(view.index_entries(index.id), vectors);
     return;
   }
-  FulltextReader reader(view, index);
+  const auto reader = FulltextReader::open(view, index);
   for (size_t i = 0; i < fields.size(); ++i) {
     std::vector<uint64_t> found, with_words;
-    reader.documents(static_cast<uint8_t>(i), [&](uint64_t id) { return found.push_back(id), true; });
+    reader->documents(static_cast<uint8_t>(i), [&](uint64_t id) { return found.push_back(id), true; });
     ASSERT_EQ(found, fields[i]);
     uint64_t words = 0;
-    reader.terms(static_cast<uint8_t>(i), "", [&](std::string_view term) {
-      reader.postings(static_cast<uint8_t>(i), term, true, [&](const FulltextPosting& p) {
+    reader->terms(static_cast<uint8_t>(i), "", [&](std::string_view term) {
+      reader->postings(static_cast<uint8_t>(i), term, true, [&](const FulltextPosting& p) {
         EXPECT_EQ(p.positions.size(), p.frequency);
         words += p.frequency;
         return true;
       });
       return true;
     });
-    ASSERT_EQ(reader.statistics(static_cast<uint8_t>(i)).words, words);
+    ASSERT_EQ(reader->statistics(static_cast<uint8_t>(i)).words, words);
   }
 }
 

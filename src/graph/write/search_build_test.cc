@@ -37,16 +37,16 @@ std::string content(const GraphView& view, const std::string& name) {
     });
     return out + std::to_string(view.index_entries(index->id));
   }
-  FulltextReader reader(view, *index);
-  reader.terms(0, "", [&](std::string_view term) {
+  const auto reader = FulltextReader::open(view, *index);
+  reader->terms(0, "", [&](std::string_view term) {
     out += std::string(term) + ":";
-    reader.postings(0, term, true, [&](const FulltextPosting& p) {
+    reader->postings(0, term, true, [&](const FulltextPosting& p) {
       out += " " + std::to_string(p.id) + "/" + std::to_string(p.positions.size()) + "/" + std::to_string(p.length);
       return true;
     });
     return true;
   });
-  FulltextStatistics s = reader.statistics(0);
+  FulltextStatistics s = reader->statistics(0);
   return out + " = " + std::to_string(s.documents) + " " + std::to_string(s.words);
 }
 
@@ -129,6 +129,26 @@ TEST(SearchBuild, SlicesBesideWritesGiveTheWholeIndex) {
   }
   EXPECT_EQ(content(t->view(), "text"), text);
   EXPECT_EQ(content(t->view(), "vector"), vector);
+}
+
+TEST(SearchBuild, ASmallWriteCopiesLittleOfALargeIndex) {
+  TestGraph graph;
+  auto t = graph.begin();
+  ASSERT_TRUE(t->create_index(definition(*t, IndexKind::kFulltext, "text")).ok());
+  int next_word = 0;
+  const auto create = [&] {
+    std::string text;
+    for (int i = 0; i < 50; ++i) text += "w" + std::to_string(next_word++ * 7 % 9973) + " ";
+    return t->create_node(std::vector<LabelId>{t->label("A")}, {{t->property_key("text"), Value::string(text)}})
+        .value();
+  };
+  const NodeId first = create();
+  for (int i = 0; i < 2000; ++i) create();
+  graph.commit(std::move(t));
+  t = graph.begin();
+  create();
+  ASSERT_TRUE(t->delete_node(first).ok());
+  EXPECT_LT(t->release_fork()->bytes_made(), 200'000u);  // a leaf for each word would be twice that
 }
 
 // Two fit into the limit, three do not.

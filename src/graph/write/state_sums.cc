@@ -9,6 +9,7 @@
 #include "graph/pages/column.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
+#include "graph/search/packed_reader.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/recount.h"
 #include "graph/write/writer.h"
@@ -89,6 +90,25 @@ Part tree_part(const GraphView& view, const IndexDefinition& index, Sum128* sum)
     }
     return false;
   };
+}
+
+Part packed_text_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
+  FieldPages pages{view.reader(), index_table(view.meta().generation, index.id), 0,
+                   static_cast<uint8_t>(index.keys.size())};
+  return [id = index.id, pages, sum, from = uint64_t{0}](size_t most) mutable {
+    for_each_packed_document(pages, from, [&](uint64_t entity, uint64_t) {
+      *sum += index_item(id, summed_document(pages.field, entity));
+      from = entity + 1;
+      return --most > 0;
+    });
+    if (most == 0) return false;
+    from = 0;
+    return ++pages.field == pages.fields;
+  };
+}
+
+Part entries_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
+  return is_packed(index) ? packed_text_part(view, index, sum) : tree_part(view, index, sum);
 }
 
 Part vectors_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
@@ -177,11 +197,11 @@ StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
     if (index.kind == IndexKind::kVector) {
       if (has_pages(index)) parts_.push_back(vectors_part(view_, index, &sums_.indexes));
     } else if (has_pages(index)) {
-      parts_.push_back(tree_part(view_, index, &sums_.indexes));
+      parts_.push_back(entries_part(view_, index, &sums_.indexes));
     }
     sums_.indexes += index_progress_item(index.id, view_.index_progress(index.id));
     if (const std::optional<IndexDefinition> successor = successor_of(index)) {
-      parts_.push_back(tree_part(view_, *successor, &sums_.indexes));
+      parts_.push_back(entries_part(view_, *successor, &sums_.indexes));
       sums_.indexes += index_progress_item(successor->id, view_.index_progress(successor->id));
     }
   }

@@ -6,6 +6,7 @@
 #include "graph/pages/btree.h"
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
+#include "graph/search/packed_writer.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/writer.h"
 
@@ -32,6 +33,36 @@ void with_successor(const GraphWriter& writer, const IndexDefinition& index, uin
   if (successor && is_kept(writer, *successor, id)) update(*successor);
 }
 
+// These two return the state sum of what they have added or removed.
+Sum128 change_packed_text(storage::Fork& fork, storage::TableId table, const IndexDefinition& index, uint8_t field,
+                          uint64_t id, const Value& value, bool add) {
+  PackedTextWriter writer(fork, table, index, field);
+  if (!(add ? writer.add(id, value) : writer.remove(id))) return {};
+  return index_item(index.id, summed_document(field, id));
+}
+
+Sum128 change_tree_text(storage::Fork& fork, storage::TableId table, const IndexDefinition& index, uint8_t field,
+                        uint64_t id, const Value& value, bool add) {
+  TreeWriter tree(fork, table, false);
+  uint32_t length;
+  Sum128 sum;
+  const bool listed = lists_terms(index);
+  for (const std::string& key : listed && !add ? stored_fulltext_keys(fork.reader(), table, field, id, &length)
+                                               : fulltext_keys(field, id, index, value, &length)) {
+    const bool done = add ? tree.insert(key) : tree.erase(key);
+    const std::string_view summed = listed ? summed_part(key) : key;
+    if (done && !summed.empty()) sum += index_item(index.id, summed);
+  }
+  if (length > 0) {
+    if (fork.reader().page(table, kStatisticsPage).data() == nullptr)
+      fork.put(table, kStatisticsPage, std::string(index.keys.size() * sizeof(FulltextStatistics), '\0'));
+    auto* statistics = reinterpret_cast<FulltextStatistics*>(fork.edit(table, kStatisticsPage)) + field;
+    statistics->documents += add ? 1 : -1;
+    statistics->words += add ? uint64_t{length} : -uint64_t{length};
+  }
+  return sum;
+}
+
 }  // namespace
 
 bool has_search_pages(const IndexDefinition& index) {
@@ -50,27 +81,13 @@ bool GraphWriter::change_search_entry(const IndexDefinition& index, uint64_t id,
 bool GraphWriter::change_text(const IndexDefinition& index, uint8_t field, uint64_t id, const Value& value, bool add) {
   if (!is_text(value)) return false;
   storage::TableId table = index_table(graph_.meta.generation, index.id);
-  TreeWriter tree(*graph_.fork, table, false);
-  uint32_t length;
-  Sum128 sum;
-  const bool listed = lists_terms(index);
-  for (const std::string& key : listed && !add ? stored_fulltext_keys(reader(), table, field, id, &length)
-                                               : fulltext_keys(field, id, index, value, &length)) {
-    const bool done = add ? tree.insert(key) : tree.erase(key);
-    const std::string_view summed = listed ? summed_part(key) : key;
-    if (done && !summed.empty()) sum += index_item(index.id, summed);
-  }
-  if (add) tree.add_to_sum(sum);
-  else tree.subtract_from_sum(sum);
+  const Sum128 sum =
+      (is_packed(index) ? change_packed_text : change_tree_text)(*graph_.fork, table, index, field, id, value, add);
+  TreeWriter header(*graph_.fork, table, false);
+  if (add) header.add_to_sum(sum);
+  else header.subtract_from_sum(sum);
   if (add) graph_.meta.sums.indexes += sum;
   else graph_.meta.sums.indexes -= sum;
-  if (length > 0) {
-    if (reader().page(table, kStatisticsPage).data() == nullptr)
-      graph_.fork->put(table, kStatisticsPage, std::string(index.keys.size() * sizeof(FulltextStatistics), '\0'));
-    auto* statistics = reinterpret_cast<FulltextStatistics*>(graph_.fork->edit(table, kStatisticsPage)) + field;
-    statistics->documents += add ? 1 : -1;
-    statistics->words += add ? uint64_t{length} : -uint64_t{length};
-  }
   if (terms_ != nullptr) terms_->write_index_key(index.id, {}, {});
   return true;
 }

@@ -66,9 +66,8 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     // Before the version is announced: the index's waiters will ask why it is gone.
     if (result.ok() && !failure_.empty()) builder_.remember_failure(task_, failure_);
     if (result.ok() && !rebuilt_.empty())
-      env::trace(env::TraceLevel::kInfo, "search",
-                 "full-text index '{}' was rebuilt with revision {} of the analyzers, {}", rebuilt_,
-                 graph::kNewestAnalyzerRevision, graph::text_libraries());
+      env::trace(env::TraceLevel::kInfo, "search", "full-text index '{}' was rebuilt with {}", rebuilt_,
+                 graph::text_libraries());
     life_.post([&builder = builder_, entities = entities_, took = took_, ok = result.ok()] {
       builder.sliced(entities, took, ok);
     });

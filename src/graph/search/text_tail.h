@@ -1,0 +1,54 @@
+#pragma once
+
+// The newest texts of a packed index are kept as lists of words, one page each. Adding one copies nothing else.
+//
+//   id:u64 length:u32 words:u32 | for each word: hash of its term, position, end of its term (three columns of u32) |
+//   the terms | 8 bytes of padding
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "graph/search/text_analyzer.h"
+#include "graph/search/text_segment.h"
+#include "graph/value/value.h"
+
+namespace graft::graph {
+
+class TailText {
+ public:
+  static std::string encode(uint64_t id, const TextAnalyzer& analyzer, const Value& text);
+  static uint32_t hash_of(std::string_view term);
+
+  explicit TailText(std::string_view encoded);
+
+  uint64_t id() const { return head_.id; }
+  uint32_t length() const { return head_.length; }  // for scores
+  uint32_t words() const { return head_.words; }
+  uint32_t hash(uint32_t word) const { return columns_[word]; }
+  uint32_t position(uint32_t word) const { return columns_[size_t{words()} + word]; }
+  std::string_view term(uint32_t word) const {
+    const uint32_t* ends = columns_ + 2 * size_t{words()};
+    const uint32_t begin = word == 0 ? 0 : ends[word - 1];
+    return {reinterpret_cast<const char*>(ends + words()) + begin, ends[word] - begin};
+  }
+  // How often it has the term. Appends the positions as PackedPosting has them, unless that is null.
+  uint32_t find(std::string_view term, uint32_t hash, std::string* positions) const;
+
+ private:
+  struct Head {
+    uint64_t id;
+    uint32_t length, words;
+  };
+  Head head_;
+  const uint32_t* columns_;
+};
+
+std::vector<TailText> read_tail(const FieldPages& pages, const TextManifest::Head& head);
+
+// Writes the postings of the texts.
+void invert_texts(std::vector<TailText> texts, SegmentBuilder* out);
+
+}  // namespace graft::graph
