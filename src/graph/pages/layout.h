@@ -23,7 +23,7 @@
 //   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
 //   long values (per key)     entity id                  one encoded value
 //   index                     B+tree                     encoded values, entity id (big-endian)
-//   full text index           B+tree, statistics         terms, entity id, positions: see fulltext.h
+//   full text index           see packed_text.h          postings in segments; in older revisions a B+tree: fulltext.h
 //   vector index              id >> 14                   sums of its contents: see vector_pages.h
 
 #include <cstdint>
