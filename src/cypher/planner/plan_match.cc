@@ -105,8 +105,8 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
   return s;
 }
 
-// How much a better knowledge of the data could save. sorts: the rows are to be sorted afterwards.
-double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const {
+// How much a better knowledge of the data could save.
+double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen) const {
   if (chosen.steps.empty() || planned_as_written(g)) return 0;
   const LeafChoice& first = chosen.steps[0].leaf;
   bool other_filter = false;
@@ -115,9 +115,9 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
                     std::ranges::count(first.solved, static_cast<int>(p)) == 0;
   }
   const bool seeks_often = first.index != nullptr && chosen.rows > first.rows;  // a hash join may replace that
-  if (!other_filter && !sorts && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
-  // One value may fill most of an index, and then the other filter or the order may be the better start
-  const bool doubtful = (other_filter || sorts) && first.index != nullptr && !estimates_.is_key(*first.index);
+  if (!other_filter && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
+  // One value may fill most of an index, and then the other filter may be the better start
+  const bool doubtful = other_filter && first.index != nullptr && !estimates_.is_key(*first.index);
   const double entries = doubtful ? static_cast<double>(estimates_.statistics().index_entries(first.index->id)) : 0;
   return std::max(chosen.cost * chosen.runs, entries);
 }
@@ -139,7 +139,7 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, start);
   const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
-  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen, !wanted.keys.empty() && !ordered));
+  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen));
   note_missed_joins(hints, chosen.hints, &notifications_);
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);
