@@ -99,7 +99,7 @@ void AdjacencyWriter::begin_page(storage::PageNo no) {
   no_ = no;
   old_ = fork_.reader().page(table_, no);
   if (old_.data() == nullptr) old_ = {reinterpret_cast<const char*>(kEmptyDirectory.data()), kRunDirectoryBytes};
-  image_.assign(old_.data(), kRunDirectoryBytes);
+  image_.assign(old_.substr(0, kRunDirectoryBytes));
   copied_ = kRunDirectoryBytes;
   next_slot_ = 0;
 }

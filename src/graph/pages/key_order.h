@@ -17,7 +17,7 @@ inline uint64_t big_endian_word(const char* bytes) {
 
 // Keys whose heads differ are in the order of their heads.
 inline uint64_t key_head(std::string_view key) {
-  if (key.size() >= sizeof(uint64_t)) return big_endian_word(key.data());
+  if (key.size() >= sizeof(uint64_t)) return big_endian_word(&key.front());
   char padded[sizeof(uint64_t)] = {};
   key.copy(padded, sizeof(padded));
   return big_endian_word(padded);

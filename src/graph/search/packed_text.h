@@ -105,7 +105,8 @@ inline TextManifest FieldPages::read_manifest() const {
   if (page.data() == nullptr) return out;
   std::memcpy(&out.head, page.data(), sizeof(out.head));
   const auto* segments = reinterpret_cast<const TextSegment*>(page.data() + sizeof(out.head));
-  out.segments.assign(segments, segments + (page.size() - sizeof(out.head)) / sizeof(TextSegment));
+  const size_t count = (page.size() - sizeof(out.head)) / sizeof(TextSegment);
+  out.segments.assign(segments, segments + count);
   return out;
 }
 

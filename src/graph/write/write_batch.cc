@@ -47,8 +47,13 @@ void sort_by_entry(std::vector<AdjacencyChange>* changes) {
 void cancel_opposites(std::vector<AdjacencyChange>* sorted) {
   size_t kept = 0;
   for (const AdjacencyChange& change : *sorted) {
-    if (kept == 0 || (*sorted)[kept - 1].entry() != change.entry()) (*sorted)[kept++] = change;
-    else if (((*sorted)[kept - 1].sign += change.sign) == 0) --kept;
+    if (kept == 0 || (*sorted)[kept - 1].entry() != change.entry()) {
+      (*sorted)[kept++] = change;
+      continue;
+    }
+    AdjacencyChange& last = (*sorted)[kept - 1];
+    last.sign += change.sign;
+    if (last.sign == 0) --kept;
   }
   sorted->resize(kept);
 }
