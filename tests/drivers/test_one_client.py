@@ -385,7 +385,7 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
     ):
         idle = session.begin_transaction()
         idle.run(
-            "UNWIND range(1, 50000) AS i CREATE (:Idle {i: i, t: 'a text of some length, which takes some room'})"
+            "UNWIND range(1, 80000) AS i CREATE (:Idle {i: i, t: 'a text of some length, which takes some room'})"
         ).consume()
         held = driver.execute_query(
             "SHOW TRANSACTIONS YIELD currentQuery, estimatedUsedHeapMemory AS bytes "
