@@ -38,7 +38,7 @@ class MatchBuilder {
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
-  double cost_at_stake(const QueryGraph& g, const MatchState& chosen) const;
+  double cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const;
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);

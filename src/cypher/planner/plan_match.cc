@@ -105,8 +105,8 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
   return s;
 }
 
-// How much a better knowledge of the data could save.
-double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen) const {
+// How much a better knowledge of the data could save. sorts: all rows are read and sorted for a page of them.
+double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const {
   if (chosen.steps.empty() || planned_as_written(g)) return 0;
   const LeafChoice& first = chosen.steps[0].leaf;
   bool other_filter = false;
@@ -115,9 +115,13 @@ double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen
                     std::ranges::count(first.solved, static_cast<int>(p)) == 0;
   }
   const bool seeks_often = first.index != nullptr && chosen.rows > first.rows;  // a hash join may replace that
-  if (!other_filter && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
+  // The rows for a part of a composite key are only guessed. If they are many, a start in order is better
+  const bool sorts_a_guess = sorts && first.index != nullptr && first.index->keys.size() > 1 &&
+                             (first.keys.size() < first.index->keys.size() ||
+                              (first.keys.back().kind != SeekKind::kEqual && first.keys.back().kind != SeekKind::kIn));
+  if (!other_filter && !sorts_a_guess && !seeks_often && chosen.steps.size() == 1 && g.edges.empty()) return 0;
   // One value may fill most of an index, and then the other filter may be the better start
-  const bool doubtful = other_filter && first.index != nullptr && !estimates_.is_key(*first.index);
+  const bool doubtful = sorts_a_guess || (other_filter && first.index != nullptr && !estimates_.is_key(*first.index));
   const double entries = doubtful ? static_cast<double>(estimates_.statistics().index_entries(first.index->id)) : 0;
   return std::max(chosen.cost * chosen.runs, entries);
 }
@@ -139,7 +143,9 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, start);
   const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
-  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen));
+  const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
+                     order.share_read(*graph, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
+  estimates_.add_cost_at_stake(cost_at_stake(*graph, chosen, sorts));
   note_missed_joins(hints, chosen.hints, &notifications_);
   MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
   filters(graph, &done.predicates, s, false);

@@ -34,14 +34,13 @@ class JoinOrder {
   // None: `unordered`, which choose() has returned, and a sort cost less (ordered_start.cc).
   std::optional<OrderedStart> choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
                                              const MatchState& unordered);
+  // The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it has another order.
+  double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
  private:
   bool choose_exactly(const QueryGraph& g, MatchState* state);
   bool search_from_both_ends(const QueryGraph& g, const JoinPart& part, MatchState* state);
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
-
-  // ---- ordered_start.cc
-  double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
   // ---- greedy_order.cc
   MatchState choose_greedily(const QueryGraph& g, MatchState start);

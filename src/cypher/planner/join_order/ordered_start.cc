@@ -29,7 +29,6 @@ bool only_expands_from(const LeafChoice& leaf, const std::vector<MatchStep>& ste
 
 }  // namespace
 
-// The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it is not in that order.
 double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted,
                              double matches) const {
   double ties = 1;  // entities
