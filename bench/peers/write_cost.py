@@ -49,11 +49,8 @@ def report(title: str, base: Graph, other: Graph) -> None:
 def beside_indexes(folder: Path, indexes: int) -> None:
     with ExitStack() as stack:
         plain, crowded = Graph(stack, "plain", folder), Graph(stack, "crowded", folder)
-        with crowded.session.begin_transaction() as transaction:
-            for i in range(indexes):  # as in an inventory, where all labels have the same keys
-                transaction.run(
-                    f"CREATE INDEX FOR (n:Other{i // 3}) ON (n.{('id', 'name', 'updated')[i % 3]})"
-                ).consume()
+        for i in range(indexes):  # as in an inventory, where all labels have the same keys
+            crowded.run(f"CREATE INDEX FOR (n:Other{i // 3}) ON (n.{('id', 'name', 'updated')[i % 3]})")
         for graph in (plain, crowded):
             graph.run("CREATE INDEX FOR (h:Host) ON (h.id)")
         for turn in range(ROUNDS):
