@@ -27,6 +27,9 @@ class File {
   // A read-only view of [0, reserve) at an address that does not move; bytes past the file's size must not be touched.
   // write_at is visible at once. Valid until the File is destroyed.
   virtual Result<const char*> map(uint64_t reserve) = 0;
+  // Returns the range's disk space to the file system, where that can punch holes. Its content is undefined afterwards.
+  virtual Status discard(uint64_t /*offset*/, uint64_t /*n*/) { return {}; }
+  virtual uint64_t disk_bytes() { return 0; }  // the size of its file system; 0: unknown
 };
 
 enum class OpenMode { kMustExist, kCreate, kCreateNew, kRead /* only to be read */ };

@@ -10,8 +10,8 @@
 
 namespace graft::raft {
 
-// The segmented Raft log on disk: entries and hard states, a checksum per record, segments of about 64 MB. append and
-// sync run on the log role; the readers may be called from any thread. Layout: docs/file-formats.md. Invariants:
+// The segmented Raft log on disk: entries and hard states, and a checksum per record. append and sync
+// run on the log role; the readers may be called from any thread. Layout: docs/file-formats.md. Invariants:
 // log_file.cc.
 class LogFile {
  public:

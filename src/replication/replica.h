@@ -39,7 +39,7 @@ struct ReplicaOptions {
   uint64_t large_bytes = 2 << 20;  // larger change sets are committed in parts: see large_commit.h
   env::Duration reservation_timeout = std::chrono::seconds(2);  // of a silent client; 0: reservations hold up nobody
   uint64_t checkpoint_log_bytes = 64 << 20;
-  uint64_t log_segment_bytes = 64 << 20;
+  uint64_t log_segment_bytes = 16 << 20;
   uint64_t kept_log_bytes = 0;  // retained after checkpoints, for archiving
   uint64_t checkpoint_dirty_bytes = 256 << 20;
   env::Duration checkpoint_interval = std::chrono::seconds(60);

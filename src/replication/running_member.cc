@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint32_t kPollTicks = 25;
 constexpr uint64_t kKeptLogFactor = 4;
+constexpr uint64_t kStoreBytesPerKeptSegment = 256 << 20, kMaxKeptSegments = 3;
 // Larger Raft messages carry entries; they are not inspected.
 constexpr size_t kMaxSmallMessage = 64 << 10;
 constexpr uint64_t kLastCheckpointBytes = 64 << 20;
@@ -270,7 +271,7 @@ void RunningMember::poll_background() {
 // Background role.
 void RunningMember::measure() {
   const storage::StoreStats stats = chain_.store()->stats();
-  context_.room.look(stats.dirty_bytes - std::min(stats.dirty_bytes, stats.free_file_bytes));
+  context_.room.look(stats.dirty_bytes - std::min(stats.dirty_bytes, stats.spare_file_bytes));
   const auto show = [](prometheus::Gauge& gauge, uint64_t bytes) { gauge.Set(static_cast<double>(bytes)); };
   MemberMetrics& metrics = *context_.options.metrics;
   show(metrics.pages_in_memory, stats.heap_page_bytes);
@@ -296,8 +297,10 @@ void RunningMember::compact_log(raft::LogIndex durable) {
       if (progress.recent_active && progress.match != 0) limit = std::min(limit, progress.match);
     }
   }
-  if (!context_.room.tight())
-    limit = std::min(limit, context_.files.log().compactable_index(context_.options.kept_log_bytes));
+  // A member that comes back from a restart would need a snapshot too, which costs more the larger the store is.
+  const uint64_t segments = std::min(chain_.store()->stats().file_bytes / kStoreBytesPerKeptSegment, kMaxKeptSegments);
+  const uint64_t kept = std::max(context_.options.kept_log_bytes, segments * context_.options.log_segment_bytes);
+  if (!context_.room.tight()) limit = std::min(limit, context_.files.log().compactable_index(kept));
   driver_.compact(limit);
 }
 

@@ -80,6 +80,10 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
   // Damage may go unnoticed for long, and the only whole member may fall behind meanwhile.
   if (m.needs_log) o.kept_log_bytes = uint64_t{1} << 40;
   o.store.map_reserve_bytes = uint64_t{1} << 30;
+  // Reported a moment later, since checkers forget what they find while they read a damaged store.
+  o.store.on_use_after_free = [&process = *m.process, &report = report_, &m](const Error& error) {
+    process.scheduler().after(Duration(0), [&report, text = m.host + ": " + error.message] { report.violation(text); });
+  };
   o.max_in_index_slice = seed_ % 2 == 0 ? 24 : 96;
   // In one of three runs most commits reach the log in parts, and in another the larger ones do.
   const uint64_t large_bytes[] = {o.large_bytes, 48, 160};

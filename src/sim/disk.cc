@@ -8,6 +8,12 @@
 #include "base/check.h"
 
 namespace graft::sim {
+namespace {
+
+constexpr uint64_t kChunk = 4096;
+constexpr char kZeros[kChunk] = {};
+
+}  // namespace
 
 std::string parent_directory(const std::string& path) {
   const size_t slash = path.rfind('/');
@@ -45,8 +51,6 @@ const char* Bytes::map(uint64_t reserve) {
 
 // Most of a page file has never been written. Those parts of the copy get no memory either.
 void Bytes::copy_from(const Bytes& other) {
-  constexpr uint64_t kChunk = 4096;
-  static constexpr char kZeros[kChunk] = {};
   GRAFT_CHECK(size_ == 0);
   if (other.region_ != nullptr) map(other.reserved_);
   resize(other.size_);
@@ -72,6 +76,13 @@ void DiskFile::truncate(uint64_t size) {
   if (size < old_size) p.before.assign(bytes.data() + size, old_size - size);
   pending_.push_back(std::move(p));
   bytes.resize(size);
+}
+
+void DiskFile::zero(uint64_t offset, uint64_t n) {
+  for (uint64_t at = offset, end = std::min(offset + n, bytes.size()); at < end; at += kChunk) {
+    const std::string_view zeros(kZeros, std::min(kChunk, end - at));
+    if (std::memcmp(bytes.data() + at, kZeros, zeros.size()) != 0) write(at, zeros);
+  }
 }
 
 void DiskFile::undo(const Pending& p) {

@@ -44,6 +44,7 @@ class DiskFile {
  public:
   void write(uint64_t offset, std::string_view bytes);
   void truncate(uint64_t size);
+  void zero(uint64_t offset, uint64_t n);  // what lies inside the file
   void sync() { pending_.clear(); }
   // Simulates a crash: keeps the durable bytes and a random part of the rest.
   void crash(SimRandom& random);

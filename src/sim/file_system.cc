@@ -115,6 +115,10 @@ class SimFile final : public env::File {
     return fs_.perform(path_, "truncate", [&] { file_->truncate(size); });
   }
 
+  Status discard(uint64_t offset, uint64_t n) override {
+    return fs_.perform(path_, "fallocate", [&] { file_->zero(offset, n); });
+  }
+
   Result<uint64_t> size() override {
     GRAFT_TRY(fs_.check_alive(path_, "stat"));
     return file_->bytes.size();

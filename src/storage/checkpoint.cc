@@ -45,6 +45,7 @@ Result<bool> VersionCheckpoint::step(uint64_t max_bytes) {
   // Running out of disk space loses nothing: what this checkpoint has written is valid, and the previous one still
   // counts.
   if (!r.ok() && r.error().code != env::kNoRoom) file_.fail(r.error());
+  if (!r.ok()) file_.stop_vacating();  // the next attempt needs all free space
   return r;
 }
 

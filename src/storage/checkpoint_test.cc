@@ -221,6 +221,8 @@ void tell(MemoryFileSystem& fs, uint64_t seed, Story& story) {
     }
     story = {model, {}, round, false};
     if (round % 2 == 0) release_all(*store, 30);
+    while (compact_some(*store)) {
+    }
   }
 }
 
@@ -317,7 +319,7 @@ TEST(Damage, OfTheNewestSuperblockGivesTheCheckpointBeforeOrAnError) {
     Model model, before;
     uint64_t checkpoints = 2 + rng() % 4;
     {
-      auto store = open_store(fs);
+      auto store = Store::open(fs, "db", {.map_reserve_bytes = uint64_t{1} << 30}).value();  // without poison
       for (uint64_t i = 1; i <= checkpoints; ++i) {
         before = model;
         // Sometimes there is little to write, so that nothing of the older checkpoint is overwritten.

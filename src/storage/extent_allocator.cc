@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "base/check.h"
-#include "storage/page_file_format.h"
 
 namespace graft::storage {
 
@@ -12,6 +12,8 @@ namespace {
 
 constexpr uint32_t kStepsLog2 = 3;
 constexpr uint64_t kLargestClass = kSegmentBytes / 2;
+constexpr uint64_t kBlockBytes = 4096;  // of common file systems
+constexpr uint64_t kLeastHoleBytes = 64 << 10;
 
 }  // namespace
 
@@ -50,6 +52,8 @@ ExtentAllocator::ExtentAllocator() : with_room_(class_of(kLargestClass) + 1, kNo
 void ExtentAllocator::begin_rebuild(uint64_t segments) {
   segments_.clear();
   segments_.resize(segments);
+  for (Segment& s : segments_) s.backed = kSegmentBytes;  // not known
+  backed_bytes_ = segments * kSegmentBytes;
   std::fill(with_room_.begin(), with_room_.end(), kNone);
   free_segments_.clear();
   used_bytes_ = kSegmentBytes;
@@ -94,6 +98,7 @@ bool ExtentAllocator::mark(uint64_t offset, uint64_t bytes) {
 void ExtentAllocator::end_rebuild() {
   for (uint32_t i = 0; i < segments_.size(); ++i) {
     Segment& s = segments_[i];
+    if (hole_of(i).bytes != 0) shrunk_.insert(i);
     if (s.size_class == kFree) free_segments_.insert(i);
     else if (s.size_class != kLarge && s.used < class_capacity(s.size_class)) list(i);
   }
@@ -143,6 +148,7 @@ uint64_t ExtentAllocator::allocate_large(uint64_t bytes) {
   }
   for (uint64_t i = first; i < first + n; ++i) {
     segments_[i].size_class = kLarge;
+    set_backed(segments_[i], kSegmentBytes);
     free_segments_.erase(static_cast<uint32_t>(i));
   }
   return first * kSegmentBytes;
@@ -163,7 +169,9 @@ uint64_t ExtentAllocator::allocate(uint64_t bytes) {
   uint32_t bit = static_cast<uint32_t>(std::countr_one(s.bits[s.hint]));
   s.bits[s.hint] |= uint64_t{1} << bit;
   if (++s.used == class_capacity(size_class)) unlist(segment);
-  return segment * kSegmentBytes + (s.hint * 64 + bit) * class_bytes(size_class);
+  const uint64_t in_segment = (s.hint * 64 + bit) * class_bytes(size_class);
+  set_backed(s, std::max<uint64_t>(s.backed, in_segment + class_bytes(size_class)));
+  return segment * kSegmentBytes + in_segment;
 }
 
 void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
@@ -174,9 +182,11 @@ void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
       GRAFT_CHECK(segments_[segment].size_class == kLarge);
       segments_[segment].size_class = kFree;
       free_segments_.insert(segment);
+      note_freed(segment);
     }
     return;
   }
+  note_freed(segment);
   Segment& s = segments_[segment];
   GRAFT_CHECK(s.size_class == class_of(bytes));
   uint64_t i = offset % kSegmentBytes / class_bytes(s.size_class);
@@ -188,9 +198,118 @@ void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
     if (s.listed) unlist(segment);
     s.size_class = kFree;
     s.bits = {};
+    s.vacated = false;
     free_segments_.insert(segment);
-  } else if (!s.listed) {
+  } else if (!s.listed && !s.vacated) {
     list(segment);
+  }
+}
+
+bool ExtentAllocator::in_use(uint64_t offset, uint64_t bytes) const {
+  if (offset / kSegmentBytes >= segments_.size()) return false;
+  const Segment& s = segments_[offset / kSegmentBytes];
+  if (bytes > kLargestClass) return s.size_class == kLarge;
+  if (s.size_class != class_of(bytes)) return false;
+  const uint64_t i = offset % kSegmentBytes / class_bytes(s.size_class);
+  return (s.bits[i / 64] >> (i % 64) & 1) != 0;
+}
+
+void ExtentAllocator::set_backed(Segment& s, uint64_t bytes) {
+  backed_bytes_ = backed_bytes_ - s.backed + bytes;
+  s.backed = static_cast<uint32_t>(bytes);
+}
+
+void ExtentAllocator::note_freed(uint32_t segment) {
+  segments_[segment].freed_in = round_;
+  shrunk_.insert(segment);
+}
+
+uint64_t ExtentAllocator::used_end(const Segment& s) {
+  uint32_t end = class_capacity(s.size_class);
+  while ((s.bits[(end - 1) / 64] >> ((end - 1) % 64) & 1) == 0) --end;
+  return end * class_bytes(s.size_class);
+}
+
+ExtentAllocator::Hole ExtentAllocator::hole_of(uint32_t segment) const {
+  const Segment& s = segments_[segment];
+  if (s.size_class == kLarge) return {};
+  if (s.size_class == kFree) return {segment * kSegmentBytes, s.backed == 0 ? 0 : kSegmentBytes};
+  const uint64_t kept = (used_end(s) + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  return {segment * kSegmentBytes + kept, kept + kLeastHoleBytes > s.backed ? 0 : kSegmentBytes - kept};
+}
+
+std::optional<ExtentAllocator::Hole> ExtentAllocator::take_hole() {
+  for (auto at = shrunk_.begin(); at != shrunk_.end();) {
+    const uint32_t segment = *at;
+    if (segments_[segment].freed_in == round_) {
+      ++at;
+      continue;
+    }
+    at = shrunk_.erase(at);
+    const Hole hole = hole_of(segment);
+    if (hole.bytes == 0) continue;
+    set_backed(segments_[segment], kSegmentBytes - hole.bytes);
+    return hole;
+  }
+  return std::nullopt;
+}
+
+bool ExtentAllocator::has_holes_after_round() const {
+  uint64_t bytes = 0;
+  return std::ranges::any_of(shrunk_, [&](uint32_t segment) {
+    const Hole hole = hole_of(segment);
+    if (hole.bytes != 0) bytes += segments_[segment].backed - hole.offset % kSegmentBytes;
+    return bytes > kSegmentBytes;  // more than the root record's segment, where each checkpoint frees something
+  });
+}
+
+uint64_t ExtentAllocator::cut_tail() {
+  while (segments_.back().backed == 0) {
+    segments_.pop_back();
+    GRAFT_CHECK(free_segments_.erase(static_cast<uint32_t>(segments_.size())) == 1);
+    shrunk_.erase(static_cast<uint32_t>(segments_.size()));
+  }
+  return segments_.size() * kSegmentBytes;
+}
+
+bool ExtentAllocator::choose_vacated() {
+  std::vector<uint64_t> extents(with_room_.size()), segments(with_room_.size());  // by class
+  uint64_t all_needed = 0;
+  for (const Segment& s : segments_) {
+    all_needed += s.size_class == kLarge;
+    if (s.size_class >= kLarge || s.vacated) continue;
+    extents[s.size_class] += s.used;
+    ++segments[s.size_class];
+  }
+  const auto needed = [&](uint16_t c) { return (extents[c] + class_capacity(c) - 1) / class_capacity(c); };
+  for (size_t c = 0; c < extents.size(); ++c) all_needed += needed(static_cast<uint16_t>(c));
+  const uint64_t far =
+      free_segments_.empty() ? segments_.size() : std::max<uint64_t>(2 * all_needed, *free_segments_.begin());
+  std::vector<uint32_t> chosen;
+  uint64_t gain = 0;
+  for (uint32_t i = 0; i < segments_.size(); ++i) {
+    const Segment& s = segments_[i];
+    if (s.size_class >= kLarge || s.vacated) continue;
+    const uint64_t used = s.used * class_bytes(s.size_class);
+    // A class needs one segment that is being filled, so there only the gaps count.
+    const bool surplus = segments[s.size_class] > needed(s.size_class) + 1;
+    if (i < far && 2 * used + kLeastHoleBytes >= (surplus ? kSegmentBytes : used_end(s))) continue;
+    chosen.push_back(i);
+    gain += i < far ? kSegmentBytes - used : kSegmentBytes;
+  }
+  // Finding the extents takes a look at all map nodes.
+  if (gain < std::max(used_bytes_ / 8, kSegmentBytes)) return false;
+  for (const uint32_t i : chosen) {
+    if (segments_[i].listed) unlist(i);
+    segments_[i].vacated = true;
+  }
+  return true;
+}
+
+void ExtentAllocator::stop_vacating() {
+  for (uint32_t i = 0; i < segments_.size(); ++i) {
+    Segment& s = segments_[i];
+    if (std::exchange(s.vacated, false) && s.used < class_capacity(s.size_class)) list(i);
   }
 }
 

@@ -4,10 +4,15 @@
 // class (eight classes per doubling, from 256 bytes to 512 KiB); larger extents take several adjacent segments.
 // Allocating and freeing are O(1), whatever the number of holes. None of this is on disk: after opening, it is rebuilt
 // from the map nodes (mark()), which make up a five-hundredth of the file. Not thread-safe.
+//
+// For compaction it also knows how far each segment takes disk space, and which segments are to be vacated.
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <vector>
+
+#include "storage/page_file_format.h"
 
 namespace graft::storage {
 
@@ -27,8 +32,32 @@ class ExtentAllocator {
   uint64_t allocate(uint64_t bytes);  // file offset
   void free(uint64_t offset, uint64_t bytes);
 
+  bool in_use(uint64_t offset, uint64_t bytes) const;
+
   uint64_t segments() const { return segments_.size(); }
   uint64_t used_bytes() const { return used_bytes_; }
+  uint64_t spare_bytes() const { return backed_bytes_ - used_bytes_; }  // free, and taking disk space
+
+  // A round is what one checkpoint frees. The next checkpoint is likely to fill that space again, so it becomes a hole
+  // only when another round has begun.
+  void begin_round() { ++round_; }
+  struct Hole {
+    uint64_t offset = 0, bytes = 0;
+  };
+  // The free end of a segment, or a free segment, which no longer counts as taking disk space.
+  std::optional<Hole> take_hole();
+  bool has_holes_after_round() const;
+  // Forgets the segments at the end of the file that are holes. Returns the end of the others.
+  uint64_t cut_tail();
+  bool has_tail() const { return segments_.back().size_class == kFree; }  // which may not be a hole yet
+
+  // Chooses the segments whose extents should move: those that are less than half full, and those far out in a file
+  // that is mostly free. They take no new extents until they are empty. False: too little would be gained.
+  bool choose_vacated();
+  void stop_vacating();
+  bool is_vacated(uint64_t offset) const {
+    return offset / kSegmentBytes < segments_.size() && segments_[offset / kSegmentBytes].vacated;
+  }
 
  private:
   static constexpr uint32_t kNone = ~uint32_t{0};
@@ -38,8 +67,11 @@ class ExtentAllocator {
   struct Segment {
     uint16_t size_class = kFree;
     bool listed = false;  // in its class's list of segments with room
-    uint32_t used = 0;    // extents in use
-    uint32_t hint = 0;    // no free extent in words before this one
+    bool vacated = false;
+    uint32_t backed = 0;    // bytes from its start that may take disk space
+    uint32_t freed_in = 0;  // the last round that freed one of its extents
+    uint32_t used = 0;      // extents in use
+    uint32_t hint = 0;      // no free extent in words before this one
     uint32_t previous = kNone, next = kNone;
     std::vector<uint64_t> bits;  // 1: in use
   };
@@ -52,11 +84,18 @@ class ExtentAllocator {
   void unlist(uint32_t segment);
   uint32_t take_free_segment();
   uint64_t allocate_large(uint64_t bytes);
+  void set_backed(Segment& s, uint64_t bytes);
+  void note_freed(uint32_t segment);
+  static uint64_t used_end(const Segment& s);
+  Hole hole_of(uint32_t segment) const;
 
   std::vector<Segment> segments_;
   std::vector<uint32_t> with_room_;  // by class: head of list
   std::set<uint32_t> free_segments_;
   uint64_t used_bytes_ = 0;
+  uint64_t backed_bytes_ = 0;
+  uint32_t round_ = 1;
+  std::set<uint32_t> shrunk_;  // segments that may have a hole to take
 };
 
 }  // namespace graft::storage

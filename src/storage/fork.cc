@@ -147,13 +147,13 @@ uint64_t* Fork::slot_for_write(TableId id, PageNo no, uint32_t level) {
   return slot;
 }
 
-uint64_t Fork::slot_of(TableId id, PageNo no) const {
-  const TableRoot* t = root_->find(id);
-  if (!t || no > kMaxPageNo) return 0;
+uint64_t Fork::slot_of(const Root& root, TableId id, PageNo no, uint32_t level) const {
+  const TableRoot* t = root.find(id);
+  if (!t || no > kMaxPageNo || level > t->depth) return 0;
   uint32_t shift = t->depth * kFanoutBits;
   if (no >> shift) return 0;
   uint64_t slot = t->slot;
-  while (shift != 0) {
+  while (shift != level * kFanoutBits) {
     shift -= kFanoutBits;
     slot = file_->child(slot, (no >> shift) & (kFanout - 1));
   }
@@ -245,10 +245,18 @@ char* Fork::append(TableId table, PageNo no, std::string_view bytes) {
 }
 
 void Fork::erase(TableId table, PageNo no) {
-  if (slot_of(table, no) == 0) return;
-  uint64_t* slot = slot_for_write(table, no);
-  retire(*slot);
-  *slot = 0;
+  if (slot_of(*root_, table, no) == 0) return;
+  // Nodes that become empty go too, or a table whose page numbers keep rising would grow for ever. The top one stays.
+  const uint32_t depth = root_->find(table)->depth;
+  for (uint32_t level = 0;; ++level) {
+    uint64_t* slot = slot_for_write(table, no, level);
+    retire(*slot);
+    *slot = 0;
+    if (level + 1 >= depth) return;
+    uint64_t* node = slot - ((no >> (level * kFanoutBits)) & (kFanout - 1));
+    const auto exists = [](uint64_t child) { return child != 0; };
+    if (std::any_of(slot, node + kFanout, exists) || std::any_of(node, slot, exists)) return;
+  }
 }
 
 void Fork::drop_table(TableId table) {

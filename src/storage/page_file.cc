@@ -21,6 +21,7 @@ namespace graft::storage {
 namespace {
 
 constexpr uint64_t kMinReserveBytes = uint64_t{1} << 36;  // of address space
+constexpr uint64_t kUsualDiskBytes = uint64_t{1} << 39, kLargestDiskBytes = uint64_t{1} << 44;
 constexpr uint64_t kLookedAtOnce = 64 << 20;
 
 uint64_t superblock_checksum(const Superblock& s) {
@@ -90,19 +91,7 @@ Status PageFile::load() {
   if (best.file_bytes > size)
     return Error{ErrorCode::kCorruption, fmt::format("{}: offset {}: the file ends here, its superblock says {}", path_,
                                                      size, best.file_bytes)};
-  uint64_t reserve = greatest_bytes();
-  if (size > reserve)
-    return Error{ErrorCode::kInvalidArgument,
-                 fmt::format("{}: has {} bytes, more than the {} reserved for it", path_, size, reserve)};
-  // Where address space is short (ulimit -v, a sanitizer's shadow memory), reserve less.
-  Result<const char*> base = file_->map(reserve);
-  while (!base.ok() && reserve / 2 >= std::max(size, kMinReserveBytes)) base = file_->map(reserve /= 2);
-  GRAFT_TRY_ASSIGN(base_, std::move(base));
-  options_.map_reserve_bytes = reserve;
-  uint64_t words = ((reserve >> kGranuleShift) + 63) / 64;
-  verified_ =
-      static_cast<std::atomic<uint64_t>*>(std::calloc(words, sizeof(uint64_t)));  // zero pages, allocated when touched
-  if (verified_ == nullptr) return Error{ErrorCode::kOutOfMemory, path_ + ": no memory to map it"};
+  GRAFT_TRY(reserve_addresses(size));
   written_end_ = size;
   GRAFT_TRY(load_root(best));
   if (other_damaged) GRAFT_TRY(check_not_overwritten());
@@ -131,7 +120,25 @@ Status PageFile::check_same(uint64_t slot, uint32_t depth, TableId table, PageNo
   return {};
 }
 
-uint64_t PageFile::greatest_bytes() const { return std::min(options_.map_reserve_bytes, kMaxFileBytes); }
+Status PageFile::reserve_addresses(uint64_t size) {
+  uint64_t reserve = std::min(options_.map_reserve_bytes, kMaxFileBytes);
+  if (reserve == 0) reserve = 2 * std::clamp(std::max(file_->disk_bytes(), size), kUsualDiskBytes, kLargestDiskBytes);
+  if (size > reserve)
+    return Error{ErrorCode::kInvalidArgument,
+                 fmt::format("{}: has {} bytes, more than the {} reserved for it", path_, size, reserve)};
+  // Where address space is short (ulimit -v, a sanitizer's shadow memory), reserve less.
+  for (;; reserve /= 2) {
+    std::free(verified_);
+    const uint64_t words = ((reserve >> kGranuleShift) + 63) / 64;  // zero pages, allocated when touched
+    verified_ = static_cast<std::atomic<uint64_t>*>(std::calloc(words, sizeof(uint64_t)));
+    Result<const char*> base =
+        verified_ != nullptr ? file_->map(reserve) : Error{ErrorCode::kOutOfMemory, path_ + ": no memory to map it"};
+    if (!base.ok() && reserve / 2 >= std::max(size, kMinReserveBytes)) continue;
+    GRAFT_TRY_ASSIGN(base_, std::move(base));
+    options_.map_reserve_bytes = reserve;
+    return {};
+  }
+}
 
 VersionNo PageFile::durable_version() const {
   std::lock_guard lock(mutex_);
@@ -182,6 +189,7 @@ Status PageFile::check(uint64_t slot) const {
   uint64_t end = written_end_.load(std::memory_order_acquire);
   if (!slot_in_file(slot) || offset < kSegmentBytes || offset % kGranuleBytes != sizeof(ExtentHeader) || offset > end)
     return damaged(offset, "a page map points here, where no page can be");
+  report_if_poisoned(offset);
   const char* data = base_ + offset;
   ExtentHeader header;
   std::memcpy(&header, data - sizeof(header), sizeof(header));
@@ -255,53 +263,12 @@ void PageFile::seal(char* extent, uint64_t data_offset, ExtentHeader header, std
   std::memcpy(extent, &header.checksum, sizeof(header.checksum));
 }
 
-void PageFile::extent_unseen(uint64_t file_slot, VersionNo applied) {
-  std::lock_guard lock(mutex_);
-  waiting_.emplace_back(applied, file_slot);
-}
-
-uint64_t PageFile::allocate(uint64_t length) {
-  std::lock_guard lock(mutex_);
-  uint64_t offset = allocator_.allocate(sizeof(ExtentHeader) + length) + sizeof(ExtentHeader);
-  if (offset >= greatest_bytes()) return offset;  // write() will refuse it
-  uint64_t granule = offset >> kGranuleShift;
-  verified_[granule >> 6].fetch_and(~(uint64_t{1} << (granule & 63)), std::memory_order_relaxed);
-  return offset;
-}
-
-void PageFile::give_back_unwritten(uint64_t file_slot, uint64_t length) {
-  std::lock_guard lock(mutex_);
-  allocator_.free(slot_address(file_slot) - sizeof(ExtentHeader), sizeof(ExtentHeader) + length);
-}
-
-void PageFile::free_extent(uint64_t file_slot) {
-  uint64_t n = slot_length_field(file_slot);
-  if (n == kLongLength) {
-    // Only the header knows the length. If it is damaged, the space stays unused until the next opening.
-    const char* data = resolve(file_slot);
-    if (data == nullptr) return;
-    n = extent_header(data)->length;
-  }
-  give_back_unwritten(file_slot, n);
-}
-
-// Frees extents that neither the durable version, nor a later one, nor a pin reaches (F1).
-void PageFile::free_waiting(VersionNo durable) {
-  std::vector<uint64_t> free;
-  {
-    std::lock_guard lock(mutex_);
-    auto keep = std::partition(waiting_.begin(), waiting_.end(), [&](const auto& w) { return w.first > durable; });
-    for (auto it = keep; it != waiting_.end(); ++it) free.push_back(it->second);
-    waiting_.erase(keep, waiting_.end());
-  }
-  for (uint64_t slot : free) free_extent(slot);
-}
-
 Status PageFile::write(uint64_t offset, std::string_view bytes) {
   uint64_t end = offset + bytes.size();
-  if (end > greatest_bytes())
-    return Error{ErrorCode::kIo,
-                 fmt::format("{}: offset {}: the page file has reached its greatest size", path_, offset)};
+  if (end > options_.map_reserve_bytes)
+    return Error{env::kNoRoom, fmt::format("{}: the page file fills the {} GiB of address space that were reserved for "
+                                           "it. If its disk has grown, restart this member",
+                                           path_, options_.map_reserve_bytes >> 30)};
   GRAFT_TRY(file_->write_at(offset, bytes));
   if (end > written_end_.load(std::memory_order_relaxed)) written_end_.store(end, std::memory_order_release);
   return {};
@@ -336,10 +303,8 @@ Status PageFile::commit(const RootTables& changed, VersionNo version, const Chec
     for (const auto& entry : changed) written_roots_.insert(entry.first);
     written_roots_.erase(0);
   }
-  for (const uint64_t slot : replaced) {
-    if (slot != 0) free_extent(slot);
-  }
-  free_waiting(version);
+  shrink_to(next->file_bytes);
+  free_after_commit(version, std::move(replaced));
   return {};
 }
 
@@ -400,14 +365,6 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
     if (f.depth > 1) rebuild_path_.push_back({child, f.depth - 1, 0});
   }
   return false;
-}
-
-uint64_t PageFile::file_bytes() const { return written_end_.load(std::memory_order_relaxed); }
-
-uint64_t PageFile::free_bytes() const {
-  std::lock_guard lock(mutex_);
-  uint64_t file = file_bytes(), used = allocator_.used_bytes();
-  return rebuilt_ && file > used ? file - used : 0;
 }
 
 }  // namespace graft::storage

@@ -18,6 +18,7 @@
 //      a thread reads sequentially (ReadAhead). The system itself reads nothing ahead.
 //  F6  Free space is not recorded on disk: the first checkpoint after opening marks what the durable checkpoint reaches
 //      (map nodes only) before it allocates.
+//  F7  Only free space becomes a hole, and the file is cut only to the size that a durable superblock names.
 
 #include <functional>
 #include <map>
@@ -83,8 +84,18 @@ class PageFile final : public FileMap, public ExtentSink {
   // durable ones; without tables if they are gone.
   Status commit(const RootTables& changed, VersionNo version, const CheckpointMeta& meta);
 
+  // For compaction.h. Checkpoint thread, between checkpoints.
+  Result<bool> punch_holes();  // a few; true: call again
+  bool choose_vacated();
+  void stop_vacating();
+  bool is_vacated(uint64_t file_slot) const;
+  bool checkpoint_frees_space() const;
+
   uint64_t file_bytes() const;
   uint64_t free_bytes() const;
+  uint64_t spare_bytes() const;
+  // For extent_check.h. seen: the extents that versions reach. held: those that are still to be retired.
+  Status check_extents(const std::set<uint64_t>& seen, std::set<uint64_t> held) const;
 
   // Fills in the header that stands before the bytes in `extent`.
   static void seal(char* extent, uint64_t data_offset, ExtentHeader header, std::string_view bytes);
@@ -113,7 +124,7 @@ class PageFile final : public FileMap, public ExtentSink {
   PageFile(std::string path, StoreOptions options);
   static Status create(env::FileSystem& fs, const std::string& directory, const std::string& path);
   Status load();
-  uint64_t greatest_bytes() const;
+  Status reserve_addresses(uint64_t size);
   Status load_root(const Superblock& superblock);
   Result<std::string_view> read_record(uint64_t slot, RootNo root) const;
   TableList durable_tables() const;  // of all roots
@@ -130,20 +141,27 @@ class PageFile final : public FileMap, public ExtentSink {
   Range extent_range(uint64_t slot) const;
   void ask_disk_for(uint64_t slot) const;
   Status mark(uint64_t slot);
-  void free_waiting(VersionNo durable);
+  void forget_verified(uint64_t offset);
+  uint64_t gain_of(uint64_t file_slot) const;
+  void free_after_commit(VersionNo durable, std::vector<uint64_t> slots);
   void free_extent(uint64_t file_slot);
+  void poison(uint64_t file_slot);
+  void report_if_poisoned(uint64_t offset) const;
+  uint64_t cut_tail();
+  void shrink_to(uint64_t size);
 
   const std::string path_;
   StoreOptions options_;  // map_reserve_bytes: the size actually reserved
   std::unique_ptr<env::File> file_;
   std::atomic<uint64_t> written_end_ = 0;
 
-  mutable std::mutex mutex_;  // durable_, written_roots_, failure_, waiting_, allocator_
+  mutable std::mutex mutex_;  // durable_, written_roots_, failure_, waiting_, waiting_gain_, allocator_
   mutable Status failure_;
   mutable std::atomic<bool> failed_ = false;
   Durable durable_;
   std::set<RootNo> written_roots_;
   std::vector<std::pair<VersionNo, uint64_t>> waiting_;
+  uint64_t waiting_gain_ = 0;  // about the bytes that the next checkpoint will free
   ExtentAllocator allocator_;
   uint64_t looked_at_ = 0;  // forget_absent's position in the file
 

@@ -94,6 +94,11 @@ Result<Superblock> PageFile::write_roots(const RootTables& changed, VersionNo ve
     if (tables.empty()) continue;
     GRAFT_TRY_ASSIGN(root.slot, write_record(number, version, encode_tables(tables), written));
   }
+  for (const auto& [number, root] : durable_.others) {
+    if (stored->contains(number) || !is_vacated(root.slot)) continue;
+    StoredRoot& moved = (*stored)[number] = root;
+    GRAFT_TRY_ASSIGN(moved.slot, write_record(number, version, encode_tables(root.tables), written));
+  }
   std::string record = encode_tables(changed.at(0));
   ByteWriter out(&record);
   out.bytes(meta.extra);
@@ -112,7 +117,7 @@ Result<Superblock> PageFile::write_roots(const RootTables& changed, VersionNo ve
   ++next.sequence;
   next.version = version;
   GRAFT_TRY_ASSIGN(next.root_slot, write_record(0, version, record, written));
-  next.file_bytes = written_end_.load(std::memory_order_relaxed);
+  next.file_bytes = cut_tail();
   next.applied_index = meta.applied_index;
   next.applied_term = meta.applied_term;
   return next;

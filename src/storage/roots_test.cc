@@ -11,16 +11,7 @@
 namespace graft::storage {
 namespace {
 
-using RootModels = std::map<RootNo, Model>;  // without empty ones
 constexpr RootNo kSomeRoots[] = {0, 1, 2, 31, 32, 1025, 4'000'000'000};
-
-RootModels read_roots(const VersionRef& version) {
-  RootModels all;
-  for (std::optional<RootNo> root = 0; root; root = version.root_after(*root))
-    all[*root] = read_all(version.reader_of(*root));
-  std::erase_if(all, [](const auto& root) { return root.second.empty(); });
-  return all;
-}
 
 void drop_root(Fork& fork, RootNo root) {
   fork.select(root);
@@ -37,11 +28,6 @@ void change_roots(std::mt19937_64& rng, Fork& fork, RootModels* models) {
     models->erase(root);
   }
   std::erase_if(*models, [](const auto& root) { return root.second.empty(); });
-}
-
-void apply_fork(Store& store, std::unique_ptr<Fork> fork) {
-  store.append_head(std::move(fork));
-  store.advance_applied();
 }
 
 uint64_t used_file_bytes(const Store& store) { return store.stats().file_bytes - store.stats().free_file_bytes; }

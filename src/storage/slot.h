@@ -61,6 +61,10 @@ inline uint64_t extent_of(uint64_t slot) {
   const uint64_t disk = page->disk.load(std::memory_order_acquire);
   return disk != 0 && (slot_length_field(disk) == slot_length_field(slot) || page->short_on_disk) ? disk : 0;
 }
+// The extent that a slot names or keeps, even if a heap copy has outgrown it; or 0.
+inline uint64_t any_extent_of(uint64_t slot) {
+  return slot == 0 || slot_in_file(slot) ? slot : PageHeader::of(slot)->disk.load(std::memory_order_acquire);
+}
 // The slots that a map node stores; the others are empty.
 inline uint64_t stored_slots(uint64_t node) { return slot_length_field(node) / sizeof(uint64_t); }
 // Length of a heap slot.

@@ -46,6 +46,7 @@ StoreStats StoreImpl::stats() const {
   s.pins = versions_.pin_count();
   s.file_bytes = file_->file_bytes();
   s.free_file_bytes = file_->free_bytes();
+  s.spare_file_bytes = file_->spare_bytes();
   return s;
 }
 
@@ -88,6 +89,18 @@ Store::Released StoreImpl::release_clean_pages(size_t max_pages) {
   bool version = releaser.run(max_pages, &unreleased_) != 0;
   if (version) append_head(std::move(fork));
   return {version, !releaser.at_end()};
+}
+
+Result<Store::Compacted> StoreImpl::compact() {
+  GRAFT_CHECK(!checkpointing_.load(std::memory_order_acquire));
+  return compaction_.step(*applied().version_);
+}
+
+bool StoreImpl::move_pages() {
+  auto fork = this->fork(head());
+  if (!compaction_.move(*fork)) return false;
+  append_head(std::move(fork));
+  return true;
 }
 
 }  // namespace graft::storage

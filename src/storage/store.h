@@ -109,6 +109,7 @@ class Fork {
  private:
   friend class StoreImpl;
   friend class CleanPageReleaser;
+  friend class Compaction;
   friend class PrivateVersion;
   Fork(VersionRef base, VersionSet& set, PageHeap& heap);
 
@@ -116,7 +117,7 @@ class Fork {
   char* put_in(uint64_t* slot, size_t n);
   uint64_t* slot_for_write(TableId table, PageNo no, uint32_t level = 0);
   uint64_t* own_node(uint64_t* slot);
-  uint64_t slot_of(TableId table, PageNo no) const;
+  uint64_t slot_of(const Root& root, TableId table, PageNo no, uint32_t level = 0) const;
   PageHeader* make(uint64_t length, uint64_t capacity);
   bool owns(uint64_t slot) const;
   void retire(uint64_t slot, bool keep_extent = false);
@@ -142,11 +143,14 @@ struct CheckpointMeta {
 
 struct StoreOptions {
   uint64_t retained_budget_bytes = uint64_t{4} << 30;  // above it the pin that retains most is cancelled
-  uint64_t map_reserve_bytes = uint64_t{1} << 40;      // address space for the page file, which limits its size
+  // Address space for the page file, which limits its size until the next opening. 0: twice the size of its disk.
+  uint64_t map_reserve_bytes = 0;
   // Called once, on the thread that met it, when a page turns out damaged or a write fails: from then on the store is
   // failed (see health()), damaged pages read as absent, and no checkpoint is written. The node has to stop serving and
   // re-sync. The callback may run with the store's locks held: it must only post a task.
   std::function<void(const Error&)> on_damage;
+  // For tests. If set, freed extents are overwritten at once, and this is called when one is read nevertheless.
+  std::function<void(const Error&)> on_use_after_free;
 };
 
 struct StoreStats {
@@ -155,8 +159,9 @@ struct StoreStats {
   uint64_t dirty_bytes = 0;      // changed since the last durable checkpoint
   uint64_t file_bytes = 0;
   uint64_t free_file_bytes = 0;
-  uint64_t pins = 0;        // versions that readers and forks hold, `applied` and the chain included
-  uint64_t heap_pages = 0;  // pages and page-map nodes in memory
+  uint64_t spare_file_bytes = 0;  // of the free ones, those that take disk space
+  uint64_t pins = 0;              // versions that readers and forks hold, `applied` and the chain included
+  uint64_t heap_pages = 0;        // pages and page-map nodes in memory
 };
 
 // A checkpoint in progress: call step until it returns true. One at a time. Runs on one thread (background role) while
@@ -224,6 +229,15 @@ class Store {
   // Recomputes the checksum of every page of the applied version that is in the file; kCorruption names file and
   // offset. Any thread; slow.
   virtual Status verify() = 0;
+
+  // Compaction (compaction.h) returns free space to the file system. On the checkpoints' thread, after a checkpoint:
+  // call compact until it is done, and move_pages whenever it says so. Each call does one slice.
+  enum class Compacted { kDone, kMore, kMovePages };
+  virtual Result<Compacted> compact() = 0;
+  // Like release_clean_pages: true if a head version was made, in which the pages are dirty again.
+  virtual bool move_pages() = 0;
+  // A checkpoint is worth making even if nothing has changed: space waits for it.
+  virtual bool checkpoint_frees_space() const = 0;
 };
 
 }  // namespace graft::storage

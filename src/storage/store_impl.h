@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "storage/compaction.h"
 #include "storage/page_file.h"
 #include "storage/page_heap.h"
 #include "storage/release.h"
@@ -32,7 +33,11 @@ class StoreImpl final : public Store {
   Result<std::string> read_snapshot_chunk(const VersionRef& version, std::string* resume_key,
                                           size_t max_bytes) override;
   Status verify() override;
-  static void rebase(Fork& fork, VersionRef head);  // see rebase.h
+  Result<Compacted> compact() override;
+  bool move_pages() override;
+  bool checkpoint_frees_space() const override { return file_->checkpoint_frees_space(); }
+  static Status check_extents(const VersionRef& version);  // see extent_check.h
+  static void rebase(Fork& fork, VersionRef head);         // see rebase.h
   static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }
 
  private:
@@ -46,6 +51,7 @@ class StoreImpl final : public Store {
   std::set<RootNo> unreleased_;            // roots other than 0 that a checkpoint has written; releasing thread only
   ReleaseCursor release_cursor_;           // used by the releasing thread only
   std::atomic<bool> release_anew_{false};  // a checkpoint has begun: start over
+  Compaction compaction_{*file_};
 };
 
 }  // namespace graft::storage

@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/extent_check.h"
 #include "storage/store.h"
 #include "testing/memory_file_system.h"
 
@@ -26,6 +27,7 @@ using Model = std::map<std::pair<TableId, PageNo>, std::string>;
 
 inline std::unique_ptr<Store> open_store(MemoryFileSystem& fs, StoreOptions options = {}) {
   options.map_reserve_bytes = uint64_t{1} << 30;
+  if (!options.on_use_after_free) options.on_use_after_free = [](const Error& e) { ADD_FAILURE() << e.message; };
   auto store = Store::open(fs, "db", options);
   EXPECT_TRUE(store.ok()) << (store.ok() ? "" : store.error().message);
   return store.ok() ? std::move(store).value() : nullptr;
@@ -43,6 +45,21 @@ inline Model read_all(const PageReader& reader) {
     });
   }
   return m;
+}
+
+using RootModels = std::map<RootNo, Model>;  // without empty ones
+
+inline RootModels read_roots(const VersionRef& version) {
+  RootModels all;
+  for (std::optional<RootNo> root = 0; root; root = version.root_after(*root))
+    all[*root] = read_all(version.reader_of(*root));
+  std::erase_if(all, [](const auto& root) { return root.second.empty(); });
+  return all;
+}
+
+inline void apply_fork(Store& store, std::unique_ptr<Fork> fork) {
+  store.append_head(std::move(fork));
+  store.advance_applied();
 }
 
 // One random change, to the fork and to the model.
@@ -108,7 +125,7 @@ inline Status checkpoint(Store& store, uint64_t applied_index, uint64_t max_byte
   for (;;) {
     auto done = (*running)->step(max_bytes);
     if (!done.ok()) return done.error();
-    if (*done) return {};
+    if (*done) return check_extents(store.applied());
   }
 }
 
@@ -118,6 +135,13 @@ inline void release_all(Store& store, size_t max_pages) {
     if (released.version) store.advance_applied();
     more = released.more;
   }
+}
+
+// One slice; false: nothing is left until the next checkpoint.
+inline bool compact_some(Store& store) {
+  const Result<Store::Compacted> next = store.compact();
+  if (next.ok() && *next == Store::Compacted::kMovePages && store.move_pages()) store.advance_applied();
+  return next.ok() && *next != Store::Compacted::kDone;
 }
 
 }  // namespace graft::storage

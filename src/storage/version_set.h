@@ -24,6 +24,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -107,6 +108,9 @@ class VersionSet {
 
   uint64_t retained_bytes() const;
   uint64_t pin_count() const;  // versions pinned from outside the set
+
+  // For extent_check.h. seen: what existing versions reach. held: what is attached to them.
+  void list_extents(std::set<uint64_t>* seen, std::set<uint64_t>* held) const;
 
   // Frees an unreachable heap page and its extent, or a file slot's extent.
   void release(const Retired& r);

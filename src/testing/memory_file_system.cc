@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <span>
 
 #include "base/check.h"
 #include "env/disk_space.h"
@@ -75,6 +76,16 @@ class MemoryFile final : public env::File {
       std::memset(content_->bytes + size, 0, content_->size - size);
     }
     content_->size = size;
+    return {};
+  }
+  Status discard(uint64_t offset, uint64_t n) override {
+    GRAFT_TRY(fs_.changing("discard", path_));
+    for (uint64_t at = offset, end = std::min(offset + n, content_->size); at < end; at += content_->sector) {
+      const std::span<char> sector(content_->bytes + at, std::min(content_->sector, end - at));
+      if (sector[0] == 0 && std::memcmp(sector.data(), sector.data() + 1, sector.size() - 1) == 0) continue;
+      content_->touch(at, sector.size());
+      std::ranges::fill(sector, 0);
+    }
     return {};
   }
   Result<uint64_t> size() override { return content_->size; }

@@ -132,6 +132,21 @@ class PosixFile final : public File {
     return static_cast<const char*>(map_);
   }
 
+  Status discard(uint64_t offset, uint64_t n) override {
+    const int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    int r;
+    do {
+      r = ::fallocate(fd_, mode, static_cast<off_t>(offset), static_cast<off_t>(n));
+    } while (r != 0 && errno == EINTR);
+    if (r != 0 && errno != ENOSYS && errno != EOPNOTSUPP) return write_error(path_, "fallocate", errno);
+    return {};
+  }
+
+  uint64_t disk_bytes() override {
+    struct statvfs info;
+    return ::fstatvfs(fd_, &info) == 0 ? uint64_t{info.f_blocks} * info.f_frsize : 0;
+  }
+
  private:
   const std::string path_;
   const int fd_;

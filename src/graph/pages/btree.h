@@ -7,8 +7,8 @@
 //   count:u16 leaf:u8 value_bytes:u8 (4 bytes unused) | offsets: u16 x (count + 1) | cells: key, value
 //
 // offsets are relative to the first cell. In an inner node the value is the child's page number and the key a lower
-// bound of the child's keys; the first child's key counts as minus infinity. Nodes aim at 4 KiB; a node is freed when
-// it is empty, not merged before (Olson & Johnson, "B-trees with inserts and deletes: why free-at-empty is better").
+// bound of the child's keys; the first child's key counts as minus infinity. Nodes aim at 4 KiB; one that shrinks
+// below half of that is joined with a neighbour that has room.
 
 #include <string>
 #include <string_view>

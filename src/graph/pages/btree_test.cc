@@ -2,6 +2,7 @@
 
 #include "graph/pages/btree.h"
 
+#include <algorithm>
 #include <map>
 #include <random>
 
@@ -131,6 +132,35 @@ TEST(BTree, SortedBatchesAgreeWithAMap) {
       if (::testing::Test::HasFatalFailure()) return;
     }
     EXPECT_EQ(graph.view().reader().table_bytes(kTreeUnderTest), sizeof(TreeHeader));
+  }
+}
+
+TEST(BTree, ShrinksWithItsEntries) {
+  for (const size_t batch : {1, 700, 40000}) {
+    TestGraph graph;
+    auto fork = graph.store().fork(graph.store().head());
+    std::mt19937_64 rng(batch);
+    ReferenceMap all, kept;
+    while (all.size() < (batch == 1 ? 6000 : 40000)) all[random_key(rng, 1) + std::string(30, 'x')] = 1;
+    std::vector<TreeChange> changes, erasures;
+    size_t kept_bytes = 0;
+    for (const auto& [key, value] : all) {
+      changes.push_back({.key = key, .value = value});
+      if (rng() % 200 != 0) erasures.push_back({.key = key, .add = false});
+      else kept_bytes += kept.emplace(key, value).first->first.size() + 10;
+    }
+    change_tree(*fork, kTreeUnderTest, true, changes);
+    std::ranges::shuffle(erasures, rng);
+    for (size_t at = 0; at < erasures.size(); at += batch) {
+      const std::span<TreeChange> some = std::span(erasures).subspan(at, std::min(batch, erasures.size() - at));
+      std::ranges::sort(some, {}, &TreeChange::key);
+      change_tree(*fork, kTreeUnderTest, true, some);
+    }
+    expect_tree(fork->reader(), kept);
+    for (const auto& [key, value] : kept) expect_seeks(fork->reader(), kept, key);
+    size_t pages = 0;
+    fork->reader().for_each_page(kTreeUnderTest, 1, [&](storage::PageNo, storage::PageView) { return ++pages != 0; });
+    EXPECT_LE(pages, kept_bytes / 512 + 2) << batch;  // without joining, one for each entry
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace graft::graph {
 namespace {
 
 constexpr size_t kMaxNodeBytes = 4096, kNodeHeaderBytes = 8;
+// A node that shrinks below the first size is joined with a neighbour if both fit the second, which leaves room to
+// grow.
+constexpr size_t kSparseNodeBytes = kMaxNodeBytes / 2, kJoinedNodeBytes = kMaxNodeBytes / 4 * 3;
 // Fewer would make a tree of long keys too deep. Twice as many of the longest keys still fit the 16-bit offsets.
 constexpr uint32_t kMinSplitCells = 3;
 static_assert(size_t{2} * kMinSplitCells * (kMaxTreeKeyBytes + 8) <= UINT16_MAX);
@@ -153,7 +157,7 @@ class TreeMerge {
 
   bool merge_children(storage::PageNo page, std::span<TreeChange> changes, std::vector<Sibling>* siblings) {
     std::vector<Sibling> added;
-    std::vector<uint32_t> removed;
+    std::vector<uint32_t> removed, sparse;
     for (uint32_t child = node(page).child_for(changes.front().key); !changes.empty();) {
       const TreeNode parent = node(page);
       const auto is_in_child = [&](const TreeChange& change) {
@@ -165,10 +169,14 @@ class TreeMerge {
       const uint32_t next = changes.empty() ? child : parent.child_for(changes.front().key);
       if (next != child) prefetch(parent.value(next));
       const size_t first_added = added.size();
-      if (!merge(parent.value(child), own, &added)) removed.push_back(child);
+      const storage::PageNo child_page = parent.value(child);
+      const size_t bytes_before = bytes_of(child_page);
+      if (!merge(child_page, own, &added)) removed.push_back(child);
+      else if (bytes_of(child_page) < std::min(bytes_before, kSparseNodeBytes)) sparse.push_back(child);
       for (size_t i = first_added; i < added.size(); ++i) added[i].after = child;
       child = next;
     }
+    if (!sparse.empty()) join_children(page, sparse, added, &removed);
     if (added.empty() && removed.empty()) return true;
     const TreeNode parent = node(page);
     cells_.reset(false, 8);
@@ -178,6 +186,47 @@ class TreeMerge {
       for (; sibling != added.end() && sibling->after == i; ++sibling) cells_.add(sibling->separator, sibling->page);
     }
     return write(page, !added.empty() && added.front().after + 1 == parent.count(), siblings);
+  }
+
+  size_t bytes_of(storage::PageNo page) const { return fork_.reader().page(table_, page).size(); }
+
+  // Joins the sparse children with their neighbours, from left to right. Adds those that are gone to *removed.
+  void join_children(storage::PageNo page, std::span<const uint32_t> sparse, std::span<const Sibling> added,
+                     std::vector<uint32_t>* removed) {
+    const uint32_t count = node(page).count();
+    std::vector<uint32_t> joined;
+    std::optional<uint32_t> left;
+    bool left_is_sparse = false;
+    for (uint32_t i = sparse.front() - (sparse.front() != 0); i < count && (left_is_sparse || i <= sparse.back());
+         ++i) {
+      if (std::ranges::binary_search(*removed, i)) continue;
+      const bool is_sparse = std::ranges::binary_search(sparse, i);
+      if (left && (left_is_sparse || is_sparse) && join(node(page), *left, i)) {
+        joined.push_back(i);
+        left_is_sparse = true;
+        continue;
+      }
+      const bool was_split = std::ranges::binary_search(added, i, {}, &Sibling::after);
+      left = was_split ? std::nullopt : std::optional(i);
+      left_is_sparse = is_sparse;
+    }
+    const auto middle = removed->insert(removed->end(), joined.begin(), joined.end());
+    std::inplace_merge(removed->begin(), middle, removed->end());
+  }
+
+  // Moves the cells of the parent's child `right` into its child `left`, if they fit.
+  bool join(const TreeNode& parent, uint32_t left, uint32_t right) {
+    const storage::PageNo kept = parent.value(left), gone = parent.value(right);
+    const TreeNode a = node(kept), b = node(gone);
+    if (a.page().size() + b.page().size() > kJoinedNodeBytes || a.count() == 0 || b.count() == 0) return false;
+    cells_.reset(a.leaf(), a.value_bytes());
+    cells_.add(a, 0, a.count());
+    if (!a.leaf()) cells_.add(parent.key(right), b.value(0));  // an inner node's first key says nothing
+    cells_.add(b, a.leaf() ? 0 : 1, b.count());
+    if (cells_.page_bytes(0, cells_.count()) > kMaxNodeBytes) return false;
+    cells_.write(fork_, table_, kept, 0, cells_.count());
+    fork_.erase(table_, gone);
+    return true;
   }
 
   // All of it will be copied, and memory can deliver it while the node before it is merged.

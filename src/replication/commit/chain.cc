@@ -394,21 +394,35 @@ void Chain::replace_store(std::shared_ptr<storage::Store> store, AppliedPoint ap
   run(std::move(calls));
 }
 
+bool Chain::between_batches_locked() {
+  const bool open = batch_running_ || replaying_;
+  want_pause_ = open && leadership_ != nullptr;
+  return !open;
+}
+
+// The store's head is a new version without a change set.
+void Chain::adopt_version_locked() {
+  if (!items_.empty()) {
+    ++items_.back().versions;
+    return;
+  }
+  store_->advance_applied();
+  applied_.version = store_->applied();  // the same state at the same index
+}
+
 std::optional<bool> Chain::release_clean_pages(size_t max_pages) {
   MutexLock lock(mutex_);
-  if (batch_running_ || replaying_) {
-    want_pause_ = leadership_ != nullptr;
-    return std::nullopt;
-  }
-  want_pause_ = false;
-  storage::Store::Released released = store_->release_clean_pages(max_pages);
-  if (released.version && !items_.empty()) {
-    ++items_.back().versions;
-  } else if (released.version) {
-    store_->advance_applied();
-    applied_.version = store_->applied();  // the same state at the same index
-  }
+  if (!between_batches_locked()) return std::nullopt;
+  const storage::Store::Released released = store_->release_clean_pages(max_pages);
+  if (released.version) adopt_version_locked();
   return released.more;
+}
+
+bool Chain::move_pages() {
+  MutexLock lock(mutex_);
+  if (!between_batches_locked()) return false;
+  if (store_->move_pages()) adopt_version_locked();
+  return true;
 }
 
 void Chain::cancel_release() {

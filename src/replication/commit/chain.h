@@ -163,6 +163,8 @@ class Chain {
   // without a change set, after the newest one in flight. Returns whether more are left, or nothing when a batch is
   // open: then the next batch waits for the next try.
   std::optional<bool> release_clean_pages(size_t max_pages);
+  // Likewise for the pages that compaction has found (Store::move_pages). False: a batch is open.
+  bool move_pages();
   void cancel_release();  // no retry will follow, so the lane need not wait
 
  private:
@@ -181,6 +183,8 @@ class Chain {
   };
   using Calls = std::vector<std::pair<std::vector<FateCallback>, Result<raft::LogIndex>>>;
   static void run(Calls calls);
+  bool between_batches_locked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void adopt_version_locked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void detach_locked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void settle_locked(const ChainMark& mark, const Result<raft::LogIndex>& fate, Calls* calls)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

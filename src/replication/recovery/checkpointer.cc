@@ -31,15 +31,21 @@ void Checkpointer::check() {
   Chain::Standing now = chain_.standing();
   // Frees the pages of dropped tables, a slice at a time.
   now.store->collect_garbage(kCollectPages);
-  if (now.applied.index <= now.store->durable_meta().applied_index) return;
-  uint64_t log_bytes = log_.bytes();
+  if (due(now)) begin(std::move(now));
+}
+
+bool Checkpointer::due(const Chain::Standing& now) {
+  const env::Duration time = clock_.monotonic();
+  if (std::exchange(idle_index_, now.applied.index) != now.applied.index) idle_since_ = time;
+  const uint64_t log_bytes = log_.bytes();
   log_bytes_at_last_ = std::min(log_bytes_at_last_, log_bytes);
-  if (clock_.monotonic() < not_before_) return;
-  uint64_t factor = room_.tight() ? kTightFactor : 1;
-  bool due = log_bytes - log_bytes_at_last_ >= options_.log_bytes / factor ||
-             now.store->stats().dirty_bytes >= options_.dirty_bytes / factor ||
-             clock_.monotonic() - last_at_ >= options_.interval;
-  if (due) begin(std::move(now));
+  if (time < not_before_) return false;
+  const bool idle = time - idle_since_ >= options_.interval / kIdleShare;
+  if (!releasing_ && (moved_ || (idle && now.store->checkpoint_frees_space()))) return true;
+  if (now.applied.index <= now.store->durable_meta().applied_index) return false;
+  const uint64_t factor = room_.tight() ? kTightFactor : 1;
+  return log_bytes - log_bytes_at_last_ >= options_.log_bytes / factor ||
+         now.store->stats().dirty_bytes >= options_.dirty_bytes / factor || time - last_at_ >= options_.interval;
 }
 
 void Checkpointer::begin(Chain::Standing now) {
@@ -49,7 +55,9 @@ void Checkpointer::begin(Chain::Standing now) {
   auto checkpoint = store_->begin_checkpoint(point.version, std::move(meta));
   last_at_ = clock_.monotonic();
   log_bytes_at_last_ = log_.bytes();
+  moved_ = false;
   if (!checkpoint.ok()) {
+    not_before_ = last_at_ + options_.interval;
     // Nothing is lost: the log still holds everything.
     env::trace(env::TraceLevel::kWarning, "checkpoint", "cannot begin: {}", checkpoint.error().message);
     return;
@@ -100,21 +108,43 @@ void Checkpointer::finish() {
   }
 }
 
-void Checkpointer::release() {
+bool Checkpointer::interrupted() {
   GRAFT_CHECK(role_.is_current());
-  if (checkpoint_ || stopping_ || failed_once_) {
-    releasing_ = false;
-    chain_.cancel_release();
-    released_();
-    return;
-  }
+  if (!checkpoint_ && !stopping_ && !failed_once_) return false;
+  releasing_ = false;
+  chain_.cancel_release();
+  released_();
+  return true;
+}
+
+void Checkpointer::release() {
+  if (interrupted()) return;
   std::optional<bool> more = chain_.release_clean_pages(kReleasePages);
   if (more) released_();
-  if (more && !*more) {
-    releasing_ = false;
-    return;
-  }
+  if (more && !*more) return compact();
   role_.post_after(std::chrono::milliseconds(more ? 5 : 1), [this] { release(); });
+}
+
+void Checkpointer::compact() {
+  using enum storage::Store::Compacted;
+  if (interrupted()) return;
+  const env::Duration begun = clock_.monotonic();
+  const std::shared_ptr<storage::Store> store = chain_.store();
+  const Result<storage::Store::Compacted> next = store->compact();
+  if (!next.ok()) env::trace(env::TraceLevel::kWarning, "checkpoint", "cannot compact: {}", next.error().message);
+  bool done = !next.ok() || *next == kDone;
+  if (!done && *next == kMovePages) {
+    if (!chain_.move_pages()) {
+      role_.post_after(std::chrono::milliseconds(1), [this] { compact(); });
+      return;
+    }
+    moved_ = true;
+    done = store->stats().dirty_bytes >= options_.dirty_bytes / 4;
+  }
+  chain_.cancel_release();
+  released_();
+  if (done) releasing_ = false;
+  else role_.post_after(pause_after(clock_.monotonic() - begun), [this] { compact(); });
 }
 
 void Checkpointer::stop(uint64_t finish_within_bytes, std::function<void()> done) {

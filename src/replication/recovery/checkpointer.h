@@ -1,7 +1,8 @@
 #pragma once
 
 // Makes checkpoints of applied versions when enough has changed, a slice at a time. Afterwards it frees the pages in
-// memory that the page file now holds, and the older log. Background role unless noted.
+// memory that the page file now holds, and the older log, and compacts the page file (storage/compaction.h). Background
+// role unless noted.
 
 #include <algorithm>
 #include <functional>
@@ -35,6 +36,8 @@ class Checkpointer {
   static constexpr size_t kCollectPages = 512;
   // When the disk is nearly full, checkpoints come this much earlier: they free older log.
   static constexpr uint64_t kTightFactor = 16;
+  // After this share of the interval without a commit, a member makes the checkpoints that only free space.
+  static constexpr int kIdleShare = 30;
   static constexpr env::Duration kAgainWithoutRoom = std::chrono::seconds(2);
 
   // durable: a checkpoint of this log index is on disk. released: pages were freed, and the lane may resume.
@@ -52,7 +55,10 @@ class Checkpointer {
   void begin(Chain::Standing now);
   void step();
   void finish();
+  bool due(const Chain::Standing& now);
+  bool interrupted();
   void release();
+  void compact();
 
   const CheckpointOptions options_;
   Chain& chain_;
@@ -67,7 +73,10 @@ class Checkpointer {
   std::shared_ptr<storage::Store> store_;  // of the checkpoint in progress
   storage::VersionRef version_;            // its version, pinned
   std::unique_ptr<storage::Checkpoint> checkpoint_;
-  bool releasing_ = false;
+  bool releasing_ = false;  // or compacting
+  bool moved_ = false;      // compaction has made pages dirty
+  raft::LogIndex idle_index_ = 0;
+  env::Duration idle_since_{0};
   bool failed_once_ = false;
   std::function<void()> stopping_;  // not null: stop as soon as possible, then call it
   uint64_t log_bytes_at_last_ = 0;

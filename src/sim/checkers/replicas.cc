@@ -4,9 +4,12 @@
 
 #include "graph/access/database_records.h"
 #include "sim/graph_helpers.h"
+#include "storage/extent_check.h"
 
 namespace graft::sim {
 namespace {
+
+constexpr uint64_t kSamplesPerExtentCheck = 7;
 
 // The sums do not cover the labels' bitmaps. Unless their bit rot is found first, checkers take it for lost nodes.
 void read_label_bitmaps(const graph::GraphView& view) {
@@ -26,6 +29,11 @@ void ReplicaChecker::compare(const std::string& host, const replication::Positio
                                           host, sums.to_string(), it->second.host, it->second.sums.to_string()));
 }
 
+void ReplicaChecker::check_extents(const std::string& host, const storage::VersionRef& version) {
+  if (const Status checked = storage::check_extents(version); !checked.ok())
+    cluster_.report().violation(fmt::format("{}: {}", host, checked.error().message));
+}
+
 void ReplicaChecker::sample(const Inspect& inspect) {
   for (int i : cluster_.up()) {
     const Machine& m = cluster_.machine(i);
@@ -41,6 +49,7 @@ void ReplicaChecker::sample(const Inspect& inspect) {
     compare(m.host, read.position, sums);
     inspect(view, fmt::format("on {} at log index {}", m.host, read.position.index));
     if (read.version.cancelled()) cluster_.report().forget_since(known);
+    if (++samples_ % kSamplesPerExtentCheck == 0) check_extents(m.host, read.version);
   }
   cluster_.report().count("samples");
 }
@@ -61,6 +70,7 @@ graph::StateSums ReplicaChecker::check_pages(raft::LogIndex* index, bool* damage
       continue;
     }
     compare(m.host, read.position, carried);
+    check_extents(m.host, read.version);
     if (!(carried == found)) {
       cluster_.report().violation(
           fmt::format("{} carries sums {} and holds {}", m.host, carried.to_string(), found.to_string()));

@@ -8,7 +8,8 @@
 
 namespace graft::sim {
 
-// Checks that all replicas have equal state sums at equal log index, across restarts.
+// Checks that all replicas have equal state sums at equal log index, across restarts, and that no extent of their page
+// files is lost or freed too soon.
 class ReplicaChecker {
  public:
   explicit ReplicaChecker(SimCluster& cluster) : cluster_(cluster) {}
@@ -27,8 +28,10 @@ class ReplicaChecker {
     std::string host;
   };
   void compare(const std::string& host, const replication::Position& position, const graph::StateSums& sums);
+  void check_extents(const std::string& host, const storage::VersionRef& version);
 
   SimCluster& cluster_;
+  uint64_t samples_ = 0;
   std::map<std::pair<uint64_t, raft::LogIndex>, Seen> seen_;  // (epoch, log index)
   std::map<int, raft::LogIndex> inspected_;
 };

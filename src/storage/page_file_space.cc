@@ -1,0 +1,142 @@
+// The page file's free space: taking extents, freeing them, and returning space to the file system.
+
+#include <algorithm>
+
+#include "storage/page_file.h"
+
+namespace graft::storage {
+namespace {
+
+constexpr uint64_t kHolesAtOnce = 8;  // each one may keep the file system's journal, and so the log, waiting
+constexpr char kPoison = '\xdd';
+
+}  // namespace
+
+void PageFile::extent_unseen(uint64_t file_slot, VersionNo applied) {
+  std::lock_guard lock(mutex_);
+  waiting_.emplace_back(applied, file_slot);
+  waiting_gain_ += gain_of(file_slot);
+}
+
+// One extent may be all that keeps a vacated segment.
+uint64_t PageFile::gain_of(uint64_t file_slot) const {
+  return allocator_.is_vacated(slot_address(file_slot)) ? kSegmentBytes : slot_length_field(file_slot);
+}
+
+void PageFile::forget_verified(uint64_t offset) {
+  const uint64_t granule = offset >> kGranuleShift;
+  verified_[granule >> 6].fetch_and(~(uint64_t{1} << (granule & 63)), std::memory_order_relaxed);
+}
+
+uint64_t PageFile::allocate(uint64_t length) {
+  std::lock_guard lock(mutex_);
+  const uint64_t offset = allocator_.allocate(sizeof(ExtentHeader) + length) + sizeof(ExtentHeader);
+  if (offset < options_.map_reserve_bytes) forget_verified(offset);  // else write() will refuse it
+  return offset;
+}
+
+void PageFile::give_back_unwritten(uint64_t file_slot, uint64_t length) {
+  std::lock_guard lock(mutex_);
+  allocator_.free(slot_address(file_slot) - sizeof(ExtentHeader), sizeof(ExtentHeader) + length);
+}
+
+void PageFile::free_extent(uint64_t file_slot) {
+  // Only the header knows a great length. If it is damaged, the space stays unused until the next opening.
+  if (slot_length_field(file_slot) == kLongLength && resolve(file_slot) == nullptr) return;
+  give_back_unwritten(file_slot, length(file_slot));
+}
+
+// Frees the replaced root records, and the extents that neither the durable version, nor a later one, nor a pin reaches
+// (F1).
+void PageFile::free_after_commit(VersionNo durable, std::vector<uint64_t> slots) {
+  std::erase(slots, 0);
+  {
+    std::lock_guard lock(mutex_);
+    allocator_.begin_round();
+    waiting_gain_ = 0;
+    std::erase_if(waiting_, [&](const auto& waiting) {
+      if (waiting.first <= durable) slots.push_back(waiting.second);
+      else waiting_gain_ += gain_of(waiting.second);
+      return waiting.first <= durable;
+    });
+  }
+  for (const uint64_t slot : slots) {
+    free_extent(slot);
+    if (options_.on_use_after_free) poison(slot);
+  }
+}
+
+void PageFile::poison(uint64_t file_slot) {
+  const uint64_t offset = slot_address(file_slot);
+  forget_verified(offset);
+  const std::string bytes(sizeof(ExtentHeader) + slot_length_field(file_slot), kPoison);
+  (void)file_->write_at(offset - sizeof(ExtentHeader), bytes);  // a disk that fails here fails at the next write too
+}
+
+void PageFile::report_if_poisoned(uint64_t offset) const {
+  const std::string_view header(base_ + offset - sizeof(ExtentHeader), sizeof(ExtentHeader));
+  if (options_.on_use_after_free && header.find_first_not_of(kPoison) == std::string_view::npos)
+    options_.on_use_after_free(damaged(offset, "an extent is read after it was freed"));
+}
+
+// What the next superblock says the file's size is.
+uint64_t PageFile::cut_tail() {
+  std::lock_guard lock(mutex_);
+  return std::min(allocator_.cut_tail(), file_bytes());
+}
+
+// After a superblock with that size is durable.
+void PageFile::shrink_to(uint64_t size) {
+  if (size == file_bytes()) return;
+  written_end_.store(size, std::memory_order_release);
+  (void)file_->truncate(size);  // a longer file does no harm
+}
+
+Result<bool> PageFile::punch_holes() {
+  for (uint64_t n = 0; n < kHolesAtOnce; ++n) {
+    std::unique_lock lock(mutex_);
+    const std::optional<ExtentAllocator::Hole> hole = allocator_.take_hole();
+    lock.unlock();
+    if (!hole) return false;
+    GRAFT_TRY(file_->discard(hole->offset, hole->bytes));
+  }
+  return true;
+}
+
+bool PageFile::choose_vacated() {
+  std::lock_guard lock(mutex_);
+  if (!allocator_.choose_vacated()) return false;
+  waiting_gain_ += kSegmentBytes;  // root records move with a checkpoint
+  return true;
+}
+
+void PageFile::stop_vacating() {
+  std::lock_guard lock(mutex_);
+  allocator_.stop_vacating();
+}
+
+bool PageFile::is_vacated(uint64_t file_slot) const {
+  std::lock_guard lock(mutex_);
+  return allocator_.is_vacated(slot_address(file_slot));
+}
+
+bool PageFile::checkpoint_frees_space() const {
+  std::lock_guard lock(mutex_);
+  return waiting_gain_ >= kSegmentBytes || (rebuilt_ && (allocator_.has_tail() || allocator_.has_holes_after_round()));
+}
+
+uint64_t PageFile::file_bytes() const { return written_end_.load(std::memory_order_relaxed); }
+
+uint64_t PageFile::free_bytes() const {
+  std::lock_guard lock(mutex_);
+  const uint64_t file = file_bytes(), used = allocator_.used_bytes();
+  return rebuilt_ && file > used ? file - used : 0;
+}
+
+uint64_t PageFile::spare_bytes() const {
+  const uint64_t free = free_bytes();
+  std::lock_guard lock(mutex_);
+  return std::min(free, allocator_.spare_bytes());
+}
+
+}  // namespace graft::storage
