@@ -272,7 +272,8 @@ uint64_t ExtentAllocator::cut_tail() {
   return segments_.size() * kSegmentBytes;
 }
 
-bool ExtentAllocator::choose_vacated() {
+bool ExtentAllocator::choose_vacated(uint32_t all_every) {
+  const bool all = all_every != 0 && round_ % all_every == 0;
   std::vector<uint64_t> extents(with_room_.size()), segments(with_room_.size());  // by class
   uint64_t all_needed = 0;
   for (const Segment& s : segments_) {
@@ -293,12 +294,12 @@ bool ExtentAllocator::choose_vacated() {
     const uint64_t used = s.used * class_bytes(s.size_class);
     // A class needs one segment that is being filled, so there only the gaps count.
     const bool surplus = segments[s.size_class] > needed(s.size_class) + 1;
-    if (i < far && 2 * used + kLeastHoleBytes >= (surplus ? kSegmentBytes : used_end(s))) continue;
+    if (!all && i < far && 2 * used + kLeastHoleBytes >= (surplus ? kSegmentBytes : used_end(s))) continue;
     chosen.push_back(i);
     gain += i < far ? kSegmentBytes - used : kSegmentBytes;
   }
   // Finding the extents takes a look at all map nodes.
-  if (gain < std::max(used_bytes_ / 8, kSegmentBytes)) return false;
+  if (all ? chosen.empty() : gain < std::max(used_bytes_ / 8, kSegmentBytes)) return false;
   for (const uint32_t i : chosen) {
     if (segments_[i].listed) unlist(i);
     segments_[i].vacated = true;

@@ -53,7 +53,8 @@ class ExtentAllocator {
 
   // Chooses the segments whose extents should move: those that are less than half full, and those far out in a file
   // that is mostly free. They take no new extents until they are empty. False: too little would be gained.
-  bool choose_vacated();
+  // all_every: not 0: all segments, in every so many rounds.
+  bool choose_vacated(uint32_t all_every);
   void stop_vacating();
   bool is_vacated(uint64_t offset) const {
     return offset / kSegmentBytes < segments_.size() && segments_[offset / kSegmentBytes].vacated;

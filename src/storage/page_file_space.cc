@@ -105,7 +105,7 @@ Result<bool> PageFile::punch_holes() {
 
 bool PageFile::choose_vacated() {
   std::lock_guard lock(mutex_);
-  if (!allocator_.choose_vacated()) return false;
+  if (!allocator_.choose_vacated(options_.move_all_every)) return false;
   waiting_gain_ += kSegmentBytes;  // root records move with a checkpoint
   return true;
 }

@@ -151,6 +151,7 @@ struct StoreOptions {
   std::function<void(const Error&)> on_damage;
   // For tests. If set, freed extents are overwritten at once, and this is called when one is read nevertheless.
   std::function<void(const Error&)> on_use_after_free;
+  uint32_t move_all_every = 0;  // for tests: compaction moves all pages after every so many checkpoints
 };
 
 struct StoreStats {

@@ -138,7 +138,7 @@ void Checkpointer::compact() {
       role_.post_after(std::chrono::milliseconds(1), [this] { compact(); });
       return;
     }
-    moved_ = true;
+    if (!std::exchange(moved_, true)) env::trace(env::TraceLevel::kDebug, "checkpoint", "moving pages together");
     done = store->stats().dirty_bytes >= options_.dirty_bytes / 4;
   }
   chain_.cancel_release();
