@@ -65,11 +65,12 @@ class Neighbours {
     const graph::NodeId skipped = skip_loops ? node_ : graph::kNoId;
     const auto* run_nodes = reinterpret_cast<const Id*>(run_.neighbours);
     const auto* run_relationships = reinterpret_cast<const Id*>(run_.relationships);
-    const uint32_t end = position_ + std::min(most, run_.count - position_);
+    const uint32_t first = run_.first_relationship, end = position_ + std::min(most, run_.count - position_);
     uint32_t given = 0;
     for (uint32_t i = std::exchange(position_, end); i < end; ++i) {
       nodes[given] = run_nodes[i];
-      if (relationships != nullptr) relationships[given] = run_relationships[i];
+      if (relationships != nullptr)
+        relationships[given] = run_relationships != nullptr ? run_relationships[i] : first + i;
       given += run_nodes[i] != skipped ? 1 : 0;
     }
     return given;

@@ -13,13 +13,12 @@ HubKey::HubKey(NodeId node, TypeId type, NodeId neighbour, RelationshipId relati
   std::memcpy(bytes + 20, &r, 8);
 }
 
-uint32_t entry_lower_bound(const char* neighbours, const char* relationships, bool wide, uint32_t count,
-                           NodeId neighbour, RelationshipId relationship) {
+uint32_t EntryArrays::lower_bound(NodeId to, RelationshipId over) const {
   uint32_t low = 0, high = count;
   while (low < high) {
     uint32_t middle = (low + high) / 2;
-    uint64_t n = load_id(neighbours, wide, middle);
-    if (n < neighbour || (n == neighbour && load_id(relationships, wide, middle) < relationship)) low = middle + 1;
+    uint64_t n = neighbour(middle);
+    if (n < to || (n == to && relationship(middle) < over)) low = middle + 1;
     else high = middle;
   }
   return low;

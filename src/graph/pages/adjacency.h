@@ -5,12 +5,15 @@
 // Page (node id >> 4):   offsets: u32 x 17, padding | section of node 0 | section of node 1 | ...
 // Section:               groups sorted by type, none for a node without relationships
 // Group:                 AdjacencyGroup | neighbours: 4 or 8 bytes x count | relationships: 4 or 8 bytes x count
+// Consecutive group:     AdjacencyGroup | neighbours: 4 bytes x count; the relationships count up from the header's
 // Spilled group:         AdjacencyGroup (spilled) | count: u64; its entries are in leaves
 //
 // Entries are sorted by (neighbour, relationship). A group beyond kSpillBytes, or the largest one of a page beyond
 // kMaxPageBytes, is spilled: its entries move to leaf pages of at most kHubLeafEntries, found through one B+tree per
 // direction, whose keys are (node, type, neighbour, relationship), big-endian: the first entry of a leaf. The first
 // leaf of a group is filed under (node, type, 0, 0).
+//
+// Groups are aligned to 8 bytes, except in a page with consecutive ones. Such a page has no wide group.
 
 #include <cstdint>
 #include <string>
@@ -31,17 +34,60 @@ inline constexpr uint32_t kUnspillEntries = 64;
 inline constexpr uint32_t kHubLeafEntries = 384;
 constexpr storage::PageNo adjacency_page(NodeId id) { return id >> kRunNodeBits; }
 
+inline uint64_t load_id(const char* ids, bool wide, uint32_t i) {
+  return wide ? reinterpret_cast<const uint64_t*>(ids)[i] : reinterpret_cast<const uint32_t*>(ids)[i];
+}
+
+// The entries of a group or leaf.
+struct EntryArrays {
+  const char* neighbours = nullptr;
+  const char* relationships = nullptr;  // null: consecutive
+  uint32_t count = 0;
+  bool wide = false;
+  uint32_t first_relationship = 0;  // of consecutive ones
+
+  NodeId neighbour(uint32_t i) const { return load_id(neighbours, wide, i); }
+  RelationshipId relationship(uint32_t i) const {
+    return relationships == nullptr ? first_relationship + i : load_id(relationships, wide, i);
+  }
+  uint32_t lower_bound(NodeId to, RelationshipId over) const;  // the first entry that is not below this one
+};
+
 struct AdjacencyGroup {
-  static constexpr uint32_t kWide = 1u << 31, kSpilled = 1u << 30, kCountMask = kSpilled - 1;
-  TypeId type;
-  uint32_t bits;
+  static constexpr uint32_t kWide = 1u << 31, kSpilled = 1u << 30, kConsecutive = 1u << 29;
+  static constexpr uint32_t kCountBits = 9, kCountMask = (1u << kCountBits) - 1;
+  static constexpr uint32_t kTypeBits = 20, kLowBits = 32 - kTypeBits;
+  static_assert(kMaxTokens <= 1u << kTypeBits && kSpillBytes / 8 <= kCountMask);
+
+  uint32_t type : kTypeBits;
+  uint32_t first_low : kLowBits;  // consecutive: the low bits of the first relationship
+  uint32_t bits;                  // the flags, the other bits of that id, the count
+
+  static AdjacencyGroup of(TypeId type, uint32_t bits) { return {type, 0, bits}; }
+  static AdjacencyGroup consecutive_from(uint32_t first, TypeId type, uint32_t count) {
+    return {type, first % (1u << kLowBits), kConsecutive | first >> kLowBits << kCountBits | count};
+  }
+
   bool wide() const { return (bits & kWide) != 0; }
   bool spilled() const { return (bits & kSpilled) != 0; }
-  uint64_t count() const { return spilled() ? *reinterpret_cast<const uint64_t*>(this + 1) : bits & kCountMask; }
-  size_t bytes() const { return sizeof(*this) + (spilled() ? 8 : size_t{bits & kCountMask} * (wide() ? 16 : 8)); }
-  const char* neighbours() const { return reinterpret_cast<const char*>(this + 1); }
-  const char* relationships() const { return neighbours() + size_t{bits & kCountMask} * (wide() ? 8 : 4); }
+  bool consecutive() const { return (bits & kConsecutive) != 0; }
+  uint64_t count() const {
+    uint64_t count = bits & kCountMask;
+    if (spilled()) std::memcpy(&count, this + 1, sizeof(count));
+    return count;
+  }
+  size_t bytes() const {
+    const uint32_t entry_shift = 3 + (wide() ? 1 : 0) - (consecutive() ? 1 : 0);
+    return sizeof(*this) + (spilled() ? 8 : size_t{bits & kCountMask} << entry_shift);
+  }
+  [[gnu::always_inline]] EntryArrays entries() const {  // unless spilled
+    const auto* neighbours = reinterpret_cast<const char*>(this + 1);
+    const uint32_t count = bits & kCountMask;
+    return {neighbours, consecutive() ? nullptr : neighbours + size_t{count} * (wide() ? 8 : 4), count, wide(),
+            bits >> kCountBits << kLowBits | first_low};
+  }
 };
+static_assert(sizeof(AdjacencyGroup) == 8);
 
 struct AdjacencySection {
   const char* begin = nullptr;
@@ -68,22 +114,18 @@ void for_each_group(AdjacencySection section, F&& visit) {
 struct HubLeaf {  // followed by neighbours and relationships, as in a group
   uint32_t count = 0;
   uint32_t wide = 0;
-  const char* neighbours() const { return reinterpret_cast<const char*>(this + 1); }
-  const char* relationships() const { return neighbours() + size_t{count} * (wide != 0 ? 8 : 4); }
+  EntryArrays entries() const {
+    const auto* neighbours = reinterpret_cast<const char*>(this + 1);
+    return {neighbours, neighbours + size_t{count} * (wide != 0 ? 8 : 4), count, wide != 0};
+  }
 };
 
 struct HubKey {
+  static constexpr size_t kGroupBytes = 12;
   char bytes[28];
   HubKey(NodeId node, TypeId type, NodeId neighbour, RelationshipId relationship);
   std::string_view view() const { return {bytes, sizeof(bytes)}; }
-  std::string_view group() const { return {bytes, 12}; }
+  std::string_view group() const { return {bytes, kGroupBytes}; }
 };
-
-inline uint64_t load_id(const char* ids, bool wide, uint32_t i) {
-  return wide ? reinterpret_cast<const uint64_t*>(ids)[i] : reinterpret_cast<const uint32_t*>(ids)[i];
-}
-// First i whose (neighbour, relationship) is >= the given one.
-uint32_t entry_lower_bound(const char* neighbours, const char* relationships, bool wide, uint32_t count,
-                           NodeId neighbour, RelationshipId relationship);
 
 }  // namespace graft::graph

@@ -9,17 +9,6 @@
 
 namespace graft::graph {
 
-// The two arrays of a group or leaf.
-struct EntryArrays {
-  const char* neighbours = nullptr;
-  const char* relationships = nullptr;
-  uint32_t count = 0;
-  bool wide = false;
-
-  NodeId neighbour(uint32_t i) const { return load_id(neighbours, wide, i); }
-  RelationshipId relationship(uint32_t i) const { return load_id(relationships, wide, i); }
-};
-
 // Its ids have 4 bytes until one needs 8.
 class EntryBuffer {
  public:
@@ -40,7 +29,7 @@ class EntryBuffer {
   }
   void add(const EntryArrays& others, uint32_t from, uint32_t to) {
     if (from == to) return;
-    if (others.wide != wide_) {
+    if (others.wide != wide_ || others.relationships == nullptr) {
       for (uint32_t i = from; i < to; ++i) add(others.neighbour(i), others.relationship(i));
       return;
     }

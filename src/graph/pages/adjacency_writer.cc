@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "graph/pages/degrees.h"
 #include "graph/pages/key_order.h"
 #include "graph/pages/tree_changes.h"
 
@@ -19,16 +20,11 @@ constexpr auto kEmptyDirectory = [] {
   return offsets;
 }();
 
-EntryArrays arrays_of(const AdjacencyGroup* group) {
-  if (group == nullptr) return {};
-  return {group->neighbours(), group->relationships(), static_cast<uint32_t>(group->count()), group->wide()};
-}
+EntryArrays arrays_of(const AdjacencyGroup* group) { return group == nullptr ? EntryArrays() : group->entries(); }
 
 // A damaged page reads as absent: the store has failed then, and changes made from now on are discarded.
 EntryArrays arrays_of(storage::PageView page) {
-  if (page.data() == nullptr) return {};
-  const auto* leaf = reinterpret_cast<const HubLeaf*>(page.data());
-  return {leaf->neighbours(), leaf->relationships(), leaf->count, leaf->wide != 0};
+  return page.data() == nullptr ? EntryArrays() : reinterpret_cast<const HubLeaf*>(page.data())->entries();
 }
 
 // Removes the first change from *changes, and those after it for which `belongs` holds. Returns them.
@@ -41,7 +37,8 @@ std::span<const AdjacencyChange> take_run(std::span<const AdjacencyChange>* chan
 
 }  // namespace
 
-AdjacencyWriter::AdjacencyWriter(storage::Fork& fork, Meta* meta, Direction direction) : fork_(fork), meta_(*meta) {
+AdjacencyWriter::AdjacencyWriter(storage::Fork& fork, Meta* meta, Direction direction, bool may_pack)
+    : fork_(fork), meta_(*meta), may_pack_(may_pack) {
   const auto table = [&](LocalTable out, LocalTable in) {
     return table_of(meta->generation, direction == Direction::kOutgoing ? out : in);
   };
@@ -83,7 +80,25 @@ void AdjacencyWriter::prefetch(Changes changes) const {
   }
 }
 
+// Gives the page's consecutive groups their arrays of relationships, which aligns all groups.
+void AdjacencyWriter::list_consecutive(storage::PageNo no) {
+  begin_page(no);
+  bool any = false;
+  for (NodeId node = no << kRunNodeBits; adjacency_page(node) == no; ++node) {
+    for_each_group(adjacency_section(old_, node), [&](const AdjacencyGroup& group) {
+      if (!group.consecutive()) return;
+      any = true;
+      merge(arrays_of(begin_group(node, group.type)), {});
+      append_group(group.type);
+    });
+  }
+  if (any) end_page();
+}
+
 void AdjacencyWriter::change_page(Changes changes) {
+  if (std::ranges::any_of(changes,
+                          [](const AdjacencyChange& c) { return ((c.neighbour | c.relationship) >> 32) != 0; }))
+    list_consecutive(adjacency_page(changes.front().node));
   begin_page(adjacency_page(changes.front().node));
   while (!changes.empty()) {
     const AdjacencyChange& first = changes.front();
@@ -132,8 +147,7 @@ void AdjacencyWriter::merge(const EntryArrays& old, Changes changes) {
   entries_.clear();
   uint32_t copied = 0;
   for (const AdjacencyChange& c : changes) {
-    const uint32_t at =
-        entry_lower_bound(old.neighbours, old.relationships, old.wide, old.count, c.neighbour, c.relationship);
+    const uint32_t at = old.lower_bound(c.neighbour, c.relationship);
     entries_.add(old, copied, at);
     const bool exists = at < old.count && old.neighbour(at) == c.neighbour && old.relationship(at) == c.relationship;
     copied = exists ? at + 1 : at;
@@ -160,7 +174,7 @@ void AdjacencyWriter::change_group(const AdjacencyGroup* group, Changes changes)
 void AdjacencyWriter::append_group(TypeId type) {
   const uint32_t count = entries_.count();
   if (count == 0) return;
-  const AdjacencyGroup header{type, count | (entries_.wide() ? AdjacencyGroup::kWide : 0)};
+  const auto header = AdjacencyGroup::of(type, count | (entries_.wide() ? AdjacencyGroup::kWide : 0));
   image_.append(reinterpret_cast<const char*>(&header), sizeof(header));
   const size_t at = image_.size();
   image_.resize(at + entries_.bytes(count));
@@ -168,7 +182,7 @@ void AdjacencyWriter::append_group(TypeId type) {
 }
 
 void AdjacencyWriter::append_spilled(TypeId type, uint64_t count) {
-  const AdjacencyGroup header{type, AdjacencyGroup::kSpilled};
+  const auto header = AdjacencyGroup::of(type, AdjacencyGroup::kSpilled);
   image_.append(reinterpret_cast<const char*>(&header), sizeof(header));
   image_.append(reinterpret_cast<const char*>(&count), sizeof(count));
 }
@@ -191,7 +205,7 @@ bool AdjacencyWriter::spill_largest(storage::PageNo no) {
     for_each_group(adjacency_section(old_, node), [&](const AdjacencyGroup& group) {
       if (group.spilled() || group.count() <= most) return;
       most = group.count();
-      largest = {node, group.type};
+      largest = {node, TypeId{group.type}};
     });
   }
   if (!largest) return false;
@@ -223,9 +237,43 @@ int64_t AdjacencyWriter::change_leaves(Changes changes) {
       fork_.erase(leaves_, no);
     } else {
       write_leaves(node, type, no, old.count == 0 || old.neighbour(old.count - 1) <= own.front().neighbour);
+      if (entries_.count() < old.count && entries_.count() <= kHubLeafEntries / 4) join_small_leaf(std::string(key));
     }
   }
   return growth;
+}
+
+void AdjacencyWriter::join_small_leaf(const std::string& key) {
+  TreeCursor cursor(fork_.reader(), tree_);
+  const std::string before(cursor.seek_before(key) ? cursor.key() : "");
+  join_next_leaf(!before.empty() && join_next_leaf(before) ? before : key);
+}
+
+// False: the group has no next leaf, or one leaf for both would soon be split again.
+bool AdjacencyWriter::join_next_leaf(const std::string& key) {
+  TreeCursor cursor(fork_.reader(), tree_);
+  if (!cursor.seek(key)) return false;
+  const storage::PageNo no = cursor.value();
+  if (!cursor.next() || !cursor.key().starts_with(std::string_view(key).substr(0, HubKey::kGroupBytes))) return false;
+  const storage::PageNo next_no = cursor.value();
+  const EntryArrays own = arrays_of(fork_.reader().page(leaves_, no));
+  const EntryArrays next = arrays_of(fork_.reader().page(leaves_, next_no));
+  if (own.count + next.count > kHubLeafEntries / 4 * 3) return false;
+  entries_.clear();
+  entries_.add(own, 0, own.count);
+  entries_.add(next, 0, next.count);
+  TreeWriter(fork_, tree_, true).erase(std::string(cursor.key()));
+  fork_.erase(leaves_, next_no);
+  put_leaf(no, 0, entries_.count());
+  return true;
+}
+
+// Of entries_.
+void AdjacencyWriter::put_leaf(storage::PageNo no, uint32_t from, uint32_t to) {
+  const HubLeaf header{to - from, entries_.wide() ? 1u : 0u};
+  char* page = fork_.put(leaves_, no, sizeof(header) + entries_.bytes(to - from));
+  std::memcpy(page, &header, sizeof(header));
+  entries_.write(from, to, page + sizeof(header));
 }
 
 // Writes entries_ to this leaf, and what does not fit to new ones of equal size. A leaf that grew at its end is left
@@ -238,10 +286,7 @@ void AdjacencyWriter::write_leaves(NodeId node, TypeId type, storage::PageNo fir
   do {
     const uint32_t to = std::min(all.count, from + each);
     const storage::PageNo no = from == 0 ? first : meta_.next_hub_leaf++;
-    const HubLeaf header{to - from, all.wide ? 1u : 0u};
-    char* page = fork_.put(leaves_, no, sizeof(header) + entries_.bytes(to - from));
-    std::memcpy(page, &header, sizeof(header));
-    entries_.write(from, to, page + sizeof(header));
+    put_leaf(no, from, to);
     if (from != 0)
       TreeWriter(fork_, tree_, true).insert(HubKey(node, type, all.neighbour(from), all.relationship(from)).view(), no);
     from = to;
@@ -267,23 +312,16 @@ void AdjacencyWriter::take_leaves(NodeId node, TypeId type) {
   change_tree(fork_, tree_, true, keys);
 }
 
-uint32_t* AdjacencyWriter::edit_degrees(storage::PageNo no) {
-  constexpr size_t kBytes = sizeof(uint32_t) * kDegreesPerPage;
-  if (fork_.reader().page(degrees_, no).data() != nullptr) return reinterpret_cast<uint32_t*>(fork_.edit(degrees_, no));
-  return static_cast<uint32_t*>(std::memset(fork_.put(degrees_, no, kBytes), 0, kBytes));
-}
-
-void AdjacencyWriter::add_to_degree(NodeId node, int32_t change) {
-  edit_degrees(degrees_page(node))[node & (kDegreesPerPage - 1)] += static_cast<uint32_t>(change);
-}
-
 void AdjacencyWriter::change_degrees(Changes changes) {
+  DegreesWriter degrees(fork_, degrees_, may_pack_);
   while (!changes.empty()) {
-    const storage::PageNo no = degrees_page(changes.front().node);
-    uint32_t* degrees = edit_degrees(no);
-    for (const AdjacencyChange& c : take_run(&changes, [no](const auto& c) { return degrees_page(c.node) == no; }))
-      degrees[c.node & (kDegreesPerPage - 1)] += static_cast<uint32_t>(c.sign);
+    const NodeId node = changes.front().node;
+    int32_t growth = 0;
+    for (const AdjacencyChange& c : take_run(&changes, [node](const auto& c) { return c.node == node; }))
+      growth += c.sign;
+    if (growth != 0) degrees.add(node, growth);
   }
+  degrees.finish();
 }
 
 }  // namespace graft::graph

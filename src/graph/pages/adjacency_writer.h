@@ -23,16 +23,16 @@ struct AdjacencyChange {
 class AdjacencyWriter {
  public:
   // *meta numbers the hubs' leaves.
-  AdjacencyWriter(storage::Fork& fork, Meta* meta, Direction direction);
+  AdjacencyWriter(storage::Fork& fork, Meta* meta, Direction direction, bool may_pack);
 
   // The entries must be ascending and distinct. Also updates the nodes' degrees.
   void apply(std::span<const AdjacencyChange> changes);
-  void add_to_degree(NodeId node, int32_t change);
 
  private:
   using Changes = std::span<const AdjacencyChange>;
 
   void prefetch(Changes changes) const;
+  void list_consecutive(storage::PageNo no);
   void change_page(Changes changes);
   void begin_page(storage::PageNo no);
   const AdjacencyGroup* begin_group(NodeId node, TypeId type);
@@ -45,12 +45,15 @@ class AdjacencyWriter {
   bool spill_largest(storage::PageNo no);
   int64_t change_leaves(Changes changes);
   void write_leaves(NodeId node, TypeId type, storage::PageNo first, bool appends);
+  void put_leaf(storage::PageNo no, uint32_t from, uint32_t to);
+  void join_small_leaf(const std::string& key);
+  bool join_next_leaf(const std::string& key);
   void take_leaves(NodeId node, TypeId type);
   void change_degrees(Changes changes);
-  uint32_t* edit_degrees(storage::PageNo no);
 
   storage::Fork& fork_;
   Meta& meta_;
+  const bool may_pack_;
   storage::TableId table_, leaves_, tree_, degrees_;
   EntryBuffer entries_;  // of the group or leaf that is being changed
 

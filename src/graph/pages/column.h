@@ -3,19 +3,24 @@
 // One column page: the values of one property key of 256 consecutive entity slots.
 //
 //   fixed:     ColumnHeader | 8 bytes x slots | exceptions: { slot:u16 length:u16 encoded value } ...
+//   packed:    ColumnHeader | PackedWords x slots
 //   variable:  ColumnHeader | cell offset:u16 x 256 | cells: { length:u16 encoded value } ...
 //
 // A page is fixed when its first value has a type of 8 bytes or less (boolean, integer, float, date, local time); a
 // value of another type goes to the exceptions, and when these are many the page becomes variable. A long value is a
 // page of its own (cell offset kLongCell, or an exception of length kLongException).
 //
-// Where a key has no column page, its values may be in rows: see property_writer.h.
+// A packed page is a fixed one without exceptions. It, or a variable page, may be ranked: it then has words or offsets
+// only for its valid slots. See column_packing.h.
+//
+// Where a key has no column page, its values may be in rows or a sparse page: see property_writer.h.
 
 #include <optional>
 #include <span>
 #include <string>
 
 #include "graph/pages/layout.h"
+#include "graph/pages/sparse.h"
 #include "graph/value/value.h"
 #include "storage/store.h"
 
@@ -34,15 +39,24 @@ struct ColumnHeader {
   uint16_t exceptions = 0;
   uint32_t garbage = 0;  // variable: bytes of cells no longer used
   uint8_t ranged = 0;    // fixed: minimum and maximum are valid (bits of the type; only ever widened)
-  uint8_t unused[3] = {};
-  uint64_t minimum = 0, maximum = 0;
+  uint8_t width = 0;     // packed: of the words; else 0
+  uint8_t ranked = 0;
+  uint8_t shared = 0;                 // variable: slots with equal values may have the same cell
+  uint64_t minimum = 0, maximum = 0;  // packed: the first is the words' base
   uint64_t valid[kColumnSlots / 64] = {};
   bool test(uint32_t slot) const { return (valid[slot >> 6] >> (slot & 63)) & 1; }
+  // Of a slot's word or cell offset.
+  uint32_t position(uint32_t slot) const {
+    if (ranked == 0) return slot;
+    uint32_t rank = bits_below(valid[slot >> 6], slot & 63);
+    for (uint32_t word = 0; word < slot >> 6; ++word) rank += static_cast<uint32_t>(std::popcount(valid[word]));
+    return rank;
+  }
 };
 static_assert(sizeof(ColumnHeader) == 64);
 
-// Reads one (entity kind, key) from columns and rows. Keeps the last id's column page, so that its neighbours cost no
-// look-up.
+// Reads one (entity kind, key) from pages of all forms. Keeps the last id's column page, so that its neighbours cost
+// no look-up.
 class ColumnReader {
  public:
   ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key);
@@ -56,30 +70,16 @@ class ColumnReader {
   void prefetch_long_values(std::span<const uint64_t> ids) const;
   void prefetch_rows(std::span<const uint64_t> ids) const;
   const ColumnHeader* load(uint64_t id);
-  std::optional<std::string_view> row_cell(uint64_t id) const;  // as find_in_row
+  std::optional<std::string_view> other_cell(uint64_t id) const;  // without a column page; as find_in_row
 
   storage::PageReader reader_;
   storage::TableReader columns_;
   storage::TableReader rows_;  // set once a column page was absent
-  storage::TableId long_table_, row_table_;
+  SparsePage sparse_;          // likewise
+  storage::TableId long_table_, row_table_, sparse_table_;
   PropertyKeyId key_;
   storage::PageNo page_no_ = ~storage::PageNo{0};
   storage::PageView page_;
 };
-
-// Sets (or, for null, removes) one value in an existing column page. False: the page became empty, and was erased.
-bool write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, storage::PageView page,
-                  uint64_t id, const Value& value);
-
-constexpr storage::TableId column_keys_table(uint32_t generation, EntityKind kind) {
-  return table_of(generation, kind == EntityKind::kNode ? LocalTable::kNodeKeys : LocalTable::kRelationshipKeys);
-}
-
-// The keys that have a column page of this number, ascending.
-inline std::span<const PropertyKeyId> column_keys(const storage::PageReader& reader, uint32_t generation,
-                                                  EntityKind kind, storage::PageNo no) {
-  const storage::PageView list = reader.page(column_keys_table(generation, kind), no);
-  return {reinterpret_cast<const PropertyKeyId*>(list.data()), list.size() / sizeof(PropertyKeyId)};
-}
 
 }  // namespace graft::graph

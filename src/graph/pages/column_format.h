@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "graph/pages/column.h"
+#include "graph/pages/stored_value.h"
 
 namespace graft::graph {
 
@@ -22,6 +23,22 @@ inline const ColumnHeader* header_of(std::string_view page) {
 }
 inline const uint64_t* fixed_slots(const ColumnHeader* h) { return reinterpret_cast<const uint64_t*>(h + 1); }
 inline const uint16_t* cell_offsets(const ColumnHeader* h) { return reinterpret_cast<const uint16_t*>(h + 1); }
+inline uint16_t cell_offset(const ColumnHeader* h, uint32_t slot) { return cell_offsets(h)[h->position(slot)]; }
+inline PackedWords packed_words(const ColumnHeader* h) { return {h + 1, h->width, h->minimum}; }
+// Of a valid slot of a fixed or packed page that is no exception.
+inline uint64_t fixed_word(const ColumnHeader* h, uint32_t slot) {
+  return h->width == 0 ? fixed_slots(h)[slot] : packed_words(h)[h->position(slot)];
+}
+
+template <class F>
+void for_each_valid(const ColumnHeader* h, const F& visit) {
+  for (uint32_t word = 0; word < kColumnSlots / 64; ++word) {
+    for (uint64_t bits = h->valid[word]; bits != 0; bits &= bits - 1)
+      visit(word * 64 + static_cast<uint32_t>(std::countr_zero(bits)));
+  }
+}
+
+void widen_range(ColumnHeader* h, uint64_t bits);  // of a fixed page, to include a value
 
 inline bool is_fixed(ValueType t) {
   return t == ValueType::kBoolean || t == ValueType::kInteger || t == ValueType::kFloat || t == ValueType::kDate ||
@@ -81,28 +98,11 @@ void for_each_exception(std::string_view page, F&& visit) {
   }
 }
 
-// A value as it lies in a page: encoded, or as the bits of a fixed type.
-struct StoredValue {
-  std::string_view encoded;
-  ValueType type = ValueType::kNull;  // of the bits
-  uint64_t bits = 0;
-
-  bool empty() const { return encoded.empty() && type == ValueType::kNull; }
-  Value decode() const;  // null if empty
-  // Of a string, whose encoding is its type, its length as a varint, and the text.
-  std::optional<std::string_view> text() const {
-    if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;
-    size_t last = 1;
-    while ((encoded[last] & 0x80) != 0) ++last;
-    return encoded.substr(last + 1);
-  }
-};
-
 // The value of a slot that has one. Empty if it is long.
 inline StoredValue column_cell(std::string_view page, uint32_t slot) {
   const ColumnHeader* h = header_of(page);
   if (h->variable != 0) {
-    const uint16_t offset = cell_offsets(h)[slot];
+    const uint16_t offset = cell_offset(h, slot);
     if (offset == kLongCell) return {};
     uint16_t length;
     std::memcpy(&length, page.data() + offset, 2);
@@ -112,7 +112,7 @@ inline StoredValue column_cell(std::string_view page, uint32_t slot) {
   for_each_exception(page, [&](const Exception& e) {
     if (e.slot == slot) stray = e.encoded;
   });
-  return stray ? StoredValue{*stray} : StoredValue{{}, h->type, fixed_slots(h)[slot]};
+  return stray ? StoredValue{*stray} : StoredValue{{}, h->type, fixed_word(h, slot)};
 }
 
 }  // namespace graft::graph

@@ -1,24 +1,15 @@
 #include "graph/pages/column_format.h"
 
-#include "base/check.h"
 #include "graph/pages/row.h"
 
 namespace graft::graph {
-
-Value StoredValue::decode() const {
-  if (encoded.empty()) return fixed_value(type, bits);
-  if (const std::optional<std::string_view> string = text()) return Value::string(*string);
-  std::string_view bytes = encoded;
-  Value value;
-  GRAFT_CHECK(decode_value(&bytes, &value));
-  return value;
-}
 
 ColumnReader::ColumnReader(const storage::PageReader& reader, uint32_t generation, EntityKind kind, PropertyKeyId key)
     : reader_(reader),
       columns_(reader.table(column_table(generation, kind, key))),
       long_table_(long_value_table(generation, kind, key)),
       row_table_(row_table(generation, kind)),
+      sparse_table_(sparse_table(generation, kind)),
       key_(key) {}
 
 const ColumnHeader* ColumnReader::load(uint64_t id) {
@@ -26,7 +17,10 @@ const ColumnHeader* ColumnReader::load(uint64_t id) {
   if (no != page_no_) {
     page_ = columns_.page(no);
     page_no_ = no;
-    if (page_.data() == nullptr) rows_ = reader_.table(row_table_);
+    if (page_.data() == nullptr) {
+      rows_ = reader_.table(row_table_);
+      sparse_ = SparsePage(reader_, sparse_table_, id);
+    }
   }
   return page_.data() == nullptr ? nullptr : header_of(page_);
 }
@@ -48,9 +42,11 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
   for (size_t i = 0; i < count; ++i) {
     any_absent |= entries[i] == nullptr || *entries[i] == 0;
     columns_.fetch(entries[i]);
-    // Where the cell lies if the page holds words. To find that out would be to wait for the page.
-    if (const char* const page = columns_.peek(entries[i]))
-      __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * sizeof(uint64_t));
+    // Where the cell lies if the page is full of words. To find that out would be to wait for the page.
+    if (const char* const page = columns_.peek(entries[i]); page != nullptr) {
+      const size_t bytes = storage::slot_length_field(*entries[i]) - sizeof(ColumnHeader);
+      __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * bytes / kColumnSlots);
+    }
   }
   if (any_absent) prefetch_rows(ids);
   prefetch_long_values(ids);
@@ -73,13 +69,14 @@ void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
   }
 }
 
-std::optional<std::string_view> ColumnReader::row_cell(uint64_t id) const {
+std::optional<std::string_view> ColumnReader::other_cell(uint64_t id) const {
+  if (const std::optional<std::string_view> cell = sparse_.find(id, key_)) return cell;
   return rows_.empty() ? std::nullopt : find_in_row(rows_.page(row_page(id)), id, key_);
 }
 
 bool ColumnReader::has(uint64_t id) {
   const ColumnHeader* h = load(id);
-  return h != nullptr ? h->test(column_slot(id)) : row_cell(id).has_value();
+  return h != nullptr ? h->test(column_slot(id)) : other_cell(id).has_value();
 }
 
 Value ColumnReader::get(uint64_t id) {
@@ -88,10 +85,10 @@ Value ColumnReader::get(uint64_t id) {
   StoredValue value;
   if (h != nullptr) {
     if (!h->test(slot)) return Value();
-    if (h->variable == 0 && h->exceptions == 0) return fixed_value(h->type, fixed_slots(h)[slot]);
+    if (h->variable == 0 && h->exceptions == 0) return fixed_value(h->type, fixed_word(h, slot));
     value = column_cell(page_, slot);
   } else {
-    const std::optional<std::string_view> cell = row_cell(id);
+    const std::optional<std::string_view> cell = other_cell(id);
     if (!cell) return Value();
     value.encoded = *cell;
   }

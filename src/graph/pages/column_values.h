@@ -17,8 +17,24 @@ struct EncodedCell {
   std::string encoded;  // empty: a long value that is already in its page
 };
 
-// Writes a column page (column.h) that does not exist yet, with the values and the cells of other slots.
+// may_pack, here and below: the values may be in the forms of encode_stored.
+
+// Writes a plain column page (column.h) that does not exist yet, with the values and the cells of other slots.
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values, const std::vector<EncodedCell>& cells);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells, bool may_pack);
+
+// A column page that is left with no more values than this gives them to the sparse page.
+inline constexpr uint32_t kFewValues = 16;
+
+enum class ColumnChange : uint8_t {
+  kSmall,
+  kLoosened,  // filled up, or written anew in its plain form
+  kThinned,   // halved, or left with few values
+  kErased,    // it became empty
+};
+
+// Sets (or, for null, removes) one value in an existing column page: in place if its form has room for that.
+ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
+                          storage::PageView page, uint64_t id, const Value& value, bool may_pack);
 
 }  // namespace graft::graph

@@ -1,15 +1,14 @@
 #include <vector>
 
 #include "graph/pages/column_format.h"
+#include "graph/pages/column_packing.h"
 #include "graph/pages/column_values.h"
 
 #include "base/check.h"
 
 namespace graft::graph {
 
-namespace {
-
-void widen(ColumnHeader* h, uint64_t bits) {
+void widen_range(ColumnHeader* h, uint64_t bits) {
   if (h->ranged == 0) {
     h->ranged = 1;
     h->minimum = h->maximum = bits;
@@ -28,31 +27,38 @@ void widen(ColumnHeader* h, uint64_t bits) {
   if (static_cast<int64_t>(bits) > static_cast<int64_t>(h->maximum)) h->maximum = bits;
 }
 
+namespace {
+
 // Changes one column page. Small changes are made in place; others rebuild the page from a list of its values.
 class ColumnWriter {
  public:
-  ColumnWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id)
+  ColumnWriter(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, uint64_t id, bool may_pack)
       : fork_(fork),
         table_(column_table(generation, kind, key)),
         long_table_(long_value_table(generation, kind, key)),
         id_(id),
         page_no_(column_page(id)),
-        slot_(column_slot(id)) {}
+        slot_(column_slot(id)),
+        may_pack_(may_pack) {}
 
-  bool write(storage::PageView page, const Value& value) {
+  ColumnChange write(storage::PageView page, const Value& value) {
     const ColumnHeader* h = header_of(page);
     const bool was = h->test(slot_);
     const bool stray = was && h->exceptions != 0 && column_cell(page, slot_).type == ValueType::kNull;
+    const uint32_t count = h->valid_count + (value.is_null() ? 0 : 1) - (was ? 1 : 0);  // afterwards
     if (value.is_null() && !stray) {
       if (was) remove(page);
     } else if (h->variable != 0) {
       write_variable(value, page, was);
     } else if (!stray && value.type() == h->type) {
-      write_fixed(fixed_bits(value), page, was);
+      if (h->width != 0) write_packed(fixed_bits(value), page, was);
+      else write_fixed(fixed_bits(value), page, was);
     } else {
       rebuild(page, value);
     }
-    return !erased_;
+    if (count == 0) return ColumnChange::kErased;
+    if (value.is_null() && was && (count <= kFewValues || std::has_single_bit(count))) return ColumnChange::kThinned;
+    return loosened_ || (!was && count == kColumnSlots) ? ColumnChange::kLoosened : ColumnChange::kSmall;
   }
 
   void fill(const ColumnValues& values, const std::vector<EncodedCell>& cells) {
@@ -75,10 +81,10 @@ class ColumnWriter {
     std::string encoded;  // variable page; empty: a long value in its own page
   };
 
-  static Item item_of(uint32_t slot, const Value& value) {
+  Item item_of(uint32_t slot, const Value& value) const {
     Item item{slot, is_fixed(value.type()), value.type(), 0, {}};
     if (item.fixed) item.bits = fixed_bits(value);
-    else encode_value(value, &item.encoded);
+    else encode_stored(value, may_pack_, &item.encoded);
     return item;
   }
 
@@ -96,26 +102,42 @@ class ColumnWriter {
       h->slots = static_cast<uint16_t>(slot_ + 1);
     }
     mark(h, was);
-    widen(h, bits);
+    widen_range(h, bits);
     std::memcpy(p + sizeof(ColumnHeader) + 8 * size_t{slot_}, &bits, 8);
   }
 
+  // A ranked page that gains a value is likely to gain more, so it is left plain.
+  void write_packed(uint64_t bits, storage::PageView page, bool was) {
+    const ColumnHeader* h = header_of(page);
+    const bool has_word = was || h->ranked == 0;
+    if (has_word && packed_words(h).holds(bits)) {
+      auto* edited = reinterpret_cast<ColumnHeader*>(fork_.edit(table_, page_no_));
+      mark(edited, was);
+      return packed_words(edited).set(edited->position(slot_), bits);
+    }
+    loosened_ = has_word;
+    fork_.put(table_, page_no_, unpacked_column(page));
+    write_fixed(bits, fork_.reader().page(table_, page_no_), was);
+  }
+
   void write_variable(const Value& value, storage::PageView page, bool was) {
+    if (!was && header_of(page)->ranked != 0) return build(collect(page, value), ValueType::kNull);  // as above
     std::string cell(2, '\0');
-    encode_value(value, &cell);
+    encode_stored(value, may_pack_, &cell);
     const std::string_view encoded = std::string_view(cell).substr(2);
     const auto length = static_cast<uint16_t>(encoded.size());  // not used for a long value
     std::memcpy(cell.data(), &length, 2);
     const std::string_view old = was ? column_cell(page, slot_).encoded : std::string_view();
     if (old == encoded) return;
-    if (encoded.size() <= old.size()) return overwrite(cell, cell_offsets(header_of(page))[slot_], 2 + old.size());
+    if (encoded.size() <= old.size() && header_of(page)->shared == 0)
+      return overwrite(cell, cell_offset(header_of(page), slot_), 2 + old.size());
     const bool is_long = !fits(encoded.size(), page.size());
     if (was && old.empty()) {
       if (fork_.reader().page(long_table_, id_) == encoded) return;
       fork_.erase(long_table_, id_);
     }
     const size_t garbage = header_of(page)->garbage + (old.empty() ? 0 : 2 + old.size());
-    if (!is_long && (garbage > 1024 + (page.size() - kVariableCells) / 2 || page.size() + encoded.size() > 0xfff0))
+    if (!is_long && (2 * garbage + kVariableCells > 2048 + page.size() || page.size() + encoded.size() > 0xfff0))
       return rebuild(page, value);
     if (is_long) fork_.put(long_table_, id_, encoded);
     else fork_.append(table_, page_no_, cell);
@@ -124,7 +146,7 @@ class ColumnWriter {
     mark(h, was);
     h->garbage = static_cast<uint32_t>(garbage);
     const uint16_t offset = is_long ? kLongCell : static_cast<uint16_t>(page.size());
-    std::memcpy(p + sizeof(ColumnHeader) + 2 * size_t{slot_}, &offset, 2);
+    std::memcpy(p + sizeof(ColumnHeader) + 2 * size_t{h->position(slot_)}, &offset, 2);
   }
 
   void overwrite(std::string_view cell, uint16_t offset, size_t old_bytes) {
@@ -137,19 +159,25 @@ class ColumnWriter {
     const ColumnHeader* h = header_of(page);
     uint32_t freed = 0;
     if (h->variable != 0) {
-      uint16_t old = cell_offsets(h)[slot_];
+      uint16_t old = cell_offset(h, slot_);
       if (old == kLongCell) fork_.erase(long_table_, id_);
       else freed = 2 + cell_length(page, old);
     }
-    if (h->valid_count == 1) {
-      fork_.erase(table_, page_no_);
-      erased_ = true;
-      return;
-    }
+    if (h->valid_count == 1) return fork_.erase(table_, page_no_);
     auto* edited = reinterpret_cast<ColumnHeader*>(fork_.edit(table_, page_no_));
+    if (edited->ranked != 0) close_gap(edited);
     edited->valid[slot_ >> 6] &= ~(uint64_t{1} << (slot_ & 63));
     --edited->valid_count;
     edited->garbage += freed;
+  }
+
+  // The values behind the slot each lose one rank.
+  void close_gap(ColumnHeader* h) const {
+    auto* offsets = reinterpret_cast<uint16_t*>(h + 1);
+    for (uint32_t i = h->position(slot_); i + 1 < h->valid_count; ++i) {
+      if (h->variable != 0) offsets[i] = offsets[i + 1];
+      else packed_words(h).set(i, packed_words(h)[i + 1]);
+    }
   }
 
   void mark(ColumnHeader* h, bool was) {
@@ -181,7 +209,7 @@ class ColumnWriter {
     const ColumnHeader* h = header_of(page);
     for (uint32_t slot = 0; slot < kColumnSlots; ++slot) {
       if (slot == slot_ || !h->test(slot)) continue;
-      uint16_t offset = cell_offsets(h)[slot];
+      uint16_t offset = cell_offset(h, slot);
       Item item{slot, false, ValueType::kNull, 0, {}};
       if (offset != kLongCell) item.encoded = page.substr(size_t{offset} + 2, cell_length(page, offset));
       items->push_back(std::move(item));
@@ -199,20 +227,17 @@ class ColumnWriter {
       }
       items->push_back(Item{e.slot, false, ValueType::kNull, 0, std::string(e.encoded)});
     });
-    for (uint32_t slot = 0; slot < h->slots; ++slot) {
+    for (uint32_t slot = 0; slot < kColumnSlots; ++slot) {
       if (slot == slot_ || !h->test(slot) || ((stray[slot >> 6] >> (slot & 63)) & 1) != 0) continue;
-      items->push_back(Item{slot, true, h->type, fixed_slots(h)[slot], {}});
+      items->push_back(Item{slot, true, h->type, fixed_word(h, slot), {}});
     }
   }
 
   void rebuild(storage::PageView page, const Value& value) {
     const ValueType type = header_of(page)->variable != 0 ? ValueType::kNull : header_of(page)->type;
     std::vector<Item> items = collect(page, value);
-    if (items.empty()) {
-      fork_.erase(table_, page_no_);
-      erased_ = true;
-      return;
-    }
+    if (items.empty()) return fork_.erase(table_, page_no_);
+    loosened_ = true;
     build(items, type);
   }
 
@@ -235,7 +260,7 @@ class ColumnWriter {
       if (item.fixed && item.type == type) {
         if (slots.size() <= item.slot) slots.resize(item.slot + 1);
         slots[item.slot] = item.bits;
-        widen(&header, item.bits);
+        widen_range(&header, item.bits);
       } else {
         ++header.exceptions;
         add_exception(item, &strays);
@@ -297,19 +322,20 @@ class ColumnWriter {
   uint64_t id_;
   storage::PageNo page_no_;
   uint32_t slot_;
-  bool erased_ = false;
+  bool may_pack_;
+  bool loosened_ = false;
 };
 
 }  // namespace
 
-bool write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key, storage::PageView page,
-                  uint64_t id, const Value& value) {
-  return ColumnWriter(fork, generation, kind, key, id).write(page, value);
+ColumnChange write_column(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
+                          storage::PageView page, uint64_t id, const Value& value, bool may_pack) {
+  return ColumnWriter(fork, generation, kind, key, id, may_pack).write(page, value);
 }
 
 void write_column_page(storage::Fork& fork, uint32_t generation, EntityKind kind, PropertyKeyId key,
-                       const ColumnValues& values, const std::vector<EncodedCell>& cells) {
-  ColumnWriter(fork, generation, kind, key, values.front().first).fill(values, cells);
+                       const ColumnValues& values, const std::vector<EncodedCell>& cells, bool may_pack) {
+  ColumnWriter(fork, generation, kind, key, values.front().first, may_pack).fill(values, cells);
 }
 
 }  // namespace graft::graph

@@ -1,10 +1,11 @@
 #pragma once
 
-// All properties of an entity, from its columns and its row, without copying them.
+// All properties of an entity, from its columns, its row and its sparse page, without copying them.
 
 #include <absl/container/inlined_vector.h>
 
 #include "graph/pages/column_format.h"
+#include "graph/pages/column_keys.h"
 #include "graph/pages/property_writer.h"
 #include "graph/pages/row.h"
 
@@ -33,12 +34,20 @@ class EntityCells {
     const auto visit_row_below = [&](PropertyKeyId end) {
       for (; !row.done() && row.key() < end; row.next()) visit(row.key(), StoredValue{row.encoded()});
     };
+    std::span<const SparseEntry> sparse = sparse_.from(id, 0);
+    const auto visit_others_below = [&](PropertyKeyId end) {
+      for (; !sparse.empty() && sparse[0].cell < sparse_cell(id, end); sparse = sparse.subspan(1)) {
+        visit_row_below(sparse[0].key());
+        visit(sparse[0].key(), StoredValue{sparse_.encoded(sparse[0])});
+      }
+      visit_row_below(end);
+    };
     for (const Column& column : columns_) {
       if (!header_of(column.page)->test(column_slot(id))) continue;
-      visit_row_below(column.key);
+      visit_others_below(column.key);
       visit(column.key, column_cell(column.page, column_slot(id)));
     }
-    visit_row_below(kMaxPropertyKeys);
+    visit_others_below(kMaxPropertyKeys);
   }
 
  private:
@@ -49,6 +58,7 @@ class EntityCells {
 
   void load(storage::PageNo no) {
     page_no_ = no;
+    sparse_ = SparsePage(reader_, sparse_table(generation_, kind_), no << kColumnSlotBits);
     columns_.resize(0);  // clear() would free the memory
     for (const PropertyKeyId key : column_keys(reader_, generation_, kind_, no)) {
       const storage::PageView page = reader_.page(column_table(generation_, kind_, key), no);
@@ -62,6 +72,7 @@ class EntityCells {
   const EntityKind kind_;
   const storage::TableReader rows_;
   storage::PageNo page_no_ = ~storage::PageNo{0};
+  SparsePage sparse_;
   absl::InlinedVector<Column, 2 * kFreeColumns> columns_;
 };
 

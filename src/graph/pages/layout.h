@@ -11,16 +11,18 @@
 //   kSystemTable              B+tree                     record key -> page number in kSystemValues
 //   kNodes                    block                      NodeBlock: live slots, label set (or one per slot: mixed)
 //   kRelationships            block                      RelationshipBlock: live slots, type
-//   kRelationshipEnds         block                      per slot start, end: 4 + 4 bytes, or 8 + 8 when wide
+//   kRelationshipEnds         block                      start and end of each slot: see ends.h
 //   kLabelBlocks/kTypeBlocks  token << 20 | block >> 12  bitmap of the blocks that hold that label or type
 //   kOut, kIn                 node id >> 4               adjacency of 16 nodes: see adjacency.h
-//   kDegreesOut, kDegreesIn   node id >> 9               u32 x 512: the lists' total lengths
+//   kDegreesOut, kDegreesIn   node id >> 9               the lists' total lengths: see degrees.h
 //   kHubTree*, kHubLeaf*      B+tree, leaf number        long adjacency lists: see adjacency.h
 //   kLabelCounts ...          counters
 //   kIndexProgress            index                      u64: the next entity to build, while the index is populated
-//   kNodeKeys, ...Keys        entity id >> 8             sorted u32 keys that have a column page of that number
+//   kNodeKeys, ...Keys        entity id >> 8             the keys that have a column page of that number
+//   kNodeKeyMasks, ...Masks   entity id >> 13            the same for 32 numbers: see column_keys.h
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
 //   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
+//   kNodeSparse, ...Sparse    block                      what is left of nearly empty column pages: see sparse.h
 //   long values (per key)     entity id                  one encoded value
 //   index                     B+tree                     encoded values, entity id (big-endian)
 //   full text index           see packed_text.h          postings in segments; in older revisions a B+tree: fulltext.h
@@ -30,6 +32,7 @@
 #include <cstring>
 
 #include "base/checksum.h"
+#include "graph/pages/packed_words.h"
 #include "graph/value/ids.h"
 #include "storage/page_map.h"
 
@@ -58,6 +61,10 @@ enum class LocalTable : uint32_t {
   kIndexProgress,
   kNodeRows,
   kRelationshipRows,
+  kNodeKeyMasks,
+  kRelationshipKeyMasks,
+  kNodeSparse,
+  kRelationshipSparse,
   kFixedEnd = 32,
 };
 inline constexpr storage::TableId kMetaTable = 0;
@@ -121,10 +128,6 @@ inline Meta read_meta(const storage::PageReader& reader) {
   return meta;
 }
 
-inline constexpr uint32_t kDegreesBits = 9;
-inline constexpr uint32_t kDegreesPerPage = 1u << kDegreesBits;
-constexpr storage::PageNo degrees_page(NodeId id) { return id >> kDegreesBits; }
-
 struct LiveBitmap {
   uint64_t words[kSlotsPerBlock / 64] = {};
   bool test(uint32_t slot) const { return (words[slot >> 6] >> (slot & 63)) & 1; }
@@ -132,20 +135,26 @@ struct LiveBitmap {
   void clear(uint32_t slot) { words[slot >> 6] &= ~(uint64_t{1} << (slot & 63)); }
 };
 
-struct NodeBlock {  // mixed: followed by uint32_t label_sets[kSlotsPerBlock]
+struct NodeBlock {  // mixed: followed by the label set of each slot
+  static constexpr uint16_t kPlainMixed = 1;
+  static constexpr uint32_t kPlainWidth = 32;
+
   uint32_t label_set = 0;
   uint16_t live_count = 0;
-  uint16_t mixed = 0;
+  uint16_t mixed = 0;  // 0, kPlainMixed, or one more than the width of the label sets
   LiveBitmap live;
-  const uint32_t* label_sets() const { return reinterpret_cast<const uint32_t*>(this + 1); }
-  uint32_t* label_sets() { return reinterpret_cast<uint32_t*>(this + 1); }
-  LabelSetId label_set_of(uint32_t slot) const { return mixed != 0 ? label_sets()[slot] : label_set; }
+  PackedWords label_sets() const { return {this + 1, mixed == kPlainMixed ? kPlainWidth : mixed - 1u}; }
+  LabelSetId label_set_of(uint32_t slot) const {
+    return mixed != 0 ? static_cast<LabelSetId>(label_sets()[slot]) : label_set;
+  }
 };
+
+enum class EndsForm : uint16_t { kNarrow, kWide, kPacked, kRanked };  // see ends.h
 
 struct RelationshipBlock {
   TypeId type = 0;
   uint16_t live_count = 0;
-  uint16_t wide = 0;  // the ends page has 8-byte ids
+  EndsForm ends = EndsForm::kNarrow;
   LiveBitmap live;
 };
 

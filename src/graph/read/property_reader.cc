@@ -11,19 +11,22 @@ namespace graft::graph {
 
 namespace {
 
-constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd;  // in a tag, instead of a type
+// In a tag: instead of a type, or (kPacked) beside it.
+constexpr uint64_t kNotFull = 0xff, kFullOfCells = 0xfe, kInRows = 0xfd, kInSparse = 0xfc, kPacked = 0x40;
 constexpr size_t kIdsPerPrefetch = 128;
-constexpr size_t kPrefetchedLines = 33;  // a full page of words
+constexpr size_t kPrefetchedBytes = sizeof(ColumnHeader) + kColumnSlots * sizeof(uint64_t);
 constexpr size_t kMaxCachedPages = size_t{1} << 18;
 
 static_assert(kMaxWordStringBytes >= kMaxInlineBytes);
 
 constexpr uint64_t page_tag(uint64_t id, uint64_t type) { return (id & ~uint64_t{kColumnSlots - 1}) | type; }
 
+constexpr bool is_packed_tag(uint64_t tag) { return (tag & 0xc0) == kPacked; }
+
 // False: the cell holds something else. It has its own length, then the encoded value: the type, the text's length in
 // one or two bytes, and the text.
-inline bool read_string(const ColumnHeader* header, uint32_t slot, uint64_t* word) {
-  const uint16_t offset = cell_offsets(header)[slot];
+inline bool read_string(const ColumnHeader* header, uint32_t position, uint64_t* word) {
+  const uint16_t offset = cell_offsets(header)[position];
   if (offset == kLongCell) return false;
   const char* const cell = reinterpret_cast<const char*>(header) + offset;
   if (cell[2] != static_cast<char>(ValueType::kString)) return false;
@@ -67,7 +70,9 @@ void PropertyReader::prefetch_cells(std::span<const uint64_t> ids) const {
     }
   };
   const bool strings = type_ == ValueType::kString;
-  each_known([strings](const Page& page, uint32_t slot) {
+  each_known([&](const Page& page, uint32_t slot) {
+    if (is_packed_tag(page.tag))
+      return __builtin_prefetch(words_at(static_cast<size_t>(&page - pages_.data())).address(slot));
     const char* const slots = reinterpret_cast<const char*>(page.header + 1);
     __builtin_prefetch(slots + slot * (strings ? sizeof(uint16_t) : sizeof(uint64_t)));
     if (static_cast<uint8_t>(page.tag) == kNotFull) __builtin_prefetch(page.header);
@@ -92,12 +97,15 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
   };
   for (size_t i = begin; i < end;) {
     const uint64_t id = ids[i];
-    Page& page = pages_[column_page(id) & (pages_.size() - 1)];
-    if (id <= kMaxEntityId && column_page(page.tag) != column_page(id)) load(ids, i, &page);
+    const size_t place = column_page(id) & (pages_.size() - 1);
+    const Page& page = pages_[place];
+    if (id <= kMaxEntityId && column_page(page.tag) != column_page(id)) load(ids, i, place);
     const ColumnHeader* const header = page.header;
     const auto in_page = [&] { return i < end && column_page(ids[i]) == column_page(id); };
     if (page.tag == page_tag(id, static_cast<uint64_t>(type_))) {
       for (; in_page(); ++i) words[i] = fixed_slots(header)[column_slot(ids[i])];
+    } else if (page.tag == page_tag(id, kPacked | static_cast<uint64_t>(type_))) {
+      i += read_packed(ids.subspan(i, end - i), place, words + i);
     } else if (page.tag == page_tag(id, kFullOfCells) && type_ == ValueType::kString) {
       for (; in_page(); ++i) {
         if (!read_string(header, column_slot(ids[i]), &words[i])) return false;
@@ -105,7 +113,12 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
     } else if (page.tag == page_tag(id, kInRows)) {
       const storage::TableReader rows = row_pages();
       for (; in_page(); ++i) {
-        if (!accept(read_row_cell(rows, ids[i], &words[i]), i)) return false;
+        if (!accept(read_encoded(find_in_row(rows.page(row_page(ids[i])), ids[i], key_), &words[i]), i)) return false;
+      }
+    } else if (page.tag == page_tag(id, kInSparse)) {
+      const SparsePage sparse = sparse_page(id);
+      for (; in_page(); ++i) {
+        if (!accept(read_encoded(sparse.find(ids[i], key_), &words[i]), i)) return false;
       }
     } else {
       if (!accept(id > kMaxEntityId ? Cell::kNull : read_cell(header, column_slot(id), &words[i]), i)) return false;
@@ -115,22 +128,53 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
   return true;
 }
 
-void PropertyReader::load(std::span<const uint64_t> ids, size_t at, Page* page) {
+inline PackedWords PropertyReader::words_at(size_t place) const {
+  return {pages_[place].header + 1, packings_[place].width, packings_[place].base};
+}
+
+// Reads the first ids, as far as they are in the full page at that place of the cache. Returns their number.
+inline size_t PropertyReader::read_packed(std::span<const uint64_t> ids, size_t place, uint64_t* words) const {
+  constexpr uint32_t kAtOnce = PackedWords::kUnpackedAtOnce;
+  const PackedWords packed = words_at(place);
+  const uint64_t first = ids[0];
+  size_t i = 0;
+  for (; first % kAtOnce == 0 && i + kAtOnce <= ids.size() && column_slot(first) + i < kColumnSlots; i += kAtOnce) {
+    if (ids[i + kAtOnce - 1] != first + i + kAtOnce - 1) break;
+    uint64_t differences = 0;
+    for (size_t k = i; k < i + kAtOnce; ++k) differences |= ids[k] ^ (first + k);
+    if (differences != 0) break;
+    packed.unpack(column_slot(first + i), words + i);  // as in a scan
+  }
+  for (; i < ids.size() && column_page(ids[i]) == column_page(first); ++i) words[i] = packed[column_slot(ids[i])];
+  return i;
+}
+
+void PropertyReader::load(std::span<const uint64_t> ids, size_t at, size_t place) {
   ++misses_;
   const storage::PageNo no = column_page(ids[at]);
   if (std::exchange(loaded_last_, no) == no - 1) {  // a scan; the processor's own prefetching stops at each page
-    const char* const next = table_.peek(table_.entry(no + 1));
-    for (size_t line = 0; next != nullptr && line < kPrefetchedLines; ++line) __builtin_prefetch(next + 64 * line);
+    const uint64_t* const entry = table_.entry(no + 1);
+    const char* const next = table_.peek(entry);
+    const size_t size = next == nullptr ? 0 : std::min<size_t>(storage::slot_length_field(*entry), kPrefetchedBytes);
+    for (size_t offset = 0; offset < size; offset += 64) __builtin_prefetch(next + offset);
   } else if (at >= prefetched_ && at + 1 < ids.size()) {
     view_.prefetch_property(kind_, ids.subspan(at), key_);
     prefetched_ = at + ColumnReader::kPrefetchIds;
   }
   const storage::PageView bytes = table_.page(no);
   const ColumnHeader* header = bytes.data() == nullptr ? nullptr : header_of(bytes);
-  uint64_t contents = header == nullptr && has_rows(row_pages(), no) ? kInRows : kNotFull;
-  if (header != nullptr && header->valid_count == kColumnSlots && (header->variable != 0 || header->exceptions == 0))
+  uint64_t contents = kNotFull;
+  if (header == nullptr) {
+    if (sparse_page(ids[at]).count(no, key_) != 0) contents = kInSparse;
+    else if (has_rows(row_pages(), no)) contents = kInRows;
+  } else if (header->valid_count == kColumnSlots && header->width != 0) {
+    contents = kPacked | static_cast<uint64_t>(header->type);
+    packings_.resize(pages_.size());
+    packings_[place] = {header->minimum, header->width};
+  } else if (header->valid_count == kColumnSlots && (header->variable != 0 || header->exceptions == 0)) {
     contents = header->variable != 0 ? kFullOfCells : static_cast<uint64_t>(header->type);
-  *page = {page_tag(ids[at], contents), header};
+  }
+  pages_[place] = {page_tag(ids[at], contents), header};
 }
 
 // After a change of type the next call expects the new one.
@@ -144,18 +188,22 @@ inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header
   if (header == nullptr || !header->test(slot)) return Cell::kNull;
   if (header->variable == 0) {
     if (header->exceptions != 0 || !accepts(header->type)) return Cell::kUnfit;
-    *word = fixed_slots(header)[slot];
+    *word = fixed_word(header, slot);
     return Cell::kValue;
   }
-  return strings_ && read_string(header, slot, word) && accepts(ValueType::kString) ? Cell::kValue : Cell::kUnfit;
+  return strings_ && read_string(header, header->position(slot), word) && accepts(ValueType::kString) ? Cell::kValue
+                                                                                                      : Cell::kUnfit;
 }
 
 storage::TableReader PropertyReader::row_pages() const {
   return view_.reader().table(row_table(view_.meta().generation, kind_));
 }
 
-PropertyReader::Cell PropertyReader::read_row_cell(const storage::TableReader& rows, uint64_t id, uint64_t* word) {
-  const std::optional<std::string_view> encoded = find_in_row(rows.page(row_page(id)), id, key_);
+SparsePage PropertyReader::sparse_page(uint64_t id) const {
+  return {view_.reader(), sparse_table(view_.meta().generation, kind_), id};
+}
+
+PropertyReader::Cell PropertyReader::read_encoded(std::optional<std::string_view> encoded, uint64_t* word) {
   if (!encoded) return Cell::kNull;
   const StoredValue stored{*encoded};
   if (const std::optional<std::string_view> text = stored.text()) {

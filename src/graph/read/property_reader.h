@@ -39,15 +39,22 @@ class PropertyReader {
     uint64_t tag = ~uint64_t{0};  // its number, and in the lowest byte what all its slots hold
     const ColumnHeader* header = nullptr;
   };
+  struct Packing {  // a copy from the page's header, which would be a cache miss of its own
+    uint64_t base = 0;
+    uint32_t width = 0;
+  };
   enum class Cell : uint8_t { kValue, kNull, kUnfit };
 
   void prefetch_cells(std::span<const uint64_t> ids) const;
   bool read_range(std::span<const uint64_t> ids, size_t begin, size_t end, uint64_t* words,
                   std::vector<uint8_t>* nulls);
-  void load(std::span<const uint64_t> ids, size_t at, Page* page);
+  size_t read_packed(std::span<const uint64_t> ids, size_t place, uint64_t* words) const;
+  PackedWords words_at(size_t place) const;
+  void load(std::span<const uint64_t> ids, size_t at, size_t place);
   Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
   storage::TableReader row_pages() const;
-  Cell read_row_cell(const storage::TableReader& rows, uint64_t id, uint64_t* word);
+  SparsePage sparse_page(uint64_t id) const;
+  Cell read_encoded(std::optional<std::string_view> encoded, uint64_t* word);
   bool accepts(ValueType type);
 
   const GraphView& view_;
@@ -56,6 +63,7 @@ class PropertyReader {
   const bool strings_;
   ValueType type_ = ValueType::kNull;  // of the values read last
   std::vector<Page> pages_;            // a direct-mapped cache, which grows while it misses often
+  std::vector<Packing> packings_;      // beside it, as far as it has had packed pages
   storage::TableReader table_;
   storage::PageNo loaded_last_ = 0;
   size_t misses_ = 0, prefetched_ = 0;  // of the present call

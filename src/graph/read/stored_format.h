@@ -25,6 +25,7 @@ inline constexpr uint8_t kFormatWithHistory = 3;
 inline constexpr uint8_t kFormatWithPackedPostings = 4;
 inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
+inline constexpr uint8_t kFormatWithPackedPages = 4;
 inline constexpr uint8_t kFormatWithImpersonation = 4;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/pages/ends.h"
 #include "graph/pages/entity_cells.h"
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
@@ -126,10 +127,9 @@ RelationshipRecord GraphView::read_relationship(RelationshipId id) const {
   if (block == nullptr) return {};
   storage::PageView ends =
       open_ == nullptr ? ends_.page(block_of(id)) : page(LocalTable::kRelationshipEnds, block_of(id));
-  uint32_t slot = slot_of(id);
   if (ends.data() == nullptr) return {};  // damaged, and reported by the store
-  return {block->type, load_id(ends.data(), block->wide != 0, slot * 2),
-          load_id(ends.data(), block->wide != 0, slot * 2 + 1)};
+  const NodePair nodes = Ends(*block, ends)[slot_of(id)];
+  return {block->type, nodes.start, nodes.end};
 }
 
 Value GraphView::node_property(NodeId id, PropertyKeyId key) const {

@@ -11,6 +11,7 @@
 
 #include "graph/catalog/catalog.h"
 #include "graph/pages/adjacency.h"
+#include "graph/pages/degrees.h"
 #include "graph/pages/layout.h"
 #include "graph/value/ids.h"
 #include "graph/value/value.h"
@@ -41,10 +42,20 @@ struct NeighbourRun {
   uint32_t count = 0;
   bool wide = false;  // 8-byte ids instead of 4-byte ones
   const char* neighbours = nullptr;
-  const char* relationships = nullptr;
+  const char* relationships = nullptr;  // null: they count up from first_relationship
+  uint32_t first_relationship = 0;
 
   NodeId neighbour(uint32_t i) const { return load(neighbours, i); }
-  RelationshipId relationship(uint32_t i) const { return load(relationships, i); }
+  RelationshipId relationship(uint32_t i) const {
+    return relationships == nullptr ? first_relationship + i : load(relationships, i);
+  }
+  [[gnu::always_inline]] void show(const EntryArrays& entries) {
+    count = entries.count;
+    wide = entries.wide;
+    neighbours = entries.neighbours;
+    relationships = entries.relationships;
+    first_relationship = entries.first_relationship;
+  }
 
  private:
   uint64_t load(const char* p, uint32_t i) const {
@@ -65,10 +76,7 @@ class NeighbourCursor {
       run->direction = direction_;
       if (group->spilled()) [[unlikely]]
         return open_hub(run);
-      run->count = group->bits & AdjacencyGroup::kCountMask;
-      run->wide = group->wide();
-      run->neighbours = group->neighbours();
-      run->relationships = group->relationships();
+      run->show(group->entries());
       return true;
     }
     return more_ && next_part(run);
@@ -277,8 +285,7 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   const RelationshipBlock* relationship_block(RelationshipId id) const;  // as above
   RelationshipRecord read_relationship(RelationshipId id) const;
   static uint32_t total_degree(const storage::TableReader& degrees, NodeId id) {
-    storage::PageView view = degrees.page(degrees_page(id));
-    return view.data() == nullptr ? 0 : reinterpret_cast<const uint32_t*>(view.data())[id & (kDegreesPerPage - 1)];
+    return degree_in(degrees.page(degrees_page(id)), degrees_slot(id));
   }
   // True if the total number of relationships answers the question and may be read directly.
   bool total_is_degree(std::span<const TypeId> types) const {

@@ -50,10 +50,7 @@ bool NeighbourCursor::next_hub(NeighbourRun* run) {
     if (leaf == nullptr || leaf->count == 0) continue;
     run->type = hub_type_;
     run->direction = direction_;
-    run->count = leaf->count;
-    run->wide = leaf->wide != 0;
-    run->neighbours = leaf->neighbours();
-    run->relationships = leaf->relationships();
+    run->show(leaf->entries());
     return true;
   }
   hub_open_ = false;
@@ -182,30 +179,28 @@ void GraphView::degrees(std::span<const NodeId> ids, Direction direction, std::s
 
 // First all addresses, then all numbers: one memory stall per batch instead of one per node.
 void GraphView::add_total_degrees(const storage::TableReader& degrees, std::span<const NodeId> ids, uint64_t* out) {
-  const uint32_t* places[kPrefetchNodes];
+  storage::PageView pages[kPrefetchNodes];
   for (size_t i = 0; i < ids.size(); ++i) {
-    storage::PageView view = degrees.page(degrees_page(ids[i]));
-    static constexpr uint32_t kNone[kDegreesPerPage] = {};
-    const auto* numbers = view.data() == nullptr ? kNone : reinterpret_cast<const uint32_t*>(view.data());
-    places[i] = numbers + (ids[i] & (kDegreesPerPage - 1));
-    __builtin_prefetch(places[i]);
+    const bool same = i > 0 && degrees_page(ids[i]) == degrees_page(ids[i - 1]);
+    pages[i] = same ? pages[i - 1] : degrees.page(degrees_page(ids[i]));
+    prefetch_degree(pages[i], degrees_slot(ids[i]));
   }
-  for (size_t i = 0; i < ids.size(); ++i) out[i] += *places[i];
+  for (size_t i = 0; i < ids.size(); ++i) out[i] += degree_in(pages[i], degrees_slot(ids[i]));
 }
 
 // Entries for `to` in the list of `from`.
 void GraphView::between(NodeId from, NodeId to, Direction direction, std::span<const TypeId> types,
                         std::vector<RelationshipId>* out) const {
-  auto collect = [&](const char* neighbours, const char* relationships, bool wide, uint32_t count) {
-    uint32_t i = entry_lower_bound(neighbours, relationships, wide, count, to, 0);
-    for (; i < count && load_id(neighbours, wide, i) == to; ++i) out->push_back(load_id(relationships, wide, i));
-    return i == count;  // the next leaf may have more
+  auto collect = [&](const EntryArrays& entries) {
+    uint32_t i = entries.lower_bound(to, 0);
+    for (; i < entries.count && entries.neighbour(i) == to; ++i) out->push_back(entries.relationship(i));
+    return i == entries.count;  // the next leaf may have more
   };
   bool outgoing = direction == Direction::kOutgoing;
   for_each_group(adjacency_section(adjacency(from, direction), from), [&](const AdjacencyGroup& group) {
     if (!contains(types, group.type)) return;
     if (!group.spilled()) {
-      collect(group.neighbours(), group.relationships(), group.wide(), static_cast<uint32_t>(group.count()));
+      collect(group.entries());
       return;
     }
     TreeCursor cursor(reader_,
@@ -216,7 +211,7 @@ void GraphView::between(NodeId from, NodeId to, Direction direction, std::span<c
       storage::PageView view = page(outgoing ? LocalTable::kHubLeafOut : LocalTable::kHubLeafIn, cursor.value());
       if (view.data() == nullptr) continue;
       const auto* leaf = reinterpret_cast<const HubLeaf*>(view.data());
-      if (!collect(leaf->neighbours(), leaf->relationships(), leaf->wide != 0, leaf->count)) break;
+      if (!collect(leaf->entries())) break;
     }
   });
 }

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/pages/ends.h"
 #include "graph/read/block_sequence.h"
 #include "graph/read/read_set.h"
 #include "graph/read/restricted_reads.h"
@@ -72,7 +73,7 @@ class NodeScan final : public NodeCursor {
           slot_ = slot_of(id);
           return n;
         }
-        if (all_match || has_label(block->label_sets()[slot_of(id)])) out[n++] = id;
+        if (all_match || has_label(block->label_set_of(slot_of(id)))) out[n++] = id;
       }
     }
     ++block_;
@@ -109,8 +110,14 @@ void put_all(RelationshipId first, const uint32_t* ends, RelationshipCursor::Ite
   }
 }
 
-void put_all(RelationshipId first, const uint64_t* ends, RelationshipCursor::Item* to) {
-  for (uint32_t i = 0; i < 64; ++i) to[i] = {first + i, ends[i * 2], ends[i * 2 + 1]};
+void put_all(RelationshipId first, const Ends& ends, RelationshipCursor::Item* to) {
+  uint64_t words[PackedWords::kUnpackedAtOnce];
+  ends.words().unpack(slot_of(first), words);
+  const Ends own = ends;  // which the stores cannot change
+  for (uint32_t i = 0; i < PackedWords::kUnpackedAtOnce; ++i) {
+    const NodePair nodes = own.split(words[i]);
+    to[i] = {first + i, nodes.start, nodes.end};
+  }
 }
 
 class RelationshipScan final : public RelationshipCursor {
@@ -145,8 +152,7 @@ class RelationshipScan final : public RelationshipCursor {
     size_t n = 0;
     if (header.data() != nullptr && ends.data() != nullptr) {
       const auto* block = reinterpret_cast<const RelationshipBlock*>(header.data());
-      n = block->wide != 0 ? read_slots(*block, reinterpret_cast<const uint64_t*>(ends.data()), out)
-                           : read_slots(*block, reinterpret_cast<const uint32_t*>(ends.data()), out);
+      n = read_slots(*block, ends, out);
       if (slot_ != kSlotsPerBlock) return n;
     }
     ++block_;
@@ -155,16 +161,20 @@ class RelationshipScan final : public RelationshipCursor {
   }
 
   // Starts at slot_; slot_ becomes the place to continue, or kSlotsPerBlock.
-  template <class Id>
-  size_t read_slots(const RelationshipBlock& block, const Id* ends, std::span<Item> out) {
+  size_t read_slots(const RelationshipBlock& block, storage::PageView page, std::span<Item> out) {
+    const Ends ends(block, page);
+    const bool narrow = block.ends == EndsForm::kNarrow, at_once = narrow || block.ends == EndsForm::kPacked;
+    const auto* plain = reinterpret_cast<const uint32_t*>(page.data());
+    const size_t word_bytes = ahead_.size() / (kSlotsPerBlock / 64);
     Item* to = out.data();
     Item* const limit = to + out.size();
     RelationshipId first = block_ << kSlotBits;
     for (uint32_t word = slot_ >> 6; word < kSlotsPerBlock / 64; ++word) {
       uint64_t bits = live_bits(block.live, block_, word, slot_, end_);
-      if (bits == ~uint64_t{0} && limit - to >= 64) {  // all live: no need to test each bit
-        prefetch_ahead(size_t{word} * 128 * sizeof(Id), 128 * sizeof(Id));
-        put_all(first | (word * 64), ends + size_t{word} * 128, to);
+      if (at_once && bits == ~uint64_t{0} && limit - to >= 64) {  // all live: no need to test each bit
+        prefetch_ahead(word * word_bytes, word_bytes);
+        if (narrow) put_all(first | (word * 64), plain + size_t{word} * 128, to);
+        else put_all(first | (word * 64), ends, to);
         to += 64;
         continue;
       }
@@ -174,7 +184,8 @@ class RelationshipScan final : public RelationshipCursor {
           slot_ = slot;
           return out.size();
         }
-        *to++ = {first | slot, ends[slot * 2], ends[slot * 2 + 1]};
+        const NodePair nodes = ends[slot];
+        *to++ = {first | slot, nodes.start, nodes.end};
       }
     }
     slot_ = kSlotsPerBlock;

@@ -53,6 +53,11 @@ void append_id_arrays(BulkEntries entries, std::string* page) {
   }
 }
 
+bool has_consecutive_ids(BulkEntries group) {
+  const auto gap = [](const BulkEntry& a, const BulkEntry& b) { return b.relationship != a.relationship + 1; };
+  return std::ranges::adjacent_find(group, gap) == group.end();
+}
+
 // Groups of this many entries or more are spilled, by the rules of AdjacencyWriter.
 size_t spill_threshold(std::vector<BulkEntries> groups) {
   size_t bytes = kRunDirectoryBytes, threshold = SIZE_MAX;
@@ -78,7 +83,7 @@ void add_hub_leaves(NodeId node, BulkEntries group, BlockAdjacency* out) {
   }
 }
 
-void add_adjacency_page(NodeId first_node, const std::vector<BulkEntries>& groups, BlockAdjacency* out) {
+void add_adjacency_page(NodeId first_node, const std::vector<BulkEntries>& groups, bool may_pack, BlockAdjacency* out) {
   const size_t threshold = spill_threshold(groups);
   std::string page(kRunDirectoryBytes, '\0');
   std::array<uint32_t, kRunNodes + 1> offsets;
@@ -89,11 +94,14 @@ void add_adjacency_page(NodeId first_node, const std::vector<BulkEntries>& group
     const auto count = static_cast<uint32_t>(group.size());
     out->groups.push_back({node, type, count});
     if (count >= threshold) {
-      append_object(AdjacencyGroup{type, AdjacencyGroup::kSpilled}, &page);
+      append_object(AdjacencyGroup::of(type, AdjacencyGroup::kSpilled), &page);
       append_object(uint64_t{count}, &page);
       add_hub_leaves(node, group, out);
+    } else if (may_pack && has_consecutive_ids(group)) {
+      append_object(AdjacencyGroup::consecutive_from(group.front().relationship, type, count), &page);
+      for (const BulkEntry& entry : group) append_object(entry.neighbour, &page);
     } else {
-      append_object(AdjacencyGroup{type, count}, &page);
+      append_object(AdjacencyGroup::of(type, count), &page);
       append_id_arrays(group, &page);
     }
     std::fill(offsets.begin() + node % kRunNodes + 1, offsets.end(), static_cast<uint32_t>(page.size()));
@@ -104,7 +112,7 @@ void add_adjacency_page(NodeId first_node, const std::vector<BulkEntries>& group
 
 }  // namespace
 
-BlockAdjacency build_adjacency(uint64_t block, Direction direction, BulkEntries unsorted) {
+BlockAdjacency build_adjacency(uint64_t block, Direction direction, BulkEntries unsorted, bool may_pack) {
   const std::vector<BulkEntry> entries = sorted_bulk_entries(unsorted);
   const NodeId first_node = block << kSlotBits;
   BlockAdjacency out{.direction = direction};
@@ -119,7 +127,7 @@ BlockAdjacency build_adjacency(uint64_t block, Direction direction, BulkEntries 
                                  [&](const BulkEntry& e) { return e.slot != from->slot || e.type != from->type; });
     groups.emplace_back(from, to);
     if (to == entries.end() || adjacency_page(to->slot) != adjacency_page(from->slot)) {
-      add_adjacency_page(first_node, groups, &out);
+      add_adjacency_page(first_node, groups, may_pack && direction == Direction::kOutgoing, &out);
       groups.clear();
     }
     from = to;

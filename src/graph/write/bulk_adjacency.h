@@ -32,7 +32,8 @@ struct BlockAdjacency {
   Sum128 relationships_sum;  // only with kOutgoing
 };
 
-// entries: at least one, ordered by relationship id. Any thread.
-BlockAdjacency build_adjacency(uint64_t block, Direction direction, std::span<const BulkEntry> entries);
+// entries: at least one, ordered by relationship id. may_pack: outgoing groups may be consecutive ones; among incoming
+// ones those would be rare, and cost readers mispredictions. Any thread.
+BlockAdjacency build_adjacency(uint64_t block, Direction direction, std::span<const BulkEntry> entries, bool may_pack);
 
 }  // namespace graft::graph

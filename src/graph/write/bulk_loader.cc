@@ -92,6 +92,20 @@ Result<NodeId> BulkLoader::add_node(NodeId id, LabelSetId labels, Properties pro
 
 Status BulkLoader::add_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end, Properties properties) {
   GRAFT_CHECK(block_of(std::max(start, end)) < outgoing_.size());
+  if (id != kNoId) return store_relationship(id, type, {start, end}, properties);
+  unnumbered_.add(type, {start, end}, properties.keys, properties.values);
+  return unnumbered_.bytes() > options_.sort_bytes / 2 ? number_relationships() : Status();
+}
+
+Status BulkLoader::number_relationships() {
+  return unnumbered_.drain(
+      [&](TypeId type, NodePair nodes, std::span<const PropertyKeyId> keys, std::span<Value> values) {
+        return store_relationship(kNoId, type, nodes, {keys, values});
+      });
+}
+
+Status BulkLoader::store_relationship(RelationshipId id, TypeId type, NodePair nodes, Properties properties) {
+  const auto [start, end] = nodes;
   if (type >= relationship_pages_.size()) relationship_pages_.resize(type + 1);
   OpenPages& open = relationship_pages_[type];
   if (id == kNoId) id = next_bulk_id(open.last_id, writer_->meta().next_relationship_block);
@@ -139,11 +153,21 @@ void BulkLoader::open_block(uint64_t block, TypeId type, OpenPages* open) {
   open->block = {.type = type};
   open->ends.assign(2 * kSlotsPerBlock, 0);
   if (page(LocalTable::kRelationships).empty()) return writer_->put_relationship_block(block, open->block, open->ends);
-  page(LocalTable::kRelationships).copy(reinterpret_cast<char*>(&open->block), sizeof(open->block));
-  page(LocalTable::kRelationshipEnds).copy(reinterpret_cast<char*>(open->ends.data()), 4 * open->ends.size());
+  const auto& old = *reinterpret_cast<const RelationshipBlock*>(page(LocalTable::kRelationships).data());
+  const Ends ends(old, page(LocalTable::kRelationshipEnds));
+  open->block = old;
+  open->block.ends = EndsForm::kNarrow;
+  if (page(LocalTable::kRelationshipEnds).empty()) return;  // damaged: the store has failed
+  for_each_live(old.live, 0, [&](size_t slot) {
+    const NodePair nodes = ends[static_cast<uint32_t>(slot)];
+    open->ends[2 * slot] = static_cast<uint32_t>(nodes.start);
+    open->ends[2 * slot + 1] = static_cast<uint32_t>(nodes.end);
+    return true;
+  });
 }
 
 Status BulkLoader::link(const OnProgress& on_progress) {
+  GRAFT_TRY(number_relationships());
   for (OpenPages& open : node_pages_) write_columns(EntityKind::kNode, &open);
   for (OpenPages& open : relationship_pages_) {
     write_columns(EntityKind::kRelationship, &open);
@@ -159,17 +183,19 @@ Status BulkLoader::link(const OnProgress& on_progress) {
 // next[i]: where the entries of the node block first_block + i go.
 void BulkLoader::collect_entries(Direction direction, uint64_t first_block, std::vector<BulkEntry*> next) const {
   const storage::PageReader reader = writer_->reader();
-  const uint32_t generation = writer_->meta().generation, own = direction == Direction::kOutgoing ? 0 : 1;
+  const uint32_t generation = writer_->meta().generation;
   const auto collect = [&](storage::PageNo no, storage::PageView page) {
     const auto* block = reinterpret_cast<const RelationshipBlock*>(page.data());
-    const auto* ends =
-        reinterpret_cast<const uint32_t*>(reader.page(table_of(generation, LocalTable::kRelationshipEnds), no).data());
-    if (block == nullptr || ends == nullptr) return false;  // damaged: the store has failed
+    const storage::PageView ends_page = reader.page(table_of(generation, LocalTable::kRelationshipEnds), no);
+    if (block == nullptr || ends_page.empty()) return false;  // damaged: the store has failed
+    const Ends ends(*block, ends_page);
     for_each_live(block->live, 0, [&](uint32_t slot) {
-      const uint32_t node = ends[2 * slot + own], id = static_cast<uint32_t>(no << kSlotBits) | slot;
+      auto [node, neighbour] = ends[slot];
+      if (direction == Direction::kIncoming) std::swap(node, neighbour);
+      const uint32_t id = static_cast<uint32_t>(no << kSlotBits) | slot;
       if (const uint64_t i = block_of(node) - first_block; i < next.size()) {
         __builtin_prefetch(next[i] + 8, 1);
-        *next[i]++ = {slot_of(node), block->type, ends[2 * slot + 1 - own], id};
+        *next[i]++ = {slot_of(node), block->type, static_cast<uint32_t>(neighbour), id};
       }
       return true;
     });
@@ -184,6 +210,7 @@ Status BulkLoader::link_direction(Direction direction, const OnProgress& on_prog
   const std::vector<uint64_t>& counts = direction == Direction::kOutgoing ? outgoing_ : incoming_;
   const uint64_t room = std::clamp(options_.sort_bytes / sizeof(BulkEntry), std::ranges::max(counts), relationships_);
   const auto entries = std::make_unique_for_overwrite<BulkEntry[]>(room);
+  const bool may_pack = writer_->may_pack();
   env::OrderedTasks<BlockAdjacency> tasks(pool_);
   for (uint64_t first = 0, end = 0; first < counts.size(); first = end) {
     std::vector<BulkEntry*> starts;
@@ -193,7 +220,7 @@ Status BulkLoader::link_direction(Direction direction, const OnProgress& on_prog
     GRAFT_TRY(store_.health());
     for (uint64_t block = first; block < end; ++block) {
       const std::span<const BulkEntry> own(starts[block - first], counts[block]);
-      if (!own.empty()) tasks.add([=] { return build_adjacency(block, direction, own); });
+      if (!own.empty()) tasks.add([=] { return build_adjacency(block, direction, own, may_pack); });
       while (tasks.full() || (block + 1 == end && !tasks.empty())) writer_->insert_adjacency(tasks.take());
       GRAFT_TRY(publish_if_large());
       on_progress(own.size(), 2 * relationships_);

@@ -14,6 +14,7 @@
 
 #include "env/ordered_tasks.h"
 #include "graph/write/bulk_adjacency.h"
+#include "graph/write/bulk_order.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -43,6 +44,8 @@ class BulkLoader {
   Result<PropertyKeyId> property_key(std::string_view name);
 
   // Either all entities of a kind bring their id, or none does (kNoId). The ends must have been added.
+  // Relationships are numbered by type, start and end, as many at a time as fit into half of sort_bytes: so the ends in
+  // a block and the ids in an outgoing list take few bits, and the properties of such a list lie together.
   // kInvalidArgument: the id is taken or above kMaxId, or its block belongs to another type.
   Result<NodeId> add_node(NodeId id, LabelSetId labels, Properties properties);
   Status add_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end, Properties properties);
@@ -60,6 +63,8 @@ class BulkLoader {
     std::vector<uint32_t> ends;
   };
 
+  Status number_relationships();
+  Status store_relationship(RelationshipId id, TypeId type, NodePair nodes, Properties properties);
   void add_properties(EntityKind kind, uint64_t id, Properties properties, OpenPages* open);
   void write_columns(EntityKind kind, OpenPages* open);
   void write_block(const OpenPages& open);
@@ -76,6 +81,7 @@ class BulkLoader {
   std::vector<OpenPages> node_pages_, relationship_pages_;  // by label set, by type
   std::vector<uint64_t> outgoing_, incoming_;               // relationships per block of nodes
   uint64_t relationships_ = 0;
+  RelationshipSorter unnumbered_;
   env::OrderedTasks<Status> checkpoint_;
 };
 

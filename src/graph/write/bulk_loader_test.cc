@@ -61,7 +61,9 @@ class BulkLoad : public testing::Test {
     }
   }
 
-  void load(bool with_ids, BulkLoader::Options options) {
+  enum class Ids : uint8_t { kNone, kOfRelationships, kAll };  // that are given
+
+  void load(Ids ids, BulkLoader::Options options) {
     BulkLoader loader(copy_.store(), original_.view().catalog_data(), pool_, options);
     List values;
     const auto properties = [&](std::map<PropertyKeyId, Value> map) {
@@ -71,14 +73,15 @@ class BulkLoad : public testing::Test {
     for (NodeId id : nodes_) {
       std::vector<std::string> names;
       for (LabelId label : model_.nodes[id].labels) names.emplace_back(1, static_cast<char>('a' + label));
-      ASSERT_EQ(
-          *loader.add_node(with_ids ? id : kNoId, *loader.label_set(names), properties(model_.nodes[id].properties)),
-          id);
+      ASSERT_EQ(*loader.add_node(ids == Ids::kAll ? id : kNoId, *loader.label_set(names),
+                                 properties(model_.nodes[id].properties)),
+                id);
     }
     for (RelationshipId id : relationships_) {
       const GraphModel::Relationship& r = model_.relationships[id];
       ASSERT_TRUE(
-          loader.add_relationship(with_ids ? id : kNoId, r.type, r.start, r.end, properties(r.properties)).ok());
+          loader.add_relationship(ids != Ids::kNone ? id : kNoId, r.type, r.start, r.end, properties(r.properties))
+              .ok());
     }
     ASSERT_TRUE(loader.link([](uint64_t, uint64_t) {}).ok());
     ASSERT_TRUE(loader.build_indexes([](uint64_t, uint64_t) {}).ok());
@@ -99,7 +102,7 @@ class BulkLoad : public testing::Test {
 };
 
 TEST_F(BulkLoad, EqualsTransactionsAndTakesFurtherWrites) {
-  load(false, {});
+  load(Ids::kOfRelationships, {});
   expect_equal();
   for (size_t keep : {21'000, 500}) {  // hubs grow, then become ordinary lists
     auto t = original_.begin();
@@ -111,7 +114,7 @@ TEST_F(BulkLoad, EqualsTransactionsAndTakesFurtherWrites) {
 }
 
 TEST_F(BulkLoad, NeedsLittleMemory) {
-  load(false, {.sort_bytes = 1000, .checkpoint_bytes = 200'000});
+  load(Ids::kOfRelationships, {.sort_bytes = 1000, .checkpoint_bytes = 200'000});
   EXPECT_LT(copy_.store().stats().heap_page_bytes, original_.store().stats().heap_page_bytes / 2);
   expect_equal();
 }
@@ -125,8 +128,65 @@ TEST_F(BulkLoad, KeepsGivenIdsInAnyOrder) {
     model_.nodes[id].labels.insert(3);
   }
   original_.commit(std::move(t));
-  load(true, {});
+  load(Ids::kAll, {.checkpoint_bytes = 200'000});
   expect_equal();
+}
+
+TEST_F(BulkLoad, NumbersRelationshipsByTheirStart) {
+  load(Ids::kNone, {});
+  std::vector<GraphModel::Relationship> sorted;
+  for (const RelationshipId id : relationships_) sorted.push_back(model_.relationships[id]);
+  std::ranges::stable_sort(sorted, {}, [](const auto& r) { return std::tuple(r.type, r.start, r.end); });
+  model_.relationships.clear();
+  RelationshipId next = 0;
+  for (size_t i = 0; i < sorted.size(); ++i) {
+    if (i != 0 && sorted[i].type != sorted[i - 1].type) next = (block_of(next - 1) + 1) << kSlotBits;
+    model_.relationships[next++] = sorted[i];
+  }
+  expect_same(copy_.view(), model_, 4);
+  const auto bytes = [](TestGraph& graph, LocalTable table) {
+    return graph.view().reader().table_bytes(table_of(graph.view().meta().generation, table));
+  };
+  EXPECT_LT(bytes(copy_, LocalTable::kOut), bytes(original_, LocalTable::kOut) * 4 / 5);
+  EXPECT_LT(bytes(copy_, LocalTable::kRelationshipEnds), 3 * sorted.size());
+
+  // Consecutive groups lose an entry, and get neighbours with a wide one.
+  GraphWriter writer(copy_.store().fork(copy_.store().head()));
+  RelationshipId wide = RelationshipId{1} << 40;
+  for (RelationshipId id = 0; id < 6000; id += 50) {
+    const GraphModel::Relationship r = model_.relationships.at(id);
+    if (id % 100 == 0) {
+      ASSERT_TRUE(writer.insert_relationship(++wide, 2, r.start, r.end));
+      model_.relationships[wide] = {2, r.start, r.end, {}};
+      continue;
+    }
+    for (const auto& [key, value] : r.properties) writer.set_property(EntityKind::kRelationship, id, key, value, {});
+    writer.erase_relationship(id, r.type, r.start, r.end);
+    model_.relationships.erase(id);
+  }
+  copy_.store().append_head(writer.release_fork());
+  copy_.store().advance_applied();
+  expect_same(copy_.view(), model_, 4);
+  NeighbourCursor cursor;
+  const GraphView view = copy_.view();
+  for (const NodeId id : nodes_) {
+    view.expand(id, Direction::kBoth, {}, &cursor);
+    for (NeighbourRun run; cursor.next(&run);)
+      ASSERT_EQ(reinterpret_cast<uintptr_t>(run.neighbours) % (run.wide ? 8 : 4), 0u);
+  }
+}
+
+TEST_F(BulkLoad, NumbersAsManyAtATimeAsFit) {
+  load(Ids::kNone, {.sort_bytes = 100'000, .checkpoint_bytes = 200'000});
+  std::multiset<std::tuple<TypeId, NodeId, NodeId, std::map<PropertyKeyId, std::string>>> given, loaded;
+  for (const auto& [id, r] : model_.relationships) given.emplace(r.type, r.start, r.end, as_text(r.properties));
+  const GraphView view = copy_.view();
+  std::vector<RelationshipCursor::Item> items(given.size() + 1);
+  items.resize(view.scan_relationships()->next(items));
+  for (const auto& [id, start, end] : items)
+    loaded.emplace(view.relationship(id).type, start, end, as_text(view.relationship_properties(id)));
+  EXPECT_TRUE(loaded == given);
+  EXPECT_EQ(recompute_state_sums(view).to_string(), state_sums(view).to_string());
 }
 
 TEST_F(BulkLoad, RefusesIdsThatCannotBe) {

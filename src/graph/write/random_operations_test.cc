@@ -33,6 +33,7 @@ class RandomOperations {
       case 4: return Value::list({Value::integer(1), Value::integer(static_cast<int64_t>(below(9)))});
       case 5: return Value::date({static_cast<int64_t>(below(20000))});
       case 6: return Value::point({4326, 1.0, static_cast<double>(below(90)), 0});
+      case 7: return Value::list({Value::floating(1), Value::floating(static_cast<double>(below(9)) / 3)});
       default: return Value::integer(static_cast<int64_t>(below(50)));
     }
   }

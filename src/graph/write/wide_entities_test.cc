@@ -228,7 +228,7 @@ TEST_F(WideEntities, KeysThatAllHaveAreColumns) {
   for (int i = 0; i < 300; ++i) create(*t, properties);
   commit(std::move(t));
   EXPECT_EQ(row_bytes(leader_.view()), 0u);
-  EXPECT_EQ(property_bytes(leader_.view()), property_bytes(follower_.view()));
+  EXPECT_LE(property_bytes(leader_.view()), property_bytes(follower_.view()));
   expect_model(leader_.view());
 }
 

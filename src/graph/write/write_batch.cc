@@ -87,7 +87,7 @@ void WriteBatch::write_adjacency() {
 void WriteBatch::write_direction(Direction direction) {
   sort_by_entry(&relationships_);
   cancel_opposites(&relationships_);
-  AdjacencyWriter(*graph_.fork, &graph_.meta, direction).apply(relationships_);
+  AdjacencyWriter(*graph_.fork, &graph_.meta, direction, writer_.may_pack()).apply(relationships_);
 }
 
 void WriteBatch::write_adjacency_of(NodeId node) {

@@ -15,13 +15,15 @@
 
 namespace graft::graph {
 
+class GraphWriter;
+
 class WriteBatch final : public PendingWrites {
  public:
   // Of relationships, and of each index's entries. Larger batches touch fewer pages for each change, but take memory,
   // and their writing cannot be interrupted.
   static constexpr size_t kMaxChanges = 1 << 15;
 
-  explicit WriteBatch(OpenGraph* graph) : graph_(*graph) {}
+  WriteBatch(OpenGraph* graph, const GraphWriter* writer) : graph_(*graph), writer_(*writer) {}
   WriteBatch(const WriteBatch&) = delete;
   WriteBatch& operator=(const WriteBatch&) = delete;
   ~WriteBatch() = default;
@@ -74,6 +76,7 @@ class WriteBatch final : public PendingWrites {
   void write(IndexChanges* pending);
 
   OpenGraph& graph_;
+  const GraphWriter& writer_;
   std::vector<AdjacencyChange> relationships_;  // as entries of their start nodes
   Concerned nodes_, pairs_;
   std::vector<IndexChanges> indexes_;

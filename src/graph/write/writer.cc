@@ -5,6 +5,8 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "graph/pages/column.h"
+#include "graph/pages/ends.h"
 
 namespace graft::graph {
 
@@ -13,6 +15,20 @@ namespace {
 template <class T>
 std::string_view as_bytes(const T& object) {
   return {reinterpret_cast<const char*>(&object), sizeof(object)};
+}
+
+// The page of a block with a label set for each slot, wide enough for one more.
+std::string mixed_block(const NodeBlock& block, LabelSetId another, bool may_pack) {
+  std::array<uint64_t, kSlotsPerBlock> sets{};
+  for (uint32_t slot = 0; slot < kSlotsPerBlock; ++slot) sets[slot] = block.label_set_of(slot);
+  const uint64_t greatest = std::max<uint64_t>(std::ranges::max(sets), another);
+  const uint32_t width = may_pack ? PackedWords::width_for(greatest) : NodeBlock::kPlainWidth;
+  std::string image(as_bytes(block));
+  image.resize(sizeof(block) + PackedWords::bytes(kSlotsPerBlock, width));
+  auto* mixed = reinterpret_cast<NodeBlock*>(image.data());
+  mixed->mixed = width == NodeBlock::kPlainWidth ? NodeBlock::kPlainMixed : static_cast<uint16_t>(width + 1);
+  mixed->label_sets().assign(sets);
+  return image;
 }
 
 }  // namespace
@@ -79,10 +95,10 @@ bool GraphWriter::relationship_exists(RelationshipId id) const {
 
 RelationshipRecord GraphWriter::relationship(RelationshipId id) const {
   const auto* block = reinterpret_cast<const RelationshipBlock*>(page(LocalTable::kRelationships, block_of(id)).data());
-  const char* ends = page(LocalTable::kRelationshipEnds, block_of(id)).data();
-  if (block == nullptr || ends == nullptr) return {};  // damaged, and reported by the store
-  uint32_t at = slot_of(id) * 2;
-  return {block->type, load_id(ends, block->wide != 0, at), load_id(ends, block->wide != 0, at + 1)};
+  const storage::PageView ends = page(LocalTable::kRelationshipEnds, block_of(id));
+  if (block == nullptr || ends.data() == nullptr) return {};  // damaged, and reported by the store
+  const NodePair nodes = Ends(*block, ends)[slot_of(id)];
+  return {block->type, nodes.start, nodes.end};
 }
 
 LabelSetId GraphWriter::label_set_of(NodeId id) const {
@@ -101,6 +117,7 @@ void GraphWriter::set_block_bit(LocalTable table, uint32_t token, uint64_t block
   bool is_on = (page(table, no)[bit >> 3] & mask) != 0;
   if (is_on == on) return;
   graph_.fork->edit(id_of(table), no)[bit >> 3] ^= mask;
+  if (!on && page(table, no).find_first_not_of('\0') == std::string_view::npos) graph_.fork->erase(id_of(table), no);
 }
 
 bool GraphWriter::block_has_label(uint64_t block, LabelId label) const {
@@ -134,14 +151,8 @@ NodeBlock* GraphWriter::edit_block_for(uint64_t block, LabelSetId labels, bool* 
     graph_.fork->put(id_of(LocalTable::kNodes), block, as_bytes(fresh));
   } else {
     const auto* b = reinterpret_cast<const NodeBlock*>(view.data());
-    if (b->mixed == 0 && b->label_set != labels) {
-      std::string image(view);
-      image.resize(sizeof(NodeBlock) + 4 * kSlotsPerBlock);
-      auto* mixed = reinterpret_cast<NodeBlock*>(image.data());
-      mixed->mixed = 1;
-      std::fill_n(mixed->label_sets(), kSlotsPerBlock, mixed->label_set);
-      graph_.fork->put(id_of(LocalTable::kNodes), block, image);
-    }
+    if (b->mixed == 0 ? b->label_set != labels : !b->label_sets().holds(labels))
+      graph_.fork->put(id_of(LocalTable::kNodes), block, mixed_block(*b, labels, may_pack()));
   }
   return reinterpret_cast<NodeBlock*>(graph_.fork->edit(id_of(LocalTable::kNodes), block));
 }
@@ -153,7 +164,8 @@ void GraphWriter::insert_node(NodeId id, LabelSetId labels) {
   b->live.set(slot_of(id));
   ++b->live_count;
   bool mixed = b->mixed != 0;
-  if (mixed) b->label_sets()[slot_of(id)] = labels;
+  if (mixed) b->label_sets().set(slot_of(id), labels);
+  note_inserted(EntityKind::kNode, id);
   if (made || mixed)
     for (LabelId label : graph_.label_sets->set(labels)) set_block_bit(LocalTable::kLabelBlocks, label, block, true);
   graph_.meta.next_node_block = std::max(graph_.meta.next_node_block, block + 1);
@@ -187,7 +199,7 @@ void GraphWriter::set_labels(NodeId id, LabelSetId labels) {
   count_labels(old, -1);
   bool made;
   NodeBlock* b = edit_block_for(block_of(id), labels, &made);
-  b->label_sets()[slot_of(id)] = labels;  // mixed now, or already was
+  b->label_sets().set(slot_of(id), labels);  // mixed now, or already was
   for (LabelId label : added) set_block_bit(LocalTable::kLabelBlocks, label, block_of(id), true);
   clear_label_bits(block_of(id), removed);
   count_labels(labels, 1);
@@ -211,13 +223,10 @@ bool GraphWriter::insert_relationship(RelationshipId id, TypeId type, NodeId sta
     return false;
   }
   auto* b = reinterpret_cast<RelationshipBlock*>(graph_.fork->edit(table, block));
+  if (write_ends(fork(), graph_.meta.generation, b, id, {start, end}) && may_pack()) packer_.note_ends(block);
   b->live.set(slot_of(id));
   ++b->live_count;
-  if (b->wide == 0 && ((start | end) >> 32) != 0) {
-    b->wide = 1;
-    widen_ends(block);
-  }
-  write_ends(block, slot_of(id), b->wide != 0, start, end);
+  note_inserted(EntityKind::kRelationship, id);
   batch_.change_relationship(id, type, start, end, 1);
   graph_.meta.next_relationship_block = std::max(graph_.meta.next_relationship_block, block + 1);
   count_relationship(type, start, end, 1);
@@ -234,37 +243,17 @@ void GraphWriter::erase_relationship(RelationshipId id, TypeId type, NodeId star
     graph_.fork->erase(table, block);
     graph_.fork->erase(id_of(LocalTable::kRelationshipEnds), block);
     set_block_bit(LocalTable::kTypeBlocks, type, block, false);
+  } else if (std::has_single_bit(b->live_count) && may_pack()) {
+    packer_.note_ends(block);
   }
   batch_.change_relationship(id, type, start, end, -1);
   count_relationship(type, start, end, -1);
   relationship_sums(id, type, start, end, false);
 }
 
-void GraphWriter::write_ends(uint64_t block, uint32_t slot, bool wide, NodeId start, NodeId end) {
-  storage::TableId table = id_of(LocalTable::kRelationshipEnds);
-  uint64_t words[2] = {start, end};
-  uint32_t halves[2] = {static_cast<uint32_t>(start), static_cast<uint32_t>(end)};
-  std::string_view bytes = wide ? as_bytes(words) : as_bytes(halves);
-  size_t at = slot * bytes.size(), size = reader().page(table, block).size();
-  if (at < size) {
-    std::memcpy(graph_.fork->edit(table, block) + at, bytes.data(), bytes.size());
-  } else if (at == size) {
-    graph_.fork->append(table, block, bytes);
-  } else {
-    std::string padded(at - size, '\0');
-    padded += bytes;
-    graph_.fork->append(table, block, padded);
-  }
-}
-
-void GraphWriter::widen_ends(uint64_t block) {
-  storage::TableId table = id_of(LocalTable::kRelationshipEnds);
-  storage::PageView view = reader().page(table, block);
-  std::string image(view.size() * 2, '\0');
-  const auto* from = reinterpret_cast<const uint32_t*>(view.data());
-  auto* to = reinterpret_cast<uint64_t*>(image.data());
-  for (size_t i = 0; i < view.size() / 4; ++i) to[i] = from[i];
-  if (!image.empty()) graph_.fork->put(table, block, image);
+// Ids are given in their order, so no more values are likely to come to the column pages that end with this one.
+void GraphWriter::note_inserted(EntityKind kind, uint64_t id) {
+  if (column_slot(id) == kColumnSlots - 1 && may_pack()) packer_.note_columns(kind, column_page(id));
 }
 
 GraphWriter::Dropped GraphWriter::drop_all() {
@@ -305,6 +294,7 @@ void GraphWriter::undo_drop_all(const Dropped& before) {
 
 void GraphWriter::flush() {
   batch_.write_all();
+  packer_.pack(fork(), graph_.meta.generation);
   if (catalog_changed_) {
     graph_.meta.sums.catalog = graph_.catalog->hash();
     if (graph_.catalog->empty()) graph_.fork->erase(kMetaTable, kCatalogPage);

@@ -13,6 +13,7 @@
 #include "graph/catalog/catalog_data.h"
 #include "graph/pages/column_values.h"
 #include "graph/pages/layout.h"
+#include "graph/pages/page_packer.h"
 #include "graph/read/open_graph.h"
 #include "graph/read/read_set.h"
 #include "graph/read/view.h"
@@ -106,6 +107,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void set_system_record(std::string_view key, std::string_view value);
   std::string system_record(std::string_view key) const;
   bool may_write(uint8_t format) const;  // may_write_format (stored_format.h), cheap enough for each change
+  bool may_pack() const;                 // whether it may write rows and the packed forms of pages
 
   // Drops the whole graph except system records, by starting a new generation.
   struct Dropped {
@@ -116,7 +118,7 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   Dropped drop_all();
   void undo_drop_all(const Dropped& before);
 
-  // Writes meta, catalog and label sets to their pages and releases dropped tables. Called at the end.
+  // Packs pages, writes meta, catalog and label sets to theirs, and releases dropped tables. Called at the end.
   void flush();
   std::unique_ptr<storage::Fork> release_fork();
 
@@ -137,8 +139,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void count_pairs_of_node(NodeId id, std::span<const LabelId> labels, int64_t change);
   void count_type(TypeId type, int64_t change);
   void count_relationship(TypeId type, NodeId start, NodeId end, int64_t change);
-  void write_ends(uint64_t block, uint32_t slot, bool wide, NodeId start, NodeId end);
-  void widen_ends(uint64_t block);
+  PagePacker* packer() { return may_pack() ? &packer_ : nullptr; }
+  void note_inserted(EntityKind kind, uint64_t id);
   void update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value);
   bool change_text(const IndexDefinition& index, uint8_t field, uint64_t id, const Value& value, bool add);
   bool change_vector(const IndexDefinition& index, uint64_t id, const Value& value, bool add);
@@ -150,7 +152,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   void relationship_sums(RelationshipId id, TypeId type, NodeId start, NodeId end, bool add);
 
   OpenGraph graph_;
-  WriteBatch batch_{&graph_};
+  WriteBatch batch_{&graph_, this};
+  PagePacker packer_;
   WriteSet* terms_ = nullptr;
   ReplayCost cost_{0};
   mutable uint8_t writable_format_ = 0;  // the newest one; 0: not looked up yet

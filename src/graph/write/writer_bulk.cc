@@ -13,6 +13,7 @@ void GraphWriter::put_relationship_block(uint64_t block, const RelationshipBlock
   fork().put(id_of(LocalTable::kRelationshipEnds), block,
              {reinterpret_cast<const char*>(ends.data()), ends.size_bytes()});
   set_block_bit(LocalTable::kTypeBlocks, header.type, block, true);
+  if (may_pack()) packer_.note_ends(block);
   graph_.meta.next_relationship_block = std::max(graph_.meta.next_relationship_block, block + 1);
 }
 
@@ -25,12 +26,13 @@ void GraphWriter::insert_adjacency(const BlockAdjacency& lists) {
     fork().put(id_of(out ? LocalTable::kHubLeafOut : LocalTable::kHubLeafIn), leaf, image);
     TreeWriter(fork(), id_of(out ? LocalTable::kHubTreeOut : LocalTable::kHubTreeIn), true).insert(key.view(), leaf);
   }
-  AdjacencyWriter adjacency(fork(), &meta, lists.direction);
+  DegreesWriter degrees(fork(), id_of(out ? LocalTable::kDegreesOut : LocalTable::kDegreesIn), may_pack());
   for (const auto& [node, type, count] : lists.groups) {
-    adjacency.add_to_degree(node, static_cast<int32_t>(count));
+    degrees.add(node, static_cast<int32_t>(count));
     count_pairs(label_sets().set(label_set_of(node)), type, lists.direction, count);
     if (out) count_type(type, count);
   }
+  degrees.finish();
   (out ? meta.sums.out_adjacency : meta.sums.in_adjacency) += lists.adjacency_sum;
   meta.sums.relationships += lists.relationships_sum;
 }

@@ -2,20 +2,19 @@
 
 #include "graph/pages/entity_cells.h"
 #include "graph/pages/property_writer.h"
-#include "graph/read/stored_format.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
 
 void GraphWriter::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& old, const Value& value) {
   update_indexes(kind, id, key, old, value);
-  PropertyWriter(fork(), graph_.meta.generation, kind, key, may_write(kFormatWithRowPages)).write(id, value);
+  PropertyWriter(fork(), graph_.meta.generation, kind, key, packer()).write(id, value);
   if (!old.is_null()) graph_.meta.sums.properties -= property_item(kind, id, key, old);
   if (!value.is_null()) graph_.meta.sums.properties += property_item(kind, id, key, value);
 }
 
 void GraphWriter::insert_properties(EntityKind kind, PropertyKeyId key, const ColumnValues& values) {
-  PropertyWriter(fork(), graph_.meta.generation, kind, key, may_write(kFormatWithRowPages)).insert(values);
+  PropertyWriter(fork(), graph_.meta.generation, kind, key, packer()).insert(values);
   for (const auto& [id, value] : values) graph_.meta.sums.properties += property_item(kind, id, key, value);
 }
 

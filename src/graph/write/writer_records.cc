@@ -70,6 +70,9 @@ bool GraphWriter::may_write(uint8_t format) const {
   return writable_format_ >= format;
 }
 
+static_assert(kFormatWithPackedPages == kFormatWithRowPages);
+bool GraphWriter::may_pack() const { return may_write(kFormatWithPackedPages); }
+
 // Left to the end, so that undoing the change of the records undoes everything.
 void GraphWriter::erase_dropped_databases() {
   storage::Fork& fork = *graph_.fork;

@@ -1,0 +1,24 @@
+#pragma once
+
+// Which keys have a column page of a number. Each number is in one of two forms:
+//
+//   list, for one number:      the keys, ascending: u32 each
+//   masks, for 32 numbers:     KeyMask, ascending by key
+
+#include <absl/container/inlined_vector.h>
+
+#include "graph/pages/layout.h"
+#include "storage/store.h"
+
+namespace graft::graph {
+
+using ColumnKeys = absl::InlinedVector<PropertyKeyId, 64>;
+
+// Ascending.
+ColumnKeys column_keys(const storage::PageReader& reader, uint32_t generation, EntityKind kind, storage::PageNo no);
+
+// Records that a key's column page has been made or erased. may_pack: a number without keys so far may use masks.
+void list_column(storage::Fork& fork, uint32_t generation, EntityKind kind, storage::PageNo no, PropertyKeyId key,
+                 bool exists, bool may_pack);
+
+}  // namespace graft::graph

@@ -1,0 +1,63 @@
+#include "graph/pages/stored_value.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "graph/pages/column_format.h"
+
+namespace graft::graph {
+namespace {
+
+// Far from the numbers of ValueType.
+constexpr char kListOfFloat32 = '\xf4', kListOfFloat64 = '\xf8';
+
+// Never a NaN, whose bits the state sums cover.
+bool is_exact_as_float32(const Value& item) { return static_cast<float>(item.as_float()) == item.as_float(); }
+
+template <class Float>
+void append_float_list(char tag, std::span<const Value> items, std::string* out) {
+  out->push_back(tag);
+  size_t at = out->size();
+  out->resize(at + items.size() * sizeof(Float));
+  for (const Value& item : items) {
+    const auto number = static_cast<Float>(item.as_float());
+    std::memcpy(out->data() + at, &number, sizeof(number));
+    at += sizeof(number);
+  }
+}
+
+template <class Float>
+Value read_float_list(std::string_view numbers) {
+  List items;
+  items.reserve(numbers.size() / sizeof(Float));
+  for (; numbers.size() >= sizeof(Float); numbers.remove_prefix(sizeof(Float))) {
+    Float number = 0;
+    numbers.copy(reinterpret_cast<char*>(&number), sizeof(number));
+    items.push_back(Value::floating(number));
+  }
+  return Value::list(std::move(items));
+}
+
+}  // namespace
+
+void encode_stored(const Value& value, bool may_pack, std::string* out) {
+  if (!may_pack || value.type() != ValueType::kList) return encode_value(value, out);
+  const std::span<const Value> items = value.items();
+  const auto is_float = [](const Value& item) { return item.type() == ValueType::kFloat; };
+  if (items.empty() || !std::ranges::all_of(items, is_float)) encode_value(value, out);
+  else if (std::ranges::all_of(items, is_exact_as_float32)) append_float_list<float>(kListOfFloat32, items, out);
+  else append_float_list<double>(kListOfFloat64, items, out);
+}
+
+Value StoredValue::decode() const {
+  if (encoded.empty()) return fixed_value(type, bits);
+  if (const std::optional<std::string_view> string = text()) return Value::string(*string);
+  if (encoded[0] == kListOfFloat32) return read_float_list<float>(encoded.substr(1));
+  if (encoded[0] == kListOfFloat64) return read_float_list<double>(encoded.substr(1));
+  std::string_view bytes = encoded;
+  Value value;
+  GRAFT_CHECK(decode_value(&bytes, &value));
+  return value;
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,33 @@
+#pragma once
+
+// Values as they lie in column, row and sparse pages.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "graph/value/value.h"
+
+namespace graft::graph {
+
+// Encoded, or the bits of a fixed type (column_format.h).
+struct StoredValue {
+  std::string_view encoded;
+  ValueType type = ValueType::kNull;  // of the bits
+  uint64_t bits = 0;
+
+  bool empty() const { return encoded.empty() && type == ValueType::kNull; }
+  Value decode() const;  // null if empty
+  // Of a string, whose encoding is its type, its length as a varint, and the text.
+  std::optional<std::string_view> text() const {
+    if (encoded.empty() || encoded[0] != static_cast<char>(ValueType::kString)) return std::nullopt;
+    size_t last = 1;
+    while ((encoded[last] & 0x80) != 0) ++last;
+    return encoded.substr(last + 1);
+  }
+};
+
+// As encode_value. With may_pack a list of floats is one tag and the bare numbers: of 4 bytes, if that loses no bit.
+void encode_stored(const Value& value, bool may_pack, std::string* out);
+
+}  // namespace graft::graph
