@@ -4,12 +4,12 @@
 
 #include <absl/cleanup/cleanup.h>
 #include <absl/container/flat_hash_map.h>
-#include <absl/container/flat_hash_set.h>
 
 #include "base/mutex.h"
 #include "env/heap.h"
 #include "env/memory_shortage.h"
 #include "graph/read/lost_pin.h"
+#include "graph/value/id_set.h"
 
 namespace graft::cypher {
 namespace {
@@ -25,8 +25,8 @@ constexpr size_t kStepsPerTick = 8;
 }  // namespace
 
 struct QueryContext::Deleted {
-  absl::flat_hash_set<graph::NodeId> nodes;
-  absl::flat_hash_map<graph::RelationshipId, graph::TypeId> relationships;
+  graph::IdSet nodes, relationships;
+  absl::flat_hash_map<uint64_t, graph::TypeId> types;  // by block of ids, which has only one
 };
 
 // The library call that is running, so that another thread can stop it.
@@ -243,7 +243,8 @@ void QueryContext::mark_deleted_node(graph::NodeId id) {
 
 void QueryContext::mark_deleted_relationship(graph::RelationshipId id, graph::TypeId type) {
   if (deleted_ == nullptr) deleted_ = std::make_unique<Deleted>();
-  deleted_->relationships.emplace(id, type);
+  deleted_->relationships.insert(id);
+  deleted_->types[id >> graph::kSlotBits] = type;
 }
 
 bool QueryContext::is_deleted_node(graph::NodeId id) const {
@@ -255,9 +256,7 @@ bool QueryContext::is_deleted_relationship(graph::RelationshipId id) const {
 }
 
 graph::TypeId QueryContext::deleted_relationship_type(graph::RelationshipId id) const {
-  if (deleted_ == nullptr) return graph::kNoToken;
-  auto found = deleted_->relationships.find(id);
-  return found == deleted_->relationships.end() ? graph::kNoToken : found->second;
+  return is_deleted_relationship(id) ? deleted_->types.at(id >> graph::kSlotBits) : graph::kNoToken;
 }
 
 void throw_error(ErrorCode code, std::string message) { throw QueryError{code, std::move(message), std::nullopt}; }

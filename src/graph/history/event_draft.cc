@@ -1,9 +1,11 @@
 #include "graph/history/event_draft.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <absl/algorithm/container.h>
 
+#include "base/check.h"
 #include "graph/catalog/schema_lookup.h"
 
 namespace graft::graph {
@@ -85,6 +87,28 @@ void write_identity(EntityRef entity, const OldEntity& old, TypeId type, const G
   }
 }
 
+class DraftedEvents {
+ public:
+  explicit DraftedEvents(const ChunkedBytes& events) : events_(events) { next(); }
+  bool done() const { return bytes_.empty(); }
+  std::string_view bytes() const { return bytes_; }
+  EntityRef entity() const { return event_.entity(); }
+
+  void next() {
+    bytes_ = events_.read(&at_);
+    ByteReader in(bytes_);
+    GRAFT_CHECK(read_event(&in, &event_) || done());
+    bytes_.remove_suffix(in.remaining());
+    at_ += bytes_.size();
+  }
+
+ private:
+  const ChunkedBytes& events_;
+  ChunkedBytes::Position at_ = 0;
+  std::string_view bytes_;
+  EncodedEvent event_;
+};
+
 }  // namespace
 
 void read_old_entity(const GraphView& before, const GraphView& after, EntityRef entity, OldEntity* out) {
@@ -101,64 +125,62 @@ void read_old_entity(const GraphView& before, const GraphView& after, EntityRef 
 
 void EventDraft::reset(Enrichment mode) {
   mode_ = mode;
-  items_.clear();
-  bytes_.clear();
+  for (size_t type = 0; type < kEventTypes; ++type)
+    if (counts_[type] != 0) events_[type].truncate(0);
   counts_ = {};
-}
-
-void EventDraft::put(std::span<const EntityRef> entities, ReadOldEntity before, const GraphView& after) {
-  const auto known = static_cast<ptrdiff_t>(items_.size());
-  for (const EntityRef entity : entities) {
-    const Item item = encode(entity, before, after);
-    if (item.size != 0) ++counts_[type_of(item)];
-    const auto end = items_.begin() + known;
-    const auto at = std::ranges::lower_bound(items_.begin(), end, entity, {}, &Item::entity);
-    if (at == end || at->entity != entity) {
-      items_.push_back(item);
-      continue;
-    }
-    if (at->size != 0) --counts_[type_of(*at)];
-    *at = item;
-  }
-  if (known != 0) std::ranges::inplace_merge(items_, items_.begin() + known, {}, &Item::entity);
+  bytes_ = 0;
   ends_.clear();
 }
 
-bool EventDraft::contains(EntityRef entity) const {
-  return std::ranges::binary_search(items_, entity, {}, &Item::entity);
+void EventDraft::add(EntityRef entity, ReadOldEntity before, const GraphView& after) {
+  before(entity, &old_);
+  const bool is_there = exists(after, entity);
+  if (!old_.existed && !is_there) return;
+  const Operation operation = !old_.existed ? Operation::kCreate : is_there ? Operation::kUpdate : Operation::kDelete;
+  body_.clear();
+  if (operation == Operation::kUpdate && !encode_update(entity, after)) return;
+  if (operation == Operation::kDelete) encode_deletion(entity);
+  if (mode_ != Enrichment::kOff) encode_capture(entity, operation, before, after);
+  const auto type = static_cast<uint8_t>(event_type(entity.kind(), operation));
+  event_.clear();
+  ByteWriter w(&event_);
+  w.u8(type);
+  w.varint(entity.id());
+  w.bytes(body_);
+  append(type, event_);
 }
 
-std::vector<EntityRef> EventDraft::entities() const {
-  std::vector<EntityRef> all;
-  all.reserve(items_.size());
-  for (const Item& item : items_) all.push_back(item.entity);
-  return all;
+void EventDraft::append(size_t type, std::string_view event) {
+  events_[type].append(event);
+  ++counts_[type];
+  bytes_ += event.size();
+}
+
+void EventDraft::replace(std::span<const EntityRef> entities, ReadOldEntity before, const GraphView& after) {
+  if (entities.empty()) return;
+  EventDraft fresh;
+  fresh.reset(mode_);
+  for (const EntityRef entity : entities) fresh.add(entity, before, after);
+  counts_ = {};
+  bytes_ = 0;
+  for (size_t type = 0; type < kEventTypes; ++type) {
+    const ChunkedBytes earlier = std::exchange(events_[type], {});
+    DraftedEvents kept(earlier), made(fresh.events_[type]);
+    auto replaced = entities.begin();
+    for (; !kept.done(); kept.next()) {
+      for (; !made.done() && made.entity() < kept.entity(); made.next()) append(type, made.bytes());
+      while (replaced != entities.end() && *replaced < kept.entity()) ++replaced;
+      if (replaced == entities.end() || *replaced != kept.entity()) append(type, kept.bytes());
+    }
+    for (; !made.done(); made.next()) append(type, made.bytes());
+  }
 }
 
 void EventDraft::for_each_event(absl::FunctionRef<void(std::string_view)> visit) const {
   for (size_t type = 0; type < kEventTypes; ++type) {
     if (counts_[type] == 0) continue;
-    for (const Item& item : items_)
-      if (item.size != 0 && type_of(item) == type) visit({bytes_.data() + item.offset, item.size});
+    for (DraftedEvents events(events_[type]); !events.done(); events.next()) visit(events.bytes());
   }
-}
-
-EventDraft::Item EventDraft::encode(EntityRef entity, ReadOldEntity before, const GraphView& after) {
-  Item item{entity, bytes_.size(), 0};
-  before(entity, &old_);
-  const bool is_there = exists(after, entity);
-  if (!old_.existed && !is_there) return item;
-  const Operation operation = !old_.existed ? Operation::kCreate : is_there ? Operation::kUpdate : Operation::kDelete;
-  body_.clear();
-  if (operation == Operation::kUpdate && !encode_update(entity, after)) return item;
-  if (operation == Operation::kDelete) encode_deletion(entity);
-  if (mode_ != Enrichment::kOff) encode_capture(entity, operation, before, after);
-  ByteWriter w(&bytes_);
-  w.u8(static_cast<uint8_t>(event_type(entity.kind(), operation)));
-  w.varint(entity.id());
-  w.bytes(body_);
-  item.size = bytes_.size() - item.offset;
-  return item;
 }
 
 // Leaves only the changed properties in old_. False: nothing has changed.

@@ -3,6 +3,8 @@
 // The encoded events of a commit that is not in the history table yet. Each depends only on the logical states before
 // and after the commit, so members that got there in different ways make the same bytes.
 
+#include <array>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +12,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 
+#include "graph/history/chunked_bytes.h"
 #include "graph/history/event.h"
 
 namespace graft::graph {
@@ -28,46 +31,40 @@ void read_old_entity(const GraphView& before, const GraphView& after, EntityRef 
 
 class EventDraft {
  public:
-  // Forgets all events, but keeps the buffers for the next commit.
+  // Forgets all events, but keeps small buffers for the next commit.
   void reset(Enrichment mode);
   Enrichment mode() const { return mode_; }
 
-  // Makes the events of these entities, in place of any that they have. entities: sorted and distinct. after: without a
-  // restriction or a read set.
-  void put(std::span<const EntityRef> entities, ReadOldEntity before, const GraphView& after);
-
-  // The entities that were put, also those that turned out unchanged.
-  bool contains(EntityRef entity) const;
-  std::vector<EntityRef> entities() const;
+  // Makes the entity's event, if it has changed. Entities come in ascending order. after: without a restriction or a
+  // read set.
+  void add(EntityRef entity, ReadOldEntity before, const GraphView& after);
+  // Makes the events of these entities, in place of any that they have. entities: sorted and distinct.
+  void replace(std::span<const EntityRef> entities, ReadOldEntity before, const GraphView& after);
 
   const EventCounts& counts() const { return counts_; }
-  bool empty() const { return counts_ == EventCounts{}; }
+  bool empty() const { return bytes_ == 0; }
+  uint64_t bytes() const { return bytes_; }
   // In the order of the record.
   void for_each_event(absl::FunctionRef<void(std::string_view)> visit) const;
 
  private:
-  struct Item {
-    EntityRef entity;
-    size_t offset = 0, size = 0;  // in bytes_; size 0: no event
-  };
   static constexpr size_t kMaxCachedEnds = 1 << 16;
 
-  Item encode(EntityRef entity, ReadOldEntity before, const GraphView& after);
+  void append(size_t type, std::string_view event);
   bool encode_update(EntityRef entity, const GraphView& after);
   void encode_deletion(EntityRef entity);
   void encode_capture(EntityRef entity, Operation operation, ReadOldEntity before, const GraphView& after);
   void encode_end(NodeId node, ReadOldEntity before, const GraphView& after);
-  size_t type_of(const Item& item) const { return static_cast<uint8_t>(bytes_[item.offset]); }
 
   Enrichment mode_ = Enrichment::kOff;
-  std::vector<Item> items_;  // sorted by entity
-  std::string bytes_;
+  std::array<ChunkedBytes, kEventTypes> events_;  // of each type, sorted by entity
   EventCounts counts_{};
+  uint64_t bytes_ = 0;
 
   // Of the event that is being encoded.
   OldEntity old_, old_end_;
   PropertyList new_values_;
-  std::string body_;
+  std::string body_, event_;
   absl::flat_hash_map<NodeId, std::string> ends_;  // encoded identities: a hub is the end of many
 };
 

@@ -10,7 +10,8 @@ namespace graft::graph {
 HistoryState read_history_state(const storage::PageReader& reader) {
   HistoryState state;
   const storage::PageView page = reader.page(kMetaTable, kHistoryStatePage);
-  if (page.size() == sizeof(state)) std::memcpy(&state, page.data(), sizeof(state));
+  if (page.size() == sizeof(state) || page.size() == kShortHistoryStateBytes)
+    std::memcpy(static_cast<void*>(&state), page.data(), page.size());
   return state;
 }
 
@@ -20,6 +21,7 @@ Sum128 history_sum(const storage::PageReader& reader, const Sum128& fragments) {
   const storage::PageView page = reader.page(kMetaTable, kHistoryStatePage);
   if (page.empty()) return {};
   Sum128 sum = hash128(page.substr(0, offsetof(HistoryState, fragments)));
+  if (page.size() > kShortHistoryStateBytes) sum += hash128(page.substr(kShortHistoryStateBytes));
   return sum += fragments;
 }
 

@@ -9,6 +9,7 @@
 //  H3  A record is cut into fragments, which do not span pages. Fragments up to base_tx may be left at the front.
 //  H4  Pages are numbered in sequence, and no number is used twice. Only the last one, the tail, changes.
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -51,7 +52,11 @@ struct HistoryState {
   uint64_t first_page = 0, first_offset = 0, tail_page = 0;
   uint64_t bytes = 0;  // of all fragments
   Sum128 fragments;    // the sum of their hashes
+  // The newest record that was very large for its history. From format 4 on; not stored while there has been none.
+  TxId spared_tx = 0;
+  uint64_t spared_bytes = 0;
 };
+inline constexpr size_t kShortHistoryStateBytes = offsetof(HistoryState, spared_tx);
 HistoryState read_history_state(const storage::PageReader& reader);
 bool has_history(const storage::PageReader& reader);
 // Of a state with this sum of fragments; zero if there is no history.

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cstring>
 
+#include "graph/read/stored_format.h"
+
 namespace graft::graph {
 namespace {
 
 constexpr uint64_t kMicrosPerSecond = 1'000'000;
-// A huge DELETE must not erase the means to undo it: recent records may exceed the size limit, by this factor.
+// A huge DELETE must not erase the means to undo it: recent records may exceed the size limit, by this factor. One
+// that would leave less than the limit to those after it is spared: it does not count, until another such follows.
 constexpr uint64_t kSparedMicros = 600 * kMicrosPerSecond, kSparedFactor = 4;
 // A commit drops at most this much more than it appends, so that it stays short.
 constexpr uint64_t kMaxTrimmedBytes = 256 << 10;
@@ -26,7 +29,8 @@ std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, cons
   if (oldest.tx <= state.base_tx || is_expired(oldest.time_us, options, now_us)) return oldest;
   const bool recent = now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
   if (recent && oldest.tx == state.last_tx) return std::nullopt;
-  if (state.bytes / (recent ? kSparedFactor : 1) > options.keep_bytes) return oldest;
+  const uint64_t spared = recent && state.spared_tx > state.base_tx ? state.spared_bytes : 0;
+  if ((state.bytes - spared) / (recent ? kSparedFactor : 1) > options.keep_bytes) return oldest;
   return std::nullopt;
 }
 
@@ -45,7 +49,8 @@ void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool a
 }
 
 void write_history_state(storage::Fork& fork, const HistoryState& state) {
-  std::memcpy(fork.put(kMetaTable, kHistoryStatePage, sizeof(state)), &state, sizeof(state));
+  const size_t size = state.spared_tx != 0 ? sizeof(state) : kShortHistoryStateBytes;
+  std::memcpy(fork.put(kMetaTable, kHistoryStatePage, size), &state, size);
 }
 
 class HistoryWriter {
@@ -70,6 +75,13 @@ class HistoryWriter {
       ++seq;
     });
     append_fragment(first_seq, content);
+  }
+
+  void spare_if_large(const HistoryOptions& options, const GraphView& records) {
+    if (appended_ / (kSparedFactor - 1) <= options.keep_bytes || !may_write_format(records, kFormatWithSparedRecords))
+      return;
+    state.spared_tx = state.last_tx;
+    state.spared_bytes = appended_;
   }
 
   void trim(const HistoryOptions& options, uint64_t now_us) {
@@ -154,7 +166,7 @@ bool was_empty_before(const EventDraft& events, const GraphView& after) {
 }  // namespace
 
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
-                   const EventDraft& events, const GraphView& after) {
+                   const EventDraft& events, const GraphView& after, const GraphView& records) {
   HistoryWriter writer(fork);
   HistoryState& state = writer.state;
   const HistoryOptions& options = header.options;
@@ -173,7 +185,10 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
     ++state.last_tx;
     state.last_time_us = now_us;
     if (!capturing) state.uncaptured_tx = state.last_tx;
-    if (recorded) writer.append(header, effects, events);
+    if (recorded) {
+      writer.append(header, effects, events);
+      writer.spare_if_large(options, records);
+    }
   }
   if (recorded) writer.trim(options, now_us);
   else writer.clear();

@@ -21,9 +21,9 @@ struct CommitEffects {
 };
 
 // Gives a commit its txId, appends its record, and drops what its options no longer keep. events: used only if
-// needs_events. after: the fork's view.
+// needs_events. after: the fork's view. records: has the system records of the commit's place in the log.
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
-                   const EventDraft& events, const GraphView& after);
+                   const EventDraft& events, const GraphView& after, const GraphView& records);
 
 // For a change without a header, which has no record: nothing before it can be read any more.
 void record_gap(storage::Fork& fork);

@@ -16,7 +16,7 @@ enum TermKind : uint64_t {
   kLabels,
   kAdjacency,
   kBetween,
-  kBetweenAny,  // a crowded write set's kBetween, for any end node
+  kBetweenAny,  // a large write set's kBetween, for any end node
   kLabelScan,
   kTypeScan,
   kIndexValue,
@@ -33,6 +33,9 @@ constexpr size_t kMaxRanges = 64;
 constexpr size_t kMaxIndexKeys = 4096;
 constexpr size_t kFirstWords = 16, kFirstKinds = 12;  // enough for most transactions
 constexpr size_t kFastGrowthWords = 1 << 14;
+// A write set of this size names a relationship's start node in place of its pair of nodes: pairs would take more
+// memory than all else that a large transaction holds.
+constexpr size_t kBytesWithPairs = 2 << 20;
 constexpr uint64_t kInWord = (uint64_t{1} << TermSet::kWordBits) - 1;
 
 // Each bit of the result depends on all bits of x.
@@ -256,7 +259,8 @@ void WriteSet::write_adjacency(NodeId id, Direction direction, TypeId type) {
 
 void WriteSet::write_relationship(TypeId type, NodeId start, NodeId end) {
   write_adjacency(start, Direction::kOutgoing, type);
-  terms_.add(terms_.crowded() ? entity_term(kBetweenAny, start, type) : term(kBetween, start, end, type));
+  const bool large = terms_.heap_bytes() >= kBytesWithPairs;
+  terms_.add(large ? entity_term(kBetweenAny, start, type) : term(kBetween, start, end, type));
   write_adjacency(end, Direction::kIncoming, type);
   outline_.add(kind_of(kAdjacency, type));
   outline_.add(kind_of(kAdjacency, kNoToken));

@@ -24,6 +24,7 @@ inline constexpr uint8_t kFormatWithDatabases = 3;
 inline constexpr uint8_t kFormatWithHistory = 3;
 inline constexpr uint8_t kFormatWithPackedPostings = 4;
 inline constexpr uint8_t kFormatWithIndexOptionsInHistory = 4;
+inline constexpr uint8_t kFormatWithSparedRecords = 4;
 inline constexpr uint8_t kFormatWithRowPages = 4;
 inline constexpr uint8_t kFormatWithPackedPages = 4;
 inline constexpr uint8_t kFormatWithImpersonation = 4;

@@ -1,7 +1,5 @@
 #include "graph/write/change_targets.h"
 
-#include <algorithm>
-
 #include <absl/algorithm/container.h>
 
 namespace graft::graph {
@@ -36,7 +34,10 @@ std::optional<ChangeTarget> target_of(const Change& c) {
 
 // Returns false if the change depends on its place in the log.
 bool ChangeTargets::add(const Change& c) {
-  if (const std::optional<ChangeTarget> target = target_of(c)) targets_.push_back(*target);
+  if (const std::optional<ChangeTarget> target = target_of(c)) {
+    targets_[{target->is_label, target->token}].insert(target->entity);
+    entities_.insert(target->entity);
+  }
   if (const auto* made = std::get_if<change::CreateIndex>(&c); made != nullptr && made->index.unique)
     unique_indexes_.push_back(made->index);
   if (is_one_of<change::CreateIndex, change::CreateConstraint>(c)) {
@@ -52,12 +53,11 @@ ChangeTargets::ChangeTargets(std::string_view change_set) {
   ChangeReader reader(change_set);
   for (Change change; any_order_ && reader.next(&change);) any_order_ = add(change);
   any_order_ = any_order_ && reader.status().ok();
-  std::sort(targets_.begin(), targets_.end());
-  targets_.erase(std::unique(targets_.begin(), targets_.end()), targets_.end());
 }
 
-bool ChangeTargets::contains(EntityRef entity) const {
-  return std::ranges::binary_search(targets_, entity, {}, &ChangeTarget::entity);
+bool ChangeTargets::overwrites(const ChangeTarget& target) const {
+  const auto found = targets_.find({target.is_label, target.token});
+  return found != targets_.end() && found->second.contains(target.entity);
 }
 
 bool ChangeTargets::depends_on_order(const Change& earlier) const {
@@ -66,10 +66,10 @@ bool ChangeTargets::depends_on_order(const Change& earlier) const {
   if (!may_commute(earlier)) return true;
   // The changes in its parts are not visible here.
   if (is_one_of<change::ApplyStaged>(earlier)) return !targets_.empty() || adds_rules_;
-  if (const auto* deletion = std::get_if<change::Delete>(&earlier)) return contains(deletion->entity);
+  if (const auto* deletion = std::get_if<change::Delete>(&earlier)) return entities_.contains(deletion->entity);
   // In the log's order a new rule meets the data halfway through this change set. That can fail, even though the final
   // state obeys the rule.
-  if (const auto target = target_of(earlier); adds_rules_ && target && contains(target->entity)) return true;
+  if (const auto target = target_of(earlier); adds_rules_ && target && entities_.contains(target->entity)) return true;
   return absl::c_any_of(unique_indexes_,
                         [&](const IndexDefinition& index) { return may_change_index(earlier, index); });
 }
@@ -81,7 +81,7 @@ std::optional<std::string> ChangeTargets::without_overwritten(std::string_view e
   for (Change change; reader.next(&change);) {
     if (depends_on_order(change)) return std::nullopt;
     const std::optional<ChangeTarget> target = target_of(change);
-    if (!target || !std::binary_search(targets_.begin(), targets_.end(), *target)) left += reader.encoded();
+    if (!target || !overwrites(*target)) left += reader.encoded();
   }
   if (!reader.status().ok()) return std::nullopt;
   return left;

@@ -8,8 +8,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
+
+#include "graph/history/entity_set.h"
 #include "graph/write/change_reader.h"
 
 namespace graft::graph {
@@ -19,7 +23,6 @@ struct ChangeTarget {
   EntityRef entity;
   bool is_label = false;
   uint32_t token = kNoToken;
-  auto operator<=>(const ChangeTarget&) const = default;
 };
 std::optional<ChangeTarget> target_of(const Change& change);  // what it overwrites, if anything
 
@@ -37,11 +40,12 @@ class ChangeTargets {
  private:
   bool add(const Change& change);
   bool depends_on_order(const Change& earlier) const;
-  bool contains(EntityRef entity) const;
+  bool overwrites(const ChangeTarget& target) const;
 
-  std::vector<ChangeTarget> targets_;            // sorted
-  std::vector<IndexDefinition> unique_indexes_;  // new ones
-  bool adds_rules_ = false;                      // indexes or constraints
+  absl::flat_hash_map<std::pair<bool, uint32_t>, EntitySet> targets_;  // by is_label and token
+  EntitySet entities_;                                                 // of all targets
+  std::vector<IndexDefinition> unique_indexes_;                        // new ones
+  bool adds_rules_ = false;                                            // indexes or constraints
   bool any_order_ = true;
 };
 

@@ -9,6 +9,7 @@
 #include "graph/history/history_writer.h"
 #include "graph/history/moment.h"
 #include "graph/read/read_set.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/graph_copy.h"
 #include "graph/write/undo.h"
@@ -338,7 +339,7 @@ TEST(History, TheWindowFollowsTimeAndSize) {
   const NodeId large = m.create(Value::string(std::string(50'000, 'x')));
   EXPECT_LE(m.state().bytes, 1000u);
   m.set(large, "v", 0);
-  EXPECT_EQ(m.state().base_tx + 1, m.state().last_tx);
+  EXPECT_GT(m.state().bytes, 50'000u);
   EXPECT_EQ(recompute_state_sums(m.follower.view()), state_sums(m.follower.view()));
 
   EXPECT_TRUE(history_needs_trimming(m.leader.view().reader(), {}, m.now_us));
@@ -347,6 +348,65 @@ TEST(History, TheWindowFollowsTimeAndSize) {
   EXPECT_EQ(m.state().base_tx, m.state().last_tx);
   for (const storage::TableId table : m.follower.view().reader().tables())
     EXPECT_TRUE(table < kFirstHistoryTable || table >= kFirstHistoryTable + kHistoryTables);
+}
+
+TEST(History, AHugeDeletionOutlivesTheNextCommitsFromFormat4On) {
+  for (const char format : {'\3', '\4'}) {
+    Members m;
+    m.options.keep_bytes = 1000;
+    m.commit([&](GraphTransaction& t) { t.set_system_record(kClusterFormatKey, {&format, 1}); });
+    const NodeId large = m.create(Value::string(std::string(50'000, 'x')));
+    m.commit([&](GraphTransaction& t) { t.delete_node(large).value(); });
+    const TxId deletion = m.state().last_tx;
+    for (int i = 0; i < 20; ++i) m.create();
+    EXPECT_EQ(recompute_state_sums(m.follower.view()), state_sums(m.follower.view()));
+    if (format == 3) {
+      EXPECT_EQ(m.leader.view().reader().page(kMetaTable, kHistoryStatePage).size(), 112u);
+      EXPECT_NE(m.undo(deletion).find("has left"), std::string::npos);
+      continue;
+    }
+    EXPECT_EQ(m.undo(deletion), "");
+    EXPECT_EQ(m.leader.view().node_property(large, 0).as_string().size(), 50'000u);
+    // It goes when the commits after it fill the history by themselves, or after ten minutes.
+    for (int i = 0; i < 200; ++i) m.create();
+    EXPECT_LE(m.state().bytes, 4004u);
+    m.set(large, "v", 0);
+    m.now_us += 600 * kOneSecond;
+    m.create();
+    EXPECT_LE(m.state().bytes, 1000u);
+  }
+}
+
+// Members of different releases compare these sums, so they can never change.
+TEST(History, RecordsAreThoseOfEarlierReleases) {
+  Members m;
+  RandomWriter random(7);
+  m.commit(RandomWriter::define);
+  std::string change_sets;
+  for (int round = 0; round < 30; ++round) {
+    m.options.capture = static_cast<Enrichment>(round % 3);
+    change_sets += m.commit([&](GraphTransaction& t) { random.write(t, 100); });
+  }
+  EXPECT_EQ(checksum64(change_sets), 15721508178261179575u);
+  EXPECT_EQ(state_sums(m.leader.view()).history.low, 6578645289394927270u);
+}
+
+TEST(History, ALongUndoLogIsRolledBackToAnyPlace) {
+  Members m;
+  const NodeId node = m.create();
+  m.commit([&](GraphTransaction& t) {
+    std::vector<std::pair<GraphTransaction::Savepoint, std::string>> places;
+    for (size_t i = 0; i < 400; ++i) {
+      places.emplace_back(t.savepoint(), data_sums(t.view()));
+      t.set_node_property(node, 0, Value::string(std::string(i % 50 == 0 ? 100'000 : 7 * i, 'x'))).value();
+    }
+    for (size_t i = places.size() - 1; i > 100; i -= 1 + i % 40) {
+      t.rollback_to(places[i].first);
+      ASSERT_EQ(data_sums(t.view()), places[i].second) << i;
+    }
+  });
+  EXPECT_EQ(m.undo(2), "");
+  EXPECT_EQ(to_text(m.leader.view().node_property(node, 0)), "0");
 }
 
 TEST(History, CursorsFailLoudlyWhenChangesHaveNoEvents) {

@@ -112,17 +112,17 @@ PropertyKeyId GraphTransaction::property_key(std::string_view name) {
 
 NodeId GraphTransaction::State::node_id(const std::vector<LabelId>& labels) {
   uint64_t key = checksum64({reinterpret_cast<const char*>(labels.data()), labels.size() * sizeof(LabelId)});
-  bool again = repeated != nullptr && next_node < repeated->nodes.size() && repeated->nodes[next_node].first == key;
-  NodeId id = again ? repeated->nodes[next_node++].second : ids.allocate_node(labels);
-  if (given != nullptr) given->nodes.emplace_back(key, id);
+  const std::optional<NodeId> again = repeated != nullptr ? repeated->nodes.take(key, &next_node) : std::nullopt;
+  const NodeId id = again ? *again : ids.allocate_node(labels);
+  if (given != nullptr) given->nodes.add(key, id);
   return id;
 }
 
 RelationshipId GraphTransaction::State::relationship_id(TypeId type) {
-  bool again = repeated != nullptr && next_relationship < repeated->relationships.size() &&
-               repeated->relationships[next_relationship].first == type;
-  RelationshipId id = again ? repeated->relationships[next_relationship++].second : ids.allocate_relationship(type);
-  if (given != nullptr) given->relationships.emplace_back(type, id);
+  const std::optional<RelationshipId> again =
+      repeated != nullptr ? repeated->relationships.take(type, &next_relationship) : std::nullopt;
+  const RelationshipId id = again ? *again : ids.allocate_relationship(type);
+  if (given != nullptr) given->relationships.add(type, id);
   return id;
 }
 
@@ -130,7 +130,7 @@ std::shared_ptr<const GivenIds> GraphTransaction::given_ids() const { return sta
 
 void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
   state_->repeated = std::move(ids);
-  state_->next_node = state_->next_relationship = 0;
+  state_->next_node = state_->next_relationship = {};
 }
 
 Result<NodeId> GraphTransaction::create_node(std::span<const LabelId> labels, const PropertyList& properties) {

@@ -13,25 +13,6 @@
 namespace graft::graph {
 namespace {
 
-std::optional<EntityRef> entity_of(const UndoRecord& r) {
-  using Kind = UndoRecord::Kind;
-  switch (r.kind) {
-    case Kind::kCreatedNode:
-    case Kind::kDeletedNode:
-    case Kind::kLabels: return EntityRef::node(r.id);
-    case Kind::kCreatedRelationship:
-    case Kind::kDeletedRelationship: return EntityRef::relationship(r.id);
-    case Kind::kProperty: return EntityRef(r.entity, r.id);
-    default: return std::nullopt;
-  }
-}
-
-// Null: the schema has not been changed.
-std::shared_ptr<const CatalogData> catalog_before(std::span<const UndoRecord> undo) {
-  const auto first = std::ranges::find(undo, UndoRecord::Kind::kCatalog, &UndoRecord::kind);
-  return first == undo.end() ? nullptr : std::static_pointer_cast<const CatalogData>(first->object);
-}
-
 // records: has the system records of the commit's place in the log.
 void note_schema_changes(const CatalogData& before, const CatalogData& now, const GraphView& records,
                          CommitEffects* effects) {
@@ -41,48 +22,58 @@ void note_schema_changes(const CatalogData& before, const CatalogData& now, cons
   effects->changed = effects->changed || !effects->schema_changes.empty();
 }
 
-CommitEffects effects_of(std::span<const UndoRecord> undo, const GraphWriter& writer) {
+// *catalog_before stays null if the schema has not been changed.
+CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
+                         std::shared_ptr<const CatalogData>* catalog_before = nullptr) {
   using Kind = UndoRecord::Kind;
   CommitEffects effects;
-  for (const UndoRecord& r : undo) {
-    effects.changed = effects.changed || entity_of(r).has_value();
+  std::shared_ptr<const CatalogData> before;
+  UndoRecord r;
+  for (UndoLog::Position at = 0; undo.next(&at, &r);) {
+    effects.changed = effects.changed || r.changed_entity().has_value();
     effects.irreversible = effects.irreversible || r.kind == Kind::kDropAll;
     effects.trims = effects.trims || r.kind == Kind::kTrimHistory;
     effects.purges = effects.purges || (r.kind == Kind::kTrimHistory && r.token != 0);
+    if (r.kind == Kind::kCatalog && before == nullptr) before = undo.object_of<CatalogData>(r);
   }
-  if (const auto before = catalog_before(undo))
-    note_schema_changes(*before, writer.catalog(), GraphView(writer.graph(), nullptr), &effects);
+  if (before != nullptr) note_schema_changes(*before, writer.catalog(), GraphView(writer.graph(), nullptr), &effects);
+  if (catalog_before != nullptr) *catalog_before = std::move(before);
   return effects;
 }
 
 // The graph before a commit: the graph after it, except where the commit's undo log says otherwise.
 class UndoIndex {
  public:
-  UndoIndex(std::span<const UndoRecord> undo, const GraphView& after) : undo_(undo), after_(after) {
-    for (size_t i = 0; i < undo.size(); ++i) {
-      const std::optional<EntityRef> entity = entity_of(undo[i]);
-      if (!entity) continue;
-      if (!runs_.empty() && runs_.back().entity == *entity && runs_.back().end == i) ++runs_.back().end;
-      else runs_.push_back({*entity, i, i + 1});
-    }
+  struct Run {  // consecutive undo records of one entity
+    EntityRef entity;
+    UndoLog::Position begin;
+    auto operator<=>(const Run&) const = default;
+  };
+
+  UndoIndex(const UndoLog& undo, const GraphView& after) : undo_(undo), after_(after) {
+    size_t count = 0;  // first, since a vector that doubles would take up to three times the memory
+    for_each_run([&](const Run&) { ++count; });
+    runs_.reserve(count);
+    for_each_run([&](const Run& run) { runs_.push_back(run); });
     if (!std::ranges::is_sorted(runs_)) std::ranges::sort(runs_);
-    for (const Run& run : runs_)
-      if (entities_.empty() || entities_.back() != run.entity) entities_.push_back(run.entity);
   }
 
-  std::span<const EntityRef> entities() const { return {entities_.data(), entities_.size()}; }
+  std::span<const Run> runs() const { return {runs_.data(), runs_.size()}; }  // sorted
 
   void operator()(EntityRef entity, OldEntity* old) const {
     using Kind = UndoRecord::Kind;
-    const auto runs = std::ranges::equal_range(runs_, entity, {}, &Run::entity);
-    const Kind first = runs.empty() ? Kind::kProperty : undo_[runs.front().begin].kind;
-    old->existed = first != Kind::kCreatedNode && first != Kind::kCreatedRelationship;
-    if (!old->existed) return;
+    old->existed = true;
     old->labels = nullptr;
     old->written.clear();
-    for (const Run& run : runs) {
-      for (const UndoRecord& r : undo_.subspan(run.begin, run.end - run.begin)) {
-        if (r.kind == Kind::kProperty) old->written.emplace_back(r.token, r.value);
+    bool first = true;
+    UndoRecord r;
+    for (const Run& run : std::ranges::equal_range(runs_, entity, {}, &Run::entity)) {
+      for (UndoLog::Position at = run.begin; undo_.next(&at, &r) && r.changed_entity() == entity; first = false) {
+        if (first && (r.kind == Kind::kCreatedNode || r.kind == Kind::kCreatedRelationship)) {
+          old->existed = false;
+          return;
+        }
+        if (r.kind == Kind::kProperty) old->written.emplace_back(r.token, r.old_value());
         if (r.kind == Kind::kDeletedRelationship) old->relationship = {r.token, r.start, r.end};
         if ((r.kind == Kind::kLabels || r.kind == Kind::kDeletedNode) && old->labels == nullptr)
           old->labels = &after_.label_sets().set(r.token);
@@ -93,11 +84,16 @@ class UndoIndex {
   }
 
  private:
-  struct Run {  // consecutive undo records of one entity
-    EntityRef entity;
-    size_t begin, end;
-    auto operator<=>(const Run&) const = default;
-  };
+  template <class F>
+  void for_each_run(F visit) const {
+    std::optional<EntityRef> last;
+    UndoRecord r;
+    for (UndoLog::Position begin = 0, at = 0; undo_.next(&at, &r); begin = at) {
+      const std::optional<EntityRef> entity = r.changed_entity();
+      if (entity && entity != last) visit(Run{*entity, begin});
+      last = entity;
+    }
+  }
 
   static void keep_oldest_values(PropertyList* values) {
     constexpr auto kKey = &PropertyList::value_type::first;
@@ -108,16 +104,16 @@ class UndoIndex {
     values->erase(std::ranges::unique(*values, {}, kKey).begin(), values->end());
   }
 
-  std::span<const UndoRecord> undo_;
+  const UndoLog& undo_;
   const GraphView& after_;
   absl::InlinedVector<Run, 8> runs_;
-  absl::InlinedVector<EntityRef, 8> entities_;
 };
 
-void draft_events(std::span<const UndoRecord> undo, Enrichment mode, const GraphView& after, EventDraft* events) {
-  const UndoIndex before(undo, after);
-  events->reset(mode);
-  events->put(before.entities(), before, after);
+template <class F>
+void for_each_changed_entity(const UndoLog& undo, F visit) {
+  UndoRecord r;
+  for (UndoLog::Position at = 0; undo.next(&at, &r);)
+    if (const std::optional<EntityRef> entity = r.changed_entity()) visit(*entity);
 }
 
 // Begins a change set. The header points into *buffer.
@@ -132,36 +128,58 @@ std::optional<DecodedHeader> begin_change_set(const CommitHeader* header, std::s
   return decode_header(*buffer);
 }
 
-void add_relationships_of(NodeId node, const GraphView& view, const EventDraft& events, std::vector<EntityRef>* out) {
+void add_relationships_of(NodeId node, const GraphView& view, const EntitySet& among, std::vector<EntityRef>* out) {
   NeighbourCursor cursor;
   NeighbourRun run;
   view.expand(node, Direction::kBoth, {}, &cursor);
   while (cursor.next(&run)) {
     for (uint32_t i = 0; i < run.count; ++i)
-      if (const auto found = EntityRef::relationship(run.relationship(i)); events.contains(found))
-        out->push_back(found);
+      if (const auto found = EntityRef::relationship(run.relationship(i)); among.contains(found)) out->push_back(found);
   }
 }
 
 }  // namespace
 
-void GraphTransaction::State::capture(std::span<const UndoRecord> records, const CommitEffects& effects,
-                                      const std::optional<DecodedHeader>& header) {
-  if (!effects.concerns_history()) return;
-  if (!header) return record_gap(writer.fork());
+bool GraphTransaction::State::draft_events(Enrichment mode, uint64_t max_bytes) {
+  if (drafted == undo.end() && events.mode() == mode) return events.bytes() <= max_bytes;
+  drafted.reset();
+  events.reset(mode);
   const GraphView after(writer.graph(), nullptr);
-  if (effects.needs_events(header->options)) draft_events(records, header->options.capture, after, &events);
-  record_commit(writer.fork(), *header, effects, events, after);
+  const UndoIndex before(undo, after);
+  std::optional<EntityRef> last;
+  for (const UndoIndex::Run& run : before.runs()) {
+    if (std::exchange(last, run.entity) != run.entity) events.add(run.entity, before, after);
+    if (events.bytes() <= max_bytes) continue;
+    events.reset(mode);
+    return false;
+  }
+  drafted = undo.end();
+  return true;
 }
 
-void GraphTransaction::State::capture_replayed(size_t from) {
-  const std::span<const UndoRecord> records = std::span(undo).subspan(from);
-  capture(records, effects_of(records, writer), replayed_header);
-  undo.erase(undo.begin() + static_cast<ptrdiff_t>(from), undo.end());
+// Uses up the undo log.
+void GraphTransaction::State::capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header) {
+  if (!effects.concerns_history()) return;
+  if (!header) return record_gap(writer.fork());
+  if (effects.needs_events(header->options)) draft_events(header->options.capture);
+  undo.clear();  // before the record takes its pages
+  const GraphView after(writer.graph(), nullptr);
+  record_commit(writer.fork(), *header, effects, events, after, after);
+}
+
+void GraphTransaction::State::capture_replayed() {
+  capture(effects_of(undo, writer), replayed_header);
+  forget_undo_log();
+}
+
+void GraphTransaction::State::forget_undo_log() {
+  undo.clear();
+  drafted.reset();
+  events.reset(Enrichment::kOff);
 }
 
 void GraphTransaction::State::forget_changes() {
-  undo.clear();
+  forget_undo_log();
   marks.clear();
   pending.clear();
   counters = {};
@@ -189,7 +207,7 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
   if (!s.changes.empty()) {
     const CommitEffects effects = effects_of(s.undo, s.writer);
     out.reserve(s.changes.size() + kUsualHeaderBytes);
-    s.capture(s.undo, effects, begin_change_set(effects.concerns_history() ? header : nullptr, &s.header_bytes, &out));
+    s.capture(effects, begin_change_set(effects.concerns_history() ? header : nullptr, &s.header_bytes, &out));
     out += s.changes;
   }
   s.forget_changes();
@@ -199,14 +217,15 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
 // ---- a commit that others overtake
 
 void GraphTransaction::State::HeldCommit::note(const ChangeTarget& written, const CatalogData& catalog) {
-  if (events.contains(written.entity)) stale.insert(written.entity);
+  if (entities.contains(written.entity)) stale.insert(written.entity);
   if (events.mode() == Enrichment::kOff || !written.entity.is_node()) return;
   if (written.is_label || catalog.lookup().is_constrained(EntityKind::kNode, written.token))
     stale_ends.insert(written.entity.id());
 }
 
-void GraphTransaction::State::HeldCommit::note(std::span<const UndoRecord> records, const CatalogData& catalog) {
-  for (const UndoRecord& r : records) {
+void GraphTransaction::State::HeldCommit::note(const UndoLog& undo, const CatalogData& catalog) {
+  UndoRecord r;
+  for (UndoLog::Position at = 0; undo.next(&at, &r);) {
     if (r.kind == UndoRecord::Kind::kProperty) note({{r.entity, r.id}, false, r.token}, catalog);
     if (r.kind == UndoRecord::Kind::kLabels) note({EntityRef::node(r.id), true, kNoToken}, catalog);
   }
@@ -215,12 +234,13 @@ void GraphTransaction::State::HeldCommit::note(std::span<const UndoRecord> recor
 void GraphTransaction::hold_commit(Enrichment mode) {
   State& s = *state_;
   s.held = std::make_unique<State::HeldCommit>();
-  s.held->effects = effects_of(s.undo, s.writer);
-  s.held->catalog_before = catalog_before(s.undo);
-  draft_events(s.undo, mode, GraphView(s.writer.graph(), nullptr), &s.held->events);
+  s.held->effects = effects_of(s.undo, s.writer, &s.held->catalog_before);
+  s.draft_events(mode);
+  std::swap(s.held->events, s.events);
+  for_each_changed_entity(s.undo, [&](EntityRef entity) { s.held->entities.insert(entity); });
   s.forget_changes();
-  s.undo.shrink_to_fit();
-  s.writer.batch().write_all();  // not on the lane, where the commit ends
+  std::string().swap(s.changes);  // the caller has its copy
+  s.writer.batch().write_all();   // not on the lane, where the commit ends
 }
 
 bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTargets& targets) {
@@ -243,19 +263,18 @@ void GraphTransaction::State::refresh_held_events(Enrichment mode, const GraphVi
   held->note(undo, writer.catalog());
   std::vector<EntityRef> stale(held->stale.begin(), held->stale.end());
   for (const NodeId node : held->stale_ends) {
-    add_relationships_of(node, head, held->events, &stale);
-    add_relationships_of(node, after, held->events, &stale);
+    add_relationships_of(node, head, held->entities, &stale);
+    add_relationships_of(node, after, held->entities, &stale);
   }
   if (mode != held->events.mode()) {
-    stale = held->events.entities();
+    held->entities.append_to(&stale);
     held->events.reset(mode);
   }
-  for (const UndoRecord& r : undo)
-    if (const std::optional<EntityRef> entity = entity_of(r)) stale.push_back(*entity);
+  for_each_changed_entity(undo, [&](EntityRef entity) { stale.push_back(entity); });
   std::ranges::sort(stale);
   stale.erase(std::unique(stale.begin(), stale.end()), stale.end());
   const auto before = [&](EntityRef entity, OldEntity* old) { read_old_entity(head, after, entity, old); };
-  held->events.put(stale, before, after);
+  held->events.replace(stale, before, after);
 }
 
 ChangeSetBytes GraphTransaction::take_held_commit(std::string_view change_set, const GraphView& head,
@@ -271,13 +290,14 @@ ChangeSetBytes GraphTransaction::take_held_commit(std::string_view change_set, c
   if (const auto decoded = begin_change_set(effects.concerns_history() ? header : nullptr, &s.header_bytes, &out)) {
     const GraphView after(s.writer.graph(), nullptr);
     if (effects.needs_events(decoded->options)) s.refresh_held_events(decoded->options.capture, head, after);
-    record_commit(s.writer.fork(), *decoded, effects, s.held->events, after);
+    record_commit(s.writer.fork(), *decoded, effects, s.held->events, after, head);
   } else if (effects.concerns_history()) {
     record_gap(s.writer.fork());
   }
   out += change_set.substr(1);
   out += s.changes;
   s.forget_changes();
+  s.held = nullptr;
   return out;
 }
 

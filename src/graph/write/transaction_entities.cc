@@ -171,7 +171,7 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
     writer.set_property(kind, id, key, old, *value);
   }
   if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
-  remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
+  remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   return {};
 }
 
@@ -237,7 +237,7 @@ Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) 
     Value old = writer.property(kind, id, key);
     writer.set_property(kind, id, key, old, Value());
     if (recording) terms.write_property(id, kind == EntityKind::kRelationship, key);
-    remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id, .value = std::move(old)});
+    remember({.kind = UndoRecord::Kind::kProperty, .entity = kind, .token = key, .id = id}, old);
   }
   return {};
 }

@@ -1,5 +1,6 @@
 // Applies encoded change sets. Safe on any bytes.
 
+#include "base/check.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -90,23 +91,25 @@ struct GraphTransaction::State::Replayer {
   }
 };
 
-Status GraphTransaction::State::replay_changes(std::string_view change_set) {
-  ChangeReader reader(change_set);
-  for (Change change; reader.next(&change);) GRAFT_TRY(std::visit(Replayer{*this}, change));
-  return reader.status();
+Status GraphTransaction::State::replay_changes(ChangeReader* reader) {
+  for (Change change; reader->next(&change);) GRAFT_TRY(std::visit(Replayer{*this}, change));
+  return {};
 }
 
 Status GraphTransaction::replay(std::string_view change_set, bool check) {
   State& s = *state_;
   if (change_set.empty()) return {};
+  GRAFT_CHECK(check || s.undo.end() == 0);
   State::Mark mark = s.here();
   s.recording = check;
   s.capturing = !check && has_history(s.writer.reader());
   s.writer.note_writes_in(check ? &s.terms : nullptr);
-  Status status = s.replay_changes(change_set);
+  ChangeReader reader(change_set);
+  Status status = s.replay_changes(&reader);
+  if (status.ok()) status = reader.status();
   if (status.ok() && check) status = s.check_pending();
   if (!status.ok() && check) s.back_to(mark);
-  if (status.ok() && s.capturing) s.capture_replayed(mark.undo);
+  if (status.ok() && s.capturing) s.capture_replayed();
   s.recording = true;
   s.capturing = false;
   s.replayed_header.reset();

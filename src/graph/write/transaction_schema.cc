@@ -46,9 +46,7 @@ Status check_shape(const IndexDefinition& definition) {
 
 }  // namespace
 
-void GraphTransaction::State::remember_catalog() {
-  remember({.kind = UndoRecord::Kind::kCatalog, .object = writer.shared_catalog()});
-}
+void GraphTransaction::State::remember_catalog() { remember(UndoRecord::Kind::kCatalog, writer.shared_catalog()); }
 
 Status GraphTransaction::State::check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
                                              const std::vector<PropertyKeyId>& keys) const {
@@ -233,10 +231,10 @@ void GraphTransaction::State::apply_drop_schema(EntityKind entity, uint32_t labe
 }
 
 void GraphTransaction::State::drop_graph() {
-  auto dropped = std::make_shared<UndoRecord::DroppedGraph>();
+  auto dropped = std::make_shared<DroppedGraph>();
   dropped->graph = writer.drop_all();
   dropped->window = end_window(writer.fork());
-  remember({.kind = UndoRecord::Kind::kDropAll, .object = std::move(dropped)});
+  remember(UndoRecord::Kind::kDropAll, std::move(dropped));
   if (recording) terms.write_everything();
 }
 
@@ -258,8 +256,7 @@ void GraphTransaction::State::set_system_record(std::string_view key, std::strin
   if (old == value) return;
   writer.set_system_record(key, value);
   if (recording) terms.write_system_records();
-  remember({.kind = UndoRecord::Kind::kSystemRecord,
-            .object = std::make_shared<UndoRecord::SystemRecord>(UndoRecord::SystemRecord{std::string(key), old})});
+  remember(UndoRecord::Kind::kSystemRecord, std::make_shared<OldSystemRecord>(OldSystemRecord{std::string(key), old}));
   record(ChangeKind::kSystemRecord, [&](ByteWriter& w) {
     w.bytes(key);
     w.bytes(value);

@@ -8,7 +8,6 @@ namespace graft::graph {
 namespace {
 
 constexpr uint32_t kPartBits = 16;
-constexpr uint64_t kMaxReserved = uint64_t{256} << 20;  // whatever size the change set claims
 
 template <class... Numbers>
 std::string staged_change(ChangeKind kind, Numbers... numbers) {
@@ -18,6 +17,16 @@ std::string staged_change(ChangeKind kind, Numbers... numbers) {
   w.u8(static_cast<uint8_t>(kind));
   (w.varint(numbers), ...);
   return out;
+}
+
+bool has_all_parts(const storage::PageReader& reader, const StagedChanges& staged) {
+  uint64_t parts = 0, bytes = 0;
+  reader.for_each_page(kStagedTable, staged.id << kPartBits, [&](storage::PageNo no, storage::PageView page) {
+    if (no != (staged.id << kPartBits | parts)) return false;
+    bytes += page.size();
+    return ++parts < staged.parts;
+  });
+  return parts == staged.parts && bytes == staged.bytes;
 }
 
 }  // namespace
@@ -67,26 +76,31 @@ void GraphTransaction::State::stage_part(const change::StagePart& part) {
   });
 }
 
+// Parts are cut anywhere: a change that cannot be read yet waits for the next part.
+Status GraphTransaction::State::replay_parts(const StagedChanges& staged) {
+  const size_t recorded = changes.size();
+  std::string unread;  // behind the first byte of the change set, which is its format
+  for (uint64_t part = 0; part < staged.parts; ++part) {
+    unread += writer.reader().page(kStagedTable, staged.id << kPartBits | part);
+    ChangeReader reader(unread);
+    GRAFT_TRY(replay_changes(&reader));
+    changes.resize(recorded);
+    if (part + 1 == staged.parts) return reader.status();
+    const size_t read = unread.size() - (reader.status().ok() ? 0 : reader.encoded().size());
+    if (read > 1) unread.erase(1, read - 1);
+  }
+  return {};
+}
+
 // The log records only that the parts take effect; their changes are recorded in the terms and for undo.
 Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
   if (applying_staged) return Error{ErrorCode::kCorruption, "change set: parts within parts"};
-  std::string set;
-  set.reserve(std::min<uint64_t>(staged.bytes, kMaxReserved));
-  uint64_t parts = 0;
-  writer.reader().for_each_page(kStagedTable, staged.id << kPartBits, [&](storage::PageNo no, storage::PageView page) {
-    if (no != (staged.id << kPartBits | parts)) return false;
-    set.append(page);
-    return ++parts < staged.parts;
-  });
-  if (parts != staged.parts || set.size() != staged.bytes) {
+  if (!has_all_parts(writer.reader(), staged))
     return Error{ErrorCode::kConflict, "parts of the transaction are missing"};
-  }
-  size_t begin = changes.size();
   applying_staged = true;
-  const Status status = replay_changes(set);
+  const Status status = replay_parts(staged);
   applying_staged = false;
   GRAFT_TRY(status);
-  changes.resize(begin);
   record(ChangeKind::kApplyStaged, [&](ByteWriter& w) {
     w.varint(staged.id);
     w.varint(staged.parts);

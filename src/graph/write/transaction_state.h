@@ -16,65 +16,34 @@
 #include "graph/access/access_rights.h"
 #include "graph/catalog/catalog_codec.h"
 #include "graph/catalog/schema_lookup.h"
+#include "graph/history/entity_set.h"
 #include "graph/history/history_writer.h"
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/change_reader.h"
+#include "graph/write/given_ids.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/transaction.h"
+#include "graph/write/undo_log.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
 
 struct ChangeTarget;
 
-struct UndoRecord {
-  enum class Kind : uint8_t {
-    kLabelToken,
-    kTypeToken,
-    kKeyToken,
-    kCreatedNode,
-    kDeletedNode,
-    kCreatedRelationship,
-    kDeletedRelationship,
-    kProperty,
-    kLabels,
-    kCatalog,
-    kCreatedIndex,
-    kDroppedIndex,
-    kIndexEntry,
-    kIndexProgress,
-    kDropAll,
-    kSystemRecord,
-    kStagedPart,
-    kForgottenParts,
-    kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
-  };
-  struct DroppedGraph {
-    GraphWriter::Dropped graph;
-    std::string window;  // see end_window
-  };
-  struct SystemRecord {
-    std::string key, value;
-  };
-  Kind kind;
-  EntityKind entity = EntityKind::kNode;
-  uint32_t token = 0;  // token, property key, type, label set, index
-  uint64_t id = 0, start = 0, end = 0;
-  Value value;                         // the old one
-  std::shared_ptr<const void> object;  // the old catalog, DroppedGraph or SystemRecord
+// Objects of the undo log, beside the old catalog.
+struct DroppedGraph {
+  GraphWriter::Dropped graph;
+  std::string window;  // see end_window
+};
+struct OldSystemRecord {
+  std::string key, value;
 };
 
 // The key constraint that enforces a schema's primary field.
 inline std::string primary_constraint(const CatalogData& catalog, LabelId label) {
   return "primary_key_" + catalog.label_name(label);
 }
-
-// The ids that a transaction assigned, in order, each with the labels or type it was assigned for.
-struct GivenIds {
-  std::vector<std::pair<uint64_t, NodeId>> nodes;  // checksum of the labels
-  std::vector<std::pair<TypeId, RelationshipId>> relationships;
-};
 
 struct GraphTransaction::State {  // many methods: each kind of change is checked, applied, replayed and undone
   State(std::unique_ptr<storage::Fork> fork, IdAllocator& allocator, std::shared_ptr<ReadSet> reads)
@@ -88,15 +57,18 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
     WriteCounters counters;
   };
   struct Pending {  // to be examined by check_constraints
-    uint64_t id;
-    bool relationship, deleted;
+    uint64_t id : 62;
+    bool relationship : 1, deleted : 1;
   };
 
-  Mark here() const { return {undo.size(), changes.size(), pending.size(), counters}; }
+  Mark here() const { return {undo.end(), changes.size(), pending.size(), counters}; }
   void back_to(const Mark& mark);
   void undo_one(const UndoRecord& record);
-  void remember(UndoRecord&& record) {
-    if (recording || capturing) undo.push_back(std::move(record));
+  void remember(const UndoRecord& record, const Value& old_value = {}) {
+    if (recording || capturing) undo.push(record, old_value);
+  }
+  void remember(UndoRecord::Kind kind, std::shared_ptr<const void> object) {
+    if (recording || capturing) undo.push(kind, std::move(object));
   }
   template <class F>
   void record(ChangeKind kind, F&& fill) {
@@ -207,22 +179,24 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
 
   // Replay (transaction_replay.cc).
   struct Replayer;
-  Status replay_changes(std::string_view change_set);
+  Status replay_changes(ChangeReader* reader);  // as far as it can read
 
   // The history (transaction_capture.cc, transaction_rewind.cc).
   struct HeldCommit {
     CommitEffects effects;
     std::shared_ptr<const CatalogData> catalog_before;  // null: it does not change the schema
     EventDraft events;
-    absl::flat_hash_set<EntityRef> stale;    // entities of `events` that others have written since
+    EntitySet entities;                      // that it has written, also those without an event
+    absl::flat_hash_set<EntityRef> stale;    // of those, the ones that others have written since
     absl::flat_hash_set<NodeId> stale_ends;  // nodes whose labels or keys may have changed since
     void note(const ChangeTarget& written, const CatalogData& catalog);
-    void note(std::span<const UndoRecord> records, const CatalogData& catalog);
+    void note(const UndoLog& undo, const CatalogData& catalog);
   };
-  void capture(std::span<const UndoRecord> records, const CommitEffects& effects,
-               const std::optional<DecodedHeader>& header);
-  void capture_replayed(size_t from);  // from: a position in `undo`
+  bool draft_events(Enrichment mode, uint64_t max_bytes = UINT64_MAX);  // false: they take more
+  void capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header);
+  void capture_replayed();
   void refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after);
+  void forget_undo_log();
   void forget_changes();
   void trim_history(bool purge);
   Status rewind_event(const Event& event);
@@ -231,6 +205,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   // Large change sets (transaction_staged.cc).
   void stage_part(const change::StagePart& part);
   Status apply_staged(const StagedChanges& staged);
+  Status replay_parts(const StagedChanges& staged);
   void drop_staged(StagedId from, StagedId to);
   void forget_staged(StagedId id);
   void flush_staged();
@@ -243,12 +218,12 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   std::optional<GraphView> restricted;  // the user's view, if restricted
   std::string changes;
   WriteCounters counters;
-  std::vector<UndoRecord> undo;
+  UndoLog undo;
   std::vector<Mark> marks;
   std::vector<Pending> pending;
   std::shared_ptr<GivenIds> given;  // only with a read set
   std::shared_ptr<const GivenIds> repeated;
-  size_t next_node = 0, next_relationship = 0;  // position in `repeated`
+  IdRuns::Position next_node, next_relationship;  // in `repeated`
   std::vector<StagedId> forgotten_staged;
   bool applying_staged = false;
   ReplayCost max_cost = ReplayCost::max();
@@ -258,8 +233,9 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   bool capturing = false;                      // replay without check, but with an undo log
   std::optional<DecodedHeader> replayed_header;
   std::unique_ptr<HeldCommit> held;
-  EventDraft events;  // these only keep their buffers from one use to the next
-  std::string header_bytes, value_bytes;
+  EventDraft events;
+  std::optional<UndoLog::Position> drafted;  // `events` are those of the undo log up to here
+  std::string header_bytes, value_bytes;     // these only keep their buffers from one use to the next
   IndexKey checked_key;
 };
 

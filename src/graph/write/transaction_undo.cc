@@ -6,10 +6,8 @@ namespace graft::graph {
 
 void GraphTransaction::State::back_to(const Mark& mark) {
   writer.note_writes_in(nullptr);
-  while (undo.size() > mark.undo) {
-    undo_one(undo.back());
-    undo.pop_back();
-  }
+  undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
+  drafted.reset();
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   changes.resize(mark.changes);
   if (pending.size() > mark.pending)
@@ -17,13 +15,13 @@ void GraphTransaction::State::back_to(const Mark& mark) {
   counters = mark.counters;
 }
 
-size_t GraphTransaction::change_position() const { return state_->undo.size(); }
+size_t GraphTransaction::change_position() const { return state_->undo.end(); }
 
 bool GraphTransaction::changes_since(size_t position, std::vector<EntityChange>* out) const {
   using Kind = UndoRecord::Kind;
   using enum EntityChange::Kind;
-  if (position > state_->undo.size()) return false;
-  for (const UndoRecord& r : std::span(state_->undo).subspan(position)) {
+  if (position > state_->undo.end()) return false;
+  for (UndoRecord r; state_->undo.next(&position, &r);) {
     switch (r.kind) {
       case Kind::kCreatedNode: out->push_back({kCreated, EntityKind::kNode, r.id}); break;
       case Kind::kDeletedNode: out->push_back({kDeleted, EntityKind::kNode, r.id}); break;
@@ -49,10 +47,10 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
     case Kind::kCreatedRelationship: writer.erase_relationship(r.id, r.token, r.start, r.end); break;
     case Kind::kDeletedRelationship: writer.insert_relationship(r.id, r.token, r.start, r.end); break;
     case Kind::kProperty:
-      writer.set_property(r.entity, r.id, r.token, writer.property(r.entity, r.id, r.token), r.value);
+      writer.set_property(r.entity, r.id, r.token, writer.property(r.entity, r.id, r.token), r.old_value());
       break;
     case Kind::kLabels: writer.set_labels(r.id, r.token); break;
-    case Kind::kCatalog: writer.restore_catalog(std::static_pointer_cast<const CatalogData>(r.object)); break;
+    case Kind::kCatalog: writer.restore_catalog(undo.object_of<CatalogData>(r)); break;
     case Kind::kCreatedIndex: writer.forget_index(r.token); break;
     case Kind::kDroppedIndex: writer.remember_index(r.token); break;
     case Kind::kIndexEntry: {
@@ -70,14 +68,14 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
     }
     case Kind::kIndexProgress: writer.set_index_progress(r.token, r.id); break;
     case Kind::kDropAll: {
-      const auto& dropped = *static_cast<const UndoRecord::DroppedGraph*>(r.object.get());
-      writer.undo_drop_all(dropped.graph);
-      reopen_window(writer.fork(), dropped.window);
+      const auto dropped = undo.object_of<DroppedGraph>(r);
+      writer.undo_drop_all(dropped->graph);
+      reopen_window(writer.fork(), dropped->window);
       break;
     }
     case Kind::kSystemRecord: {
-      const auto& record = *static_cast<const UndoRecord::SystemRecord*>(r.object.get());
-      writer.set_system_record(record.key, record.value);
+      const auto record = undo.object_of<OldSystemRecord>(r);
+      writer.set_system_record(record->key, record->value);
       break;
     }
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;

@@ -66,19 +66,24 @@ Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us)
 
 Status UndoPlan::read_history() {
   EventCursor cursor = events();
-  absl::flat_hash_set<EntityRef> ends;
+  IdSet ends;
   Event event;
   for (EncodedEvent encoded; cursor.next(&encoded);) {
     WorkMeter::steps(1);
     const bool is_own = cursor.tx() == tx_;
-    if (is_own) own_.emplace(encoded.entity(), operation_of(encoded.type));
+    if (is_own) own_.insert(encoded.entity());
+    if (is_own && encoded.type == EventType::kNodeDeleted) deleted_nodes_.insert(encoded.id);
     const bool wanted = is_own ? encoded.type == EventType::kRelationshipDeleted
                                : own_.contains(encoded.entity()) ||
-                                     (encoded.type == EventType::kNodeDeleted && ends.contains(encoded.entity()));
+                                     (encoded.type == EventType::kNodeDeleted && ends.contains(encoded.id));
     if (!wanted) continue;
     if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
-    if (is_own) ends.insert({EntityRef::node(event.relationship.start), EntityRef::node(event.relationship.end)});
-    else note_later(event, cursor.tx());
+    if (is_own) {
+      ends.insert(event.relationship.start);
+      ends.insert(event.relationship.end);
+    } else {
+      note_later(event, cursor.tx());
+    }
   }
   return cursor.status();
 }
@@ -167,8 +172,7 @@ std::optional<UndoConflict> UndoPlan::conflict_of_deletion(const Event& event) c
   if (event.entity.is_node()) return std::nullopt;
   for (const NodeId id : {event.relationship.start, event.relationship.end}) {
     const auto end = EntityRef::node(id);
-    const auto own = own_.find(end);
-    if ((own != own_.end() && own->second == Operation::kDelete) || exists(*view_, end)) continue;
+    if (deleted_nodes_.contains(id) || exists(*view_, end)) continue;
     return in_the_way(later(end).existence,
                       fmt::format("deleted {}, an end of {}", name_of(end), name_of(event.entity)));
   }

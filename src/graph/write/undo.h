@@ -10,8 +10,8 @@
 
 #include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
-#include <absl/container/flat_hash_set.h>
 
+#include "graph/history/entity_set.h"
 #include "graph/history/history_table.h"
 #include "graph/write/transaction.h"
 
@@ -70,7 +70,8 @@ class UndoPlan {
 
   const GraphView* view_;
   TxId tx_;
-  absl::flat_hash_map<EntityRef, Operation> own_;
+  EntitySet own_;  // what the commit changed
+  IdSet deleted_nodes_;
   absl::flat_hash_map<EntityRef, LaterChanges> later_;  // of own_, and of the ends of its deleted relationships
   mutable std::optional<absl::flat_hash_map<EntityRef, TxId>> creators_;  // of later relationships; read at a conflict
 };

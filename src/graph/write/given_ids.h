@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace graft::graph {
+
+// The ids that a transaction assigned, in order, each with a number for the labels or type it was assigned for.
+class IdRuns {
+ public:
+  struct Position {
+    size_t run = 0;
+    uint64_t offset = 0;
+  };
+
+  void add(uint64_t key, uint64_t id) {
+    if (!runs_.empty() && runs_.back().key == key && runs_.back().end == id) ++runs_.back().end;
+    else runs_.push_back({key, id, id + 1});
+  }
+
+  // The id at *at, if it was assigned for this key; then moves on.
+  std::optional<uint64_t> take(uint64_t key, Position* at) const {
+    if (at->run == runs_.size() || runs_[at->run].key != key) return std::nullopt;
+    const uint64_t id = runs_[at->run].begin + at->offset++;
+    if (id + 1 == runs_[at->run].end) *at = {at->run + 1, 0};
+    return id;
+  }
+
+ private:
+  struct Run {
+    uint64_t key, begin, end;
+  };
+  std::vector<Run> runs_;
+};
+
+struct GivenIds {
+  IdRuns nodes, relationships;
+};
+
+}  // namespace graft::graph

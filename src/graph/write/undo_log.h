@@ -1,0 +1,77 @@
+#pragma once
+
+// What a transaction needs to take its changes back, and to derive their record for the history. The records are
+// encoded, and most take about ten bytes. The encoding never leaves the process.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/function_ref.h>
+
+#include "graph/history/chunked_bytes.h"
+#include "graph/history/event.h"
+
+namespace graft::graph {
+
+struct UndoRecord {
+  enum class Kind : uint8_t {
+    kLabelToken,
+    kTypeToken,
+    kKeyToken,
+    kCreatedNode,
+    kDeletedNode,
+    kCreatedRelationship,
+    kDeletedRelationship,
+    kProperty,
+    kLabels,
+    kCreatedIndex,
+    kDroppedIndex,
+    kIndexEntry,
+    kIndexProgress,
+    kStagedPart,
+    kForgottenParts,
+    kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
+    kCatalog,      // from here on each has an object, whose number is `id`
+    kDropAll,
+    kSystemRecord,
+  };
+  Kind kind = Kind::kProperty;
+  EntityKind entity = EntityKind::kNode;
+  uint32_t token = 0;  // token, property key, type, label set, index
+  uint64_t id = 0, start = 0, end = 0;
+  std::string_view encoded_value;  // empty: null
+
+  Value old_value() const;
+  std::optional<EntityRef> changed_entity() const;
+};
+
+class UndoLog {
+ public:
+  using Position = ChunkedBytes::Position;
+
+  void push(const UndoRecord& record, const Value& old_value = {});
+  void push(UndoRecord::Kind kind, std::shared_ptr<const void> object);
+  Position end() const { return bytes_.end(); }
+
+  // Reads the record at *at, and moves on. False: at the end. The record is valid until the log changes.
+  bool next(Position* at, UndoRecord* record) const;
+  template <class T>
+  std::shared_ptr<const T> object_of(const UndoRecord& record) const {
+    return std::static_pointer_cast<const T>(objects_[record.id]);
+  }
+
+  // Removes the records from a position on, newest first. `visit` must not push any.
+  void pop_to(Position position, absl::FunctionRef<void(const UndoRecord&)> visit);
+  void clear();
+
+ private:
+  ChunkedBytes bytes_;
+  std::vector<std::shared_ptr<const void>> objects_;
+  std::string encoded_;  // only keeps its buffer
+};
+
+}  // namespace graft::graph
