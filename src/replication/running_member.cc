@@ -56,7 +56,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       lane_(chain_, driver_, context.board,
             std::make_shared<Reservations>(context.options.reservation_timeout, context.lane, context.clock,
                                            context.options.metrics->registry),
-            context.lane, context.clock, context.options.max_transaction_bytes),
+            context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
@@ -87,9 +87,9 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
           [this](const Error& error) { return host_.heal_state(error); }, context.raft),
       heal_offers_(driver_, chain_, waiters_, context.board, context.directory, context.snapshots, context.clock,
                    context.raft),
-      clients_({context.options.max_transaction_bytes, context.options.large_bytes}, context.board, context.room,
-               chain_, lane_, waiters_, schema_builder_, driver_, flow_, context.files.log(), context.clock,
-               context.worker, context.options.metrics->registry) {}
+      clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes},
+               context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_,
+               context.files.log(), context.clock, context.worker, context.options.metrics->registry) {}
 
 std::function<void(Error)> RunningMember::failure_callback() {
   return [this](Error error) {

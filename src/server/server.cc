@@ -46,6 +46,7 @@ std::string given_keys(const Config& config) {
 
 replication::ReplicaOptions replica_options(const Config& config) {
   replication::ReplicaOptions options;
+  if (config.query_memory_mb != 0) options.max_record_bytes = uint64_t{config.query_memory_mb} << 20;
   options.directory = config.directory;
   options.self = own_member(config);
   options.initial_peers = config.bolt_raft_init_peers;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "cypher/access/database_editor.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/history_time.h"
@@ -96,10 +98,23 @@ graph::UndoPlan undo_plan(const ProcedureCall& call, const graph::GraphView& vie
   return unwrap(graph::UndoPlan::make(view, static_cast<graph::TxId>(tx), history_time_us(call)));
 }
 
+// The usual remedy for a lack of memory is batches, but one undo cannot be split.
+graph::EventCounts apply_undo(const ProcedureCall& call) {
+  try {
+    return unwrap(undo_plan(call, whole_graph(call)).apply(writer_of(call), call.query.options().change_bytes));
+  } catch (const QueryError& error) {
+    if (error.code != ErrorCode::kQueryMemory) throw;
+    throw_error(error.code,
+                fmt::format("Undoing commit {} needs more memory than the {} MiB of a query (query_memory_mb, or the "
+                            "database's queryMemory). Undo one commit in each transaction; if that is too much, raise "
+                            "the limit or restore a backup.",
+                            call.arguments[0].as_integer(), call.query.options().memory_budget_bytes >> 20));
+  }
+}
+
 std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
   using enum EventType;
-  const graph::UndoPlan plan = undo_plan(call, whole_graph(call));
-  const graph::EventCounts undone = unwrap(plan.apply(writer_of(call), call.query.options().change_bytes));
+  const graph::EventCounts undone = apply_undo(call);
   return make_rows({counts_row(undone, {kNodeDeleted, kNodeUpdated, kNodeCreated, kRelationshipDeleted,
                                         kRelationshipUpdated, kRelationshipCreated})});
 }

@@ -409,6 +409,28 @@ TEST(History, ALongUndoLogIsRolledBackToAnyPlace) {
   EXPECT_EQ(to_text(m.leader.view().node_property(node, 0)), "0");
 }
 
+TEST(History, ADraftedRecordHasALimitAndFollowsLaterChanges) {
+  Members m;
+  m.options.capture = Enrichment::kDiff;
+  m.commit(RandomWriter::define);
+  m.commit([](GraphTransaction& t) {
+    const LabelId keyed = 0;
+    const NodeId node = t.create_node({&keyed, 1}, {{0, Value::string(std::string(4000, 'x'))}}).value();
+    const GraphTransaction::Savepoint before = t.savepoint();
+    for (int i = 0; i < 100; ++i) t.create_relationship(0, node, node, {}).value();
+    EXPECT_FALSE(t.draft_record(Enrichment::kDiff, 800'000));
+    EXPECT_TRUE(t.draft_record(Enrichment::kDiff, 900'000));
+    t.rollback_to(before);
+    EXPECT_TRUE(t.draft_record(Enrichment::kDiff, 10'000));
+    t.create_node({}, {}).value();
+  });
+  m.commit([](GraphTransaction& t) {
+    t.detach_delete_node(0).value();
+    t.drop_entities().value();
+    EXPECT_TRUE(t.draft_record(Enrichment::kDiff, 0));  // it has no record
+  });
+}
+
 TEST(History, CursorsFailLoudlyWhenChangesHaveNoEvents) {
   Members m;
   m.options.capture = Enrichment::kDiff;

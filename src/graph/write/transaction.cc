@@ -46,6 +46,8 @@ WriteCounters operator-(const WriteCounters& now, const WriteCounters& before) {
 bool WriteCounters::contains_updates() const {
   WriteCounters none;
   none.system_updates = system_updates;
+  none.properties_removed = properties_removed;
+  none.catalog_bytes = catalog_bytes;
   return !(*this == none);
 }
 

@@ -39,7 +39,9 @@ struct WriteCounters {  // the statistics in SUCCESS
   uint64_t indexes_added = 0, indexes_removed = 0, constraints_added = 0, constraints_removed = 0;
   uint64_t system_updates = 0;
   std::vector<SchemaTask> unfinished;  // tasks that new constraints and schemas still have to wait for
-  // Sums and differences of the numbers; `unfinished` is left out.
+  // For maxSize, not for clients: those of properties_set that are removals, and the size of new names and rules.
+  uint64_t properties_removed = 0, catalog_bytes = 0;
+  // Sums and differences of the statistics; the three fields above are left out.
   WriteCounters& operator+=(const WriteCounters& more);
   friend WriteCounters operator-(const WriteCounters& now, const WriteCounters& before);
   bool contains_updates() const;
@@ -116,6 +118,8 @@ class GraphTransaction {  // many methods: one for each kind of change
   // becomes kFailed, or is removed with its constraint: *failure says why. The same on every replica. Returns false
   // when nothing is left to do. An outdated full-text index is rebuilt (search/analysis_version.h).
   Result<bool> index_build_slice(IndexId index, uint64_t max_entities, std::string* failure = nullptr);
+  // Ends a build that may not go on, with the same outcome as one that fails by itself.
+  Status fail_build(const SchemaTask& task, std::string why);
   // Lowers max_entities for the next slice if they hold much text to index. At least 1.
   uint64_t slice_size(IndexId index, uint64_t max_entities) const;
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;
@@ -159,6 +163,8 @@ class GraphTransaction {  // many methods: one for each kind of change
   ReplayCost replay_cost() const;
   // From now on a change fails with kTimeout, before it is made, if the cost would grow by more than this in all.
   void limit_cost(std::optional<ReplayCost> more);
+  // Makes the events of the commit's record ahead of its end. False: they would take more than max_bytes.
+  bool draft_record(Enrichment mode, uint64_t max_bytes);
   // Ends a commit, and returns its change set. Work may continue in the same fork: that is how the lane puts many
   // commits into one version. With a header the commit gets a txId and a record in the history; without one, a change
   // of entities or of the schema ends the history's window.

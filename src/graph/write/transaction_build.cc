@@ -286,6 +286,22 @@ Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_ent
   return state_->build_slice(index, max_entities, failure);
 }
 
+// No kind of change says that an index has failed, so it is dropped, and created again in that state.
+Status GraphTransaction::fail_build(const SchemaTask& task, std::string why) {
+  const IndexDefinition* found = state_->writer.catalog().index(task.index);
+  if (found == nullptr || found->state != IndexState::kPopulating) return {};
+  if (!task.constraint.empty()) {
+    SchemaTask check = task;
+    check.kind = SchemaTask::Kind::kCheckConstraint;
+    return drop_checked(check);
+  }
+  IndexDefinition failed = *found;
+  failed.state = IndexState::kFailed;
+  failed.failure = std::move(why);
+  GRAFT_TRY(state_->apply_drop_index(failed.id));
+  return state_->apply_create_index(std::move(failed));
+}
+
 uint64_t GraphTransaction::slice_size(IndexId index, uint64_t max_entities) const {
   const IndexDefinition* found = state_->writer.catalog().index(index);
   if (found == nullptr) return max_entities;

@@ -51,9 +51,12 @@ class UndoIndex {
   };
 
   UndoIndex(const UndoLog& undo, const GraphView& after) : undo_(undo), after_(after) {
-    size_t count = 0;  // first, since a vector that doubles would take up to three times the memory
-    for_each_run([&](const Run&) { ++count; });
-    runs_.reserve(count);
+    constexpr UndoLog::Position kShortLog = 4096;
+    if (undo.end() > kShortLog) {  // a vector that doubles would take up to three times the memory
+      size_t count = 0;
+      for_each_run([&](const Run&) { ++count; });
+      runs_.reserve(count);
+    }
     for_each_run([&](const Run& run) { runs_.push_back(run); });
     if (!std::ranges::is_sorted(runs_)) std::ranges::sort(runs_);
   }
@@ -198,6 +201,11 @@ void GraphTransaction::trim_history(bool purge) {
 ChangeSetBytes GraphTransaction::change_set() const {
   if (state_->changes.empty()) return {};
   return static_cast<char>(kChangeSetFormat) + state_->changes;
+}
+
+bool GraphTransaction::draft_record(Enrichment mode, uint64_t max_bytes) {
+  const CommitEffects effects = effects_of(state_->undo, state_->writer);
+  return effects.irreversible || effects.purges || state_->draft_events(mode, max_bytes);
 }
 
 ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {

@@ -196,6 +196,7 @@ Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, Prope
     put_property(key, value, w);
   });
   if (count) ++counters.properties_set;
+  if (count && value.is_null()) ++counters.properties_removed;
   return {};
 }
 

@@ -40,6 +40,12 @@ struct OldSystemRecord {
   std::string key, value;
 };
 
+constexpr bool adds_to_catalog(ChangeKind kind) {
+  using enum ChangeKind;
+  return kind == kLabelToken || kind == kTypeToken || kind == kKeyToken || kind == kCreateIndex ||
+         kind == kCreateConstraint || kind == kCreateSchema;
+}
+
 // The key constraint that enforces a schema's primary field.
 inline std::string primary_constraint(const CatalogData& catalog, LabelId label) {
   return "primary_key_" + catalog.label_name(label);
@@ -73,9 +79,11 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   template <class F>
   void record(ChangeKind kind, F&& fill) {
     if (!recording) return;
+    const size_t begin = changes.size();
     ByteWriter w(&changes);
     w.u8(static_cast<uint8_t>(kind));
     fill(w);
+    if (adds_to_catalog(kind)) counters.catalog_bytes += changes.size() - begin;
   }
   ReadSet* reads() const { return read_set.get(); }
   const GraphView& seen() const { return restricted ? *restricted : view; }

@@ -260,10 +260,12 @@ Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_
     const auto limited = [&](const Event& event) -> Status {
       if (has_work(event)) GRAFT_TRY(step(transaction, event));
       if (max_change_bytes == 0 || transaction.change_bytes() <= max_change_bytes) return {};
-      return Error{ErrorCode::kTransactionTooLarge,
-                   fmt::format("Undoing commit {} takes more than the {} bytes that a transaction may change, since it "
-                               "writes the old values again. CREATE DATABASE ... AS COPY OF ... AT {} has no limit.",
-                               tx_, max_change_bytes, tx_ - 1)};
+      return Error{
+          ErrorCode::kTransactionTooLarge,
+          fmt::format("Undoing commit {} takes more than the {} bytes that a transaction may change, since it "
+                      "writes the old values again. CREATE DATABASE ... AS COPY OF ... AT {} brings them back, "
+                      "with a query_memory_mb that holds all that has changed since; or restore a backup.",
+                      tx_, max_change_bytes, tx_ - 1)};
     };
     return for_each(limited, from, to);
   };

@@ -24,6 +24,7 @@ class ClientWork {
  public:
   struct Limits {
     uint64_t max_transaction_bytes = 0;
+    uint64_t max_record_bytes = 0;
     uint64_t large_bytes = 0;  // see large_commit.h
   };
   using TransactionCallback = std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)>;

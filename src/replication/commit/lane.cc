@@ -45,14 +45,15 @@ class Lane::TrimJob final : public LaneJob {
 };
 
 Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
-           env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes)
+           env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes)
     : chain_(chain),
       consensus_(consensus),
       board_(board),
       reservations_(std::move(reservations)),
       role_(std::move(role)),
       clock_(clock),
-      max_transaction_bytes_(max_transaction_bytes) {}
+      max_transaction_bytes_(max_transaction_bytes),
+      max_record_bytes_(max_record_bytes) {}
 
 Lane::~Lane() { reservations_->forget_waiters(); }
 
@@ -251,6 +252,10 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     guard_.note_growth(job->database, std::max(writer.fork().bytes_made(), made_before) - made_before +
                                           kCopiesOfAChange * transaction.change_bytes());
     if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
+    else if (job->takes_space) done = guard_.check_size(transaction.view(), writer.fork());
+    const auto& history = history_options_.of(transaction.view(), job->database);
+    if (done.ok() && job->for_client && history && history->capture != graph::Enrichment::kOff)
+      done = check_record_size(transaction, max_record_bytes_);
   }
   if (done.ok() && transaction.has_changes() && !admit(batch, job, transaction.take_write_set())) return undo();
   if (job->reservation != nullptr) job->reservation->release(done.ok());

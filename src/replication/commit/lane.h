@@ -64,6 +64,7 @@ class LaneJob {
   Author author;                   // set by the end of `run`
   graph::DatabaseNo database = 0;  // the one that `run` gets
   bool for_client = false;         // refused by a database that is stopped, read-only or full
+  bool takes_space = false;        // refused by a database that is full
   bool yields = false;  // if its changes meet a reservation, they are undone, and it runs again when that has ended
   std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
 };
@@ -73,7 +74,7 @@ class Lane {
   static constexpr size_t kMaxQueued = 20'000;  // for each database
 
   Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
-       env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes);
+       env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes);
   ~Lane();
 
   // Any role. first: jump the queue; for internal cluster jobs.
@@ -119,7 +120,7 @@ class Lane {
   const std::shared_ptr<Reservations> reservations_;
   env::RoleHandle role_;
   const env::Clock& clock_;
-  const uint64_t max_transaction_bytes_;
+  const uint64_t max_transaction_bytes_, max_record_bytes_;
 
   mutable Mutex mutex_;
   LaneQueue queue_ ABSL_GUARDED_BY(mutex_);

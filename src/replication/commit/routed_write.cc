@@ -191,6 +191,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     if (change_set.size() > work_.limits_.max_transaction_bytes)
       return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
     GRAFT_TRY(work_.check_room(change_set.size()));
+    GRAFT_TRY(check_record_size(fork.graph(), work_.limits_.max_record_bytes));
     return change_set;
   }
 

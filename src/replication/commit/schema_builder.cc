@@ -56,6 +56,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
     const std::string name = index != nullptr ? index->name : std::string();
     const bool online = index != nullptr && index->state == graph::IndexState::kOnline;
+    takes_space = !online;  // nobody has asked for a rebuild
     GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.slice_size(task_.index, entities_), &failure_));
     rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
     took_ = builder_.clock_.monotonic() - begun;
@@ -63,6 +64,10 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   }
 
   void finish(const Result<raft::LogIndex>& result) override {
+    if (!result.ok() && result.error().code == ErrorCode::kDatabaseFull) {
+      life_.post([&builder = builder_, task = task_, why = result.error().message] { builder.give_up(task, why); });
+      return;
+    }
     // Before the version is announced: the index's waiters will ask why it is gone.
     if (result.ok() && !failure_.empty()) builder_.remember_failure(task_, failure_);
     if (result.ok() && !rebuilt_.empty())
@@ -200,9 +205,17 @@ void SchemaBuilder::drive_check(const SchemaTask& task, const std::shared_ptr<Le
 }
 
 void SchemaBuilder::submit_verdict(const SchemaTask& task, bool kept) {
-  auto work = [task, kept](graph::GraphTransaction& transaction) -> Status {
+  submit_end(task, [task, kept](graph::GraphTransaction& transaction) -> Status {
     return kept ? transaction.finish_check(task) : transaction.drop_checked(task);
-  };
+  });
+}
+
+void SchemaBuilder::give_up(const SchemaTask& task, const std::string& why) {
+  remember_failure(task, why);
+  submit_end(task, [task, why](graph::GraphTransaction& transaction) { return transaction.fail_build(task, why); });
+}
+
+void SchemaBuilder::submit_end(const SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work) {
   env::RoleHandle life = background_;
   auto done = [this, life](const Result<raft::LogIndex>& result) {
     life.post([this, ok = result.ok()] { go_on(ok ? env::Duration(0) : kRetryPause); });

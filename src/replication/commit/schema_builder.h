@@ -71,6 +71,8 @@ class SchemaBuilder {
   void drive_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
   void begin_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);
   void submit_verdict(const graph::SchemaTask& task, bool kept);
+  void give_up(const graph::SchemaTask& task, const std::string& why);  // a build
+  void submit_end(const graph::SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work);
   void sliced(uint64_t entities, env::Duration took, bool ok);
   void go_on(env::Duration pause);
   void remember_failure(const graph::SchemaTask& task, std::string why);

@@ -27,10 +27,12 @@ class PastBudget {
     if (statement_.timeout > env::Duration(0) && setting_.services->clock.monotonic() - begun_ > statement_.timeout)
       return Error{statement_.timeout_code, "The query has reached its time limit while the past was being rebuilt."};
     if (bytes > setting_.memory_budget_bytes()) {
-      return Error{ErrorCode::kQueryMemory,
-                   fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
-                               "query (query_memory_mb). Choose a later moment, or raise the limit.",
-                               tx_, setting_.memory_budget_bytes() >> 20)};
+      return Error{
+          ErrorCode::kQueryMemory,
+          fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
+                      "query (query_memory_mb, or the database's queryMemory), also for a copy. Choose a later "
+                      "moment, raise the limit, or take the later commits back one by one with db.undo.",
+                      tx_, setting_.memory_budget_bytes() >> 20)};
     }
     return memory->resize(bytes) ? Status() : memory->refusal("this state of the past");
   }
