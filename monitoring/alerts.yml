@@ -73,7 +73,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Statements on {{ $labels.instance }} have failed for want of memory."
-          description: SHOW TRANSACTIONS tells which ones hold most. total_query_memory_mb is the limit.
+          description: dbms.listPools() tells which limit is reached, SHOW TRANSACTIONS which ones hold most.
 
       - alert: GraftLoginsRefused
         expr: sum by (instance) (increase(graft_failures_total{code=~"Neo.ClientError.Security.(Unauthorized|AuthenticationRateLimit)"}[5m])) > 50

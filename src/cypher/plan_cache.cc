@@ -33,10 +33,10 @@ PlanCache::Variants PlanCache::variants(std::string_view text, const PlanBasis& 
 void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_ptr<const PreparedQuery> query,
                     const Variants& others) {
   uint64_t bytes = query->memory_bytes();
-  if (text.size() > kMaxTextBytes || bytes > kMaxPlanBytes) return;
+  if (text.size() > kMaxTextBytes || bytes > max_plan_bytes_) return;
   Variants variants = {std::move(query)};
   for (const auto& other : others) {
-    if (variants.size() == kMaxVariants || bytes + other->memory_bytes() > kMaxPlanBytes) break;
+    if (variants.size() == kMaxVariants || bytes + other->memory_bytes() > max_plan_bytes_) break;
     bytes += other->memory_bytes();
     variants.push_back(other);
   }
@@ -45,10 +45,10 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
   if (auto found = by_key_.find(Key(text, basis.access, basis.owner)); found != by_key_.end())
     remove(found->second, &removed);
   entries_.push_front({std::string(text), basis, std::move(variants), bytes});
-  bytes_ += bytes;
+  memory_.force(memory_.bytes() + bytes);
   by_key_.emplace(Key(entries_.front().text, basis.access, basis.owner), entries_.begin());
   GRAFT_CHECK(entries_.size() == by_key_.size());
-  while (entries_.size() > kMaxPlans || bytes_ > kMaxBytes) remove(std::prev(entries_.end()), &removed);
+  while (entries_.size() > kMaxPlans || memory_.bytes() > max_bytes_) remove(std::prev(entries_.end()), &removed);
 }
 
 size_t PlanCache::clear() {
@@ -60,7 +60,7 @@ size_t PlanCache::clear() {
 
 void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
   by_key_.erase(Key(entry->text, entry->basis.access, entry->basis.owner));
-  bytes_ -= entry->bytes;
+  memory_.force(memory_.bytes() - entry->bytes);
   removed->splice(removed->end(), entries_, entry);
 }
 

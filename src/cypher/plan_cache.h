@@ -35,7 +35,10 @@ class PlanCache {
  public:
   static constexpr size_t kMaxPlans = 50'000;
   static constexpr size_t kMaxTextBytes = 64 << 10;  // longer statements are not kept
-  static constexpr uint64_t kMaxBytes = 128 << 20, kMaxPlanBytes = kMaxBytes / 8;
+
+  // An engine has two caches, so each keeps to half of the pool's limit. Null: no limit.
+  explicit PlanCache(MemoryPool* pool = nullptr)
+      : memory_(pool), max_bytes_(memory_.limit() / 2), max_plan_bytes_(max_bytes_ / 8) {}
 
   static constexpr size_t kMaxVariants = 16;
   using Variants = std::vector<std::shared_ptr<const PreparedQuery>>;  // the newest first
@@ -61,7 +64,8 @@ class PlanCache {
   void remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Mutex mutex_;
-  uint64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  MemoryShare memory_ ABSL_GUARDED_BY(mutex_);
+  const uint64_t max_bytes_, max_plan_bytes_;
   std::list<Entry> entries_ ABSL_GUARDED_BY(mutex_);  // most recently used first
   absl::flat_hash_map<Key, std::list<Entry>::iterator> by_key_ ABSL_GUARDED_BY(mutex_);
 };

@@ -37,8 +37,8 @@ class Planning final : public Cancellable {
     } catch (QueryError& error) {
       if (error.code == ErrorCode::kQueryMemory) {
         error.message = "Planning the query needs more memory than its limit of " +
-                        std::to_string(limits.options().memory_budget_bytes >> 20) +
-                        " MiB (query_memory_mb); pass its data as parameters, or split it";
+                        std::to_string(limits.options().memory_budget_bytes >> 20) + " MiB (" +
+                        std::string(limits.options().memory_setting) + "); pass its data as parameters, or split it";
       }
       throw Ended{std::move(error)};
     }

@@ -198,9 +198,10 @@ bool holds_entity(const graph::Value& value) {
 
 class Engine final : public QueryEngine, public NestedStatements {
  public:
-  Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options)
-      : procedures_(std::move(procedures)), options_(options) {
-    if (!std::exchange(options.entity_parameters, true)) for_entities_ = std::make_unique<Engine>(procedures_, options);
+  Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options, MemoryPool* plans)
+      : procedures_(std::move(procedures)), options_(options), cache_(plans) {
+    if (!std::exchange(options.entity_parameters, true))
+      for_entities_ = std::make_unique<Engine>(procedures_, options, plans);
   }
 
   std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
@@ -389,8 +390,8 @@ class Engine final : public QueryEngine, public NestedStatements {
 }  // namespace
 
 std::unique_ptr<QueryEngine> QueryEngine::create(std::shared_ptr<const ProcedureRegistry> procedures,
-                                                 PlannerOptions options) {
-  return std::make_unique<Engine>(std::move(procedures), options);
+                                                 PlannerOptions options, MemoryPool* plans) {
+  return std::make_unique<Engine>(std::move(procedures), options, plans);
 }
 
 }  // namespace graft::cypher

@@ -91,8 +91,9 @@ class PreparedQuery {
 // Holds the plan cache, the functions and the procedures. One per database process; thread-safe.
 class QueryEngine {
  public:
+  // plans: the memory of the plan cache; outlives the engine. Null: no limit.
   static std::unique_ptr<QueryEngine> create(std::shared_ptr<const ProcedureRegistry> procedures,
-                                             PlannerOptions options = {});
+                                             PlannerOptions options = {}, MemoryPool* plans = nullptr);
   virtual ~QueryEngine() = default;
 
   // Parses, analyses and plans, or returns the cached plan for this text and catalog version. limits: null for none.
@@ -102,14 +103,16 @@ class QueryEngine {
                                                                                  Planning* limits = nullptr) = 0;
   // The cached plan; takes next to no time. Null: there is none, or prepare() has to look at the data to choose one.
   virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
-  // Whether the first words are SHOW, TERMINATE or the CALL of a procedure about the server. Takes next to no time. It
-  // may only choose the thread on which a text is planned: what the statement does is PreparedQuery::effects().
+  // Whether the first words are those of a command that inspects the server or restrains its users, or the CALL of a
+  // procedure about the server. Takes next to no time. It may only choose the thread on which a text is planned: what
+  // the statement does is PreparedQuery::effects().
   virtual bool begins_with_server_command(std::string_view /*text*/) const { return false; }
   // How often the cache had the plan, and how often one was made. Any thread.
   struct PlanUse {
     uint64_t cached = 0, made = 0;
   };
   virtual PlanUse plan_use() const { return {}; }
+  virtual size_t clear_plans() { return 0; }  // returns their number
   // view: the graph to read; transaction: null for a read, else the one whose view() it is.
   virtual std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                            graph::GraphTransaction* transaction, ExecutionOptions options) = 0;

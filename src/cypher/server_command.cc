@@ -23,7 +23,8 @@ std::string take_leading_word(std::string_view* text) {
 
 bool begins_with_server_command(std::string_view text, const ProcedureRegistry& procedures) {
   const std::string keyword = absl::AsciiStrToUpper(take_leading_word(&text));
-  if (keyword != "CALL") return keyword == "SHOW" || keyword == "TERMINATE";
+  constexpr std::string_view kCommands[] = {"SHOW", "TERMINATE", "ALTER", "STOP", "DROP", "DENY", "REVOKE"};
+  if (keyword != "CALL") return std::ranges::count(kCommands, std::string_view(keyword)) > 0;
   const ProcedureInfo* called = procedures.find(take_leading_word(&text));
   return called != nullptr && called->mode == ProcedureMode::kDbms && !called->effects.needs_graph();
 }

@@ -44,6 +44,11 @@ void return_free_memory_in_background() {
   if (mallctl != nullptr) mallctl("background_thread", nullptr, nullptr, &on, sizeof(on));
 }
 
+void return_free_memory() {
+  static_assert(MALLCTL_ARENAS_ALL == 4096);
+  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+}
+
 void make_heap_reserve(size_t bytes) {
   unsigned reserve = 0, usual = 0;
   size_t size = sizeof(unsigned);

@@ -12,6 +12,9 @@ int64_t thread_heap_bytes();
 // Lets the allocator return free memory to the system also while the program is idle. Call after any fork.
 void return_free_memory_in_background();
 
+// Returns all free memory to the system now. Takes about as long as it took to touch it.
+void return_free_memory();
+
 // Sets address space aside for threads that call use_heap_reserve(). It takes no memory before it is used. Once, at the
 // start of the program; does nothing where the allocator has no arenas.
 void make_heap_reserve(size_t bytes);

@@ -11,12 +11,12 @@ namespace graft::env {
 
 Processors::Occupied::Occupied(Processors* processors) : processors_(processors) {
   if (processors_ == nullptr) return;
-  processors_->occupied_.fetch_add(1, std::memory_order_relaxed);
-  processors_->arrivals_.fetch_add(1, std::memory_order_relaxed);
+  processors_->use_->occupied.fetch_add(1, std::memory_order_relaxed);
+  processors_->use_->arrivals.fetch_add(1, std::memory_order_relaxed);
 }
 
 Processors::Occupied::~Occupied() {
-  if (processors_ != nullptr) processors_->occupied_.fetch_sub(1, std::memory_order_relaxed);
+  if (processors_ != nullptr) processors_->use_->occupied.fetch_sub(1, std::memory_order_relaxed);
 }
 
 // Shared with the helpers' tasks, because a task may start after the loop has ended.
@@ -28,7 +28,7 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
         outcomes_(kItemsAheadPerThread * processors.threads_per_loop()),
         helpers_(processors.threads_per_loop(), Helper::kAbsent),
         end_(loop.items),
-        arrivals_(processors.arrivals_.load(std::memory_order_relaxed)) {}
+        arrivals_(processors.use_->arrivals.load(std::memory_order_relaxed)) {}
 
   void lead() {
     Lock lock(mutex_);
@@ -78,10 +78,10 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
 
   // Negative if more threads want to run than there are processors.
   int64_t spare_processors(Duration now) {
-    const uint64_t arrivals = processors_.arrivals_.load(std::memory_order_relaxed);
+    const uint64_t arrivals = processors_.use_->arrivals.load(std::memory_order_relaxed);
     if (std::exchange(arrivals_, arrivals) != arrivals) keep_free_until_ = now + kKeepFreeFor;
     return static_cast<int64_t>(processors_.options_.count) -
-           static_cast<int64_t>(processors_.occupied_.load(std::memory_order_relaxed)) -
+           static_cast<int64_t>(processors_.use_->occupied.load(std::memory_order_relaxed)) -
            (now < keep_free_until_ ? 1 : 0);
   }
 
@@ -93,14 +93,14 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
       if (spare_processors(now) <= 0) return;
       if (loop_.prepare != nullptr) loop_.prepare(thread);
       helpers_[thread] = Helper::kPosted;
-      processors_.occupied_.fetch_add(1, std::memory_order_relaxed);
+      processors_.use_->occupied.fetch_add(1, std::memory_order_relaxed);
       processors_.helpers_.post([self = shared_from_this(), thread] { self->help(thread); });
     }
   }
 
   void dismiss(size_t thread) {
     helpers_[thread] = Helper::kAbsent;
-    processors_.occupied_.fetch_sub(1, std::memory_order_relaxed);
+    processors_.use_->occupied.fetch_sub(1, std::memory_order_relaxed);
     changed_.notify_all();
   }
 
@@ -112,7 +112,7 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
       changed_.wait(lock, [this] { return closed_ || claimed_ >= end_ || may_claim(); });
       if (closed_ || !may_claim() || spare_processors(processors_.clock_.monotonic()) < 0) break;
       produce_next(thread, lock);
-      processors_.items_helped_.fetch_add(1, std::memory_order_relaxed);
+      processors_.use_->items_helped.fetch_add(1, std::memory_order_relaxed);
     }
     dismiss(thread);
   }

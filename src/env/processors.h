@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "env/clock.h"
 #include "env/task_runner.h"
@@ -39,9 +40,15 @@ class Processors {
   // helpers: a pool of count - 1 threads.
   Processors(TaskRunner& helpers, const Clock& clock, const Options& options)
       : helpers_(helpers), clock_(clock), options_(options) {}
+  // The same processors, for loops with fewer threads.
+  Processors(const Processors& all, size_t threads_per_loop)
+      : helpers_(all.helpers_),
+        clock_(all.clock_),
+        options_{all.options_.count, threads_per_loop, all.options_.alone_for},
+        use_(all.use_) {}
 
   size_t threads_per_loop() const { return options_.threads_per_loop; }
-  uint64_t items_helped() const { return items_helped_.load(std::memory_order_relaxed); }  // so far
+  uint64_t items_helped() const { return use_->items_helped.load(std::memory_order_relaxed); }  // so far
 
   // Exists while a thread runs a statement.
   class Occupied {
@@ -60,13 +67,16 @@ class Processors {
 
  private:
   class Run;
+  struct Use {
+    std::atomic<size_t> occupied{0};    // by statements and helpers
+    std::atomic<uint64_t> arrivals{0};  // of statements
+    std::atomic<uint64_t> items_helped{0};
+  };
 
   TaskRunner& helpers_;
   const Clock& clock_;
   const Options options_;
-  std::atomic<size_t> occupied_{0};    // by statements and helpers
-  std::atomic<uint64_t> arrivals_{0};  // of statements
-  std::atomic<uint64_t> items_helped_{0};
+  const std::shared_ptr<Use> use_ = std::make_shared<Use>();
 };
 
 }  // namespace graft::env

@@ -29,7 +29,7 @@ class RoleHandle {
   bool is_current() const { return runner_->is_current(); }
   TaskRunner& runner() const { return *runner_; }  // for objects that manage their own lifetime
 
- private:
+  // The task that post() would make.
   template <class F>
   auto guarded(F f) const {
     return [life = life_, f = std::move(f)]() mutable {
@@ -37,6 +37,7 @@ class RoleHandle {
     };
   }
 
+ private:
   TaskRunner* runner_;
   std::weak_ptr<void> life_;
 };

@@ -15,10 +15,28 @@ uint64_t access_id(const std::shared_ptr<const graph::ReadAccess>& access) {
   return access == nullptr ? 0 : access->id();
 }
 
-// Projections stay until they are dropped, so they must leave room for statements.
-uint64_t projection_limit(const MemoryPool* pool) { return pool == nullptr ? UINT64_MAX : pool->limit() / 2; }
+// Projections stay until they are dropped, so they must leave room for statements, and for those of other databases.
+// pool: a database's.
+uint64_t limit_of_database(const MemoryPool* pool) {
+  return pool == nullptr ? MemoryPool::kUnlimited : pool->lowest_limit() / 2;
+}
+uint64_t limit_of_member(const MemoryPool* pool) {
+  return pool == nullptr || pool->parent() == nullptr ? MemoryPool::kUnlimited : pool->parent()->lowest_limit() / 4 * 3;
+}
 
 }  // namespace
+
+// What projections take.
+struct Taken {
+  uint64_t in_database = 0, on_member = 0;
+  void add(uint64_t bytes, bool same_database) {
+    on_member += bytes;
+    if (same_database) in_database += bytes;
+  }
+  bool leaves_room(uint64_t bytes, const MemoryPool* pool) const {
+    return in_database + bytes <= limit_of_database(pool) && on_member + bytes <= limit_of_member(pool);
+  }
+};
 
 class Catalog final : public LibraryState {
  public:
@@ -45,10 +63,12 @@ class Catalog final : public LibraryState {
 
   // Charges an entry for this projection and its derived lists.
   bool charge(Entry& entry, const Projection& projection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-    uint64_t bytes = projection.bytes(), all = 0;
+    uint64_t bytes = projection.bytes();
     for (const auto& lists : entry.derived) bytes += lists.second->bytes();
-    for (const auto& other : entries) all += other.second.get() == &entry ? 0 : other.second->memory.bytes();
-    return (bytes <= entry.memory.bytes() || all + bytes <= projection_limit(entry.pool)) && entry.memory.resize(bytes);
+    Taken others;
+    for (const auto& [key, other] : entries)
+      others.add(other.get() == &entry ? 0 : other->memory.bytes(), other->pool == entry.pool);
+    return (bytes <= entry.memory.bytes() || others.leaves_room(bytes, entry.pool)) && entry.memory.resize(bytes);
   }
   void forget_derived(Entry& entry, Garbage* garbage) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
     for (auto& lists : std::exchange(entry.derived, {})) garbage->push_back(std::move(lists.second));
@@ -61,17 +81,26 @@ class Catalog final : public LibraryState {
     }
     garbage->push_back(std::exchange(entry.projection, std::make_shared<const Projection>(std::move(projection))));
   }
-  uint64_t projected_bytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-    uint64_t all = 0;
-    for (const auto& entry : entries) all += entry.second->projection->bytes();
-    return all;
+  // Without derived lists.
+  Taken projected(const MemoryPool* pool) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    Taken taken;
+    for (const auto& [key, entry] : entries) taken.add(entry->projection->bytes(), entry->pool == pool);
+    return taken;
   }
   [[noreturn]] void refuse_size(uint64_t bytes, const MemoryPool* pool) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-    throw_error(
-        ErrorCode::kQueryMemory,
-        fmt::format("The projection needs {}, which this member cannot keep: its projections take {}, and may "
-                    "take {} (half of total_query_memory_mb). Drop some with gds.graph.drop, or project less.",
-                    readable_size(bytes), readable_size(projected_bytes()), readable_size(projection_limit(pool))));
+    const Taken taken = projected(pool);
+    const bool own = taken.in_database + bytes > limit_of_database(pool);
+    const std::string cause =
+        own ? fmt::format("those of this database take {}, and may take {} (half of {})",
+                          readable_size(taken.in_database), readable_size(limit_of_database(pool)),
+                          pool->limit() < MemoryPool::kUnlimited && pool->limit() == pool->lowest_limit()
+                              ? "its option totalQueryMemory"
+                              : "total_query_memory_mb")
+            : "queries and projections have used up its memory (total_query_memory_mb, totalQueryMemory)";
+    throw_error(ErrorCode::kQueryMemory,
+                fmt::format("The projection needs {}, which this member cannot keep: {}. Drop some with "
+                            "gds.graph.drop, or project less.",
+                            readable_size(bytes), cause));
   }
 
   mutable Mutex mutex;
@@ -194,16 +223,29 @@ Names Projections::names() const {
   return names;
 }
 
+std::vector<Projections::OfOther> Projections::of_others() const {
+  const graph::AccessRights* rights = query_.options().procedure_context.rights;
+  std::vector<OfOther> found;
+  if (rights == nullptr || !rights->may_read_everything()) return found;
+  const Catalog::Key first = key_of(query_, "", "");
+  const MutexLock lock(catalog_.mutex);
+  for (auto at = catalog_.entries.lower_bound(first);
+       at != catalog_.entries.end() && at->first.database == first.database; ++at) {
+    if (at->first.user != user_) found.push_back({at->first.user, at->first.name, at->second->projection});
+  }
+  return found;
+}
+
 void Projections::require_room(uint64_t bytes, bool kept) const {
   const ExecutionOptions& options = query_.options();
   if (bytes > options.memory_budget_bytes) {
     throw_error(ErrorCode::kQueryMemory,
-                fmt::format("The projection needs about {}, more than a query's limit of {} (query_memory_mb): project "
+                fmt::format("The projection needs about {}, more than a query's limit of {} ({}): project "
                             "fewer labels, types or properties.",
-                            readable_size(bytes), readable_size(options.memory_budget_bytes)));
+                            readable_size(bytes), readable_size(options.memory_budget_bytes), options.memory_setting));
   }
   const MutexLock lock(catalog_.mutex);
-  if (kept && catalog_.projected_bytes() + bytes > projection_limit(options.memory_pool))
+  if (kept && !catalog_.projected(options.memory_pool).leaves_room(bytes, options.memory_pool))
     catalog_.refuse_size(bytes, options.memory_pool);
 }
 

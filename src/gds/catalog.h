@@ -31,6 +31,12 @@ class Projections {
   SharedProjection find(const std::string& name) const;  // null: there is none on this member
   SharedProjection get(const std::string& name, const std::string& remark = {}) const;
   Names names() const;
+  // The other users' in this database, for an administrator from whom nothing is hidden; else none.
+  struct OfOther {
+    std::string user, name;
+    SharedProjection projection;
+  };
+  std::vector<OfOther> of_others() const;
 
   // Refuses a projection of this size that the statement could not build, or the member not keep.
   void require_room(uint64_t bytes, bool kept) const;

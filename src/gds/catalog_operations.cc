@@ -1,11 +1,13 @@
 // Making, listing and dropping projections, and what clients ask about the library itself.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cypher/runtime/nested_statement.h"
 #include "gds/algorithm.h"
 #include "gds/native_projection.h"
 #include "gds/row_projection.h"
+#include "graph/access/access_rights.h"
 #include "graph/access/database_records.h"
 
 namespace graft::cypher::gds {
@@ -154,7 +156,16 @@ Value degree_distribution(const Projection& projection) {
 
 constexpr int64_t kNanosPerSecond = 1'000'000'000;
 
-Row described_projection(const Call& call, const std::string& name, const Projection& projection) {
+// owner: empty, or another user than the caller.
+Row described_projection(const Call& call, const std::string& name, const Projection& projection,
+                         std::string_view owner = {}) {
+  Value configuration = projection.configuration;
+  if (!owner.empty()) {
+    graph::Map entries = configuration.is_null() ? graph::Map() : configuration.as_map();
+    std::erase_if(entries, [](const auto& entry) { return entry.first == "username"; });
+    entries.emplace_back("username", Value::string(owner));
+    configuration = Value::map(std::move(entries));
+  }
   const auto moment = [](env::Duration wall) {
     return Value::date_time(
         {wall.count() / kNanosPerSecond, static_cast<int32_t>(wall.count() % kNanosPerSecond), 0, ""});
@@ -171,7 +182,7 @@ Row described_projection(const Call& call, const std::string& name, const Projec
        {"sizeInBytes", count_value(projection.bytes())},
        {"nodeCount", count_value(projection.nodes())},
        {"relationshipCount", count_value(projection.relationships())},
-       {"configuration", projection.configuration},
+       {"configuration", configuration},
        {"density",
         Value::floating(nodes < 2 ? 0 : static_cast<double>(projection.relationships()) / (nodes * (nodes - 1)))},
        {"creationTime", moment(projection.created)},
@@ -187,7 +198,41 @@ RowSource list_projections(const Call& call) {
   for (const std::string& name : call.arguments[0].is_null() ? projections.names() : Names{call.graph_name()}) {
     if (const SharedProjection found = projections.find(name)) rows.push_back(described_projection(call, name, *found));
   }
+  if (!call.arguments[0].is_null()) return rows_from(std::move(rows));
+  for (const Projections::OfOther& other : projections.of_others())
+    rows.push_back(described_projection(call, other.name, *other.projection, other.user));
   return rows_from(std::move(rows));
+}
+
+// The other users who have the projection that gds.graph.drop names, on any member. Only an administrator finds any.
+Names other_owners(const Call& drop) {
+  const graph::AccessRights* rights = drop.query.options().procedure_context.rights;
+  if (rights == nullptr || !rights->may_read_everything()) return {};
+  const auto& columns = drop.procedure.outputs;  // a list has one more, at the front
+  const auto column = [&](const Row& listed, std::string_view name) -> const Value& {
+    return listed[1 + (std::ranges::find_if(columns, [&](const auto& c) { return c.name == name; }) - columns.begin())];
+  };
+  const std::vector<bool> yielded(columns.size() + 1, false);
+  Names owners;
+  for (const Row& row : all_rows(perform(drop.query, "gds.graph.list", {Value()}, &yielded))) {
+    if (column(row, "graphName").as_string() != drop.graph_name()) continue;
+    if (const Value* owner = column(row, "configuration").find("username")) owners.emplace_back(owner->as_string());
+  }
+  return owners;
+}
+
+// Where the call would fail otherwise, it means the one other user who has a projection of that name.
+RowSource combine_drops(const Call& call, const std::vector<Row>& rows, const std::string& silent) {
+  if (!rows.empty() || !call.arguments[1].as_boolean()) return rows_from(rows);
+  const Names owners = call.arguments[3].as_string().empty() ? other_owners(call) : Names();
+  if (owners.empty()) refuse_unknown(call.query, call.graph_name(), silent);
+  if (owners.size() > 1) {
+    refuse(fmt::format("Several users have a projection `{}`: give one of {} as the username.", call.graph_name(),
+                       fmt::join(owners, ", ")));
+  }
+  std::vector<Value> arguments = call.arguments;
+  arguments[3] = Value::string(owners.front());
+  return perform(call.query, "gds.graph.drop", std::move(arguments), call.yielded);
 }
 
 RowSource drop_projection(const Call& call) {
@@ -310,8 +355,9 @@ void add_catalog_operations(Operations* all) {
                 "The memory that a projection from two queries needs.", Place::kHere, estimate_by_queries)
       .takes_entities = true;
   add_operation(all, "gds.graph.list", {{"graphName", "STRING?", Value()}},
-                columns("degreeDistribution :: MAP, " + described), "The user's projections, on all members.",
-                Place::kEverywhere, list_projections);
+                columns("degreeDistribution :: MAP, " + described),
+                "The user's projections, on all members. An administrator sees those of all users.", Place::kEverywhere,
+                list_projections);
   add_operation(
       all, "gds.graph.exists", {graph_input()}, columns("graphName :: STRING, exists :: BOOLEAN"),
       "Whether the user has this projection, on any member.", Place::kHere, [](const Call& call) {
@@ -326,10 +372,7 @@ void add_catalog_operations(Operations* all) {
                                   "Frees a projection, or a list of them. An administrator may name another user.",
                                   Place::kEverywhere, drop_projection);
   drop.changes_projection = true;
-  drop.combine = [](const Call& call, const std::vector<Row>& rows, const std::string& silent) {
-    if (rows.empty() && call.arguments[1].as_boolean()) refuse_unknown(call.query, call.graph_name(), silent);
-    return rows_from(rows);
-  };
+  drop.combine = combine_drops;
   add_library_operations(all);
 }
 

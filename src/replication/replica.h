@@ -22,6 +22,7 @@
 #include "replication/health/history.h"
 #include "replication/health/member_health.h"
 #include "replication/members/member_metrics.h"
+#include "replication/members/memory_budget.h"
 #include "replication/members/status_board.h"
 
 namespace graft::replication {
@@ -56,6 +57,7 @@ struct ReplicaOptions {
   std::string cluster_secret;                                    // shared by all members; empty: none
   env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
   std::shared_ptr<MemberMetrics> metrics = std::make_shared<MemberMetrics>();
+  std::shared_ptr<MemoryBudget> memory = std::make_shared<MemoryBudget>();
 };
 
 // An applied version, with what a backup needs to continue from it with the log.

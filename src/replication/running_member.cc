@@ -12,7 +12,7 @@
 namespace graft::replication {
 namespace {
 
-constexpr uint32_t kPollTicks = 25;
+constexpr uint32_t kPollTicks = 25, kChargeTicks = 5;
 constexpr uint64_t kKeptLogFactor = 4;
 constexpr uint64_t kStoreBytesPerKeptSegment = 256 << 20, kMaxKeptSegments = 3;
 // Larger Raft messages carry entries; they are not inspected.
@@ -48,9 +48,9 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
     : context_(context),
       host_(host),
       self_(context.options.self.id),
-      chain_(context.files.take_store(), point, context.clock),
+      chain_(context.files.take_store(), point, context.clock, {memory_, &memory_->write_sets}),
       waiters_(context.clock),
-      applier_(chain_, *this, context.apply, context.options.newest_format),
+      applier_(chain_, *this, context.apply, context.options.newest_format, &memory_->apply_backlog),
       driver_(driver_options(context), context.files.log(), context.files.vote(), context.room, chain_, applier_,
               context.transport, *this, context.raft, context.log, context.clock, context.random),
       lane_(chain_, driver_, context.board,
@@ -60,7 +60,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
-           context.options.checkpoint_interval, context.options.metrics},
+           context.options.checkpoint_interval, context.options.metrics, memory_},
           chain_, context.files.log(), context.room, context.background, context.clock,
           [this](raft::LogIndex index) { context_.raft.post([this, index] { compact_log(index); }); },
           [this] { lane_.kick(); }, failure_callback()),
@@ -211,6 +211,14 @@ Result<std::vector<raft::LogEntry>> RunningMember::applied_entries(raft::LogInde
   return context_.files.log().entries(first, last + 1, max_bytes);
 }
 
+// Apply role.
+std::vector<raft::LogEntry> RunningMember::read_backlog(raft::LogIndex first, raft::LogIndex last, uint64_t max_bytes) {
+  Result<std::vector<raft::LogEntry>> entries = context_.files.log().entries(first, last + 1, max_bytes);
+  if (entries.ok()) return std::move(entries).value();
+  context_.raft.post([this, error = entries.error()] { host_.fail_log(error); });
+  return {};
+}
+
 // ---- Raft
 
 void RunningMember::on_raft_state(const RaftState& state) {
@@ -251,10 +259,11 @@ void RunningMember::on_tick(const raft::RaftStatus& status) {
   room_watch_.on_tick(status);
   context_.snapshots.on_tick(status);
   if (++ticks_ % kPollTicks == 0) poll_background();
+  if (ticks_ % kChargeTicks == 0) context_.background.post([this] { charge_pages(); });
 }
 
 void RunningMember::lead() {
-  transfer_.give_way(flow_.tick(context_.reports.applied(), self_, driver_.configuration().voters));
+  transfer_.give_way(flow_.tick(context_.reports.applied(), self_, driver_.configuration().voters, pages_are_full_));
   const env::Duration now = context_.clock.monotonic();
   if (now - last_sums_at_ < context_.options.state_sums_interval) return;
   last_sums_at_ = now;
@@ -283,6 +292,18 @@ void RunningMember::measure() {
     show(metrics.disk_free, level->free);
     show(metrics.disk_needed, level->needed);
   }
+}
+
+// Background role. The pages of open transactions count too, and no checkpoint frees those. So writes wait only for a
+// checkpoint that lasts from one call to the next.
+void RunningMember::charge_pages() {
+  const storage::StoreStats stats = chain_.store()->stats();
+  const uint64_t retained = std::min(stats.retained_bytes, stats.heap_page_bytes);
+  old_versions_.force(retained);
+  changed_pages_.force(stats.heap_page_bytes - retained);
+  const bool must_go = memory_->pages_must_go();
+  pages_are_full_ = must_go && checkpointer_.is_at_work();
+  if (must_go || changed_pages_.bytes() > changed_pages_.limit() / 2) checkpointer_.poll();
 }
 
 // The log is kept for a snapshot in flight, and, while it is not too long, for followers that are a little behind: a
@@ -397,6 +418,7 @@ void RunningMember::leave_files(std::function<void()> done) {
   context_.snapshots.stop();
   context_.log.post([this, done = std::move(done)] {
     context_.apply.post([this, done] {
+      applier_.clear();  // it would go on with its backlog
       context_.lane.post([this, done] { checkpointer_.stop(0, [this, done] { context_.raft.post(done); }); });
     });
   });

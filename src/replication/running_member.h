@@ -4,6 +4,7 @@
 // This class constructs them and dispatches events that concern several of them. A member that heals its pages
 // runs on an empty store, like one that joins, until it has a snapshot.
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -98,6 +99,8 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void on_sums_compared(raft::LogIndex index, Status equal) override {
     doubts_.on_sums_compared(index, std::move(equal));
   }
+  std::vector<raft::LogEntry> read_backlog(raft::LogIndex first, raft::LogIndex last, uint64_t max_bytes) override;
+  bool replay_should_wait() const override { return pages_are_full_ && context_.board.leader_hint() != self_; }
 
   void on_raft_state(const RaftState& state) override;
   void on_tick(const raft::RaftStatus& status) override;
@@ -117,6 +120,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   void lead();
   void poll_background();
   void measure();
+  void charge_pages();
   bool take_snapshot_offer(raft::MemberId from, const raft::MessageInfo& info);
   void compact_log(raft::LogIndex durable);
   std::function<void(Error)> failure_callback();
@@ -124,6 +128,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   const MemberContext context_;
   MemberHost& host_;
   const raft::MemberId self_;
+  const std::shared_ptr<MemoryBudget> memory_ = context_.options.memory;
+  env::MemoryShare changed_pages_{&memory_->changed_pages}, old_versions_{&memory_->old_versions};  // background role
+  std::atomic<bool> pages_are_full_{false};  // and a checkpoint is freeing them
 
   Chain chain_;
   AppliedWaiters waiters_;

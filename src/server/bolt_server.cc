@@ -8,7 +8,8 @@ namespace {
 
 constexpr env::Duration kSweepInterval = std::chrono::milliseconds(500);
 constexpr env::Duration kDrainInterval = std::chrono::milliseconds(10);
-constexpr env::Duration kIdleUnderPressure = std::chrono::seconds(1);
+// Ending a statement with less than this part of the process's memory would not help.
+constexpr uint64_t kWorthEndingParts = 64;
 
 }  // namespace
 
@@ -95,34 +96,38 @@ void BoltServer::sweep_shared() {
   const SharedServices& shared = services();
   sweep_projections(shared);
   shared.copies->sweep(shared);
-  const cypher::MemoryPool* memory = shared.limits.memory_pool;
-  const bool short_of_memory = memory != nullptr && memory->refusals() != refusals_;
-  if (auto unused = shared.past->take_unused(short_of_memory ? env::Duration::max() : shared.clock.monotonic());
+  const std::vector<const Tenant*> causes = shared.tenants->causes_of_refusals();
+  if (auto unused = shared.past->take_unused(causes.empty() ? shared.clock.monotonic() : env::Duration::max());
       !unused.empty())
     shared.worker.post([unused = std::move(unused)] {});
-  if (!short_of_memory) return;
-  refusals_ = memory->refusals();
-  end_largest_idle(0, nullptr, {});
+  for (const Tenant* tenant : causes) end_largest(tenant, 0, nullptr, {});
+  // The gentler steps have had their time since the last sweep.
+  const bool beyond = shared.process_memory != nullptr && shared.process_memory->is_full();
+  if (std::exchange(was_beyond_memory_, beyond) && beyond)
+    end_largest(nullptr, 0, nullptr, {.bytes = shared.process_memory->limit() / kWorthEndingParts});
 }
 
-// A statement was refused memory: the idle session that holds most of it has to give it back. The search passes from
-// role to role. `largest` is that of the groups before `next`, and belongs to `holder`.
-void BoltServer::end_largest_idle(size_t next, IoSessions* holder, IoSessions::Idle largest) {
+// The session with the most Session::reclaimable_bytes has to give them back. The search passes from role to role.
+// `largest` is that of the groups before `next`, and belongs to `holder`.
+void BoltServer::end_largest(const Tenant* tenant, size_t next, IoSessions* holder, IoSessions::Holder largest) {
   if (next < groups_.size()) {
-    return groups_[next].role().post([this, next, holder, largest] {
-      const IoSessions::Idle own = groups_[next].largest_idle(kIdleUnderPressure);
-      if (own.bytes > largest.bytes) return end_largest_idle(next + 1, &groups_[next], own);
-      end_largest_idle(next + 1, holder, largest);
+    return groups_[next].role().post([this, tenant, next, holder, largest] {
+      const IoSessions::Holder own = groups_[next].largest_holder(tenant);
+      if (own.bytes > largest.bytes) return end_largest(tenant, next + 1, &groups_[next], own);
+      end_largest(tenant, next + 1, holder, largest);
     });
   }
   if (holder == nullptr) return;
-  holder->role().post([holder, number = largest.number] {
+  holder->role().post([tenant, holder, number = largest.number] {
     const std::shared_ptr<Session> session = holder->find(number);
     const env::Duration now = holder->services().clock.monotonic();
-    if (session == nullptr || session->bytes_held_idle(now, kIdleUnderPressure) == 0) return;  // it has moved on
-    session->end_work({ErrorCode::kOutOfMemory,
-                       "The transaction was rolled back: it held much memory while it was idle, and others had none "
-                       "left (total_query_memory_mb). Try again."});
+    if (session == nullptr || session->reclaimable_bytes(now, tenant) == 0) return;  // it has moved on
+    session->end_work(
+        {ErrorCode::kOutOfMemory,
+         tenant == nullptr
+             ? cypher::kEndedForMemory
+             : "The transaction was rolled back: it held much memory while it was idle, and others had "
+               "none left (total_query_memory_mb, or the database's option totalQueryMemory). Try again."});
   });
 }
 

@@ -53,7 +53,7 @@ class BoltServer {
   void note_stranger(IoSessions& group, uint64_t number);
   void forget_stranger(uint64_t number);
   void sweep_shared();
-  void end_largest_idle(size_t next, IoSessions* holder, IoSessions::Idle largest);
+  void end_largest(const Tenant* tenant, size_t next, IoSessions* holder, IoSessions::Holder largest);
   std::function<void()> when_all_groups_done(std::function<void()> done);
 
   std::deque<IoSessions> groups_;  // one for each io role
@@ -64,7 +64,7 @@ class BoltServer {
 
   // First io role.
   std::unique_ptr<env::Listener> listener_;
-  uint64_t refusals_ = 0;  // refused memory requests as of the last sweep
+  bool was_beyond_memory_ = false;  // the process, at the last sweep
 };
 
 }  // namespace graft::server

@@ -56,13 +56,13 @@ void IoSessions::check_logins(const std::vector<std::shared_ptr<Session>>& sessi
   }
 }
 
-IoSessions::Idle IoSessions::largest_idle(env::Duration idle) const {
+IoSessions::Holder IoSessions::largest_holder(const Tenant* tenant) const {
   GRAFT_CHECK(role().is_current());
   const env::Duration now = services_->clock.monotonic();
-  Idle largest;
+  Holder largest;
   for (const auto& [number, session] : sessions_) {
     const std::shared_ptr<Session> alive = session.lock();
-    const uint64_t bytes = alive == nullptr ? 0 : alive->bytes_held_idle(now, idle);
+    const uint64_t bytes = alive == nullptr ? 0 : alive->reclaimable_bytes(now, tenant);
     if (bytes > largest.bytes) largest = {number, bytes};
   }
   return largest;

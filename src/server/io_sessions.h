@@ -25,11 +25,11 @@ class IoSessions {
   // Call periodically. Sends keep-alives, and enforces time limits, changed passwords and stopped databases.
   void sweep();
 
-  struct Idle {
+  struct Holder {
     uint64_t number = 0, bytes = 0;
   };
-  // The session that holds most memory while it has been idle for longer than `idle`. No bytes: there is none.
-  Idle largest_idle(env::Duration idle) const;
+  // The session with the most Session::reclaimable_bytes. No bytes: there is none.
+  Holder largest_holder(const Tenant* tenant) const;
 
   // Closes the sessions that have no request or transaction under way. False: there are others.
   bool close_unless_busy();

@@ -25,6 +25,8 @@ uint64_t descriptors_of_members(uint64_t limit) { return limit - limit / 16; }
 
 // More threads than processors: long statements must not block short ones, and the OS schedules threads fairly.
 size_t worker_threads() { return std::max<size_t>(16, 4 * env::processor_count()); }
+// One database may occupy two thirds of them.
+size_t max_worker_threads() { return 12 * worker_threads(); }
 
 // Short reads run on these threads. Half of the processors are left to the roles that commit, the workers and the
 // kernel's network code. Each read takes a few locks that all share, so ever more threads would only wait for those.
@@ -74,7 +76,9 @@ ServerPlatform PosixServer::platform(uint64_t descriptors) {
           env::available_memory_bytes,
           env::thread_disk_waits,
           [](env::TaskRunner& role) { return dynamic_cast<env::ThreadRunner&>(role).processor_time(); },
-          [this](env::TaskRunner& role) { stop_role(role); }};
+          [this](env::TaskRunner& role) { stop_role(role); },
+          env::anonymous_bytes,
+          max_worker_threads()};
 }
 
 void PosixServer::stop_role(env::TaskRunner& role) {
@@ -133,10 +137,9 @@ Status PosixServer::start(std::string_view first_password) {
     role->post(env::raise_thread_priority);
   for (env::TaskRunner* role : bolt_transport_.runners()) role->post(env::wait_briefly_for_memory_here);
   replication::ReplicaOptions options = replica_options(config_);
-  options.store.retained_budget_bytes = std::min(options.store.retained_budget_bytes, env::memory_bytes() / 4);
   options.default_password_record = default_user_record(random_, first_password);
   GRAFT_TRY(server_.start(std::move(options)));
-  watch_.post([this] { grow_pools(8 * worker_threads()); });
+  watch_.post([this] { grow_pools(max_worker_threads()); });
   sum_up_trace();
   if (tls_files(config_) != nullptr) renew_certificates();
   return {};

@@ -12,6 +12,7 @@
 #include "replication/recovery/page_file_in_use.h"
 #include "server/admin/dbms_procedures.h"
 #include "server/admin/jmx_metrics.h"
+#include "server/admin/pools_procedure.h"
 #include "server/admin/procedures.h"
 #include "server/admin/reports.h"
 #include "server/auth/users.h"
@@ -60,6 +61,11 @@ replication::ReplicaOptions replica_options(const Config& config) {
   if (options.kept_log_bytes == 0 && config.backup_archive) options.kept_log_bytes = kLogKeptForArchive;
   options.reservation_timeout = std::chrono::milliseconds(config.reservation_timeout_ms);
   options.cluster_secret = config.cluster_secret;
+  options.memory = std::make_shared<replication::MemoryBudget>(
+      replication::MemoryLimits{uint64_t{config.memory_limit_mb} << 20, uint64_t{config.total_query_memory_mb} << 20,
+                                uint64_t{config.vector_index_memory_mb} << 20});
+  options.checkpoint_dirty_bytes = std::min(options.checkpoint_dirty_bytes, options.memory->changed_pages.limit() / 2);
+  options.store.retained_budget_bytes = options.memory->old_versions.limit();
   return options;
 }
 
@@ -78,6 +84,8 @@ Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles
                   {platform_.processors, threads_per_query(config_, platform_.processors)}),
       io_statements_(roles_.io_roles.size()) {
   GRAFT_CHECK(!roles_.io_roles.empty() && roles_.io_roles.front() == &roles_.io);
+  for (size_t threads = 1; threads < processors_.threads_per_loop(); ++threads)
+    fewer_processors_.emplace_back(processors_, threads);
 }
 
 // No handler or task may be running when a component is destroyed.
@@ -89,6 +97,7 @@ Server::~Server() {
   for (env::TaskRunner* role :
        {&roles_.worker, &roles_.control, &roles_.login, &roles_.load, &roles_.backup, &roles_.helper})
     platform_.stop_role(*role);
+  if (tenants_) tenants_->close();
   http_.reset();
   bolt_.reset();
   platform_.stop_role(roles_.audit);
@@ -104,6 +113,8 @@ Server::~Server() {
 
 Status Server::start(replication::ReplicaOptions options) {
   options.disk = &doors_.disk;
+  memory_ = options.memory;
+  tenants_ = std::make_shared<Tenants>(roles_.worker, platform_.max_workers, &memory_->statements);
   options.accept_client = [this](std::shared_ptr<env::Connection> connection) {
     BoltServer* const clients = clients_;
     return clients == nullptr ? nullptr : clients->accept(std::move(connection), true);
@@ -115,14 +126,16 @@ Status Server::start(replication::ReplicaOptions options) {
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
   add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);
   if (config_.test_procedures) cypher::add_test_procedures(registry);
-  engine_ = cypher::QueryEngine::create(registry);
+  engine_ = cypher::QueryEngine::create(registry, {}, &memory_->plans);
   if (config_.enable_audit_log) GRAFT_TRY(start_audit_log());
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
   SharedServices services = shared_services();
   services.registry = registry.get();
-  services.information = &information_.emplace(config_, doors_.clock, *replica_, services.transactions);
+  services.information =
+      &information_.emplace(config_, doors_.clock, *replica_, services.transactions, *tenants_, *vector_indexes_);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
+  add_pools_procedure(*registry, *memory_, *tenants_);
   GRAFT_TRY(start_backups(options.metrics->registry));
   services.backups = backup_sessions_.get();
   if (!config_.import_directory.empty()) services.imports = &imports_;
@@ -131,7 +144,7 @@ Status Server::start(replication::ReplicaOptions options) {
   const std::unique_ptr<env::TlsFiles> tls = tls_files(config_);
   const MetricSources metrics{*replica_,
                               *engine_,
-                              query_memory_,
+                              *memory_,
                               *services.transactions,
                               options.metrics,
                               services.metrics,
@@ -143,6 +156,7 @@ Status Server::start(replication::ReplicaOptions options) {
   clients_ = bolt_.get();
   GRAFT_TRY_ASSIGN(http_, HttpServer::start(doors_.http, http_services(site), {config_.host, config_.port}, tls.get()));
   watch_for_stalls();
+  watch_memory(services.past);
   roles_.load.post([this] { load_pages(); });
   if (!config_.disable_auth) roles_.login.post([this] { warn_of_default_password(); });
   return {};
@@ -152,12 +166,15 @@ SharedServices Server::shared_services() {
   SharedServices services{doors_.clock, doors_.random, roles_.worker, *replica_, *engine_};
   services.audit = audit_log();
   services.limits.memory_bytes = uint64_t{config_.query_memory_mb} << 20;
-  services.limits.memory_pool = &query_memory_;
+  services.limits.request_pool = &memory_->requests;
+  services.process_memory = &memory_->process;
+  services.tenants = tenants_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
   services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
   services.control = &roles_.control;
   services.timers = &roles_.watch;
-  services.processors = &processors_;
+  for (env::Processors& fewer : fewer_processors_) services.processors.push_back(&fewer);
+  services.processors.push_back(&processors_);
   return services;
 }
 
@@ -245,8 +262,9 @@ std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
                                       .clock = doors_.clock,
                                       .newest = newest,
                                       .files = {doors_.files, &doors_.disk, config_.directory + "/vectors"},
-                                      .memory_bytes = uint64_t{config_.vector_index_memory_mb} << 20,
-                                      .processors = &processors_});
+                                      .memory_bytes = memory_->vector_indexes.limit(),
+                                      .processors = &processors_,
+                                      .pool = &memory_->vector_indexes});
   vector_indexes_->start();
   return vector_indexes_;
 }
@@ -254,10 +272,10 @@ std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
 HttpServices Server::http_services(const Site& site) {
   const env::Address address{own_member(config_).ip, config_.port};
   QueryApi& query_api = query_api_.emplace(
-      roles_.io, roles_.worker, doors_.clock, doors_.random, &query_memory_, address.to_string(),
+      roles_.io, roles_.worker, doors_.clock, doors_.random, &memory_->requests, address.to_string(),
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); });
-  return {roles_.io, doors_.clock, &query_memory_,
+  return {roles_.io, doors_.clock, &memory_->requests,
           [&site](const env::HttpReader& request) { return site.answer(request); },
           [&query_api](const env::HttpReader& request, HttpReply& reply) { return query_api.respond(request, reply); }};
 }
@@ -286,6 +304,17 @@ void Server::watch_for_stalls() {
   stalls_.add(needed_to_lead("apply", roles_.apply, "commits do not become visible here"));
   stalls_.add({"worker", roles_.worker, "all workers are busy, and statements wait; see SHOW TRANSACTIONS"});
   stalls_.start();
+}
+
+void Server::watch_memory(std::shared_ptr<PastVersions> past) {
+  const auto drop_caches = [this, past = std::move(past)] {
+    past->take_unused(env::Duration::max());
+    // Short reads depend on a few plans, whose loss would free next to nothing.
+    if (memory_->plans.used() > memory_->plans.limit() / 4) engine_->clear_plans();
+  };
+  memory_watch_
+      .emplace(MemoryWatch::Services{*memory_, roles_.watch, roles_.worker, platform_.anonymous_bytes, drop_caches})
+      .start();
 }
 
 // Login role, as it hashes.

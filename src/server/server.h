@@ -25,6 +25,7 @@
 #include "server/config/config.h"
 #include "server/http/query_api.h"
 #include "server/http/site.h"
+#include "server/memory_watch.h"
 #include "server/stall_watch.h"
 
 namespace graft::server {
@@ -68,6 +69,8 @@ struct ServerPlatform {
   std::function<env::Duration(env::TaskRunner& role)> processor_time;
   // Waits for the role's running tasks and drops the others. Afterwards no task or handler runs there.
   std::function<void(env::TaskRunner& role)> stop_role;
+  std::function<uint64_t()> anonymous_bytes;  // see MemoryWatch
+  size_t max_workers = UINT32_MAX;            // threads of the role `worker`
 };
 
 // The replica's options as far as the configuration decides them. default_password_record is the caller's to set.
@@ -108,6 +111,7 @@ class Server {
   std::vector<SessionServices> session_services(const SharedServices& shared, const SessionOptions& options);
   HttpServices http_services(const Site& site);
   void watch_for_stalls();
+  void watch_memory(std::shared_ptr<PastVersions> past);
   void warn_of_default_password();
   void load_pages();
   void load_next();
@@ -117,7 +121,10 @@ class Server {
   const ServerRoles roles_;
   const ServerPlatform platform_;
   env::Processors processors_;
-  cypher::MemoryPool query_memory_{uint64_t{config_.total_query_memory_mb} << 20};
+  std::deque<env::Processors> fewer_processors_;       // for databases with queryThreads
+  std::shared_ptr<replication::MemoryBudget> memory_;  // the replica's
+  std::shared_ptr<Tenants> tenants_;
+  std::optional<MemoryWatch> memory_watch_;
   const cypher::ImportDirectory imports_{&doors_.files, config_.import_directory};
   cypher::ImportHosts import_hosts_{doors_.downloader,
                                     {},

@@ -25,6 +25,7 @@ storage:
   size: 10Gi  # cannot be changed by an upgrade: see docs/install.md
   className: ""
 
+# The server's memory budget is 70 % of the limit, unless config has memory_limit_mb: docs/operations.md#memory.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}

@@ -42,6 +42,12 @@ void require_format(const QueryContext& context, uint8_t format, std::string_vie
                           what, format));
 }
 
+void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options) {
+  if (options.limits == graph::TenantLimits()) return;
+  require_format(context, graph::kFormatWithTenantLimits,
+                 "Setting maxConcurrentTransactions, queryThreads, totalQueryMemory or transactionTimeout");
+}
+
 std::string checked_database_name(std::string_view name) {
   const bool plain =
       std::ranges::all_of(name, [](char c) { return is_ascii_alphanumeric(c) || c == '.' || c == '-' || c == '_'; });
@@ -97,6 +103,7 @@ bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, con
 }
 
 graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
+  require_format_for(context_, database.options);
   graph::DatabaseCounts counts = graph::database_counts(view());
   if (counts.last_number == std::numeric_limits<graph::DatabaseNo>::max() - 1)
     throw_error(ErrorCode::kDatabaseFull, "This cluster has used up its numbers for databases.");
@@ -180,6 +187,7 @@ void DatabaseEditor::alter(const std::string& name, bool if_exists, std::optiona
   DatabaseRecord database = *before;
   database.read_only = read_only.value_or(database.read_only);
   if (change_options) change_options(&database.options);
+  require_format_for(context_, database.options);
   if (database != *before) graph::put_database(writer(), database);
 }
 

@@ -16,6 +16,7 @@ namespace graft::cypher {
 
 // kUnsupported, with the remedy, while the cluster's format is older.
 void require_format(const QueryContext& context, uint8_t format, std::string_view what);
+void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options);  // likewise
 // A new name as it is stored: by Neo4j's rules, which fold it to lower case, or by TuGraph's, which do not.
 std::string checked_database_name(std::string_view name);
 std::string checked_graph_name(std::string_view name);

@@ -185,13 +185,14 @@ TEST(PlanCacheTest, IsBoundedInBytes) {
     bool expects_large_write() const override { return false; }
     const std::vector<Notification>& notifications() const override { return notes; }
     PlanDescription plan() const override { return {}; }
-    uint64_t memory_bytes() const override { return PlanCache::kMaxPlanBytes; }
+    uint64_t memory_bytes() const override { return 1 << 20; }
     std::vector<std::string> names;
     std::vector<Notification> notes;
   };
-  PlanCache cache;
-  for (uint64_t i = 0; i <= PlanCache::kMaxBytes / PlanCache::kMaxPlanBytes; ++i)
-    cache.put(std::to_string(i), {}, std::make_shared<LargePlan>());
+  MemoryPool pool(16 << 20);
+  PlanCache cache(&pool);
+  for (uint64_t i = 0; i <= 8; ++i) cache.put(std::to_string(i), {}, std::make_shared<LargePlan>());
+  EXPECT_EQ(pool.used(), 8U << 20);
   EXPECT_EQ(cache.find("0", {}), nullptr);
   EXPECT_NE(cache.find("1", {}), nullptr);
 }

@@ -22,6 +22,8 @@ struct OptionUnit {
 };
 constexpr uint64_t kOptionDay = 86'400, kLargestOption = uint64_t{1} << 60;
 constexpr OptionUnit kOptionTimeUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", kOptionDay}};
+constexpr OptionUnit kOptionTimeoutUnits[] = {
+    {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", kOptionDay * 1000}};
 constexpr OptionUnit kOptionSizeUnits[] = {
     {"", 1}, {"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", uint64_t{1} << 40}};
 constexpr std::string_view kEnrichmentNames[] = {"OFF", "DIFF", "FULL"};
@@ -100,6 +102,44 @@ std::optional<uint64_t> option_limit(std::string_view key, const Value& value) {
   return bytes == 0 ? std::nullopt : std::optional(bytes);
 }
 
+std::optional<uint64_t> option_memory(std::string_view key, const Value& value) {
+  const std::optional<uint64_t> bytes = option_limit(key, value);
+  if (bytes.value_or(kLeastQueryMemory) < kLeastQueryMemory) refuse_option_value(key, "at least '1MB'");
+  return bytes;
+}
+
+std::optional<uint64_t> option_count(std::string_view key, const Value& value) {
+  if (value.is_null()) return std::nullopt;
+  if (value.type() != ValueType::kInteger || value.as_integer() < 0)
+    refuse_option_value(key, "a positive integer, or 0 for no limit");
+  return value.as_integer() == 0 ? std::nullopt : std::optional(static_cast<uint64_t>(value.as_integer()));
+}
+
+std::optional<uint64_t> option_timeout_ms(std::string_view key, const Value& value) {
+  constexpr uint64_t kLongestMs = 30 * kOptionDay * 1000;
+  if (value.is_null() || (value.type() == ValueType::kInteger && value.as_integer() == 0)) return std::nullopt;
+  std::optional<uint64_t> ms;
+  Value duration = value;
+  if (value.type() == ValueType::kString) {
+    const std::string text = absl::AsciiStrToLower(std::string(value.as_string()));
+    ms = text == "0" ? std::optional<uint64_t>(0) : number_with_unit(text, kOptionTimeoutUnits);
+    try {
+      if (text.starts_with('p')) duration = parse_duration(absl::AsciiStrToUpper(text));
+    } catch (const QueryError&) {
+      ms.reset();  // the refusal below names the option
+    }
+  }
+  if (duration.type() == ValueType::kDuration) {
+    const graph::Duration& d = duration.as_duration();
+    const __int128 seconds = (static_cast<__int128>(d.months) * 30 + d.days) * kOptionDay + d.seconds;
+    if (seconds >= 0 && seconds <= kLongestMs)
+      ms = static_cast<uint64_t>(seconds) * 1000 + static_cast<uint64_t>(d.nanos + 999'999) / 1'000'000;
+  }
+  if (!ms || *ms > kLongestMs)
+    refuse_option_value(key, "a duration of at most 30 days, such as '500ms', '30s' or 'PT5M', or 0 for no limit");
+  return *ms == 0 ? std::nullopt : ms;
+}
+
 }  // namespace
 
 void set_database_option(std::string_view key, const Value& value, graph::DatabaseOptions* options) {
@@ -107,9 +147,15 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   if (lower == "maxsize") {
     options->max_bytes = option_limit(key, value);
   } else if (lower == "querymemory") {
-    options->query_memory_bytes = option_limit(key, value);
-    if (options->query_memory_bytes.value_or(kLeastQueryMemory) < kLeastQueryMemory)
-      refuse_option_value(key, "at least '1MB'");
+    options->query_memory_bytes = option_memory(key, value);
+  } else if (lower == "totalquerymemory") {
+    options->limits.memory_bytes = option_memory(key, value);
+  } else if (lower == "maxconcurrenttransactions") {
+    options->limits.transactions = option_count(key, value);
+  } else if (lower == "transactiontimeout") {
+    options->limits.timeout_ms = option_timeout_ms(key, value);
+  } else if (lower == "querythreads") {
+    options->limits.threads = option_count(key, value);
   } else if (lower == "description") {
     const bool fits = value.type() == ValueType::kString && value.as_string().size() <= kLongestDatabaseDescription;
     if (!fits && !value.is_null())
@@ -120,8 +166,9 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   } else if (lower == "history") {
     options->history = option_history(value);
   } else {
-    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, history, maxSize, "
-                                                  "queryMemory or txLogEnrichment.",
+    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, history, "
+                                                  "maxConcurrentTransactions, maxSize, queryMemory, queryThreads, "
+                                                  "totalQueryMemory, transactionTimeout or txLogEnrichment.",
                                                   key));
   }
 }
@@ -136,6 +183,15 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
   if (!options.description.empty()) shown.emplace_back("description", Value::string(options.description));
   if (options.max_bytes) shown.emplace_back("maxSize", integer(*options.max_bytes));
   if (options.query_memory_bytes) shown.emplace_back("queryMemory", integer(*options.query_memory_bytes));
+  const graph::TenantLimits& limits = options.limits;
+  if (limits.memory_bytes) shown.emplace_back("totalQueryMemory", integer(*limits.memory_bytes));
+  if (limits.transactions) shown.emplace_back("maxConcurrentTransactions", integer(*limits.transactions));
+  if (limits.threads) shown.emplace_back("queryThreads", integer(*limits.threads));
+  if (limits.timeout_ms) {
+    const auto ms = static_cast<int64_t>(*limits.timeout_ms);
+    shown.emplace_back("transactionTimeout",
+                       Value::duration({0, 0, ms / 1000, static_cast<int32_t>(ms % 1000) * 1'000'000}));
+  }
   if (options.enrichment)
     shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));
   return Value::map(std::move(shown));

@@ -15,9 +15,9 @@
 
 #include "base/result.h"
 #include "cypher/parser/position.h"
-#include "cypher/runtime/memory_pool.h"
 #include "env/clock.h"
 #include "env/file.h"
+#include "env/memory_pool.h"
 #include "env/processors.h"
 #include "env/random.h"
 #include "env/task_runner.h"
@@ -30,6 +30,9 @@ class MadeEntities;
 }
 
 namespace graft::cypher {
+
+using env::MemoryPool;
+using env::MemoryShare;
 
 class NestedStatements;
 class OtherMembers;
@@ -93,6 +96,11 @@ class ServerInformation {
   virtual std::vector<graph::Map> transactions(const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> terminate(const std::vector<std::string>& names, const ProcedureContext& caller) = 0;
   virtual std::vector<graph::Map> settings(const ProcedureContext& caller) = 0;
+  // What a database uses of this member now, for SHOW DATABASES.
+  struct Usage {
+    uint64_t memory_bytes = 0, transactions = 0;
+  };
+  virtual Usage usage(graph::DatabaseNo database) = 0;
 };
 
 // The folder that LOAD CSV may read from.
@@ -127,6 +135,8 @@ struct ExecutionLimits {
   uint64_t memory_budget_bytes = uint64_t{1} << 30;
   MemoryPool* memory_pool = nullptr;  // null: no common limit
   uint64_t change_bytes = 0;          // encoded size up to which its transaction may grow; 0: no limit
+  // For errors: the settings behind memory_budget_bytes and, unless it is empty, `timeout`.
+  std::string_view memory_setting = "query_memory_mb", timeout_setting;
 };
 
 // What the server and the engine provide. All of it outlives the execution.
@@ -173,6 +183,12 @@ struct RowBatch {
   size_t zero_column_rows = 0;
   const graph::MadeEntities* made_entities = nullptr;  // null: there are none; lives as long as the execution
 };
+
+// Of work that is cancelled with kOutOfMemory.
+inline constexpr const char* kEndedForMemory =
+    "The transaction was rolled back: this member is beyond its memory limit (memory_limit_mb), and no other held "
+    "more. "
+    "Try again, or raise the limit.";
 
 // Work on a statement, as other threads see it. Thread-safe.
 class Cancellable {

@@ -141,8 +141,9 @@ ImportFile download(QueryContext& context, const std::string& url) {
       refuse_import("Cannot load from URL '" + url + "': " + got.detail +
                     " is not among the import_hosts (lgraph.json)");
     case env::Download::kTooLarge:
-      refuse_import(failed + " (it is larger than " + std::to_string(std::min(hosts->max_bytes, memory) >> 20) +
-                    " MiB: see " + (memory < hosts->max_bytes ? "query_memory_mb)" : "import_download_mb)"));
+      refuse_import(
+          failed + " (it is larger than " + std::to_string(std::min(hosts->max_bytes, memory) >> 20) + " MiB: see " +
+          std::string(memory < hosts->max_bytes ? context.options().memory_setting : "import_download_mb") + ")");
     case env::Download::kTooSlow: refuse_import(failed + " (it took longer than import_download_timeout_s)");
     case env::Download::kFailed: refuse_import(failed + " (" + got.detail + ")");
   }

@@ -140,6 +140,7 @@ void QueryContext::check() {
   if (const int why = cancelled_.load(std::memory_order_relaxed); why != kNotCancelled) {
     const auto code = static_cast<ErrorCode>(why);
     if (code == ErrorCode::kTimeout) throw_timeout();
+    if (code == ErrorCode::kOutOfMemory) throw_error(code, kEndedForMemory);
     throw_error(
         code,
         code == ErrorCode::kTransactionTerminated
@@ -154,7 +155,9 @@ void QueryContext::check() {
 }
 
 void QueryContext::throw_timeout() const {
-  throw_error(options_.timeout_code, "The query has run longer than its time limit and was ended");
+  const std::string setting =
+      options_.timeout_setting.empty() ? "" : " (" + std::string(options_.timeout_setting) + ")";
+  throw_error(options_.timeout_code, "The query has run longer than its time limit" + setting + " and was ended");
 }
 
 void QueryContext::request_cancel(ErrorCode why) {
@@ -192,17 +195,17 @@ void QueryContext::reserve(size_t needed) {
                                "explicit transaction; for a node with very many relationships, delete those first"
                              : "return or sort fewer rows, or aggregate into fewer groups";
     throw_error(ErrorCode::kQueryMemory, "The query needs more memory than its limit of " +
-                                             std::to_string(options_.memory_budget_bytes >> 20) +
-                                             " MiB (query_memory_mb); " + remedy);
+                                             std::to_string(options_.memory_budget_bytes >> 20) + " MiB (" +
+                                             std::string(options_.memory_setting) + "); " + remedy);
   }
   const MutexLock lock(statement_.reserving_);
   if (needed <= reserved()) return;
   if (needed > kReserveStep && env::memory_is_short()) throw std::bad_alloc();  // ends the query as an allocation would
   const size_t step = needed < kReserveStep ? kFirstReserveStep : kReserveStep;
   const size_t wanted = std::min<size_t>((needed / step + 1) * step, options_.memory_budget_bytes);
-  if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved())) {
-    throw_error(ErrorCode::kOutOfMemory, options_.memory_pool->refusal("this query").message);
-  }
+  const MemoryPool* refuser = nullptr;
+  if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved(), &refuser))
+    throw_error(refuser->refusal("this query"));
   statement_.reserved_.store(wanted, std::memory_order_relaxed);
 }
 

@@ -104,19 +104,32 @@ double VectorIndexes::built_percent(const graph::GraphView& view, const graph::I
   return 100 * (1 - static_cast<double>(behind) / static_cast<double>(version.total.count));
 }
 
+uint64_t VectorIndexes::bytes_of(graph::DatabaseNo database) const {
+  uint64_t bytes = 0;
+  const MutexLock lock(mutex_);
+  for (auto at = published_.lower_bound({database, 0}); at != published_.end() && at->first.database == database; ++at)
+    bytes += at->second.bytes;
+  return bytes;
+}
+
 void VectorIndexes::publish(const Build& build) {
-  Published replaced{build.current, build.out_of_memory};  // an old index is freed without the lock
+  // An old index is freed without the lock.
+  Published replaced{build.current, build.out_of_memory, build.current == nullptr ? 0 : build.current->bytes()};
   const MutexLock lock(mutex_);
   std::swap(published_[build.key], replaced);
 }
 
-uint64_t VectorIndexes::free_bytes() const {
+uint64_t VectorIndexes::used_bytes() const {
   uint64_t used = 0;
   for (const auto& [key, build] : builds_) {
     for (const DerivedIndex* index : {build->current.get(), build->successor.get()})
       used += index == nullptr ? 0 : index->bytes();
   }
-  return services_.memory_bytes - std::min(used, services_.memory_bytes);
+  return used;
+}
+
+uint64_t VectorIndexes::free_bytes() const {
+  return services_.memory_bytes - std::min(used_bytes(), services_.memory_bytes);
 }
 
 void VectorIndexes::work() {
@@ -139,6 +152,7 @@ void VectorIndexes::work() {
     }
   }
   forget_others(present);
+  memory_.force(used_bytes());
   if (more) wake();
 }
 

@@ -15,6 +15,7 @@
 #include "base/mutex.h"
 #include "cypher/search/vector_files.h"
 #include "env/clock.h"
+#include "env/memory_pool.h"
 #include "env/processors.h"
 #include "env/task_runner.h"
 #include "graph/read/view.h"
@@ -40,6 +41,7 @@ class VectorIndexes : public std::enable_shared_from_this<VectorIndexes> {
     VectorFiles files;
     uint64_t memory_bytes = 0;              // for all indexes; vectors beyond are compared one by one
     env::Processors* processors = nullptr;  // null: only the builder's thread works
+    env::MemoryPool* pool = nullptr;        // is charged for them; may be null
   };
   explicit VectorIndexes(Services services);
   ~VectorIndexes();
@@ -55,12 +57,14 @@ class VectorIndexes : public std::enable_shared_from_this<VectorIndexes> {
   std::shared_ptr<const DerivedIndex> find(const graph::GraphView& view, graph::IndexId index) const;
   // Below 100 while searches of this member are slow because the builder is behind.
   double built_percent(const graph::GraphView& view, const graph::IndexDefinition& index) const;
+  uint64_t bytes_of(graph::DatabaseNo database) const;
 
  private:
   struct Build;
   struct Published {
     std::shared_ptr<const DerivedIndex> index;
     bool out_of_memory = false;
+    uint64_t bytes = 0;
   };
 
   // These are the builder's. True: there is more to do.
@@ -73,9 +77,11 @@ class VectorIndexes : public std::enable_shared_from_this<VectorIndexes> {
   void save_if_worth_it(Build& build);
   void forget_others(const std::vector<VectorIndexKey>& present);
   void publish(const Build& build);
+  uint64_t used_bytes() const;
   uint64_t free_bytes() const;
 
   Services services_;
+  env::MemoryShare memory_{services_.pool};                  // builder only
   std::atomic<bool> awake_ = false;                          // work() is posted
   std::map<VectorIndexKey, std::unique_ptr<Build>> builds_;  // builder only
   std::optional<env::Duration> next_sweep_;                  // builder only

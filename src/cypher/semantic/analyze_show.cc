@@ -83,7 +83,11 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
                                                      {"lastCommittedTxn", false},
                                                      {"replicationLag", false},
                                                      {"constituents", true},
-                                                     {"options", false}};
+                                                     {"options", false},
+                                                     {"currentSize", false},
+                                                     {"sizeOnDisk", false},
+                                                     {"usedMemory", false},
+                                                     {"currentTransactions", false}};
   static const std::vector<ShowColumn> kTransactions = {{"database", true},
                                                         {"transactionId", true},
                                                         {"currentQueryId", true},

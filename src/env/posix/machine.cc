@@ -74,8 +74,10 @@ uint64_t processor_quota(const std::string& groups, const std::string& own) {
   return least;
 }
 
+uint64_t anonymous_bytes() { return kilobytes_in("/proc/self/status", "RssAnon:").value_or(0); }
+
 uint64_t available_memory_bytes() {
-  const uint64_t limit = memory_bytes(), own = kilobytes_in("/proc/self/status", "RssAnon:").value_or(0);
+  const uint64_t limit = memory_bytes(), own = anonymous_bytes();
   return std::min(kilobytes_in("/proc/meminfo", "MemAvailable:").value_or(0), limit - std::min(limit, own));
 }
 

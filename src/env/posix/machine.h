@@ -14,6 +14,9 @@ uint64_t memory_bytes(const std::string& groups = "/sys/fs/cgroup", const std::s
 // The lowest CPU quota of those groups, rounded up to whole processors. UINT64_MAX: there is none.
 uint64_t processor_quota(const std::string& groups = "/sys/fs/cgroup", const std::string& own = "/proc/self/cgroup");
 
+// The memory that this process holds, without mapped files. 0: the system does not tell.
+uint64_t anonymous_bytes();
+
 // How much of memory_bytes() is still available. The page cache counts as free, since files can be read again.
 uint64_t available_memory_bytes();
 

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view kDatabasePrefix = "database/", kNumberPrefix = "database-number/",
                            kAliasPrefix = "database-alias/";
-constexpr uint8_t kDatabaseForm = 1;
+// The second ends with the TenantLimits, and is written only if one is set.
+constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2;
 constexpr size_t kLongestShownName = 80;  // bytes
 
 std::string folded_name(std::string_view name) { return absl::AsciiStrToLower(std::string(name)); }
@@ -43,7 +44,14 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   const uint8_t enrichment = in.u8();
   if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
   options.description = in.bytes();
-  if (!in.ok() || !in.done() || form != kDatabaseForm || enrichment > 3) return std::nullopt;
+  if (form == kDatabaseFormWithLimits) {
+    TenantLimits& limits = options.limits;
+    for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
+      *number = read_optional(&in);
+  } else if (form != kDatabaseForm) {
+    return std::nullopt;
+  }
+  if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
   return database;
 }
 
@@ -165,7 +173,9 @@ std::optional<DatabaseNo> number_in_database_key(std::string_view key) {
 std::string encode_database(const DatabaseRecord& database) {
   std::string record;
   ByteWriter out(&record);
-  out.u8(kDatabaseForm);
+  const TenantLimits& limits = database.options.limits;
+  const bool has_limits = limits != TenantLimits();
+  out.u8(has_limits ? kDatabaseFormWithLimits : kDatabaseForm);
   out.bytes(database.name);
   out.u32(database.number);
   out.u8(database.stopped ? 1 : 0);
@@ -178,6 +188,9 @@ std::string encode_database(const DatabaseRecord& database) {
     write_optional(number, &out);
   out.u8(static_cast<uint8_t>(options.enrichment ? static_cast<int>(*options.enrichment) + 1 : 0));
   out.bytes(options.description);
+  if (!has_limits) return record;
+  for (const auto& number : {limits.memory_bytes, limits.transactions, limits.timeout_ms, limits.threads})
+    write_optional(number, &out);
   return record;
 }
 

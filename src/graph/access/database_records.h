@@ -34,6 +34,15 @@ struct HistoryWindow {
   bool operator==(const HistoryWindow&) const = default;
 };
 
+// What a database may use of each member. nullopt: not set. None may be stored before kFormatWithTenantLimits.
+struct TenantLimits {
+  std::optional<uint64_t> memory_bytes;  // totalQueryMemory
+  std::optional<uint64_t> transactions;  // maxConcurrentTransactions
+  std::optional<uint64_t> timeout_ms;    // transactionTimeout
+  std::optional<uint64_t> threads;       // queryThreads
+  bool operator==(const TenantLimits&) const = default;
+};
+
 // nullopt: not set.
 struct DatabaseOptions {
   std::optional<uint64_t> max_bytes;           // maxSize
@@ -41,6 +50,7 @@ struct DatabaseOptions {
   std::string description;
   std::optional<Enrichment> enrichment;  // txLogEnrichment
   HistoryWindow history;
+  TenantLimits limits;
   bool operator==(const DatabaseOptions&) const = default;
 };
 

@@ -17,9 +17,9 @@ inline Error damaged_pages() {
 // Why a view's pin was cancelled. What has been read through it is void, any error too.
 inline Error lost_pin(const GraphView& view) {
   if (storage::is_damaged(view.version())) return damaged_pages();
-  return {
-      ErrorCode::kTransactionTerminated,
-      "The transaction was ended because the version of the graph it reads retained too much memory. Run it again."};
+  return {ErrorCode::kOutOfMemory,
+          "The transaction was ended because the version of the graph it reads retained too much memory (a share of "
+          "memory_limit_mb). Run it again, end it sooner, or raise the limit."};
 }
 
 }  // namespace graft::graph

@@ -1,34 +1,97 @@
 #include "replication/commit/applier.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/newer_format.h"
+#include "replication/commit/write_limits.h"
 
 namespace graft::replication {
+namespace {
 
-Applier::Applier(Chain& chain, ApplierHost& host, env::RoleHandle role, FormatVersion newest_format)
-    : chain_(chain), host_(host), role_(std::move(role)), newest_format_(newest_format) {}
+constexpr env::Duration kReplayPause = std::chrono::milliseconds(10);
+
+uint64_t queued_bytes(const raft::LogEntry& entry) { return sizeof(entry) + entry.data.size() + entry.context.size(); }
+
+}  // namespace
+
+Applier::Applier(Chain& chain, ApplierHost& host, env::RoleHandle role, FormatVersion newest_format,
+                 env::MemoryPool* backlog)
+    : chain_(chain), host_(host), role_(std::move(role)), newest_format_(newest_format), memory_(backlog) {}
 Applier::~Applier() = default;
 
 void Applier::enqueue(std::vector<raft::LogEntry> entries) {
   {
     MutexLock lock(mutex_);
-    for (raft::LogEntry& entry : entries) queue_.push_back(std::move(entry));
+    uint64_t bytes = memory_.bytes();
+    for (raft::LogEntry& entry : entries) {
+      if (first_in_log_ == 0 && (queue_.empty() || bytes + queued_bytes(entry) <= memory_.limit())) {
+        bytes += queued_bytes(entry);
+        queue_.push_back(std::move(entry));
+      } else {  // Raft hands over only what the log has
+        if (first_in_log_ == 0) first_in_log_ = entry.index;
+        last_in_log_ = entry.index;
+        GRAFT_CHECK(first_in_log_ <= last_in_log_);
+      }
+    }
+    memory_.force(bytes);
   }
   if (scheduled_.exchange(true)) return;
-  const auto task = [this] {
-    scheduled_ = false;
-    run();
-  };
+  const auto task = [this] { run(); };
   chain_.advances_quickly() ? role_.dispatch(task) : role_.post(task);
+}
+
+void Applier::run_after(env::Duration delay) {
+  if (scheduled_.exchange(true)) return;
+  const auto task = [this] { run(); };
+  if (delay == env::Duration(0)) role_.post(task);
+  else role_.post_after(delay, task);
+}
+
+// A batch may change many times its size in pages, so it is a small part of the backlog's limit.
+std::vector<raft::LogEntry> Applier::take_batch() {
+  std::vector<raft::LogEntry> batch;
+  raft::LogIndex first = 0, last = 0;
+  uint64_t max_bytes = 0;
+  {
+    MutexLock lock(mutex_);
+    max_bytes = memory_.limit() / 8;
+    uint64_t bytes = 0;
+    for (; !queue_.empty() && bytes <= max_bytes; queue_.pop_front()) {
+      bytes += queued_bytes(queue_.front());
+      batch.push_back(std::move(queue_.front()));
+    }
+    memory_.force(memory_.bytes() - bytes);
+    if (!batch.empty() || first_in_log_ == 0) return batch;
+    first = first_in_log_;
+    last = last_in_log_;
+  }
+  batch = host_.read_backlog(first, last, max_bytes);
+  stopped_ = batch.empty();
+  if (stopped_) return batch;
+  MutexLock lock(mutex_);
+  first_in_log_ = batch.back().index == last_in_log_ ? 0 : batch.back().index + 1;
+  return batch;
+}
+
+bool Applier::has_backlog() {
+  MutexLock lock(mutex_);
+  return !queue_.empty() || first_in_log_ != 0;
+}
+
+void Applier::drop_backlog() {
+  MutexLock lock(mutex_);
+  queue_.clear();
+  memory_.force(0);
+  first_in_log_ = 0;
 }
 
 void Applier::clear() {
   GRAFT_CHECK(role_.is_current());
   stopped_ = false;
   drop_replay();
-  MutexLock lock(mutex_);
-  queue_.clear();
+  drop_backlog();
 }
 
 void Applier::poke() {
@@ -38,12 +101,15 @@ void Applier::poke() {
 
 void Applier::run() {
   GRAFT_CHECK(role_.is_current());
-  std::vector<raft::LogEntry> batch;
-  {
-    MutexLock lock(mutex_);
-    batch.swap(queue_);
+  scheduled_ = false;
+  if (stopped_) return drop_backlog();  // the log keeps them
+  if (paused_ < kLongestPauseForMemory && host_.replay_should_wait()) {
+    paused_ += kReplayPause;
+    return run_after(kReplayPause);
   }
-  if (stopped_) return;  // the log keeps them
+  paused_ = {};
+  const std::vector<raft::LogEntry> batch = take_batch();
+  if (has_backlog()) run_after({});
   // A failed replay shares its fork with the entries before it, so those are replayed once more without it.
   size_t end = batch.size();
   std::optional<std::pair<size_t, Error>> failure;

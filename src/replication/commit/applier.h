@@ -1,9 +1,11 @@
 #pragma once
 
 // Applies committed entries in order. On the leader it moves `applied` along the chain; on other members it replays
-// change sets, many of them as one version. Apply role, except enqueue.
+// change sets, many of them as one version. A backlog beyond its memory is not kept, but read from the log when its
+// turn comes. Apply role, except enqueue.
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,6 +13,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "env/memory_pool.h"
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "raft/raft_node.h"
@@ -36,14 +39,22 @@ class ApplierHost {
   // The outcome of comparing this member's state with the sums published by the leader. kCorruption: they differ. Later
   // entries are still applied.
   virtual void on_sums_compared(raft::LogIndex index, Status equal) = 0;
+  // The first entries of [first, last], about max_bytes. None: the log has failed, and the member stops.
+  virtual std::vector<raft::LogEntry> read_backlog(raft::LogIndex /*first*/, raft::LogIndex /*last*/,
+                                                   uint64_t /*max_bytes*/) {
+    return {};
+  }
+  // Whether a replay should wait for a checkpoint to free memory.
+  virtual bool replay_should_wait() const { return false; }
 };
 
 class Applier {
  public:
   static constexpr size_t kMaxBatchBytes = 8 << 20;
 
-  // newest_format: the newest entry format that can be applied.
-  Applier(Chain& chain, ApplierHost& host, env::RoleHandle role, FormatVersion newest_format = kNewestFormat);
+  // newest_format: the newest entry format that can be applied. backlog: outlives this; null: no limit.
+  Applier(Chain& chain, ApplierHost& host, env::RoleHandle role, FormatVersion newest_format = kNewestFormat,
+          env::MemoryPool* backlog = nullptr);
   ~Applier();
 
   void enqueue(std::vector<raft::LogEntry> entries);  // any role, in log order
@@ -54,6 +65,10 @@ class Applier {
 
  private:
   void run();
+  void run_after(env::Duration delay);
+  std::vector<raft::LogEntry> take_batch();
+  bool has_backlog();
+  void drop_backlog();
   // Applies the first `end` entries. Returns the position of one that it cannot apply, and why.
   std::optional<std::pair<size_t, Error>> apply_first(const std::vector<raft::LogEntry>& batch, size_t end);
   void finish(const raft::LogEntry& last);
@@ -69,13 +84,17 @@ class Applier {
   env::RoleHandle role_;
   const FormatVersion newest_format_;
   Mutex mutex_;
-  std::vector<raft::LogEntry> queue_ ABSL_GUARDED_BY(mutex_);
+  std::deque<raft::LogEntry> queue_ ABSL_GUARDED_BY(mutex_);
+  env::MemoryShare memory_ ABSL_GUARDED_BY(mutex_);  // of queue_
+  // The entries after those of queue_. A first of 0: there are none.
+  raft::LogIndex first_in_log_ ABSL_GUARDED_BY(mutex_) = 0, last_in_log_ ABSL_GUARDED_BY(mutex_) = 0;
   std::atomic<bool> scheduled_{false};
 
   // apply role
   bool stopped_ = false;                // at an entry that cannot be applied
   std::unique_ptr<ForkWriter> replay_;  // not sealed yet
   size_t replay_bytes_ = 0;
+  env::Duration paused_{0};          // for memory, since the last batch
   raft::LogIndex replay_index_ = 0;  // last entry in replay_
   raft::Term replay_term_ = 0;
   std::vector<AppliedChange> changes_;

@@ -30,8 +30,13 @@ Error unknown_outcome() {
 
 }  // namespace
 
-Chain::Chain(std::shared_ptr<storage::Store> store, AppliedPoint applied, const env::Clock& clock)
-    : clock_(clock), store_(std::move(store)), applied_(std::move(applied)), replay_mark_(applied_.mark) {}
+Chain::Chain(std::shared_ptr<storage::Store> store, AppliedPoint applied, const env::Clock& clock,
+             std::shared_ptr<env::MemoryPool> write_sets)
+    : clock_(clock),
+      write_sets_(std::move(write_sets)),
+      store_(std::move(store)),
+      applied_(std::move(applied)),
+      replay_mark_(applied_.mark) {}
 
 Chain::~Chain() = default;
 
@@ -358,7 +363,7 @@ bool Chain::try_open() {
   if (leadership_ || leader_term_ == 0 || applied_.term != leader_term_ || replaying_) return false;
   // Entries of this term with an unknown outcome would land on top of what is read now.
   if (!watched_.empty() && watched_.back().mark.term == leader_term_) return false;
-  auto leadership = std::make_shared<Leadership>(applied_.version.number());
+  auto leadership = std::make_shared<Leadership>(applied_.version.number(), write_sets_);
   leadership->term = leader_term_;
   leadership_ = std::move(leadership);
   predecessor_ = applied_.mark.term == leader_term_ ? applied_.mark.number : 0;

@@ -50,7 +50,8 @@ struct AppliedPoint {
 // One period in which the lane runs. It ends when the chain closes, and with it every transaction that began in it.
 struct Leadership {
   // since: the head when it begins.
-  explicit Leadership(storage::VersionNo since) : recent_writes(since, forks) {}
+  explicit Leadership(storage::VersionNo since, std::shared_ptr<env::MemoryPool> write_sets = nullptr)
+      : recent_writes(since, forks, std::move(write_sets)) {}
 
   raft::Term term = 0;
   IdAllocators ids;
@@ -68,7 +69,9 @@ class Chain {
   static constexpr size_t kMaxItems = 64;
   static constexpr size_t kMaxBytes = 48 << 20;
 
-  Chain(std::shared_ptr<storage::Store> store, AppliedPoint applied, const env::Clock& clock);
+  // write_sets: the memory of RecentWrites; null: no limit.
+  Chain(std::shared_ptr<storage::Store> store, AppliedPoint applied, const env::Clock& clock,
+        std::shared_ptr<env::MemoryPool> write_sets = nullptr);
   ~Chain();
 
   // ---- any role
@@ -98,7 +101,7 @@ class Chain {
   // Keeps the lane from starting a batch while leadership is handed over. drained(): nothing is in flight.
   void set_draining(bool draining);
   bool drained() const;
-  // Keeps the lane from starting a batch while the members are far behind in applying.
+  // Keeps the lane from starting a batch while the members are far behind in applying, or memory is short.
   void set_throttled(bool throttled);
   // The format that the cluster writes, as of `applied`.
   void set_format(FormatVersion format);
@@ -190,6 +193,7 @@ class Chain {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const env::Clock& clock_;
+  const std::shared_ptr<env::MemoryPool> write_sets_;
   mutable Mutex mutex_;
   std::shared_ptr<storage::Store> store_ ABSL_GUARDED_BY(mutex_);
   AppliedPoint applied_ ABSL_GUARDED_BY(mutex_);

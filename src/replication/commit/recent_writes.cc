@@ -9,8 +9,9 @@ namespace graft::replication {
 void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   MutexLock lock(mutex_);
   GRAFT_CHECK(sealed_.empty() || sealed_.back().version < version);
+  uint64_t bytes = memory_.bytes();
   for (Commit& commit : batch_) {
-    sealed_bytes_ += commit.write_set.heap_bytes();
+    bytes += commit.write_set.heap_bytes();
     sealed_.push_back(Sealed{version, now, std::move(commit)});
   }
   batch_.clear();
@@ -18,13 +19,14 @@ void RecentWrites::seal_batch(storage::VersionNo version, env::Duration now) {
   const auto unneeded = [&](const Sealed& sealed) {
     return now - sealed.at > kAlwaysKept && sealed.version <= oldest_base;
   };
-  while (!sealed_.empty() && (unneeded(sealed_.front()) || sealed_.size() > kMaxCommits || sealed_bytes_ > kMaxBytes)) {
+  while (!sealed_.empty() && (unneeded(sealed_.front()) || sealed_.size() > kMaxCommits || bytes > memory_.limit())) {
     const Commit& oldest = sealed_.front().commit;
     floors_[oldest.database] = sealed_.front().version;
     if (oldest.write_set.has_written_system_records()) records_floor_ = sealed_.front().version;
-    sealed_bytes_ -= oldest.write_set.heap_bytes();
+    bytes -= oldest.write_set.heap_bytes();
     sealed_.pop_front();
   }
+  memory_.force(bytes);
 }
 
 Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo base,

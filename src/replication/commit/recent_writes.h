@@ -1,12 +1,14 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <unordered_map>
 #include <vector>
 
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
+#include "env/memory_pool.h"
 #include "graph/read/read_set.h"
 #include "replication/commit/open_forks.h"
 #include "storage/types.h"
@@ -19,10 +21,10 @@ class RecentWrites {
  public:
   static constexpr env::Duration kAlwaysKept = std::chrono::seconds(5);  // for forks that are about to begin
   static constexpr size_t kMaxCommits = 200'000;
-  static constexpr size_t kMaxBytes = 256 << 20;
 
-  // forks: outlives this.
-  RecentWrites(storage::VersionNo since, const OpenForks& forks) : forks_(forks), since_(since) {}
+  // forks: outlives this. pool: the oldest go beyond its limit; may be null.
+  RecentWrites(storage::VersionNo since, const OpenForks& forks, std::shared_ptr<env::MemoryPool> pool = nullptr)
+      : forks_(forks), since_(since), pool_(std::move(pool)) {}
 
   // Adds a commit of the current batch.
   void add(graph::WriteSet write_set, graph::DatabaseNo database = 0) {
@@ -52,11 +54,12 @@ class RecentWrites {
   const OpenForks& forks_;
   // All writes after these versions are here: to a database (absent: since_), and to the system records.
   const storage::VersionNo since_;
+  const std::shared_ptr<env::MemoryPool> pool_;
   mutable Mutex mutex_;
   std::unordered_map<graph::DatabaseNo, storage::VersionNo> floors_ ABSL_GUARDED_BY(mutex_);
   storage::VersionNo records_floor_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<Sealed> sealed_ ABSL_GUARDED_BY(mutex_);
-  size_t sealed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  env::MemoryShare memory_ ABSL_GUARDED_BY(mutex_){pool_.get()};  // of sealed_
   std::vector<Commit> batch_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -24,7 +24,8 @@ class RecentWritesTest : public ::testing::Test {
   OpenForks forks_;
   storage::VersionNo head_ = 1;
   size_t bytes_ = 0;
-  RecentWrites writes_{head_, forks_};
+  std::shared_ptr<env::MemoryPool> pool_ = std::make_shared<env::MemoryPool>(16 << 20);
+  RecentWrites writes_{head_, forks_, pool_};
   graph::ReadSet read_;
 };
 
@@ -41,9 +42,10 @@ TEST_F(RecentWritesTest, AreKeptWhileAForkNeedsThem) {
 
 TEST_F(RecentWritesTest, AreBoundedWhateverAForkNeeds) {
   forks_.add(1);
-  while (bytes_ <= RecentWrites::kMaxBytes) {
+  while (bytes_ <= pool_->limit()) {
     EXPECT_TRUE(can_commit(1));
     commit(hours(1), 120'000);
+    EXPECT_LE(pool_->used(), pool_->limit());
   }
   EXPECT_FALSE(can_commit(1));
 }

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "env/clock.h"
+#include "env/task_runner.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/bookmark.h"
 #include "storage/store.h"
@@ -74,6 +75,8 @@ class ClientWrite {
   virtual Author author() const { return nullptr; }
   virtual graph::DatabaseNo database() const { return 0; }
   virtual Requester requester() const { return {}; }
+  // Posts a run with Budget::kWorker, perhaps after a wait for its database's turn.
+  virtual void post_run(env::TaskRunner& workers, env::Task run) { workers.post(std::move(run)); }
 };
 
 struct CommitOutcome {

@@ -41,6 +41,7 @@ class Repetition final : public ClientWrite {
   Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return write_->database(); }
   Requester requester() const override { return requester_; }
+  void post_run(env::TaskRunner& workers, env::Task run) override { write_->post_run(workers, std::move(run)); }
 
  private:
   const std::shared_ptr<ClientWrite> write_;
@@ -151,7 +152,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     ++progress_.worker_runs;
     auto ready = [self = shared_from_this()](const Status& status) {
       if (!status.ok()) return self->finish(status.error());
-      self->work_.worker_.post([self] { self->run_on_fork(); });
+      const env::RoleHandle& worker = self->work_.worker_;
+      self->write_->post_run(worker.runner(), worker.guarded([self] { self->run_on_fork(); }));
     };
     if (reservation_ != nullptr || reserve_as_remembered()) return work_.await_turn(*reservation_, std::move(ready));
     work_.read({.linearizable = true}, [ready = std::move(ready)](const Result<ReadVersion>& version) {

@@ -30,6 +30,10 @@ inline constexpr size_t kLaneRows = 10'000;
 // One batch is one Raft entry, and heartbeats must not wait long behind it.
 inline constexpr size_t kMaxBatchJobs = 256, kMaxBatchBytes = 1 << 20;
 
+// While changed pages are beyond their memory, the lane and a follower's apply role wait for the checkpoint, but go on
+// briefly after this time: a slow disk must not stop an administrator's command.
+inline constexpr env::Duration kLongestPauseForMemory = std::chrono::seconds(1);
+
 // ---- on a worker
 
 // The fourth run has the whole database reserved. Only commits that never wait, or a silent client, can cause more.

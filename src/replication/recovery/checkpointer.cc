@@ -43,6 +43,7 @@ bool Checkpointer::due(const Chain::Standing& now) {
   const bool idle = time - idle_since_ >= options_.interval / kIdleShare;
   if (!releasing_ && (moved_ || (idle && now.store->checkpoint_frees_space()))) return true;
   if (now.applied.index <= now.store->durable_meta().applied_index) return false;
+  if (hurries()) return !releasing_;  // a checkpoint would interrupt what frees the memory
   const uint64_t factor = room_.tight() ? kTightFactor : 1;
   return log_bytes - log_bytes_at_last_ >= options_.log_bytes / factor ||
          now.store->stats().dirty_bytes >= options_.dirty_bytes / factor || time - last_at_ >= options_.interval;
@@ -57,7 +58,7 @@ void Checkpointer::begin(Chain::Standing now) {
   log_bytes_at_last_ = log_.bytes();
   moved_ = false;
   if (!checkpoint.ok()) {
-    not_before_ = last_at_ + options_.interval;
+    not_before_ = last_at_ + kAgainWithoutRoom;
     // Nothing is lost: the log still holds everything.
     env::trace(env::TraceLevel::kWarning, "checkpoint", "cannot begin: {}", checkpoint.error().message);
     return;
@@ -92,6 +93,7 @@ void Checkpointer::step() {
     return;
   }
   if (*done) return finish();
+  if (hurries()) return role_.post([this] { step(); });
   role_.post_after(pause_after(clock_.monotonic() - begun), [this] { step(); });
 }
 
@@ -122,7 +124,7 @@ void Checkpointer::release() {
   std::optional<bool> more = chain_.release_clean_pages(kReleasePages);
   if (more) released_();
   if (more && !*more) return compact();
-  role_.post_after(std::chrono::milliseconds(more ? 5 : 1), [this] { release(); });
+  role_.post_after(std::chrono::milliseconds(more && !hurries() ? 5 : 1), [this] { release(); });
 }
 
 void Checkpointer::compact() {
@@ -143,7 +145,7 @@ void Checkpointer::compact() {
   }
   chain_.cancel_release();
   released_();
-  if (done) releasing_ = false;
+  if (done || hurries()) releasing_ = false;
   else role_.post_after(pause_after(clock_.monotonic() - begun), [this] { compact(); });
 }
 

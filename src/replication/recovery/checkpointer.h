@@ -14,6 +14,7 @@
 #include "replication/commit/chain.h"
 #include "replication/disk/disk_room.h"
 #include "replication/members/member_metrics.h"
+#include "replication/members/memory_budget.h"
 
 namespace graft::replication {
 
@@ -22,6 +23,7 @@ struct CheckpointOptions {
   uint64_t dirty_bytes = 0;
   env::Duration interval{0};
   std::shared_ptr<MemberMetrics> metrics;
+  std::shared_ptr<const MemoryBudget> memory;  // may be null
 };
 
 class Checkpointer {
@@ -46,11 +48,13 @@ class Checkpointer {
                std::function<void(Error)> failed);
 
   void poll();  // any role; call periodically
+  bool is_at_work() const { return checkpoint_ != nullptr || releasing_; }
   // Stops checkpointing permanently and calls done when none is running. Takes a final checkpoint if it is no larger
   // than finish_within_bytes.
   void stop(uint64_t finish_within_bytes, std::function<void()> done);
 
  private:
+  bool hurries() const { return options_.memory != nullptr && options_.memory->pages_must_go(); }
   void check();
   void begin(Chain::Standing now);
   void step();

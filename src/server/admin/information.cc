@@ -107,6 +107,12 @@ std::vector<Map> Information::transactions(const cypher::ProcedureContext& calle
   return rows;
 }
 
+Information::Usage Information::usage(graph::DatabaseNo database) {
+  const uint64_t vectors = vector_indexes_.bytes_of(database);
+  const Tenant* tenant = tenants_.find(database);
+  return tenant == nullptr ? Usage{vectors, 0} : Usage{vectors + tenant->memory().used(), tenant->transactions()};
+}
+
 std::vector<Map> Information::terminate(const std::vector<std::string>& names, const cypher::ProcedureContext& caller) {
   std::vector<uint64_t> numbers;
   for (const std::string& name : names) {

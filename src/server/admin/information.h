@@ -1,6 +1,6 @@
 #pragma once
 
-// SHOW TRANSACTIONS | SETTINGS and TERMINATE TRANSACTIONS, with Neo4j's columns.
+// SHOW TRANSACTIONS | SETTINGS and TERMINATE TRANSACTIONS, with Neo4j's columns, and the usage in SHOW DATABASES.
 
 #include <memory>
 
@@ -15,14 +15,21 @@ namespace graft::server {
 class Information final : public cypher::ServerInformation {
  public:
   Information(const Config& config, const env::Clock& clock, const replication::Replica& replica,
-              std::shared_ptr<TransactionRegistry> transactions)
-      : config_(config), clock_(clock), replica_(replica), transactions_(std::move(transactions)) {}
+              std::shared_ptr<TransactionRegistry> transactions, const Tenants& tenants,
+              const cypher::VectorIndexes& vector_indexes)
+      : config_(config),
+        clock_(clock),
+        replica_(replica),
+        transactions_(std::move(transactions)),
+        tenants_(tenants),
+        vector_indexes_(vector_indexes) {}
 
   // Other users' transactions require the SHOW or TERMINATE TRANSACTION privilege on those users.
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> terminate(const std::vector<std::string>& names,
                                     const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
+  Usage usage(graph::DatabaseNo database) override;
 
  private:
   graph::Map describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const;
@@ -31,6 +38,8 @@ class Information final : public cypher::ServerInformation {
   const env::Clock& clock_;
   const replication::Replica& replica_;
   const std::shared_ptr<TransactionRegistry> transactions_;
+  const Tenants& tenants_;
+  const cypher::VectorIndexes& vector_indexes_;
 };
 
 }  // namespace graft::server

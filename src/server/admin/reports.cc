@@ -139,8 +139,8 @@ Result<std::string> config_report(const ParsedConfig& parsed, env::FileSystem& f
   report += report_line("data", config.directory);
   report += report_line("log", config.log_dir.empty() ? "on the terminal only" : config.log_dir + "/lgraph.log");
   report += report_line(
-      "memory", fmt::format("{} MB for one statement, {} MB for all, {} MB for vector indexes", config.query_memory_mb,
-                            config.total_query_memory_mb, config.vector_index_memory_mb));
+      "memory", fmt::format("{} MB: {} for all statements, {} for one, {} for vector indexes", config.memory_limit_mb,
+                            config.total_query_memory_mb, config.query_memory_mb, config.vector_index_memory_mb));
   const std::string schedule = fmt::format("to {}, every {} s", config.backup_to, config.backup_interval_s);
   report += report_line("backups", config.backup_to.empty() ? "none scheduled" : schedule);
   const uint64_t silence_ms = uint64_t{config.bolt_raft_tick_interval} * config.bolt_raft_election_tick;

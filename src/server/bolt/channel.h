@@ -34,6 +34,7 @@ class BoltChannel {
   };
   // Consumes received bytes. Pauses reading while the queue is full.
   Input feed(std::string_view bytes);
+  Error refusal(std::string_view what) const { return memory_.refusal(what); }  // after kNoMemory
   bool has_version() const { return handshake_done_; }
   BoltVersion version() const { return handshake_.version(); }
   bool used_manifest() const { return handshake_.used_manifest(); }

@@ -65,7 +65,7 @@ struct RunRequest {
   std::vector<std::pair<std::string, graph::Value>> parameters;
   std::shared_ptr<const SecretParameters> secrets;  // null: the statement gives no password
   TransactionExtra extra;
-  std::shared_ptr<const cypher::MemoryShare> memory;  // set by the session for a large request
+  std::shared_ptr<cypher::MemoryShare> memory;  // set by the session for a large request
 };
 struct BeginRequest {
   TransactionExtra extra;

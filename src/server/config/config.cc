@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "env/downloader.h"
 #include "env/host.h"
+#include "replication/members/memory_budget.h"
 #include "server/config/advertised.h"
 
 #include <algorithm>
@@ -324,6 +325,8 @@ Status check_tls(const Config& c) {
   return {};
 }
 
+constexpr uint32_t kLeastMemoryLimitMb = 64;
+
 Status check_config(const Config& c) {
   if (c.directory.empty()) return bad_value("'directory' is empty: name the folder for this node's data.");
   if (c.host.empty()) return bad_value("'host' is empty: give an address to listen on, or 0.0.0.0 for all.");
@@ -346,6 +349,10 @@ Status check_config(const Config& c) {
     return bad_value(fmt::format(
         "'bolt_raft_election_tick' is {}, less than 3 times 'bolt_raft_heartbeat_tick' ({}): give at least {}.",
         c.bolt_raft_election_tick, c.bolt_raft_heartbeat_tick, 3 * c.bolt_raft_heartbeat_tick));
+  }
+  if (c.memory_limit_mb != 0 && c.memory_limit_mb < kLeastMemoryLimitMb) {
+    return bad_value(fmt::format("'memory_limit_mb' is {}: give at least {}, or 0 for a share of the machine's memory.",
+                                 c.memory_limit_mb, kLeastMemoryLimitMb));
   }
   if (c.backup_archive && c.backup_to.empty())
     return bad_value("'backup_archive' is true, but 'backup_to' is empty: give a directory or s3://BUCKET/PREFIX.");
@@ -446,14 +453,19 @@ bool is_tugraph_key(std::string_view name) {
 }
 
 void fill_memory_limits(uint64_t memory_bytes, Config* config) {
-  const auto share = [&](uint64_t parts) {
-    return static_cast<uint32_t>(std::clamp<uint64_t>((memory_bytes >> 20) / parts, 16, 1 << 24));
-  };
-  if (config->total_query_memory_mb == 0) config->total_query_memory_mb = std::max(share(4), config->query_memory_mb);
+  using replication::MemoryLimits;
+  constexpr uint64_t kPercentOfMachine = 70;  // the rest caches the page file
+  if (config->memory_limit_mb == 0) {
+    config->memory_limit_mb = static_cast<uint32_t>(
+        std::clamp<uint64_t>((memory_bytes >> 20) * kPercentOfMachine / 100, kLeastMemoryLimitMb, 1 << 24));
+  }
+  const auto share = [&](uint64_t percent) { return static_cast<uint32_t>(config->memory_limit_mb * percent / 100); };
+  if (config->total_query_memory_mb == 0)
+    config->total_query_memory_mb = std::max(share(MemoryLimits::kStatementsPercent), config->query_memory_mb);
   if (config->query_memory_mb == 0) config->query_memory_mb = std::max(config->total_query_memory_mb / 4, 1u);
   const bool given =
       std::find(config->given.begin(), config->given.end(), "vector_index_memory_mb") != config->given.end();
-  if (!given) config->vector_index_memory_mb = std::clamp(share(4), 1024u, 1u << 20);
+  if (!given) config->vector_index_memory_mb = std::min(share(MemoryLimits::kVectorIndexesPercent), 1u << 20);
 }
 
 std::string ignored_keys_warning(const std::vector<std::string>& ignored) {

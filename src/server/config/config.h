@@ -52,6 +52,7 @@ struct Config {
   bool test_procedures = false;
   uint32_t io_threads = 0;
   uint32_t query_threads = 0;
+  uint32_t memory_limit_mb = 0;
   uint32_t query_memory_mb = 0;
   uint32_t total_query_memory_mb = 0;
   uint32_t transaction_timeout_ms = 0;
@@ -106,7 +107,7 @@ Status check_paths(const Config& config, env::FileSystem& files);
 
 bool is_tugraph_key(std::string_view name);  // one that has no effect here
 
-// Sets the memory limits that were not configured, from the memory that the process may use.
+// Sets the memory limits that were not configured. memory_bytes: of the machine or the control group.
 void fill_memory_limits(uint64_t memory_bytes, Config* config);
 
 // The one warning about ignored keys; empty when there are none.

@@ -212,7 +212,7 @@ const std::vector<ConfigKey>& config_keys() {
        .high = 1 << 20,
        .fallback = "",
        .help = "MiB that vector search may use for its indexes in memory; vectors beyond are compared one by one. "
-               "Unless given, a quarter of the memory of the machine, or of its control group, but at least 1024.",
+               "Unless given, 20 % of memory_limit_mb; at most 75 % of it are used.",
        .medium = &Config::vector_index_memory_mb},
       {.name = "test_procedures",
        .type = KeyType::kBoolean,
@@ -297,6 +297,14 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "Threads that one reading statement may use while their processors have no other statement to run. 0: "
                "as many as there are processors.",
        .medium = &Config::query_threads},
+      {.name = "memory_limit_mb",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = 1 << 24,
+       .fallback = "0",
+       .help = "MiB for the whole process, at least 64; the other limits on memory hold within it. What is left caches "
+               "the page file. 0: 70 % of the memory of the machine, or of its control group (a container's limit).",
+       .medium = &Config::memory_limit_mb},
       {.name = "query_memory_mb",
        .type = KeyType::kInteger,
        .low = 0,
@@ -311,7 +319,7 @@ const std::vector<ConfigKey>& config_keys() {
        .high = 1 << 24,
        .fallback = "0",
        .help = "MiB that all statements together may hold; the one that asks for more ends with an error that drivers "
-               "retry. 0: a quarter of the memory of the machine, or of its control group (a container's limit).",
+               "retry. Databases that hold little may take an eighth more. 0: 36 % of memory_limit_mb.",
        .medium = &Config::total_query_memory_mb},
       {.name = "transaction_timeout_ms",
        .type = KeyType::kInteger,

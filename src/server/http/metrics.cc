@@ -67,10 +67,25 @@ void add_statements(const MetricSources& sources, Families* out) {
   const cypher::QueryEngine::PlanUse plans = sources.engine.plan_use();
   counter(out, "graft_plan_cache_hits_total", "How often the plan of a statement was in the cache.", plans.cached);
   counter(out, "graft_plans_made_total", "How often a statement had to be parsed and planned.", plans.made);
-  const cypher::MemoryPool& memory = sources.query_memory;
+  const cypher::MemoryPool& memory = sources.memory.statements;
   gauge(out, "graft_query_memory_bytes", "Memory that all statements hold.", memory.used());
   gauge(out, "graft_query_memory_limit_bytes", "Memory that all statements together may hold.", memory.limit());
   counter(out, "graft_query_memory_refusals_total", "How often a statement was refused memory.", memory.refusals());
+}
+
+void add_memory(const replication::MemoryBudget& budget, Families* out) {
+  constexpr auto kType = prometheus::MetricType::Gauge;
+  Samples used, limits;
+  for (const auto& [name, pool] : budget.by_name()) {
+    used.push_back(sample_of(kType, static_cast<double>(pool->used())));
+    used.back().label = {{"pool", std::string(name)}};
+    if (pool->limit() == env::MemoryPool::kUnlimited) continue;
+    limits.push_back(sample_of(kType, static_cast<double>(pool->limit())));
+    limits.back().label = used.back().label;
+  }
+  out->push_back({"graft_memory_bytes", "Memory of the process, and of each consumer.", kType, std::move(used)});
+  out->push_back(
+      {"graft_memory_limit_bytes", "The memory budget, and each consumer's part.", kType, std::move(limits)});
 }
 
 void add_certificates(const env::TlsValidity& validity, Families* out) {
@@ -98,6 +113,7 @@ std::string metrics_text(const MetricSources& sources) {
   families.back().metric.front().label = {{"version", std::string(kVersion)}};
   add_raft(sources.replica.status(), &families);
   add_statements(sources, &families);
+  add_memory(sources.memory, &families);
   const replication::ReadVersion applied = sources.replica.applied();
   gauge(&families, "graft_databases", "The databases, without system.",
         applied.version ? graph::database_counts(graph::GraphView(applied.version)).databases : 0);

@@ -17,7 +17,7 @@ namespace graft::server {
 struct MetricSources {
   const replication::Replica& replica;
   const cypher::QueryEngine& engine;
-  const cypher::MemoryPool& query_memory;
+  const replication::MemoryBudget& memory;
   const TransactionRegistry& transactions;
   std::shared_ptr<const replication::MemberMetrics> member;
   std::shared_ptr<const ClientMetrics> clients;

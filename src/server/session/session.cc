@@ -9,8 +9,7 @@
 namespace graft::server {
 namespace {
 
-constexpr std::string_view kLargeMessage =
-    "a message of this size. Send the data in smaller batches, or raise the limit";
+constexpr std::string_view kLargeMessage = "a message of this size, whose data can be sent in smaller batches";
 // Longer messages are decoded on a worker, to keep the io role responsive.
 constexpr size_t kLongMessageBytes = size_t{256} << 10;
 constexpr size_t kUnchargedMessageBytes = size_t{4} << 10;
@@ -76,7 +75,7 @@ Session::Session(std::shared_ptr<SessionServices> services, std::shared_ptr<env:
       services_(*services_owner_),
       number_(number),
       forwarded_(forwarded),
-      channel_(std::move(connection), services_.io, services_.clock, services_.limits.memory_pool),
+      channel_(std::move(connection), services_.io, services_.clock, services_.limits.request_pool),
       stranger_since_(services_.clock.monotonic()),
       may_forward_(!forwarded && services_.server_side_routing) {
   setting_.services = services_owner_;
@@ -100,7 +99,7 @@ void Session::on_data(std::string_view bytes) {
       case BoltChannel::Input::kTaken: return;
       case BoltChannel::Input::kRefused: return close();
       case BoltChannel::Input::kTooLong: return end(true);  // a graceful close would keep reading for a while
-      case BoltChannel::Input::kNoMemory: return fail_and_close(services_.limits.memory_pool->refusal(kLargeMessage));
+      case BoltChannel::Input::kNoMemory: return fail_and_close(channel_.refusal(kLargeMessage));
     }
   });
 }
@@ -151,7 +150,7 @@ void Session::handle(std::string message) {
   if (logged_in && may_forward_) keep_for_leader(message);
   if (!logged_in || message.size() <= kUnchargedMessageBytes)
     return handle_decoded(decode_and_wipe(&message, channel_.version()), logged_in);
-  auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.memory_pool);
+  auto memory = std::make_shared<cypher::MemoryShare>(services_.limits.request_pool);
   if (message.size() <= kLongMessageBytes)
     return handle_decoded(charge_and_decode(&message, channel_.version(), std::move(memory)), logged_in);
   if (!memory->resize(message.size())) return fail(refuse_message(&message, *memory));
@@ -315,6 +314,7 @@ void Session::sweep(env::Duration now) {
          fmt::format("The transaction was rolled back: nothing was done in it for {} s (idle_transaction_timeout_ms).",
                      std::chrono::duration_cast<std::chrono::seconds>(limit).count())});
   }
+  if (is_idle(now, env::Duration(0))) release_lost_pin();
   if (leader_ != nullptr) go_on([&] { leader_->sweep(now); });
   // A client that has sent all of a long message waits, though the message may still be on its way.
   const bool client_waits = waits_for() == Wait::kNothing ? channel_.in_message() : waits_for() != Wait::kClient;

@@ -76,11 +76,12 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   // Ends the login if its user's password has changed since, except by this session. The connection stays open until
   // its next request: see renew_login(). stamp_of: the stamp of a user's current password.
   void check_login(const std::function<uint64_t(const std::string& user)>& stamp_of);
-  // Ends a statement or transaction whose database has been stopped or dropped.
+  // Ends a statement or transaction whose database has been stopped or dropped, or whose time there is up.
   void check_database(const graph::GraphView& newest);
   bool is_stranger() const { return state_ != State::kClosed && state_ < State::kReady; }  // not logged in
-  // The memory of a transaction or result that has been idle for longer than `idle`; 0: there is none.
-  uint64_t bytes_held_idle(env::Duration now, env::Duration idle) const;
+  // The memory that end_work() would free: of a transaction or result of this tenant that has been idle for a while.
+  // Null: of any tenant, idle or running.
+  uint64_t reclaimable_bytes(env::Duration now, const Tenant* tenant) const;
   // Aborts the current statement or transaction. The client gets the error now if it is waiting, otherwise on its next
   // request.
   void end_work(const Error& why);
@@ -144,6 +145,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   Status take_extra(const TransactionExtra& extra);
   std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
   bool is_idle(env::Duration now, env::Duration limit) const;
+  void release_lost_pin();
 
   // session_routing.cc: forwarding to the leader
   bool wait_for_start();

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "graph/access/access_rights.h"
+#include "graph/read/lost_pin.h"
 #include "server/cluster/routing_table.h"
 #include "server/session/session.h"
 #include "server/statement/failure_cause.h"
@@ -13,8 +14,7 @@
 namespace graft::server {
 namespace {
 
-// Limit on statements queued for a worker; beyond it, clients are asked to retry later.
-constexpr size_t kMaxWaitingForWorkers = 4096;
+constexpr env::Duration kIdleUnderPressure = std::chrono::seconds(1);
 constexpr size_t kLongestDatabaseName = 64;
 
 bool is_ahead(const std::vector<std::string>& bookmarks, const replication::Replica& replica) {
@@ -48,9 +48,6 @@ void Session::handle_run(RunRequest& request) {
 
 void Session::run_autocommit(RunRequest& request) {
   if (Status status = take_extra(request.extra); !status.ok()) return fail(status.error());
-  if (services_.worker.backlog() > kMaxWaitingForWorkers) {
-    return fail({ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run. Try again."});
-  }
   const TimeLimit limit = time_limit(request.extra.timeout, services_.limits.transaction_timeout);
   Statement statement;
   statement.text = std::move(request.query);
@@ -162,6 +159,7 @@ void Session::handle_commit() {
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   auto committed = [this, entry = std::exchange(entry_, nullptr)](const Result<replication::Position>& position) {
+    entry->leave_tenant();  // before the client can begin the next one
     if (!position.ok()) return refuse(failure_cause(position.error(), services_.replica, entry.get()));
     if (gives_password_) gave_password();
     state_ = State::kReady;
@@ -276,6 +274,12 @@ void Session::check_database(const graph::GraphView& newest) {
   const std::optional<graph::DatabaseNo> used = entry_ == nullptr ? std::nullopt : entry_->used_graph();
   if (!used || *used > graph::database_counts(newest).last_number) return;
   const std::optional<graph::DatabaseRecord> database = graph::database_by_number(newest, *used);
+  if (const auto limit_ms = database ? database->options.limits.timeout_ms : std::nullopt;
+      limit_ms && services_.clock.monotonic() - entry_->origin().monotonic > std::chrono::milliseconds(*limit_ms)) {
+    return end_work({ErrorCode::kTimeout,
+                     "The transaction has been open for longer than the database's option "
+                     "transactionTimeout allows, and was rolled back. Split it, or raise the limit."});
+  }
   const Status online =
       database ? graph::check_online(*database) : Status(lost_database_error(newest, entry_->database()));
   if (online.ok() || newest.pin_cancelled()) return;  // damaged pages read as absent
@@ -294,9 +298,12 @@ void Session::end_work(const Error& why) {
   if (wait == Wait::kWorker) cancel_running(why.code);
   if (transaction_ != nullptr) {
     transaction_->end(why);
-    if (wait != Wait::kWorker) entry_->note_memory(0);
+    if (wait == Wait::kWorker) return;
+    entry_->note_memory(0);
+    entry_->leave_tenant();
   } else if (state_ == State::kStreaming && (wait == Wait::kNothing || wait == Wait::kClient)) {
     statement_->end(why);
+    entry_->leave_tenant();
   }
 }
 
@@ -307,8 +314,25 @@ bool Session::is_idle(env::Duration now, env::Duration limit) const {
   return waits_for() != Wait::kClient || channel_.unsent_bytes() > 0;  // otherwise it resumes at once
 }
 
-uint64_t Session::bytes_held_idle(env::Duration now, env::Duration idle) const {
-  if (!is_idle(now, idle)) return 0;
+// The store has cancelled the pin, but can free its pages only when it is released.
+void Session::release_lost_pin() {
+  const graph::GraphView* view = transaction_ != nullptr           ? transaction_->view()
+                                 : statement_->result() != nullptr ? statement_->result()->view()
+                                                                   : nullptr;
+  if (view != nullptr && view->pin_cancelled() && !storage::is_damaged(view->version()))
+    end_work(graph::lost_pin(*view));
+}
+
+uint64_t Session::reclaimable_bytes(env::Duration now, const Tenant* tenant) const {
+  if (entry_ == nullptr) return 0;
+  if (tenant != nullptr) {
+    const Tenant* own = entry_->tenant();
+    if (!is_idle(now, kIdleUnderPressure) ||
+        (own != nullptr ? own->database() : Tenants::kSystem) != tenant->database())
+      return 0;
+  } else if (!is_idle(now, env::Duration(0))) {
+    return waits_for() == Wait::kWorker ? entry_->held_bytes() + entry_->query().bytes : 0;
+  }
   return transaction_ != nullptr ? transaction_->memory_bytes() : statement_->memory_bytes();
 }
 

@@ -1,5 +1,7 @@
 #include "server/statement/admission.h"
 
+#include <fmt/format.h>
+
 #include "server/statement/refusals.h"
 
 namespace graft::server {
@@ -50,6 +52,31 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
   if (audit == nullptr) return {};
   const std::optional<AuditEvent> event = audited_as(audit, &query);
   return event && is_change(*event) ? audit->check_writable() : Status();
+}
+
+Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
+  Tenant& tenant = setting.tenant();
+  if (setting.about_server == nullptr) {
+    const graph::DatabaseRecord& database = setting.database->record;
+    const graph::TenantLimits& limits = database.options.limits;
+    const std::shared_ptr<RunningTransaction> entry = statement->entry.lock();
+    const uint64_t most = limits.transactions.value_or(UINT64_MAX);
+    if (entry != nullptr && !entry->join_tenant(tenant, most)) {
+      return Error{ErrorCode::kOverloaded,
+                   fmt::format("The database '{0}' has reached its limit of {1} transactions on this member. Try again "
+                               "when one has ended, or raise it with ALTER DATABASE `{0}` SET OPTION "
+                               "maxConcurrentTransactions.",
+                               database.name, most)};
+    }
+    const env::Duration timeout = std::chrono::milliseconds(limits.timeout_ms.value_or(0));
+    if (timeout > env::Duration(0) && (statement->timeout == env::Duration(0) || timeout < statement->timeout)) {
+      statement->timeout = timeout;
+      statement->timeout_code = ErrorCode::kTimeout;
+      statement->timeout_setting = "the database's option transactionTimeout";
+    }
+  }
+  if (statement->memory == nullptr || statement->memory->move_to(&tenant.memory())) return {};
+  return statement->memory->refusal("parameters of this size, which can be sent in smaller batches");
 }
 
 Status admit_again(StatementSetting* setting, const Statement& statement, const cypher::PreparedQuery& query) {

@@ -28,6 +28,7 @@ class Canceller {
   std::optional<Error> error() const {
     MutexLock lock(mutex_);
     if (!why_) return std::nullopt;
+    if (*why_ == ErrorCode::kOutOfMemory) return Error{*why_, cypher::kEndedForMemory};
     return Error{*why_,
                  *why_ == ErrorCode::kTransactionTerminated ? kTerminatedMessage : "The statement was cancelled."};
   }

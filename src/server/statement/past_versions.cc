@@ -21,18 +21,17 @@ class PastBudget {
   PastBudget(const StatementSetting& setting, const Statement& statement, graph::TxId tx)
       : setting_(setting), statement_(statement), tx_(tx), begun_(setting.services->clock.monotonic()) {}
 
-  cypher::MemoryPool* pool() const { return setting_.services->limits.memory_pool; }
+  cypher::MemoryPool* pool() const { return setting_.memory_pool(); }
   Status charge(uint64_t bytes, cypher::MemoryShare* memory) const {
     if (auto cancelled = statement_.canceller->error()) return *std::move(cancelled);
     if (statement_.timeout > env::Duration(0) && setting_.services->clock.monotonic() - begun_ > statement_.timeout)
       return Error{statement_.timeout_code, "The query has reached its time limit while the past was being rebuilt."};
-    if (bytes > setting_.memory_budget_bytes()) {
-      return Error{
-          ErrorCode::kQueryMemory,
-          fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
-                      "query (query_memory_mb, or the database's queryMemory), also for a copy. Choose a later "
-                      "moment, raise the limit, or take the later commits back one by one with db.undo.",
-                      tx_, setting_.memory_budget_bytes() >> 20)};
+    if (const StatementSetting::MemoryLimit limit = setting_.memory_limit(); bytes > limit.bytes) {
+      return Error{ErrorCode::kQueryMemory,
+                   fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
+                               "query ({}), also for a copy. Choose a later moment, raise the limit, or take the later "
+                               "commits back one by one with db.undo.",
+                               tx_, limit.bytes >> 20, limit.setting)};
     }
     return memory->resize(bytes) ? Status() : memory->refusal("this state of the past");
   }
@@ -62,7 +61,7 @@ struct PastOwner {
 // One state of the past, and what has become of its nodes' labels.
 class PastVersion {
  public:
-  PastVersion(cypher::MemoryPool* pool, graph::TxId tx) : memory_(pool), trail_{tx} {}
+  PastVersion(cypher::MemoryPool* pool, graph::TxId tx) : pool_(*pool), memory_(pool), trail_{tx} {}
 
   static Result<std::shared_ptr<PastVersion>> make(const graph::GraphView& present, graph::TxId tx,
                                                    const PastBudget& budget) {
@@ -75,6 +74,13 @@ class PastVersion {
   }
 
   const graph::GraphView& view() const { return *view_; }
+  // Whether its database's pool, or that of all statements, is half full.
+  bool is_in_the_way() const {
+    const auto half_full = [](const cypher::MemoryPool* pool) {
+      return pool != nullptr && pool->used() > pool->limit() / 2;
+    };
+    return half_full(&pool_) || half_full(pool_.parent());
+  }
 
   // As of `present`, or of a newer version that another statement has brought.
   Result<std::shared_ptr<const graph::LaterLabels>> later_labels(const graph::GraphView& present,
@@ -97,6 +103,7 @@ class PastVersion {
   }
 
  private:
+  const cypher::MemoryPool& pool_;
   cypher::MemoryShare memory_;
   std::optional<graph::GraphView> view_;
   Mutex mutex_;
@@ -119,6 +126,7 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
   const PastBudget budget(setting, statement, tx);
   std::shared_ptr<PastVersion> past = find(key, clock.monotonic());
   if (past == nullptr) {
+    take_unused(clock.monotonic());
     GRAFT_TRY_ASSIGN(past, PastVersion::make(*view, tx, budget));
     keep({key, past, clock.monotonic()});
   }
@@ -147,10 +155,11 @@ void PastVersions::keep(Kept made) {
 std::vector<PastVersions::View> PastVersions::take_unused(env::Duration now) {
   MutexLock lock(mutex_);
   std::vector<View> unused;
-  const auto is_unused = [&](const Kept& kept) { return now - kKeptFor >= kept.used; };
-  for (const Kept& kept : kept_)
-    if (is_unused(kept)) unused.emplace_back(kept.past, &kept.past->view());
-  std::erase_if(kept_, is_unused);
+  std::erase_if(kept_, [&](const Kept& kept) {
+    if (now - kKeptFor < kept.used && !kept.past->is_in_the_way()) return false;
+    unused.emplace_back(kept.past, &kept.past->view());
+    return true;
+  });
   return unused;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // Versions of databases as they were (docs/history.md). Making one takes time in proportion to all that has changed
-// since, so they are kept for a while. Their pages count as memory of queries. Thread-safe.
+// since, so they are kept for a while. Their pages count as memory of their database's queries. Thread-safe.
 
 #include <memory>
 #include <vector>
@@ -23,7 +23,8 @@ class PastVersions {
   // The setting's database at its moment. present: bound to that database. On a worker, under the statement's limits.
   Result<View> at(const StatementSetting& setting, const Statement& statement, const storage::VersionRef& present);
 
-  // These return what is no longer kept, which may take long to free.
+  // These return what is no longer kept, which may take long to free. Unused are also those in a pool that is half
+  // full: running statements need the room more.
   std::vector<View> take_unused(env::Duration now);
   std::vector<View> close();  // nothing is kept from now on
 

@@ -30,13 +30,14 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
 
   Wait waits_for() const { return wait_; }
 
-  // Runs `work` on a worker, then `then(result)` on the io role. running: stops the work; may be null.
+  // Runs `work` on a worker, then `then(result)` on the io role. running: stops the work; may be null. Work that a
+  // client can make long goes through its Tenant instead, as the `runner`.
   template <class Work, class Then>
   void on_worker(std::shared_ptr<Canceller> running, Work work, Then then) {
     on_runner(worker_, std::move(running), std::move(work), std::move(then));
   }
-  template <class Work, class Then>
-  void on_runner(env::TaskRunner& runner, std::shared_ptr<Canceller> running, Work work, Then then);
+  template <class Runner, class Work, class Then>
+  void on_runner(Runner& runner, std::shared_ptr<Canceller> running, Work work, Then then);
 
   // Starts waiting for a replica callback, which may come on any role; `then(result)` follows on the io role.
   template <class T, class Then>
@@ -95,8 +96,8 @@ void RequestFlow::go_on(Action action) {
       [&] { out_of_memory(); });
 }
 
-template <class Work, class Then>
-void RequestFlow::on_runner(env::TaskRunner& runner, std::shared_ptr<Canceller> running, Work work, Then then) {
+template <class Runner, class Work, class Then>
+void RequestFlow::on_runner(Runner& runner, std::shared_ptr<Canceller> running, Work work, Then then) {
   const uint64_t number = begin_wait(Wait::kWorker, std::move(running));
   runner.post([self = shared_from_this(), number, work = std::move(work), then = std::move(then)]() mutable {
     auto result = with_memory_errors(work);

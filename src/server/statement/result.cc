@@ -125,11 +125,10 @@ Status StatementResult::run_write(const Statement& statement, graph::GraphTransa
 
 // In steps: most transactions are small.
 Status StatementResult::keep_account(uint64_t bytes, cypher::MemoryShare* held) const {
-  if (bytes > setting_.services->limits.memory_bytes) {
+  if (const StatementSetting::MemoryLimit limit = setting_.memory_limit(); bytes > limit.bytes) {
     return Error{ErrorCode::kQueryMemory,
-                 "The transaction needs more memory than its limit of " +
-                     std::to_string(setting_.services->limits.memory_bytes >> 20) +
-                     " MiB (query_memory_mb); split it, for instance with CALL { ... } IN TRANSACTIONS"};
+                 "The transaction needs more memory than its limit of " + std::to_string(limit.bytes >> 20) + " MiB (" +
+                     std::string(limit.setting) + "); split it, for instance with CALL { ... } IN TRANSACTIONS"};
   }
   if (held->resize(bytes)) return {};
   return held->refusal("this transaction");

@@ -29,7 +29,7 @@ class StatementResult {
       : setting_(std::move(setting)),
         prepared_(std::move(prepared)),
         canceller_(std::move(canceller)),
-        rows_(setting_.services->limits.memory_pool) {}
+        rows_(setting_.memory_pool()) {}
 
   // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
   // io role runs only reads that have always been short. It and the control role run them to completion, or return
@@ -82,6 +82,7 @@ class StatementResult {
   bool exhausted() const { return done() && rows_.rows() == 0; }
   bool had_rows() const { return had_rows_; }
   uint64_t memory_bytes() const;
+  const graph::GraphView* view() const { return view_.get(); }  // null: it has ended
   const graph::WriteCounters& counters() const { return counters_; }
   const std::optional<cypher::PlanDescription>& plan() const { return plan_; }  // of EXPLAIN or PROFILE
   const std::shared_ptr<Canceller>& canceller() const { return canceller_; }

@@ -20,8 +20,27 @@ Result<Prepared> charged(Prepared plan, cypher::MemoryPool* pool) {
 
 }  // namespace
 
-uint64_t StatementSetting::memory_budget_bytes() const {
-  return std::min(services->limits.memory_bytes, database->record.options.query_memory_bytes.value_or(UINT64_MAX));
+void StatementSetting::choose_tenant(bool is_about_server) {
+  about_server = nullptr;
+  if (!is_about_server) {
+    memory_pool()->set_limit(database->record.options.limits.memory_bytes.value_or(cypher::MemoryPool::kUnlimited));
+    return;
+  }
+  Tenants& tenants = *services->tenants;
+  about_server =
+      rights == nullptr || rights->is_administrator() ? &tenants.administration() : &tenants.of(Tenants::kSystem);
+}
+
+StatementSetting::MemoryLimit StatementSetting::memory_limit() const {
+  MemoryLimit lowest{services->limits.memory_bytes, "query_memory_mb"};
+  if (about_server != nullptr) return lowest;
+  const graph::DatabaseOptions& options = database->record.options;
+  for (const MemoryLimit& own :
+       {MemoryLimit{options.query_memory_bytes.value_or(UINT64_MAX), "the database's option queryMemory"},
+        MemoryLimit{options.limits.memory_bytes.value_or(UINT64_MAX), "the database's option totalQueryMemory"}}) {
+    if (own.bytes < lowest.bytes) lowest = own;
+  }
+  return lowest;
 }
 
 replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
@@ -47,7 +66,7 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role, env::Duration time) {
   cypher::QueryEngine& engine = setting.services->engine;
-  cypher::MemoryPool* const pool = setting.services->limits.memory_pool;
+  cypher::MemoryPool* const pool = setting.memory_pool();
   if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), pool);
   if (role == RunOn::kIo) return Prepared();
   if (role == RunOn::kControl) time = kTimeOnControl;
@@ -73,9 +92,15 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.timeout = shortened ? time : statement.timeout;
   options.timeout_code = shortened ? ErrorCode::kTimeout : statement.timeout_code;
   options.timers = services.timers;
-  options.processors = services.processors;
-  options.memory_budget_bytes = setting.memory_budget_bytes();
-  options.memory_pool = services.limits.memory_pool;
+  options.timeout_setting = statement.timeout_setting;
+  if (!services.processors.empty()) {
+    const uint64_t threads = setting.database->record.options.limits.threads.value_or(UINT64_MAX);
+    options.processors = services.processors[std::clamp<uint64_t>(threads, 1, services.processors.size()) - 1];
+  }
+  const StatementSetting::MemoryLimit memory = setting.memory_limit();
+  options.memory_budget_bytes = memory.bytes;
+  options.memory_setting = memory.setting;
+  options.memory_pool = setting.memory_pool();
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;
   options.imports = services.imports;

@@ -26,6 +26,7 @@
 #include "server/statement/running_copies.h"
 #include "server/statement/start_action.h"
 #include "server/statement/statement_sources.h"
+#include "server/statement/tenants.h"
 #include "server/statement/transaction_registry.h"
 
 namespace graft::backup {
@@ -43,7 +44,7 @@ using Prepared = std::shared_ptr<const cypher::PreparedQuery>;
 // Resource limits for a statement.
 struct StatementLimits {
   uint64_t memory_bytes = uint64_t{1} << 30;
-  cypher::MemoryPool* memory_pool = nullptr;   // all statements together; null: no limit
+  cypher::MemoryPool* request_pool = nullptr;  // for messages, until their database is known; null: no limit
   uint64_t change_bytes = uint64_t{64} << 20;  // maximum size of a transaction's changes: the replica's limit
   env::Duration transaction_timeout{0};        // 0: none
   env::Duration idle_timeout = std::chrono::minutes(10);  // without a request in between; 0: none
@@ -64,8 +65,10 @@ struct SharedServices {
   backup::Sessions* backups = nullptr;
   // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
   env::TaskRunner* control = nullptr;
-  env::TaskRunner* timers = nullptr;  // see ExecutionOptions
-  env::Processors* processors = nullptr;
+  env::TaskRunner* timers = nullptr;                   // see ExecutionOptions
+  std::vector<env::Processors*> processors = {};       // for loops of one thread, of two, and so on
+  const cypher::MemoryPool* process_memory = nullptr;  // null: no limit
+  std::shared_ptr<Tenants> tenants = std::make_shared<Tenants>(worker);
   std::shared_ptr<TransactionRegistry> transactions = std::make_shared<TransactionRegistry>();
   std::shared_ptr<ConnectionRegistry> connections = std::make_shared<ConnectionRegistry>();
   std::shared_ptr<UserRights> rights = std::make_shared<UserRights>();
@@ -98,7 +101,19 @@ struct StatementSetting {
   std::shared_ptr<const DatabaseChoice> database = DatabaseChoice::first();  // `rights` are those in it
   storage::VersionRef bound(const storage::VersionRef& version) const { return version.in(database->graph_root()); }
   std::shared_ptr<cypher::OtherMembers> other_members;
-  uint64_t memory_budget_bytes() const;  // of one statement
+  // Who is charged for the statement: its database, unless it is about the server.
+  Tenant* about_server = nullptr;
+  Tenant& tenant() const {
+    return about_server != nullptr ? *about_server : services->tenants->of(database->graph_root());
+  }
+  // Sets about_server, and gives the database's pool the limit that its record has now.
+  void choose_tenant(bool is_about_server);
+  cypher::MemoryPool* memory_pool() const { return &tenant().memory(); }
+  struct MemoryLimit {
+    uint64_t bytes = 0;
+    std::string_view setting;
+  };
+  MemoryLimit memory_limit() const;  // of one statement
   bool must_change_password() const {
     return password_expired || (rights != nullptr && impersonator.empty() && rights->password_change_required());
   }
@@ -119,8 +134,9 @@ struct Statement {
   env::Duration timeout{0};
   std::shared_ptr<Canceller> canceller = std::make_shared<Canceller>();
   ErrorCode timeout_code = ErrorCode::kTimeout;
+  std::string_view timeout_setting = {};                    // see ExecutionOptions
   std::shared_ptr<StatementSources> sources;                // null: the server's clock and random numbers
-  std::shared_ptr<const cypher::MemoryShare> memory;        // of text and parameters; null: they are small
+  std::shared_ptr<cypher::MemoryShare> memory;              // of text and parameters; null: they are small
   uint64_t transaction_number = 0;                          // in the TransactionRegistry
   std::weak_ptr<RunningTransaction> entry;                  // there
   mutable std::shared_ptr<cypher::LibraryEffects> effects;  // made by the first run in a transaction

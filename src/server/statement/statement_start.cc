@@ -8,6 +8,9 @@ namespace graft::server {
 
 using cypher::Effect;
 
+// Of a tenant's statements, and of all; beyond it, clients are asked to retry later.
+constexpr size_t kMaxWaitingForWorkers = 4096;
+
 // Handing a short statement to a worker and back costs more than running it, so the first attempt is on the io role.
 void StatementStart::start() {
   const std::shared_ptr<StatementStart> self = keep_alive();  // the client's callback may release it
@@ -59,12 +62,17 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
   PastVersions::View seen = visible_part(present(), setting_);
   if (prepared_ == nullptr) {
-    GRAFT_TRY_ASSIGN(const bool planned, plan(*seen, facts->role));
-    if (!planned) return {};
+    // Until the plan tells, the first words count: see begins_with_server_command.
+    setting_.choose_tenant(facts->role == RunOn::kControl);
+    const Result<bool> planned = plan(*seen, facts->role);
+    setting_.about_server = nullptr;
+    if (!planned.ok()) return planned.error();
+    if (!*planned) return {};
   }
   const cypher::Effects effects = prepared_->effects();
   GRAFT_TRY_ASSIGN(const std::string used, prepared_->used_database(started_.parameters));
   GRAFT_TRY(refuse_if(may_be_new(used), Refusal::kByRecords, follow_use(used, effects)));
+  setting_.choose_tenant(!effects.needs_graph());
   const DatabaseChoice& database = *setting_.database;
   if (database.system && effects.needs_graph()) {  // a transaction that may write has a fork of another database
     seen = std::make_shared<const graph::GraphView>(setting_.bound(seen->version()));
@@ -79,6 +87,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords,
                       admit(setting_, started_, *prepared_, request_.mode)));
+  GRAFT_TRY(admit_to_tenant(setting_, &started_));
   *view = std::move(seen);
   return {};
 }
@@ -160,9 +169,8 @@ void StatementStart::proceed(const Result<StartAction>& action) {
   if (!action.ok()) return started(action.error());
   if (*action == StartAction::kRun) return started({});
   if (auto cancelled = started_.canceller->error()) return started(*std::move(cancelled));
-  if (*action == StartAction::kMoveToControl && services_.control != nullptr)
-    return move_to(*services_.control, RunOn::kControl);
-  if (*action < StartAction::kAwaitBookmarks) return move_to(services_.worker, RunOn::kWorker);
+  if (*action == StartAction::kMoveToControl && services_.control != nullptr) return move_to(RunOn::kControl);
+  if (*action < StartAction::kAwaitBookmarks) return move_to(RunOn::kWorker);
 
   started_.canceller->detach();  // a run that has failed or not ended still holds its version
   result_ = nullptr;
@@ -184,11 +192,18 @@ void StatementStart::proceed(const Result<StartAction>& action) {
   }
 }
 
-void StatementStart::move_to(env::TaskRunner& runner, RunOn role) {
+void StatementStart::move_to(RunOn role) {
   const std::shared_ptr<StatementStart> self = keep_alive();
-  flow_.on_runner(
-      runner, started_.canceller, [self, role] { return self->attempt(role); },
-      [self](const Result<StartAction>& action) { self->proceed(action); });
+  const auto work = [self, role] { return self->attempt(role); };
+  const auto then = [self](const Result<StartAction>& action) { self->proceed(action); };
+  if (role == RunOn::kControl) return flow_.on_runner(*services_.control, started_.canceller, work, then);
+  Tenant& tenant = setting_.tenant();
+  const bool exempt = &tenant == &services_.tenants->administration();
+  if (tenant.backlog() + (exempt ? 0 : services_.worker.backlog()) > kMaxWaitingForWorkers) {
+    return started(
+        Error{ErrorCode::kOverloaded, "The server is overloaded: too many statements wait to be run. Try again."});
+  }
+  flow_.on_runner(tenant, started_.canceller, work, then);
 }
 
 // Until this member leads and has caught up. Fails if another member leads, or after a second without a leader.

@@ -91,7 +91,7 @@ class StatementStart {
   void describe(const Footing& footing, const graph::GraphView& view, StartFacts* facts);
   Result<bool> run(PastVersions::View view, const StartFacts& facts);
   Result<bool> read(PastVersions::View view, const StartFacts& facts);
-  void move_to(env::TaskRunner& runner, RunOn role);
+  void move_to(RunOn role);
 
   Statement& started_;
   const TransactionExtra& request_;

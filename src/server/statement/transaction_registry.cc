@@ -19,7 +19,21 @@ RunningTransaction::RunningTransaction(std::shared_ptr<TransactionRegistry> regi
       origin_(std::move(origin)),
       on_terminate_(std::move(on_terminate)) {}
 
-RunningTransaction::~RunningTransaction() { registry_->leave(number_); }
+RunningTransaction::~RunningTransaction() {
+  leave_tenant();
+  registry_->leave(number_);
+}
+
+bool RunningTransaction::join_tenant(Tenant& tenant, uint64_t most) {
+  if (tenant_.load() == &tenant) return true;
+  if (!tenant.add_transaction(most)) return false;
+  if (Tenant* former = tenant_.exchange(&tenant)) former->remove_transaction();
+  return true;
+}
+
+void RunningTransaction::leave_tenant() {
+  if (Tenant* former = tenant_.exchange(nullptr)) former->remove_transaction();
+}
 
 std::string RunningTransaction::name() const { return TransactionRegistry::name(database(), number_); }
 

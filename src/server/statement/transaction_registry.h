@@ -19,6 +19,7 @@
 #include "graph/history/commit_header.h"
 #include "graph/value/value.h"
 #include "server/statement/canceller.h"
+#include "server/statement/tenants.h"
 
 namespace graft::server {
 
@@ -47,6 +48,12 @@ class RunningTransaction {
   void note_database(const graph::DatabaseRecord& database, bool uses_graph);
   std::string database() const;
   std::optional<graph::DatabaseNo> used_graph() const;
+
+  // From its first statement on a graph until leave_tenant() or its end, it counts as one of the tenant's
+  // transactions. False: there are `most` others.
+  bool join_tenant(Tenant& tenant, uint64_t most);
+  void leave_tenant();
+  const Tenant* tenant() const { return tenant_.load(); }  // null: it does not count
 
   // That of its origin, unless tx.setMetaData has replaced it.
   graph::Map metadata() const;
@@ -88,6 +95,7 @@ class RunningTransaction {
   std::shared_ptr<Canceller> canceller_ ABSL_GUARDED_BY(mutex_);
   bool terminated_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<uint64_t> held_bytes_{0};
+  std::atomic<Tenant*> tenant_{nullptr};
 };
 
 class TransactionRegistry : public std::enable_shared_from_this<TransactionRegistry> {

@@ -67,6 +67,7 @@ class RepeatedBatch final : public replication::ClientWrite {
     return Outcome::kDone;
   }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
+  void post_run(env::TaskRunner&, env::Task run) override { setting_->tenant().post(std::move(run)); }
 
  private:
   const std::shared_ptr<const StatementSetting> setting_;

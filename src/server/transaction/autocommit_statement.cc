@@ -175,8 +175,9 @@ void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
     self->commit_batch(std::move(batch),
                        [self, rows, bytes, done = std::move(done)] { self->produce(rows, bytes, done); });
   };
-  flow_.on_worker(
-      statement_.canceller, [result = result_, rows, bytes] { return result->produce(rows, bytes); }, std::move(then));
+  flow_.on_runner(
+      setting_.tenant(), statement_.canceller, [result = result_, rows, bytes] { return result->produce(rows, bytes); },
+      std::move(then));
 }
 
 Error AutocommitStatement::abort_error(Error why) const {

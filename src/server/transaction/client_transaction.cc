@@ -32,7 +32,7 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
       extra_(std::move(extra)),
       limit_(server::time_limit(extra_.timeout, services_.limits.transaction_timeout)),
       linearizable_(extra_.mode == AccessMode::kWrite || extra_.database.find('@') != std::string::npos),
-      changes_(services_.limits.memory_pool),
+      changes_(nullptr),
       entries_(services_.audit) {}
 
 // ---- BEGIN ----
@@ -156,8 +156,9 @@ std::shared_ptr<StatementResult> ClientTransaction::result(int64_t number) const
 void ClientTransaction::produce(std::shared_ptr<StatementResult> result, size_t rows, size_t bytes,
                                 std::function<void(Status)> done) {
   set_idle(false);
-  flow_.on_worker(
-      result->canceller(), [self = shared_from_this(), result, rows, bytes] { return result->produce(rows, bytes); },
+  flow_.on_runner(
+      setting_.tenant(), result->canceller(),
+      [self = shared_from_this(), result, rows, bytes] { return result->produce(rows, bytes); },
       [self = shared_from_this(), done = std::move(done)](Status status) {
         const std::optional<Error> why = self->over();
         done(why ? Status(*why) : std::move(status));

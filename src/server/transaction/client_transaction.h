@@ -58,6 +58,8 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   std::optional<Error> over() const;
   uint64_t changes_bytes() const { return changes_.bytes(); }
   uint64_t memory_bytes() const;  // with its results
+  // Not while a worker has it. Null: it has ended.
+  const graph::GraphView* view() const { return over_ ? nullptr : &graph_->present(); }
 
  private:
   // Shared with the results: a worker may run one when the transaction is gone.

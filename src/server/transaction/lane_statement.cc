@@ -45,7 +45,7 @@ LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
       statement_(std::move(statement)),
       prepared_(std::move(prepared)),
       catalog_version_(catalog_version),
-      rows_(setting_->services->limits.memory_pool) {}
+      rows_(setting_->memory_pool()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
   return with_memory_errors([&] { return run_now(transaction, budget); });

@@ -23,6 +23,7 @@ class LaneStatement final : public replication::ClientWrite {
   replication::Author author() const override { return author_of(*setting_, *statement_); }
   graph::DatabaseNo database() const override { return setting_->database->number(); }
   replication::Requester requester() const override { return requester_of(*setting_, *statement_); }
+  void post_run(env::TaskRunner&, env::Task run) override { setting_->tenant().post(std::move(run)); }
 
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer take_rows() { return std::move(rows_); }

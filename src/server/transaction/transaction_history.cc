@@ -43,7 +43,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   if (with_budget && !changes_records_ && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
   const env::Duration on_lane = changes_records_ ? replication::kLaneTimeOfRecords : replication::kLaneTime;
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
-  cypher::MemoryShare held(setting_.services->limits.memory_pool);
+  cypher::MemoryShare held(setting_.memory_pool());
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));
   const graph::ActingFor acting(transaction, setting.limits());

@@ -17,7 +17,7 @@ class TransactionHistory final : public replication::ClientWrite {
   static constexpr env::Duration kLongest = std::chrono::seconds(1);  // limit on the first run's duration
 
   explicit TransactionHistory(StatementSetting setting)
-      : setting_(std::move(setting)), share_(setting_.services->limits.memory_pool) {}
+      : setting_(std::move(setting)), share_(setting_.memory_pool()) {}
 
   // A statement that is about to be answered. took: how long it has run so far.
   void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);

@@ -167,6 +167,9 @@ Status ClientTransaction::Step::run_write() {
   // Open results must not see this write.
   for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
   GRAFT_TRY(tx.graph_->unrecorded.record(tx.graph_->writer->graph(), *statement_));
+  // A change of users or databases leaves the charge for earlier changes where it is.
+  if ((setting_.about_server == nullptr || tx.changes_.bytes() == 0) && !tx.changes_.move_to(setting_.memory_pool()))
+    return tx.changes_.refusal("this transaction");
   return result_->run_write(*statement_, tx.graph_->writer->graph(), &tx.changes_);
 }
 
@@ -247,8 +250,8 @@ void ClientTransaction::Step::renew() {
     // A dropped database would read as empty in the new version.
     if (status.ok()) status = graph::check_online(tx.database().record);
     if (!status.ok() || tx.over()) return self->started(status);
-    self->flow_.on_worker(
-        self->statement_->canceller,
+    self->flow_.on_runner(
+        self->setting_.tenant(), self->statement_->canceller,
         [self, writer = std::move(fresh).value()]() mutable { return self->run_renewed(std::move(writer)); },
         [self](const Result<StartAction>& action) { self->proceed(action); });
   };

@@ -67,7 +67,9 @@ class Show final : public Operator {
         break;
       case ShowKind::kProcedures: rows_ = show_procedures(context()); break;
       case ShowKind::kFunctions: rows_ = show_functions(context()); break;
-      case ShowKind::kDatabases: rows_ = show_databases(context(), command, wanted_names()); return;
+      case ShowKind::kDatabases:
+        rows_ = show_databases(context(), command, wanted_names(), yields("currentSize") || yields("sizeOnDisk"));
+        return;
       case ShowKind::kAliases: rows_ = show_aliases(context(), wanted_names()); return;
       case ShowKind::kTransactions:
       case ShowKind::kTerminateTransactions:
@@ -75,6 +77,10 @@ class Show final : public Operator {
       default: rows_ = show_access(context(), command, wanted_names()); return;
     }
     std::erase_if(rows_, [&](const Map& row) { return !passes_filter(command, row); });
+  }
+
+  bool yields(std::string_view column) const {
+    return std::ranges::any_of(show_.fields, [&](const auto& field) { return field.first == column; });
   }
 
   void require_shown(graph::PrivilegeAction action, const std::string& what) {

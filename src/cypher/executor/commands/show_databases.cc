@@ -6,6 +6,7 @@
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/database_options.h"
 #include "graph/history/history_table.h"
+#include "graph/pages/layout.h"
 
 namespace graft::cypher {
 
@@ -48,6 +49,31 @@ Map database_row(const graph::GraphView& view, const DatabaseRecord& database, L
   };
 }
 
+void add_usage(QueryContext& context, graph::DatabaseNo database, bool with_sizes, Map* row) {
+  const auto add = [&](const char* column, uint64_t number) {
+    row->emplace_back(column, Value::integer(static_cast<int64_t>(number)));
+  };
+  if (ServerInformation* server = context.options().server) {
+    const ServerInformation::Usage usage = server->usage(database);
+    add("usedMemory", usage.memory_bytes);
+    add("currentTransactions", usage.transactions);
+  }
+  if (!with_sizes) return;
+  const storage::PageReader pages = context.view().version().reader_of(database);
+  // As the guard of maxSize counts: the graph and its names, without history and staged parts.
+  uint64_t counted = pages.page(graph::kMetaTable, graph::kCatalogPage).size() +
+                     pages.page(graph::kMetaTable, graph::kLabelSetsPage).size();
+  uint64_t all = 0;
+  for (const storage::TableId table : pages.tables()) {
+    context.check();
+    const uint64_t bytes = pages.table_bytes(table);
+    all += bytes;
+    if (table >> graph::kGenerationShift != 0) counted += bytes;
+  }
+  add("currentSize", counted);
+  add("sizeOnDisk", all);
+}
+
 // With `system`.
 std::vector<DatabaseRecord> databases_named(const graph::GraphView& view, const std::vector<std::string>& names) {
   std::vector<DatabaseRecord> databases;
@@ -61,7 +87,8 @@ std::vector<DatabaseRecord> databases_named(const graph::GraphView& view, const 
 
 }  // namespace
 
-std::vector<Map> show_databases(QueryContext& context, const ShowCommand& command, std::vector<std::string> names) {
+std::vector<Map> show_databases(QueryContext& context, const ShowCommand& command, std::vector<std::string> names,
+                                bool with_sizes) {
   context.refuse_briefly();  // there may be many
   const graph::AccessRights* rights = context.options().procedure_context.rights;
   const std::string home = rights == nullptr ? std::string(graph::kDefaultDatabase) : rights->home_database();
@@ -75,8 +102,10 @@ std::vector<Map> show_databases(QueryContext& context, const ShowCommand& comman
   std::vector<Map> rows;
   for (const DatabaseRecord& database : databases_named(context.view(), names)) {
     context.tick();
-    if (rights == nullptr || database.name == graph::kSystemDatabase || rights->may_know_of(database.name))
-      rows.push_back(database_row(context.view(), database, aliases[database.name], database.name == home));
+    const bool system = database.name == graph::kSystemDatabase;
+    if (rights != nullptr && !system && !rights->may_know_of(database.name)) continue;
+    rows.push_back(database_row(context.view(), database, aliases[database.name], database.name == home));
+    if (!system) add_usage(context, database.number, with_sizes, &rows.back());
   }
   return rows;
 }

@@ -1,0 +1,89 @@
+#include "env/memory_pool.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/check.h"
+
+namespace graft::env {
+
+bool MemoryPool::admits(uint64_t used, uint64_t of_asker) const {
+  const uint64_t most = limit();
+  if (used <= most) return true;
+  return of_asker <= most / kSmallHolderParts && (parent_ == nullptr || used <= most + most / kReserveParts);
+}
+
+bool MemoryPool::take(uint64_t bytes, const MemoryPool** refuser) {
+  uint64_t own = 0;
+  for (MemoryPool* pool = this; pool != nullptr; pool = pool->parent_) {
+    const uint64_t used = pool->used_.fetch_add(bytes, std::memory_order_relaxed) + bytes;
+    if (pool == this) own = used;
+    if (pool->admits(used, own)) continue;
+    for (MemoryPool* charged = this; charged != pool->parent_; charged = charged->parent_)
+      charged->used_.fetch_sub(bytes, std::memory_order_relaxed);
+    pool->has_refused_.store(true, std::memory_order_relaxed);
+    for (MemoryPool* above = this; above != nullptr; above = above->parent_)
+      above->refusals_.fetch_add(1, std::memory_order_relaxed);
+    if (refuser != nullptr) *refuser = pool;
+    return false;
+  }
+  return true;
+}
+
+void MemoryPool::force(uint64_t bytes) {
+  for (MemoryPool* pool = this; pool != nullptr; pool = pool->parent_)
+    pool->used_.fetch_add(bytes, std::memory_order_relaxed);
+}
+
+void MemoryPool::give_back(uint64_t bytes) {
+  if (bytes == 0) return;
+  for (MemoryPool* pool = this; pool != nullptr; pool = pool->parent_) {
+    const uint64_t before = pool->used_.fetch_sub(bytes, std::memory_order_relaxed);
+    GRAFT_CHECK(before >= bytes);
+  }
+}
+
+void MemoryPool::set_limit(uint64_t bytes) {
+  if (limit() != bytes) limit_.store(bytes, std::memory_order_relaxed);
+}
+
+uint64_t MemoryPool::lowest_limit() const {
+  return parent_ == nullptr ? limit() : std::min(limit(), parent_->lowest_limit());
+}
+
+Error MemoryPool::refusal(std::string_view what) const {
+  return {ErrorCode::kOutOfMemory,
+          fmt::format("{} need more memory than their limit of {} MiB ({}): there is not enough for {}. {}",
+                      wording_.holders, limit() >> 20, wording_.setting, what, wording_.remedy)};
+}
+
+bool MemoryShare::resize(uint64_t bytes) {
+  if (pool_ != nullptr && bytes > bytes_) {
+    if (!pool_->take(bytes - bytes_, &refuser_)) return false;
+    bytes_ = bytes;
+  }
+  force(bytes);
+  return true;
+}
+
+void MemoryShare::force(uint64_t bytes) {
+  if (pool_ != nullptr && bytes > bytes_) pool_->force(bytes - bytes_);
+  if (pool_ != nullptr && bytes < bytes_) pool_->give_back(bytes_ - bytes);
+  bytes_ = bytes;
+}
+
+// It leaves first, or the pools above both would count it twice.
+bool MemoryShare::move_to(MemoryPool* pool) {
+  if (pool == pool_) return true;
+  const uint64_t bytes = bytes_;
+  force(0);
+  MemoryPool* const former = pool_;
+  pool_ = pool;
+  if (resize(bytes)) return true;
+  pool_ = former;
+  force(bytes);
+  return false;
+}
+
+}  // namespace graft::env

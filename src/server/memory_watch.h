@@ -1,0 +1,40 @@
+#pragma once
+
+// Charges the budget for what the process holds beyond all charges, and takes the first steps under pressure
+// (ADR 0026). Watch role.
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "env/task_runner.h"
+#include "replication/members/memory_budget.h"
+
+namespace graft::server {
+
+class MemoryWatch {
+ public:
+  struct Services {
+    replication::MemoryBudget& budget;
+    env::TaskRunner& watch;
+    env::TaskRunner& worker;  // frees memory, which may take long
+    // The process's memory without mapped files. Null: only charges count, as in the simulator.
+    std::function<uint64_t()> anonymous_bytes;
+    std::function<void()> drop_caches;
+  };
+  // Destroy it after both roles have stopped.
+  explicit MemoryWatch(Services services) : services_(std::move(services)), uncharged_(&services_.budget.other) {}
+
+  void start();  // any thread
+
+ private:
+  void look();
+
+  const Services services_;
+  env::MemoryShare uncharged_;
+  bool was_tight_ = false;
+  std::atomic<bool> freeing_{false};
+};
+
+}  // namespace graft::server
