@@ -141,6 +141,9 @@ Status Server::start(replication::ReplicaOptions options) {
   if (!config_.import_directory.empty()) services.imports = &imports_;
   GRAFT_TRY_ASSIGN(import_hosts_.allowed, env::AllowedHosts::parse(config_.import_hosts));
   if (!import_hosts_.allowed.empty()) services.import_hosts = &import_hosts_;
+  if (!config_.temp_directory.empty()) GRAFT_TRY(doors_.files.create_directories(config_.temp_directory));
+  spill_.remove_leftovers();
+  if (config_.temp_limit_mb > 0) services.spill = &spill_;
   const std::unique_ptr<env::TlsFiles> tls = tls_files(config_);
   const MetricSources metrics{*replica_,
                               *engine_,
@@ -149,7 +152,8 @@ Status Server::start(replication::ReplicaOptions options) {
                               options.metrics,
                               services.metrics,
                               [this] { return bolt_->connections(); },
-                              certificates_};
+                              certificates_,
+                              spill_};
   const Site& site = site_.emplace(Site::Sources{config_, *replica_, metrics}, Page(doors_.files, config_.web));
   GRAFT_TRY_ASSIGN(bolt_, BoltServer::start(session_services(services, session_options(authenticator)), doors_.bolt,
                                             {config_.host, config_.bolt_port}, tls.get()));

@@ -14,6 +14,7 @@
 #include "backup/schedule.h"
 #include "backup/sessions.h"
 #include "cypher/query.h"
+#include "cypher/runtime/spill_space.h"
 #include "env/downloader.h"
 #include "env/file_loader.h"
 #include "env/processors.h"
@@ -130,6 +131,10 @@ class Server {
                                     {},
                                     uint64_t{config_.import_download_mb} << 20,
                                     std::chrono::seconds(config_.import_download_timeout_s)};
+  cypher::SpillSpace spill_{
+      doors_.files,
+      {config_.temp_directory.empty() ? config_.directory + "/temp" : config_.temp_directory,
+       uint64_t{config_.temp_limit_mb} << 20, config_.test_spill_rows, &doors_.disk, &roles_.worker}};
   CertificateWatch certificates_{config_, doors_.clock};
   std::optional<Information> information_;
   std::unique_ptr<replication::Replica> replica_;

@@ -20,7 +20,8 @@ DEADLINE_SECONDS = 100
 def server(tmp_path_factory):
     directory = tmp_path_factory.mktemp("statements")
     (directory / "import").mkdir()
-    with Server.standalone(directory, import_directory=str(directory / "import"), query_memory_mb=64) as s:
+    limits = {"query_memory_mb": 64, "temp_limit_mb": 0}  # nothing spills, so that all growth meets the limit
+    with Server.standalone(directory, import_directory=str(directory / "import"), **limits) as s:
         yield s.wait_serving()
 
 

@@ -56,7 +56,8 @@ def main(pattern=""):
         print("skipped: GRAFT_TCK does not name the folder of the openCypher TCK; see tests/README.md")
         return 1 if os.environ.get("GRAFT_NO_SKIPS") else 0
     kit, counts = pathlib.Path(os.environ["GRAFT_TCK"]), collections.Counter()
-    with Server.standalone(test_procedures=True) as server:
+    spill_rows = int(os.environ.get("GRAFT_SPILL_ROWS", "0"))
+    with Server.standalone(test_procedures=True, test_spill_rows=spill_rows) as server:
         for outcome, name, reason in run_kit(server.wait_serving(), kit, pattern):
             counts[outcome] += 1
             if reason:

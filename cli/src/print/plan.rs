@@ -2,12 +2,13 @@
 
 use crate::bolt::value::Value;
 
-const ARGUMENTS: [(&str, &str); 5] = [
+const ARGUMENTS: [(&str, &str); 6] = [
     ("Details", "details"),
     ("EstimatedRows", "estimated rows"),
     ("Rows", "rows"),
     ("DbHits", "db hits"),
     ("Time", "time ns"),
+    ("SpilledBytes", "spilled bytes"),
 ];
 
 /// Columns and rows, without empty columns. None if the summary has no plan.

@@ -1,10 +1,12 @@
 // collect. A list that grows for each of many groups would spend its time in the allocator. So values are appended to
-// one log, which is sorted by group (a counting sort) before they move into their lists.
+// one log, which is sorted by group (a counting sort) before they move into their lists. When memory is short,
+// the lists so far become a run on disk, and finish() puts the pieces of a list together.
 
 #include <algorithm>
 #include <numeric>
 
 #include "cypher/executor/aggregate_states.h"
+#include "cypher/executor/sorted_runs.h"
 #include "cypher/expression/batch.h"
 #include "cypher/functions/operators.h"
 #include "cypher/runtime/held_values.h"
@@ -33,6 +35,38 @@ class ListStates final : public AggregateStates {
   }
 
   graph::Value finish(uint32_t group) override {
+    if (runs_ == nullptr) return make_list(take_list(group));
+    graph::List list = spilled_items(group), last = take_list(group);
+    std::ranges::move(last, std::back_inserter(list));
+    if (group + 1 == groups_) runs_ = nullptr;
+    return make_list(std::move(list));
+  }
+
+  // One list has to fit anyway, and very short ones take little beside their groups.
+  void spill() override {
+    if (groups_ < 2 || held_values_ < size_t{2} * groups_) return;
+    if (runs_ == nullptr) runs_ = std::make_unique<SortedRuns>(context_, std::vector<SortedRuns::Key>(1));
+    runs_->begin_run();
+    Column number, piece;
+    const ColumnRefs columns = {&number, &piece};
+    for (uint32_t group = 0; group < groups_; ++group) {
+      graph::List list = take_list(group);
+      if (list.empty()) continue;
+      number.set(0, graph::Value::integer(group));
+      piece.set(0, graph::Value::list(std::move(list)));
+      runs_->add(columns, identity_rows(1));
+    }
+    held_.clear();
+  }
+
+  void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
+
+ private:
+  // With more, lists that grow take less memory than the log, and are seldom allocated.
+  static constexpr size_t kLoggedPerGroup = 16, kMaxLogged = size_t{1} << 30;
+
+  // Of what is in memory; for all groups, in their order.
+  graph::List take_list(uint32_t group) {
     if (!log_groups_.empty()) sort_log();
     graph::List list = group < lists_.size() ? std::move(lists_[group]) : graph::List();
     if (!order_.empty()) move_from_log(group, &list);
@@ -47,14 +81,22 @@ class ListStates final : public AggregateStates {
     context_.release(share);
     charged_ -= share;
     held_values_ -= list.size();
-    return make_list(std::move(list));
+    return list;
   }
 
-  void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
-
- private:
-  // With more, lists that grow take less memory than the log, and are seldom allocated.
-  static constexpr size_t kLoggedPerGroup = 16, kMaxLogged = size_t{1} << 30;
+  graph::List spilled_items(uint32_t group) {
+    if (group == 0) pieces_ = runs_->next();
+    graph::List list;
+    while (pieces_ != nullptr && pieces_->columns[0].words()[next_piece_] == group) {
+      const std::span<const graph::Value> items = pieces_->columns[1].values()[next_piece_].items();
+      context_.room_for((list.size() + items.size()) * sizeof(graph::Value));
+      list.insert(list.end(), items.begin(), items.end());
+      if (++next_piece_ < pieces_->size) continue;
+      pieces_ = runs_->next();
+      next_piece_ = 0;
+    }
+    return list;
+  }
 
   void add_chosen(const AggregatedRows& rows) {
     QueryContext::tick();
@@ -120,6 +162,9 @@ class ListStates final : public AggregateStates {
   std::vector<uint32_t> rows_;          // chosen from those that are being added
   HeldValues held_;
   size_t charged_ = 0, held_values_ = 0;
+  std::unique_ptr<SortedRuns> runs_;  // rows of a group's number and a piece of its list; null: none
+  const SpillRows* pieces_ = nullptr;
+  uint32_t next_piece_ = 0;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/pair_set.h"
 #include "cypher/expression/batch.h"
@@ -130,6 +131,19 @@ class FirstRows {
     return {kept, rows.groups == nullptr ? nullptr : groups_.data(), nullptr, columns_};
   }
 
+  // The rows that would be first ones, but for repeats among them. Nothing is added. Valid until the next call.
+  std::span<const uint32_t> unseen(const AggregatedRows& rows) {
+    numbers_.resize(rows.count);
+    values_.find(rows.arguments.first(1), rows.count, numbers_.data());
+    rows_.clear();
+    for (uint32_t i = 0; i < rows.count; ++i) {
+      const bool seen =
+          numbers_[i] != GroupTable::kNone && (rows.groups == nullptr || pairs_.contains(rows.groups[i], numbers_[i]));
+      if (!seen && !rows.arguments[0].is_null(i)) rows_.push_back(i);
+    }
+    return rows_;
+  }
+
  private:
   void mark_new(const AggregatedRows& rows, std::span<const uint32_t> numbers) {
     is_new_.resize(rows.count);
@@ -153,22 +167,38 @@ class FirstRows {
   std::vector<Column> columns_;
 };
 
-// Passes on the first row of each group and value.
+// Passes on the first row of each group and value. Once memory is short, new pairs wait on disk until the end.
 class DistinctStates final : public AggregateStates {
  public:
   DistinctStates(QueryContext& context, std::unique_ptr<AggregateStates> states)
-      : first_(context), states_(std::move(states)) {}
+      : context_(context), first_(std::make_unique<FirstRows>(context)), states_(std::move(states)) {}
   size_t bytes_per_group() const override { return states_->bytes_per_group(); }
   void grow(uint32_t groups) override { states_->grow(groups); }
-  void add(const AggregatedRows& rows) override { add_numbered(rows, first_.number(rows.arguments[0], rows.count)); }
-  Value finish(uint32_t group) override { return states_->finish(group); }
-  DistinctCounts distinct_counts() const override { return first_.counts(); }
-  void reserve_distinct(size_t values) override { first_.values().reserve(values); }
+  void add(const AggregatedRows& rows) override {
+    if (!is_full_) return add_numbered(rows, first_->number(rows.arguments[0], rows.count));
+    group_columns_ = rows.groups == nullptr ? 0 : 1;
+    if (overflow_ == nullptr) overflow_ = std::make_unique<GroupOverflow>(context_, group_columns_ + 1);
+    SpillRows waiting{std::vector<Column>(group_columns_), rows.count};
+    if (rows.groups != nullptr)
+      std::copy_n(rows.groups, rows.count, waiting.columns[0].set_words(Column::Form::kIntegers, rows.count));
+    waiting.columns.insert(waiting.columns.end(), rows.arguments.begin(), rows.arguments.end());
+    overflow_->add(&waiting, first_->unseen(rows));
+  }
+  Value finish(uint32_t group) override {
+    if (overflow_ != nullptr) add_overflow();
+    return states_->finish(group);
+  }
+  void spill() override {
+    is_full_ = true;
+    states_->spill();
+  }
+  DistinctCounts distinct_counts() const override { return first_->counts(); }
+  void reserve_distinct(size_t values) override { first_->values().reserve(values); }
   void merge_into(AggregateStates&, const uint32_t*) override { GRAFT_CHECK(false); }  // morsels keep their rows
 
   // values: by the numbers that are kept with the rows.
   void add_morsel(KeptRows& kept, const Column& values, const uint32_t* groups) {
-    const std::span<const uint32_t> own_numbers = first_.number(values, values.size());
+    const std::span<const uint32_t> own_numbers = first_->number(values, values.size());
     kept.replay(groups, [&](const AggregatedRows& rows, std::span<uint32_t> numbers) {
       for (uint32_t& number : numbers) number = own_numbers[number];
       add_numbered(rows, numbers);
@@ -177,10 +207,31 @@ class DistinctStates final : public AggregateStates {
 
  private:
   void add_numbered(const AggregatedRows& rows, std::span<uint32_t> numbers) {
-    if (const AggregatedRows first = first_.choose(rows, numbers); first.count > 0) states_->add(first);
+    if (const AggregatedRows first = first_->choose(rows, numbers); first.count > 0) states_->add(first);
   }
 
-  FirstRows first_;
+  void add_overflow() {
+    const std::unique_ptr<GroupOverflow> overflow = std::move(overflow_);
+    first_ = nullptr;
+    overflow->reduce(nullptr);
+    SpillGauge gauge(context_);
+    std::vector<uint32_t> groups;
+    while (const SpillRows* rows = overflow->next()) {
+      groups.resize(group_columns_ * rows->size);
+      for (size_t i = 0; i < groups.size(); ++i) groups[i] = static_cast<uint32_t>(rows->columns[0].words()[i]);
+      states_->add({rows->size, groups.empty() ? nullptr : groups.data(), nullptr,
+                    std::span(rows->columns).first(rows->columns.size() - 1).subspan(group_columns_)});
+      if (!gauge.is_full(rows->size)) continue;
+      states_->spill();
+      gauge.reset(context_.memory_used());
+    }
+  }
+
+  QueryContext& context_;
+  std::unique_ptr<FirstRows> first_;
+  bool is_full_ = false;
+  std::unique_ptr<GroupOverflow> overflow_;  // rows of the group, if there are several, and the arguments
+  size_t group_columns_ = 0;
   std::unique_ptr<AggregateStates> states_;
 };
 

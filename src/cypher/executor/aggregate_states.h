@@ -41,6 +41,8 @@ class AggregateStates {
   virtual void grow(uint32_t groups) = 0;
   virtual void add(const AggregatedRows& rows) = 0;
   virtual graph::Value finish(uint32_t group) = 0;  // after all add(), once for each group, in their order
+  // Memory is short: states that grow with their rows go on with less of it, if they can. Not those of a morsel.
+  virtual void spill() {}
 
   virtual DistinctCounts distinct_counts() const { return {}; }
   virtual void reserve_distinct(size_t /*values*/) {}

@@ -47,6 +47,7 @@ void Executor::add_counters(const std::vector<OperatorCounters>& more) {
   for (size_t i = 0; i < more.size(); ++i) {
     counters_[i].rows += more[i].rows;
     counters_[i].hits += more[i].hits;
+    counters_[i].spilled_bytes += more[i].spilled_bytes;
     counters_[i].time += more[i].time;
   }
 }

@@ -17,6 +17,7 @@ namespace graft::cypher {
 struct OperatorCounters {
   uint64_t rows = 0;
   uint64_t hits = 0;
+  uint64_t spilled_bytes = 0;
   env::Duration time{0};  // its own, added up over all threads
 };
 
@@ -50,6 +51,7 @@ class Executor final : public SubqueryFactory {
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
   env::Duration timed_{0};                          // the sum of the operators' times on this thread
+  uint64_t spilled_ = 0;                            // the same of their spilled bytes
   std::unique_ptr<graph::GraphView> helpers_view_;  // a restricted view serves one thread
   std::optional<QueryContext> own_context_;
   QueryContext& context_;
@@ -60,27 +62,35 @@ class Executor final : public SubqueryFactory {
   Batch argument_;
 };
 
-// For PROFILE: counts its lifetime for an operator, without that of the timers within it.
+// For PROFILE: counts its lifetime and what is spilled in it for an operator, without the share of the timers within
+// it.
 class OperatorTimer {
  public:
   OperatorTimer(Executor& executor, const PlanNode& plan) : executor_(executor), plan_(plan) {
-    if (executor.profiling()) untimed_before_ = untimed();
+    if (!executor.profiling()) return;
+    untimed_before_ = untimed();
+    uncounted_before_ = uncounted_bytes();
   }
   ~OperatorTimer() {
     if (!executor_.profiling()) return;
     const env::Duration own = untimed() - untimed_before_;
     executor_.counters(plan_).time += own;
     executor_.timed_ += own;
+    const uint64_t spilled = uncounted_bytes() - uncounted_before_;
+    executor_.counters(plan_).spilled_bytes += spilled;
+    executor_.spilled_ += spilled;
   }
   OperatorTimer(const OperatorTimer&) = delete;
   OperatorTimer& operator=(const OperatorTimer&) = delete;
 
  private:
   env::Duration untimed() const { return executor_.context().monotonic() - executor_.timed_; }
+  uint64_t uncounted_bytes() const { return executor_.context().spilled_bytes() - executor_.spilled_; }
 
   Executor& executor_;
   const PlanNode& plan_;
   env::Duration untimed_before_{0};
+  uint64_t uncounted_before_ = 0;
 };
 
 }  // namespace graft::cypher

@@ -95,6 +95,13 @@ void hash_rows(GroupTable::Keys keys, uint32_t first, uint32_t count, uint64_t* 
 
 }  // namespace
 
+void GroupTable::hash(Keys keys, uint32_t count, uint64_t* hashes) { hash_rows(keys, 0, count, hashes); }
+
+void GroupTable::release() {
+  entries_ = std::vector<Entry>();
+  clear();
+}
+
 void GroupTable::clear() {
   // A table that is used again mostly gets as many groups again.
   if (entries_.size() > 16 * size_t{size_} + 64) entries_ = std::vector<Entry>();

@@ -18,7 +18,9 @@ class GroupTable {
   using Outline = std::pair<uint64_t, uint64_t>;  // the first and last bytes of a string
 
   explicit GroupTable(QueryContext& context) : memory_(context) {}
+  static void hash(Keys keys, uint32_t count, uint64_t* hashes);  // the same for equivalent tuples
   void clear();
+  void release();  // clears, and keeps no memory for the next use
   // groups[i] := the number of row i's tuple. Each column has `count` rows.
   void find_or_add(Keys keys, uint32_t count, uint32_t* groups);
   void find(Keys keys, uint32_t count, uint32_t* groups) const;  // kNone: absent. Several threads may call it at once

@@ -101,6 +101,9 @@ void JoinTable::add(GroupTable::Keys keys, uint32_t count) {
   if (hashed_.size() == 0 && keys.size() == 1 && keys[0].form() == Column::Form::kIntegers) {
     integers_memory_.charge(count * sizeof(int64_t));
     integers_.insert(integers_.end(), keys[0].words(), keys[0].words() + count);
+    const auto [lowest, highest] = std::ranges::minmax(std::span(integers_).last(count));
+    lowest_ = std::min(lowest_, lowest);
+    highest_ = std::max(highest_, highest);
     return;
   }
   empty_integers();
@@ -132,12 +135,32 @@ void JoinTable::empty_integers() {
   integers_memory_.reset();
 }
 
+// 0: they lie too far apart.
+uint64_t JoinTable::range_of_integers() const {
+  const uint64_t distance = static_cast<uint64_t>(highest_) - static_cast<uint64_t>(lowest_);
+  return distance < std::min<uint64_t>(kMaxRangePerRow * integers_.size(), INT32_MAX) ? distance + 1 : 0;
+}
+
+size_t JoinTable::bytes_to_finish() const {
+  constexpr size_t kHashedBytesPerKey = 64;
+  if (integers_.empty()) return (hashed_.size() + rows_.groups().size()) * sizeof(uint32_t);
+  const uint64_t range = range_of_integers();
+  return range == 0 ? integers_.size() * kHashedBytesPerKey : (range + 2 * integers_.size()) * sizeof(uint32_t);
+}
+
+std::vector<Column> JoinTable::keys_of(uint32_t first, uint32_t count) const {
+  std::vector<Column> keys(integers_.empty() ? hashed_.keys().size() : 1);
+  for (size_t k = 0; k < keys.size(); ++k) {
+    if (integers_.empty()) keys[k].append(hashed_.keys()[k], std::span(rows_.groups()).subspan(first, count), 0);
+    else std::copy_n(&integers_[first], count, keys[k].set_words(Column::Form::kIntegers, count));
+  }
+  return keys;
+}
+
 void JoinTable::finish(bool with_members) {
   if (!integers_.empty()) {
-    const auto [least, greatest] = std::ranges::minmax(integers_);
-    least_ = static_cast<uint64_t>(least);
-    const uint64_t distance = static_cast<uint64_t>(greatest) - least_;
-    if (distance < std::min<uint64_t>(kMaxRangePerRow * integers_.size(), INT32_MAX)) range_ = distance + 1;
+    least_ = static_cast<uint64_t>(lowest_);
+    range_ = range_of_integers();
     empty_integers();
   }
   rows_.index(group_count(), with_members);

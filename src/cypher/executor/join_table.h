@@ -54,6 +54,9 @@ class JoinTable {
   explicit JoinTable(QueryContext& context) : hashed_(context), rows_(context), integers_memory_(context) {}
 
   void add(GroupTable::Keys keys, uint32_t count);  // as JoinKeys gives them
+  // Before finish(): the memory that it will take, and the keys of rows that were added.
+  size_t bytes_to_finish() const;
+  std::vector<Column> keys_of(uint32_t first, uint32_t count) const;
   void finish(bool with_members);
 
   // After finish(), for any number of threads:
@@ -64,12 +67,14 @@ class JoinTable {
  private:
   void add_hashed(GroupTable::Keys keys, uint32_t count);
   void empty_integers();
+  uint64_t range_of_integers() const;
   uint32_t group_of_integer(uint64_t word) const;
   uint32_t group_of_value(const graph::Value& value) const;
 
   GroupTable hashed_;
   GroupedRows rows_;
-  std::vector<int64_t> integers_;  // the keys so far, as long as nothing else has come
+  std::vector<int64_t> integers_;                     // the keys so far, as long as nothing else has come
+  int64_t lowest_ = INT64_MAX, highest_ = INT64_MIN;  // of them
   MemoryAccount integers_memory_;
   uint64_t least_ = 0, range_ = 0;  // range_ > 0: a key's group is its distance from least_
   std::vector<uint32_t> groups_;

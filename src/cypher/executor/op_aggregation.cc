@@ -1,11 +1,13 @@
 // EagerAggregation, and Distinct as an aggregation without functions: groups in a hash table, states in arrays by
-// group.
+// group. When memory is short, the table takes no more keys: its groups came first, and are returned before those of
+// the overflow.
 
 #include <algorithm>
 #include <numeric>
 
 #include "cypher/executor/aggregate_states.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/pipeline_breaker.h"
@@ -14,7 +16,7 @@ namespace graft::cypher {
 
 namespace {
 
-class AggregationOperator final : public PipelineBreaker {
+class AggregationOperator final : public PipelineBreaker, private GroupOverflow::Reducer {
  public:
   AggregationOperator(Executor& executor, const PlanNode& plan, std::span<const SlotExpr> grouping,
                       std::span<const SlotExpr> aggregations, Slot weight)
@@ -25,16 +27,15 @@ class AggregationOperator final : public PipelineBreaker {
         table_(context()),
         portions_(context()),
         weight_(weight) {
-    std::vector<Slot> own;
     for (const SlotExpr& item : grouping) {
       grouping_.emplace_back(item.slot, compile_expression(item.expression));
-      own.push_back(item.slot);
+      own_.push_back(item.slot);
     }
     for (const SlotExpr& item : aggregations) {
       aggregations_.push_back(compile_aggregation(item));
-      own.push_back(item.slot);
+      own_.push_back(item.slot);
     }
-    keep_ = slots_but(own);
+    keep_ = slots_but(own_);
   }
 
  private:
@@ -47,7 +48,6 @@ class AggregationOperator final : public PipelineBreaker {
     DistinctWork work = DistinctWork::kNone;  // of parts
   };
   struct Groups final : Partial {
-    uint32_t count = 0;
     std::vector<Column> keys;
     std::vector<std::unique_ptr<AggregateStates>> states;
   };
@@ -68,6 +68,8 @@ class AggregationOperator final : public PipelineBreaker {
     built_ = false;
     given_ = count_ = 0;
     table_.clear();
+    overflow_ = nullptr;
+    reduced_ = false;
     memory_.reset();
     rows_added_ = 0;
     if (reads_morsel()) return;
@@ -77,6 +79,7 @@ class AggregationOperator final : public PipelineBreaker {
 
   Batch* next() override {
     if (!std::exchange(built_, true)) read_input();
+    if (has_spilled()) return next_after_spilling();
     const uint32_t n = std::min(kBatchRows, count_ - given_);
     if (n == 0) return nullptr;
     out_.clear_all();
@@ -94,9 +97,11 @@ class AggregationOperator final : public PipelineBreaker {
     return &out_;
   }
 
-  void add(Batch& batch) override {
-    const auto rows = batch.rows();
-    portions_.run(rows.size(), [&](size_t first, size_t count) { add_rows(batch, rows.subspan(first, count)); });
+  void add(const Batch& batch, std::span<const uint32_t> rows) override {
+    portions_.run(rows.size(), [&](size_t first, size_t count) {
+      if (overflow_ == nullptr) add_rows(batch, rows.subspan(first, count));
+      else add_to_full_table(batch, rows.subspan(first, count));
+    });
   }
 
   void add_rows(const Batch& batch, std::span<const uint32_t> rows) {
@@ -206,8 +211,92 @@ class AggregationOperator final : public PipelineBreaker {
     context().check();
   }
 
+  void spill() override {
+    if (overflow_ == nullptr && !grouping_.empty())
+      overflow_ = std::make_unique<GroupOverflow>(context(), keys_.size());
+    spill_states();
+  }
+
+  void spill_states() override {
+    for (Aggregation& a : aggregations_) a.states->spill();
+  }
+
+  // Rows wait with their expressions' values, so that none is evaluated twice: keys, the weight, and all arguments.
+  void add_to_full_table(const Batch& batch, std::span<const uint32_t> rows) {
+    const Frame at = frame(batch);
+    size_t columns = keys_.size() + 1;
+    for (const Aggregation& a : aggregations_) columns += a.arguments.size();
+    evaluated_.clear(columns);
+    evaluated_.size = static_cast<uint32_t>(rows.size());
+    Column* column = evaluated_.columns.data();
+    for (const auto& [slot, key] : grouping_) key->eval_rows(at, rows, column++);
+    if (weight_ != kNoSlot) column->append(batch.column(weight_), rows, 0);
+    (column++)->unbox();
+    for (const Aggregation& a : aggregations_) {
+      for (const EvaluatorPtr& argument : a.arguments) argument->eval_rows(at, rows, column++);
+    }
+    overflow_->divert(table_, &evaluated_, &groups_);
+    if (evaluated_.size > 0) reduce(evaluated_, groups_.data(), count_);
+  }
+
+  void reduce(const SpillRows& rows, const uint32_t* groups, uint32_t group_count) override {
+    grow(group_count);
+    const Column& weights = rows.columns[keys_.size()];
+    GRAFT_CHECK(weight_ == kNoSlot || weights.form() == Column::Form::kIntegers);
+    std::span<const Column> arguments = std::span(rows.columns).subspan(keys_.size() + 1);
+    for (Aggregation& a : aggregations_) {
+      a.states->add(
+          {rows.size, groups, weight_ == kNoSlot ? nullptr : weights.words(), arguments.first(a.arguments.size())});
+      arguments = arguments.subspan(a.arguments.size());
+    }
+  }
+
+  void begin_partition() override {
+    given_ = count_ = 0;
+    table_.release();
+    memory_.reset();
+    for (Aggregation& a : aggregations_) a.states = a.call.make_states(context());
+  }
+
+  // Group by group, since lists that come from disk may be too long for a whole batch of them.
+  bool next_groups(const GroupTable& table, SpillRows* out) override {
+    if (given_ == count_) return false;
+    out->clear(own_.size());
+    const std::span<Column> results = std::span(out->columns).subspan(keys_.size());
+    const size_t most_bytes = context().options().memory_budget_bytes / 128;
+    for (size_t bytes = 0; out->size < std::min(kBatchRows, count_ - given_) && bytes <= most_bytes; ++out->size) {
+      for (size_t a = 0; a < results.size(); ++a) {
+        graph::Value value = aggregations_[a].states->finish(given_ + out->size);
+        if (!value.fits_word()) bytes += value.heap_bytes();
+        results[a].set(out->size, std::move(value));
+      }
+    }
+    for (size_t k = 0; k < keys_.size(); ++k) out->columns[k].append_range(table.keys()[k], given_, out->size, 0);
+    given_ += out->size;
+    return true;
+  }
+
+  Batch* next_after_spilling() {
+    SpillRows* rows = &evaluated_;
+    if (reduced_ || !next_groups(table_, rows)) {
+      if (overflow_ != nullptr && !std::exchange(reduced_, true)) {
+        overflow_->reduce(this);
+        begin_partition();  // frees the last states
+      }
+      rows = overflow_ == nullptr ? nullptr : overflow_->next();
+    }
+    if (rows == nullptr) {
+      overflow_ = nullptr;
+      return nullptr;
+    }
+    rows->move_to(own_, &out_);
+    out_.size = 0;
+    out_.append_repeated(*argument().batch, argument().row, rows->size, keep_);
+    return &out_;
+  }
+
   Batch out_;
-  std::vector<Slot> keep_;
+  std::vector<Slot> own_, keep_;
   std::vector<std::pair<Slot, EvaluatorPtr>> grouping_;
   std::vector<Aggregation> aggregations_;
   std::vector<Column> keys_, kept_keys_;
@@ -215,9 +304,11 @@ class AggregationOperator final : public PipelineBreaker {
   std::vector<uint32_t> groups_;
   MemoryAccount memory_;
   GroupTable table_;
+  std::unique_ptr<GroupOverflow> overflow_;  // null: the table takes all keys
+  SpillRows evaluated_;
   Portions portions_;
   const Slot weight_;
-  bool built_ = false, reduces_groups_ = true;
+  bool built_ = false, reduced_ = false, reduces_groups_ = true;
   uint64_t rows_added_ = 0;
   uint32_t count_ = 0, given_ = 0;  // groups
 };

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cypher/executor/executor.h"
+#include "cypher/executor/group_overflow.h"
 #include "cypher/executor/group_table.h"
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
@@ -10,10 +11,11 @@ namespace graft::cypher {
 
 namespace {
 
+// Returns a row as soon as its keys are new. Once memory is short, rows with new keys wait on disk until the end.
 class Distinct final : public Operator {
  public:
   Distinct(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), seen_(context()), portions_(context()) {
+      : Operator(executor, plan), seen_(context()), portions_(context()), gauge_(context()) {
     for (const SlotExpr& item : static_cast<const PlanDistinct&>(plan).grouping) {
       items_.emplace_back(item.slot, compile_expression(item.expression));
     }
@@ -24,19 +26,55 @@ class Distinct final : public Operator {
   void start() override {
     left().open(argument());
     seen_.clear();
-    any_ = false;
+    gauge_.reset();
+    overflow_ = nullptr;
+    any_ = input_ended_ = false;
   }
 
   Batch* next() override {
-    while (Batch* batch = left().pull()) {
-      const auto rows = batch->rows();
+    while (Batch* batch = input_ended_ ? nullptr : left().pull()) {
       kept_.clear();
-      portions_.run(rows.size(), [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count)); });
+      const auto add = [&](std::span<const uint32_t> rows) {
+        portions_.run(rows.size(), [&](size_t first, size_t count) { keep_new(batch, rows.subspan(first, count)); });
+      };
+      gauge_.fill(batch->rows(), add, [this] { begin_overflow(); });
       if (kept_.empty()) continue;
       if (kept_.size() < batch->count()) batch->select(kept_);
       return batch;
     }
-    return nullptr;
+    return overflow_ == nullptr ? nullptr : next_of_overflow();
+  }
+
+  void begin_overflow() {
+    if (overflow_ != nullptr || items_.empty()) return;
+    overflow_ = std::make_unique<GroupOverflow>(context(), items_.size());
+    out_ = std::make_unique<Batch>(make_batch());
+    waiting_slots_.clear();
+    for (const auto& item : items_) waiting_slots_.push_back(item.first);
+    for (const Slot slot : slots_but(waiting_slots_)) waiting_slots_.push_back(slot);
+  }
+
+  void divert(const Batch& batch, std::span<const uint32_t> rows) {
+    SpillRows waiting{std::vector<Column>(waiting_slots_.size()), static_cast<uint32_t>(rows.size())};
+    for (size_t i = 0; i < waiting_slots_.size(); ++i) {
+      if (i < items_.size()) items_[i].second->eval_rows(frame(batch), rows, &waiting.columns[i]);
+      else waiting.columns[i].append(batch.column(waiting_slots_[i]), rows, 0);
+    }
+    overflow_->divert(seen_, &waiting, &groups_);
+  }
+
+  Batch* next_of_overflow() {
+    if (!std::exchange(input_ended_, true)) {
+      seen_.release();
+      overflow_->reduce(nullptr);
+    }
+    SpillRows* const rows = overflow_->next();
+    if (rows == nullptr) {
+      overflow_ = nullptr;
+      return nullptr;
+    }
+    rows->move_to(waiting_slots_, out_.get());
+    return out_.get();
   }
 
   void keep_new(Batch* batch, std::span<const uint32_t> rows) {
@@ -44,6 +82,7 @@ class Distinct final : public Operator {
       if (!std::exchange(any_, true)) kept_.push_back(rows[0]);
       return;
     }
+    if (overflow_ != nullptr) return divert(*batch, rows);
     for (size_t i = 0; i < items_.size(); ++i) items_[i].second->eval_rows(frame(*batch), rows, &values_[i]);
     const size_t before = kept_.size();
     uint32_t next_new = seen_.size();
@@ -68,7 +107,11 @@ class Distinct final : public Operator {
   std::vector<uint32_t> kept_, groups_;
   GroupTable seen_;
   Portions portions_;
-  bool any_ = false;
+  SpillGauge gauge_;
+  std::unique_ptr<GroupOverflow> overflow_;  // null: the table takes all keys
+  std::vector<Slot> waiting_slots_;          // of its rows: the keys first
+  std::unique_ptr<Batch> out_;               // for its rows
+  bool any_ = false, input_ended_ = false;
 };
 
 // Whether the statement runs the operator once and asks for all its rows.

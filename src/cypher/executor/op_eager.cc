@@ -1,8 +1,6 @@
-#include <numeric>
-
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/row_buffer.h"
+#include "cypher/executor/row_spool.h"
 
 namespace graft::cypher {
 
@@ -11,12 +9,12 @@ namespace {
 class Eager final : public Operator {
  public:
   Eager(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), out_(make_batch()), buffer_(context(), executor.slot_count(), plan.available) {}
+      : Operator(executor, plan), out_(make_batch()), rows_(context(), executor.slot_count(), plan.available) {}
 
  private:
   void start() override {
     left().open(argument());
-    buffer_.clear();
+    rows_.clear();
     filled_ = false;
     given_ = 0;
   }
@@ -24,22 +22,18 @@ class Eager final : public Operator {
   Batch* next() override {
     if (!filled_) {
       filled_ = true;
-      while (Batch* batch = left().pull()) buffer_.add(*batch);
+      while (Batch* batch = left().pull()) rows_.add(*batch);
+      rows_.finish();
     }
-    uint32_t n = std::min(kBatchRows, buffer_.size() - given_);
-    if (n == 0) return nullptr;
-    std::vector<uint32_t> rows(n);
-    std::iota(rows.begin(), rows.end(), given_);
-    out_.clear_all();
-    out_.append(buffer_.rows(), rows, buffer_.kept());
-    given_ += n;
+    if (given_ == rows_.batches()) return nullptr;
+    rows_.read(given_++, &out_);
     return &out_;
   }
 
   Batch out_;
-  RowBuffer buffer_;
+  RowSpool rows_;
   bool filled_ = false;
-  uint32_t given_ = 0;
+  size_t given_ = 0;  // batches
 };
 
 }  // namespace

@@ -1,14 +1,17 @@
 // NodeHashJoin and ValueHashJoin: build a table of the left side, then look each right row up in it. To keep the
 // order of the left side, the right rows that match are held too, and returned for one left row after another. A side
-// that is only counted gives the rows of the other their weights.
+// that is only counted gives the rows of the other their weights. When memory is short, a SpilledJoin takes over.
 
 #include <functional>
+#include <optional>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/join_table.h"
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/row_buffer.h"
+#include "cypher/executor/spill_gauge.h"
+#include "cypher/executor/spilled_join.h"
 #include "cypher/executor/team.h"
 #include "cypher/plan/plan_writes.h"
 
@@ -21,6 +24,7 @@ struct BuiltSide {
       : rows(context, slots, std::move(kept)), table(context) {}
   RowBuffer rows;
   JoinTable table;
+  bool spilled = false;  // it is empty: the operator that built it has the rows
 };
 
 // The right rows that match, by the groups of the left side.
@@ -36,8 +40,8 @@ struct MatchedSide {
 // Some rows of one side, on their way from the thread that has read them.
 struct JoinPart {
   Batch rows;
-  std::vector<Column> keys;      // of the left side
-  std::vector<uint32_t> groups;  // of the right side
+  std::vector<Column> keys;      // of the left side, and of both if that is on disk
+  std::vector<uint32_t> groups;  // else, of the right side
 };
 
 // Appends the rows that have a match, and their groups.
@@ -57,6 +61,12 @@ void probe_join_table(const JoinTable& table, JoinKeys& keys, std::vector<uint32
   rows->resize(end);
 }
 
+std::vector<Column> groups_as_keys(std::span<const uint32_t> groups) {
+  std::vector<Column> keys(1);
+  std::ranges::copy(groups, keys[0].set_words(Column::Form::kIntegers, groups.size()));
+  return keys;
+}
+
 class HashJoin final : public Operator {
  public:
   HashJoin(Executor& executor, const PlanNode& plan)
@@ -66,9 +76,10 @@ class HashJoin final : public Operator {
         counts_right_(join_.weight != kNoSlot && join_.keeps_left_order),
         out_(make_batch()),
         right_keys_(executor, join_, false),
-        portions_(context()) {
+        portions_(context()),
+        gauge_(context()) {
     if (!counts_left_) left_slots_ = plan.left->available;
-    if (!counts_right_) right_slots_ = slots_only_in(plan.right->available, plan.left->available);
+    if (!counts_right_) right_slots_ = slots_only_in(plan.right->available, left_slots_);
   }
 
  private:
@@ -79,7 +90,8 @@ class HashJoin final : public Operator {
     in_ = nullptr;
     probing_ = false;
     matched_ = nullptr;
-    if (!join_.keeps_table || built_from_ != graph_state()) built_ = nullptr;
+    spilled_ = nullptr;
+    if (!join_.keeps_table || built_from_ != graph_state() || (built_ != nullptr && built_->spilled)) built_ = nullptr;
   }
 
   // Changes whenever the graph may have changed. Commits count too: a batch may read a new version at the address of an
@@ -87,8 +99,10 @@ class HashJoin final : public Operator {
   using GraphState = std::pair<std::pair<const graph::GraphView*, size_t>, uint64_t>;
   GraphState graph_state() const { return {context().state_read(), executor_.batches().commits()}; }
 
-  // Reads an open input on the executor's thread.
-  void read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink) const {
+  // Reads an open input on the executor's thread. False: it has stopped early, because the gauge is full.
+  bool read_parts(Executor& executor, Operator& input, bool of_left, const Sink& sink,
+                  SpillGauge* gauge = nullptr) const {
+    const bool probes = !of_left && !built_->spilled;
     JoinKeys keys(executor, join_, of_left);
     Portions portions(executor.context());
     std::vector<uint32_t> matching;
@@ -97,12 +111,14 @@ class HashJoin final : public Operator {
         keys.read(*batch, batch->rows().subspan(first, count));
         JoinPart part{batch->empty_copy()};
         matching.clear();
-        if (of_left) part.keys = std::exchange(keys.columns(), {});
-        else probe_join_table(built_->table, keys, &matching, &part.groups);
-        part.rows.append(*batch, of_left ? keys.rows() : matching, of_left ? left_slots_ : right_slots_);
+        if (probes) probe_join_table(built_->table, keys, &matching, &part.groups);
+        else part.keys = std::exchange(keys.columns(), {});
+        part.rows.append(*batch, probes ? matching : keys.rows(), of_left ? left_slots_ : right_slots_);
         if (part.rows.size > 0) sink(part);
       });
+      if (gauge != nullptr && gauge->is_full(batch->count())) return false;
     }
+    return true;
   }
 
   // Reads a whole side, on all threads if it is a large pipeline. The sink gets the parts in their order, on this one.
@@ -111,37 +127,85 @@ class HashJoin final : public Operator {
     const Argument whole = {argument().batch, argument().row};
     const auto morsels = has_pure_expressions(plan_node_) ? Morsels::of(executor_, side, whole) : nullptr;
     Operator& input = of_left ? left() : right();
+    gauge_.reset();
     input.open(morsels == nullptr ? whole : morsels->argument(0));
     read_parts(executor_, input, of_left, sink);
     if (morsels == nullptr) return;
-    Team team(executor_, side);
-    for (size_t first = 1; first < morsels->size(); first += kMorselsAheadPerThread * team.size()) {
-      std::vector<std::vector<JoinPart>> parts(std::min(morsels->size() - first, kMorselsAheadPerThread * team.size()));
+    for (size_t morsel = read_ahead(*morsels, of_left, sink); morsel < morsels->size(); ++morsel) {
+      input.open(morsels->argument(morsel));
+      read_parts(executor_, input, of_left, sink);
+    }
+  }
+
+  // The morsels after the first, until memory is short. Returns the number of those that are done.
+  size_t read_ahead(const Morsels& morsels, bool of_left, const Sink& sink) {
+    Team team(executor_, of_left ? *plan_node_.left : *plan_node_.right);
+    size_t done = 1;
+    for (bool goes_on = spilled_ == nullptr; goes_on && done < morsels.size();) {
+      const size_t first = done, base = gauge_.base();
+      std::vector<std::optional<std::vector<JoinPart>>> parts(
+          std::min(morsels.size() - first, kMorselsAheadPerThread * team.size()));
       team.run(
           parts.size(),
           [&](size_t thread, size_t i) {
             Operator& own = team.operator_of(thread);
-            own.open(morsels->argument(first + i));
-            read_parts(team.executor_of(thread), own, of_left,
-                       [&](JoinPart& part) { parts[i].push_back(std::move(part)); });
+            own.open(morsels.argument(first + i));
+            SpillGauge gauge(team.executor_of(thread).context());
+            gauge.reset(base);
+            std::vector<JoinPart> read;
+            const Sink keep = [&](JoinPart& part) { read.push_back(std::move(part)); };
+            if (read_parts(team.executor_of(thread), own, of_left, keep, &gauge)) parts[i] = std::move(read);
           },
           [&](size_t i) {
-            for (JoinPart& part : std::exchange(parts[i], {})) sink(part);
+            std::optional<std::vector<JoinPart>> read = std::exchange(parts[i], std::nullopt);
+            goes_on = spilled_ == nullptr && read.has_value();
+            if (!goes_on || !read) return false;
+            for (JoinPart& part : *read) sink(part);
+            ++done;
             return true;
           });
     }
+    return done;
+  }
+
+  // Moves the rows of a side to disk. keys_of(first, count) gives their keys.
+  template <class KeysOf>
+  void spill_side(bool of_left, const RowBuffer& rows, const KeysOf& keys_of) {
+    for (uint32_t first = 0; first < rows.size(); first += kBatchRows) {
+      const uint32_t count = std::min(kBatchRows, rows.size() - first);
+      spill_rows(of_left, keys_of(first, count), rows.rows(), first, count);
+    }
+  }
+
+  void spill_rows(bool of_left, GroupTable::Keys keys, const Batch& rows, uint32_t first, uint32_t count) {
+    if (spilled_ == nullptr) {
+      SpilledJoin::Slots slots{right_slots_, left_slots_, join_.weight};
+      if (join_.keeps_left_order) std::swap(slots.leading, slots.other);
+      spilled_ = std::make_unique<SpilledJoin>(context(), keys.size(), std::move(slots));
+    }
+    spilled_->add(of_left == join_.keeps_left_order, keys, rows, first, count);
   }
 
   std::shared_ptr<BuiltSide> build() {
-    auto built = std::make_shared<BuiltSide>(context(), executor_.slot_count(), left_slots_);
+    const auto make = [this] { return std::make_shared<BuiltSide>(context(), executor_.slot_count(), left_slots_); };
+    // A table for many runs has to fit: on disk each run would read all of it.
+    const bool may_spill = !join_.keeps_table || executor_.is_root_argument({argument().batch, argument().row});
+    std::shared_ptr<BuiltSide> built = make();
     read_side(true, [&](JoinPart& part) {
+      if (built->spilled) return spill_rows(true, part.keys, part.rows, 0, part.rows.size);
       built->table.add(part.keys, part.rows.size);
       built->rows.add(part.rows);
+      if (!may_spill || !gauge_.is_full(part.rows.size, built->table.bytes_to_finish())) return;
+      spill_side(true, built->rows, [&](uint32_t first, uint32_t count) { return built->table.keys_of(first, count); });
+      built = make();
+      built->spilled = true;
     });
     built->table.finish(!counts_left_ && !join_.keeps_left_order);
     return built;
   }
 
+  // In a pipeline, a left side on disk is joined with the whole right side in the first morsel, which has built it
+  // (M2), so that it is read only once. The other morsels have no rows.
   void begin_probing() {
     probing_ = true;
     if (built_ == nullptr) {
@@ -149,12 +213,21 @@ class HashJoin final : public Operator {
       const Morsel* morsel = argument().morsel;
       built_ = morsel == nullptr ? build() : morsel->shared->get<BuiltSide>(&join_, [this] { return build(); });
     }
+    if (spilled_ != nullptr)
+      read_side(false, [this](JoinPart& part) { spill_rows(false, part.keys, part.rows, 0, part.rows.size); });
     // match_all() opens it by itself, but is not called for an empty table
-    if (!join_.keeps_left_order || built_->rows.size() == 0) right().open(argument());
+    if (!built_->spilled && (!join_.keeps_left_order || built_->rows.size() == 0)) right().open(argument());
+  }
+
+  Batch* next_spilled() {
+    if (spilled_ != nullptr && spilled_->next(&out_)) return &out_;
+    spilled_ = nullptr;
+    return nullptr;
   }
 
   Batch* next() override {
     if (!probing_) begin_probing();
+    if (spilled_ != nullptr || built_->spilled) return next_spilled();
     if (built_->rows.size() == 0) {
       while (may_write(*plan_node_.right) && right().pull() != nullptr) {
       }
@@ -162,6 +235,7 @@ class HashJoin final : public Operator {
     }
     if (join_.keeps_left_order) {
       if (matched_ == nullptr) match_all();
+      if (spilled_ != nullptr) return next_spilled();
       return counts_right_ ? next_weighed_left() : next_in_left_order();
     }
     if (in_ == nullptr && !next_input()) return nullptr;
@@ -210,11 +284,26 @@ class HashJoin final : public Operator {
         for (const uint32_t group : part.groups) ++matched_->counts[group];
       });
     }
-    read_side(false, [this](JoinPart& part) {
+    read_side(false, [&](JoinPart& part) {
+      if (spilled_ != nullptr) return spill_rows(false, groups_as_keys(part.groups), part.rows, 0, part.rows.size);
       matched_->by_group.add(part.groups);
       matched_->rows.add(part.rows);
+      if (gauge_.is_full(part.rows.size, (groups + matched_->rows.size()) * sizeof(uint32_t))) spill_matched();
     });
-    matched_->by_group.index(groups, true);
+    if (spilled_ != nullptr) built_ = nullptr;
+    else matched_->by_group.index(groups, true);
+  }
+
+  // The left side fits, but the rows that match do not. Both are joined again on disk, by the numbers of their groups.
+  void spill_matched() {
+    const auto keys_in = [](const GroupedRows& rows) {
+      return [&rows](uint32_t first, uint32_t count) {
+        return groups_as_keys(std::span(rows.groups()).subspan(first, count));
+      };
+    };
+    spill_side(true, built_->rows, keys_in(built_->table.rows()));
+    spill_side(false, matched_->rows, keys_in(matched_->by_group));
+    matched_ = nullptr;
   }
 
   Batch* next_weighed_left() {
@@ -275,6 +364,8 @@ class HashJoin final : public Operator {
   Portions portions_;
   std::shared_ptr<const BuiltSide> built_;
   std::unique_ptr<MatchedSide> matched_;
+  SpillGauge gauge_;
+  std::unique_ptr<SpilledJoin> spilled_;  // null: both sides fit
   GraphState built_from_;
   bool probing_ = false;
   Batch* in_ = nullptr;

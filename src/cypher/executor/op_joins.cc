@@ -1,11 +1,9 @@
 // CartesianProduct and Union.
 
-#include <numeric>
-
 #include "cypher/executor/executor.h"
 #include "cypher/executor/morsels.h"
 #include "cypher/executor/operators.h"
-#include "cypher/executor/row_buffer.h"
+#include "cypher/executor/row_spool.h"
 #include "cypher/plan/plan_writes.h"
 
 namespace graft::cypher {
@@ -19,6 +17,7 @@ class CartesianProduct final : public Operator {
   CartesianProduct(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
         out_(make_batch()),
+        kept_left_(make_batch()),
         writes_(may_write(*plan.left)),
         left_rows_(context(), executor.slot_count(), plan.left->available),
         right_slots_(slots_only_in(plan.right->available, plan.left->available)) {}
@@ -27,69 +26,58 @@ class CartesianProduct final : public Operator {
   void start() override {
     left().open(argument());
     left_rows_.clear();
-    buffer_ = nullptr;
-    built_ = false;
+    right_rows_ = nullptr;
     in_ = nullptr;
-    position_ = count_ = given_ = 0;
+    position_ = count_ = 0;
+    left_given_ = right_given_ = 0;
   }
 
   Batch* next() override {
-    if (!built_) build();
-    if (buffer_->size() == 0 || (position_ == count_ && !next_left())) return nullptr;
-    const uint32_t n = std::min(kBatchRows, buffer_->size() - given_);
-    rows_.resize(n);
-    std::iota(rows_.begin(), rows_.end(), given_);
-    out_.clear_all();
-    out_.append(buffer_->rows(), rows_, right_slots_);
-    out_.size = 0;
-    out_.append_repeated(*in_, writes_ ? position_ : in_->rows()[position_], n, plan_node_.left->available);
-    given_ += n;
-    if (given_ == buffer_->size()) {
-      given_ = 0;
+    if (right_rows_ == nullptr) build();
+    if (right_rows_->batches() == 0 || (position_ == count_ && !next_left())) return nullptr;
+    right_rows_->read(right_given_, &out_);
+    const uint32_t n = std::exchange(out_.size, 0);
+    out_.append_repeated(*in_, in_->rows()[position_], n, plan_node_.left->available);
+    if (++right_given_ == right_rows_->batches()) {
+      right_given_ = 0;
       ++position_;
     }
     return &out_;
   }
 
   void build() {
-    built_ = true;
-    while (writes_) {
-      Batch* batch = left().pull();
-      if (batch == nullptr) break;
-      left_rows_.add(*batch);
-    }
+    while (Batch* batch = writes_ ? left().pull() : nullptr) left_rows_.add(*batch);
+    left_rows_.finish();
     const Morsel* morsel = argument().morsel;
-    buffer_ =
-        morsel == nullptr ? read_right() : morsel->shared->get<RowBuffer>(&plan_node_, [this] { return read_right(); });
-    if (!writes_) return;
-    in_ = &left_rows_.rows();
-    count_ = left_rows_.size();
+    right_rows_ =
+        morsel == nullptr ? read_right() : morsel->shared->get<RowSpool>(&plan_node_, [this] { return read_right(); });
   }
 
-  std::shared_ptr<RowBuffer> read_right() {
-    auto rows = std::make_shared<RowBuffer>(context(), executor_.slot_count(), right_slots_);
+  std::shared_ptr<RowSpool> read_right() {
+    auto rows = std::make_shared<RowSpool>(context(), executor_.slot_count(), right_slots_);
     right().open({argument().batch, argument().row});
     while (Batch* batch = right().pull()) rows->add(*batch);
+    rows->finish();
     return rows;
   }
 
   bool next_left() {
-    if (writes_) return false;  // all of them are in left_rows_
-    in_ = left().pull();
+    if (writes_ && left_given_ == left_rows_.batches()) return false;
+    if (writes_) left_rows_.read(left_given_++, &kept_left_);
+    in_ = writes_ ? &kept_left_ : left().pull();
     position_ = 0;
     count_ = in_ == nullptr ? 0 : in_->count();
     return in_ != nullptr;
   }
 
-  Batch out_;
+  Batch out_, kept_left_;
   const bool writes_;
-  RowBuffer left_rows_;  // when the left side writes
+  RowSpool left_rows_;  // when the left side writes
   const std::vector<Slot> right_slots_;
-  std::shared_ptr<const RowBuffer> buffer_;
+  std::shared_ptr<const RowSpool> right_rows_;
   const Batch* in_ = nullptr;
-  bool built_ = false;
-  uint32_t position_ = 0, count_ = 0, given_ = 0;
-  std::vector<uint32_t> rows_;
+  uint32_t position_ = 0, count_ = 0;
+  size_t left_given_ = 0, right_given_ = 0;  // batches
 };
 
 class Union final : public Operator {

@@ -1,5 +1,6 @@
 // Sort and Top. Sort holds all rows. Top holds at most twice its limit plus a batch, takes no row that comes after the
-// last one it would return, and does not order skipped rows.
+// last one it would return, and does not order skipped rows. When memory is short, the rows so far become a sorted run
+// on disk.
 
 #include <algorithm>
 
@@ -9,6 +10,7 @@
 #include "cypher/executor/row_buffer.h"
 #include "cypher/executor/row_count.h"
 #include "cypher/executor/row_order.h"
+#include "cypher/executor/sorted_runs.h"
 #include "cypher/executor/team.h"
 #include "cypher/plan/plan_writes.h"
 
@@ -28,7 +30,7 @@ class Sort final : public PipelineBreaker {
 
  private:
   struct Rows final : Partial {
-    explicit Rows(Batch all) : rows(std::move(all)) {}
+    explicit Rows(Batch all) : rows(std::move(all)) { count = rows.size; }
     Batch rows;
   };
 
@@ -47,6 +49,7 @@ class Sort final : public PipelineBreaker {
     left().open(argument());
     buffer_.clear();
     order_.clear();
+    runs_ = nullptr;
     if (!reads_morsel()) bound_form_ = Column::Form::kUnset;  // the rows of earlier morsels still count
     sorted_ = false;
     given_ = 0;
@@ -55,8 +58,10 @@ class Sort final : public PipelineBreaker {
   Batch* next() override {
     if (!std::exchange(sorted_, true) && (limit_ > 0 || may_write(*plan_node_.left))) {
       read_input();
-      sort();
+      if (runs_ != nullptr) spill();
+      else sort(skip_);
     }
+    if (runs_ != nullptr) return next_merged();
     size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
     if (n == 0) return nullptr;
     out_.clear_all();
@@ -65,12 +70,41 @@ class Sort final : public PipelineBreaker {
     return &out_;
   }
 
-  void add(Batch& batch) override { add_rows(batch, batch.rows()); }
+  Batch* next_merged() {
+    SpillRows* const rows = given_ < limit_ ? runs_->next() : nullptr;
+    if (rows == nullptr) {
+      runs_ = nullptr;
+      return nullptr;
+    }
+    rows->move_to(buffer_.kept(), &out_);
+    if (out_.size > limit_ - given_) out_.select(identity_rows(static_cast<uint32_t>(limit_ - given_)));
+    given_ += out_.count();
+    return &out_;
+  }
 
-  void add_rows(const Batch& batch, std::span<const uint32_t> rows) {
+  void spill() override {
+    if (runs_ == nullptr) {
+      std::vector<SortedRuns::Key> keys;
+      for (const SortKey& key : sort_.keys) {
+        const auto column = std::ranges::find(buffer_.kept(), key.slot) - buffer_.kept().begin();
+        keys.push_back({static_cast<size_t>(column), key.descending});
+      }
+      runs_ = std::make_unique<SortedRuns>(context(), std::move(keys));
+    }
+    sort(0);
+    const std::vector<uint32_t> order = std::exchange(order_, {});
+    const Batch rows = buffer_.take_rows();
+    const ColumnRefs columns = columns_of(rows, buffer_.kept());
+    runs_->begin_run();
+    for (size_t at = 0; at < order.size(); at += kBatchRows)
+      runs_->add(columns, std::span(order).subspan(at, std::min<size_t>(kBatchRows, order.size() - at)));
+  }
+
+  void add(const Batch& batch, std::span<const uint32_t> rows) override {
     if (limit_ == 0) return;
     buffer_.add(batch, within_bound(batch, rows));
     if (limit_ < UINT64_MAX / 4 && buffer_.size() > 2 * limit_ + kBatchRows) drop_surplus();
+    gauge_.expect(buffer_.size() * RowOrder::kBytesPerRow);
   }
 
   std::span<const uint32_t> within_bound(const Batch& batch, std::span<const uint32_t> rows) {
@@ -105,13 +139,13 @@ class Sort final : public PipelineBreaker {
     for (uint32_t row = 0; row < later.size;) {
       context().check();
       for (rows.clear(); row < later.size && rows.size() < kBatchRows; ++row) rows.push_back(row);
-      add_rows(later, rows);
+      add(later, rows);
     }
   }
 
-  void sort() {
+  void sort(uint64_t skipped) {
     RowOrder order(context(), buffer_.rows(), sort_.keys);
-    const size_t end = std::min<uint64_t>(limit_, order.size()), begin = std::min<uint64_t>(skip_, end);
+    const size_t end = std::min<uint64_t>(limit_, order.size()), begin = std::min<uint64_t>(skipped, end);
     order.partition(0, end, order.size());
     if (begin > 0) order.partition(0, begin, end);
     const size_t piece = context().options().morsel_rows;
@@ -139,6 +173,7 @@ class Sort final : public PipelineBreaker {
   EvaluatorPtr limit_expression_, skip_expression_;
   Batch out_;
   RowBuffer buffer_;
+  std::unique_ptr<SortedRuns> runs_;  // null: all rows are in the buffer
   std::vector<uint32_t> order_, within_;
   uint64_t limit_ = UINT64_MAX, skip_ = 0;  // limit_ includes skipped rows
   // The first key of the last row that would be returned, for a column of this form; kUnset: not known.

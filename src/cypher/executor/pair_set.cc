@@ -53,6 +53,11 @@ void PairSet::add(const uint32_t* groups, const uint32_t* values, uint32_t count
   }
 }
 
+bool PairSet::contains(uint32_t group, uint32_t value) {
+  if (value >= first_groups_.size()) return false;
+  return first_groups_[value] == group || (used_ > 0 && (find(group, value / 32).bits >> value % 32 & 1) != 0);
+}
+
 void PairSet::reserve(size_t entries) {
   const size_t needed = entries + (entries + 1) / 2;
   if (needed <= entries_.size()) return;

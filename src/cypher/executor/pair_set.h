@@ -15,6 +15,7 @@ class PairSet {
   // Adds (groups[i], values[i]), and sets is_new[i] to 1 if the pair was absent, else to 0. All values are below
   // `limit`.
   void add(const uint32_t* groups, const uint32_t* values, uint32_t count, uint32_t limit, uint8_t* is_new);
+  bool contains(uint32_t group, uint32_t value);
 
  private:
   static constexpr uint32_t kNone = ~uint32_t{0};

@@ -42,6 +42,7 @@ class SubqueryWork {
   void add_tree(const PlanNode* top, OperatorCounters* sum) {
     for (const PlanNode* n = top; n != nullptr && counted_.insert(n).second; n = n->left) {
       sum->hits += executor_.counters(*n).hits;
+      sum->spilled_bytes += executor_.counters(*n).spilled_bytes;
       sum->time += executor_.counters(*n).time;
       add(*n, sum);
       add_tree(n->right, sum);
@@ -105,6 +106,8 @@ class PlanExecution final : public Execution {
       description->arguments.emplace_back("Rows", Value::integer(static_cast<int64_t>(counters.rows)));
       description->arguments.emplace_back("DbHits", Value::integer(static_cast<int64_t>(counters.hits)));
       description->arguments.emplace_back("Time", Value::integer(counters.time.count()));
+      if (const auto spilled = static_cast<int64_t>(counters.spilled_bytes); spilled > 0)
+        description->arguments.emplace_back("SpilledBytes", Value::integer(spilled));
     });
   }
 

@@ -1,13 +1,18 @@
-// Random statements are run three times: boxed and row by row, with typed columns in small morsels, and the same with
-// helper threads. GRAFT_EXECUTION_QUERIES sets their number, GRAFT_EXECUTION_SEED the first seed.
+// Random statements are run four times: boxed and row by row, with typed columns in small morsels, the same with helper
+// threads, and that spilling after a few rows. GRAFT_EXECUTION_QUERIES sets their number, GRAFT_EXECUTION_SEED the
+// first seed.
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cmath>
+#include <filesystem>
 #include <random>
 
+#include "cypher/runtime/spill_space.h"
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
+#include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
 #include "testing/setting.h"
 
@@ -209,7 +214,11 @@ class RandomExecution : public testing::Test {
  protected:
   enum class Mode : uint8_t { kRowByRow, kMorsels, kThreads };
   using Runner = std::function<Result<QueryAnswer>()>;
-  ~RandomExecution() override { helpers_.stop(); }
+  ~RandomExecution() override {
+    helpers_.stop();
+    std::error_code ignored;
+    std::filesystem::remove_all(spill_directory_, ignored);
+  }
 
   void set_mode(InProcessDatabase& database, Mode mode, uint64_t morsel_rows) {
     database.options().row_by_row = mode == Mode::kRowByRow;
@@ -227,7 +236,9 @@ class RandomExecution : public testing::Test {
       set_mode(database, mode, morsel_rows);
       answers.push_back(run());
     }
-    const auto& [plain, typed, parallel] = std::tie(answers[0], answers[1], answers[2]);
+    answers.push_back(run_spilling(database, run));
+    const auto& [plain, typed, parallel, spilled] = std::tie(answers[0], answers[1], answers[2], answers[3]);
+    ASSERT_EQ(spilled.ok(), plain.ok()) << (plain.ok() ? spilled : plain).error().message;
     ASSERT_EQ(typed.ok(), plain.ok()) << (plain.ok() ? typed : plain).error().message;
     ASSERT_EQ(parallel.ok(), plain.ok()) << (plain.ok() ? parallel : plain).error().message;
     if (!plain.ok()) {
@@ -235,14 +246,32 @@ class RandomExecution : public testing::Test {
       return;
     }
     ASSERT_EQ(rows_of(*parallel, true), rows_of(*typed, true));
-    ASSERT_EQ(typed->rows.size(), plain->rows.size());
-    for (size_t row = 0; row < plain->rows.size(); ++row) {
-      ASSERT_TRUE(std::ranges::equal(typed->rows[row], plain->rows[row], nearly_identical))
-          << "row " << row << ": " << rows_of(*typed, true)[row] << " instead of " << rows_of(*plain, true)[row];
+    for (const QueryAnswer* other : {&*typed, &*spilled}) {
+      SCOPED_TRACE(other == &*typed ? "typed" : "spilled");
+      ASSERT_EQ(other->rows.size(), plain->rows.size());
+      for (size_t row = 0; row < plain->rows.size(); ++row) {
+        ASSERT_TRUE(std::ranges::equal(other->rows[row], plain->rows[row], nearly_identical))
+            << "row " << row << ": " << rows_of(*other, true)[row] << " instead of " << rows_of(*plain, true)[row];
+      }
     }
     with_rows_ += plain->rows.empty() ? 0 : 1;
   }
 
+  // With more rows, some morsels are merged before the operator spills.
+  Result<QueryAnswer> run_spilling(InProcessDatabase& database, const Runner& run) {
+    constexpr uint32_t kRows[] = {3, 25, 3, 160, 70};
+    SpillSpace space(files_, {.directory = spill_directory_, .test_rows = kRows[spilling_runs_++ % std::size(kRows)]});
+    database.options().spill = &space;
+    Result<QueryAnswer> answer = run();
+    database.options().spill = nullptr;
+    EXPECT_EQ(space.used_bytes(), 0u);
+    with_spills_ += space.written_bytes() > 0 ? 1 : 0;
+    return answer;
+  }
+
+  env::PosixFileSystem files_;
+  const std::string spill_directory_ = testing::TempDir() + "graft-random-execution-" + std::to_string(getpid());
+  uint32_t spilling_runs_ = 0, with_spills_ = 0;
   env::PosixClock clock_;
   env::ThreadRunner helpers_{"helper", 2};
   env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
@@ -273,6 +302,7 @@ TEST_F(RandomExecution, TypedAndParallelRunsGiveTheRowsOfThePlainOne) {
     compare(database_, 20 + seed % 7 * 50, seed % 6 == 0 ? after_own_writes : seed % 6 == 1 ? restricted : plain);
   }
   EXPECT_GT(with_rows_, count / 2);
+  EXPECT_GT(with_spills_, count / 4);
   EXPECT_GT(processors_.items_helped(), 0u);
 }
 

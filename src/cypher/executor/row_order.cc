@@ -6,13 +6,6 @@ namespace graft::cypher {
 
 namespace {
 
-// Ascends with the order of rows. Boxed values all get the same.
-uint64_t sort_number(const Column& column, bool descending, uint32_t row) {
-  if (column.form() == Column::Form::kValues) return 0;
-  const uint64_t number = column.is_null(row) ? ~uint64_t{0} : order_key(column.form(), column.words()[row]);
-  return descending ? ~number : number;
-}
-
 // Null has the number of the greatest integer.
 bool numbers_decide(const Column& column, uint32_t rows) {
   if (column.form() == Column::Form::kIntegers) return column.nulls().empty() && column.size() >= rows;
@@ -51,7 +44,8 @@ RowOrder::RowOrder(QueryContext& context, const Batch& rows, std::span<const Sor
   while (decided_keys_ < std::min<size_t>(2, keys.size()) && numbers_decide(*keys_[decided_keys_].first, rows.size))
     ++decided_keys_;
   const bool has_second = decided_keys_ > 0 && keys.size() > 1;
-  memory_.charge(rows.size * (sizeof(Entry) + sizeof(uint32_t)));
+  static_assert(kBytesPerRow == sizeof(Entry) + sizeof(uint32_t));
+  memory_.charge(rows.size * kBytesPerRow);
   entries_.reserve(rows.size);
   for (uint32_t row = 0; row < rows.size; ++row) {
     if (row % 64 == 0) QueryContext::tick();

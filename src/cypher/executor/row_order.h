@@ -12,8 +12,16 @@
 
 namespace graft::cypher {
 
+// Ascends with the order of a column's rows. Boxed values all get the same.
+inline uint64_t sort_number(const Column& column, bool descending, uint32_t row) {
+  if (column.form() == Column::Form::kValues) return 0;
+  const uint64_t number = column.is_null(row) ? ~uint64_t{0} : order_key(column.form(), column.words()[row]);
+  return descending ? ~number : number;
+}
+
 class RowOrder {
  public:
+  static constexpr size_t kBytesPerRow = 28;  // with the result of rows()
   RowOrder(QueryContext& context, const Batch& rows, std::span<const SortKey> keys);
   size_t size() const { return entries_.size(); }
 

@@ -37,6 +37,7 @@ using env::MemoryShare;
 class NestedStatements;
 class OtherMembers;
 class ProcedureRegistry;
+class SpillSpace;
 struct ImportHosts;
 
 struct Notification {
@@ -149,6 +150,7 @@ struct ExecutionServices {
   OtherMembers* other_members = nullptr;          // null: there are none
   const ImportDirectory* imports = nullptr;       // null: no file is loaded
   const ImportHosts* import_hosts = nullptr;      // null: nothing is downloaded
+  SpillSpace* spill = nullptr;                    // null: all rows have to fit into memory
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write
   const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start
   NestedStatements* nested = nullptr;             // the same

@@ -190,10 +190,13 @@ void QueryContext::run_stoppable(const std::function<void()>& call, std::functio
 // Reserves in steps, so that the pool is rarely accessed.
 void QueryContext::reserve(size_t needed) {
   if (needed > options_.memory_budget_bytes) {
-    const char* remedy = transaction_ != nullptr && transaction_->has_changes()
-                             ? "commit its changes in smaller batches, with CALL { ... } IN TRANSACTIONS outside an "
-                               "explicit transaction; for a node with very many relationships, delete those first"
-                             : "return or sort fewer rows, or aggregate into fewer groups";
+    const char* remedy =
+        transaction_ != nullptr && transaction_->has_changes()
+            ? "commit its changes in smaller batches, with CALL { ... } IN TRANSACTIONS outside an "
+              "explicit transaction; for a node with very many relationships, delete those first"
+        : options_.spill != nullptr
+            ? "lists, paths and the rows of a write cannot spill to disk: make them smaller, or raise the limit"
+            : "return or sort fewer rows, or aggregate into fewer groups";
     throw_error(ErrorCode::kQueryMemory, "The query needs more memory than its limit of " +
                                              std::to_string(options_.memory_budget_bytes >> 20) + " MiB (" +
                                              std::string(options_.memory_setting) + "); " + remedy);

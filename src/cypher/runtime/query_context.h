@@ -4,6 +4,7 @@
 // clock, limits, and the entities that the statement has deleted. One per execution, and one more for each thread that
 // helps it. Used by one thread, except for request_cancel().
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -137,6 +138,9 @@ class QueryContext {
   };
   // Heap bytes that the statement holds; 0 if the allocator does not count them. Only on the thread that runs it.
   size_t heap_held() const;
+  size_t memory_used() const { return std::max(charged_, heap_held()); }  // the same
+  void note_spilled(uint64_t bytes) { spilled_bytes_ += bytes; }
+  uint64_t spilled_bytes() const { return spilled_bytes_; }  // by this context, so far
   // Transfers this many bytes to another owner.
   void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }
 
@@ -179,7 +183,7 @@ class QueryContext {
   std::atomic<int> cancelled_{kNotCancelled};
   std::atomic<bool> deferred_error_{false};
   size_t charged_ = 0;
-  uint64_t long_bytes_ = 0;
+  uint64_t long_bytes_ = 0, spilled_bytes_ = 0;
   size_t heap_held_ = 0;             // when it last left a thread
   int64_t heap_base_ = 0;            // the thread's heap counter, minus the statement's usage
   std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits

@@ -437,7 +437,7 @@ Status check_paths(const Config& c, env::FileSystem& files) {
   for (const ConfigKey& key : config_keys()) {
     for (const auto path :
          {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
-          &Config::client_ca, &Config::web, &Config::import_directory, &Config::backup_to}) {
+          &Config::client_ca, &Config::web, &Config::import_directory, &Config::temp_directory, &Config::backup_to}) {
       if (key.text != path) continue;
       const std::string problem = unexpanded_path_problem(c.*path);
       if (problem.empty()) continue;

@@ -50,11 +50,14 @@ struct Config {
   std::string web;
   uint32_t vector_index_memory_mb = 1024;
   bool test_procedures = false;
+  uint32_t test_spill_rows = 0;
   uint32_t io_threads = 0;
   uint32_t query_threads = 0;
   uint32_t memory_limit_mb = 0;
   uint32_t query_memory_mb = 0;
   uint32_t total_query_memory_mb = 0;
+  std::string temp_directory;
+  uint32_t temp_limit_mb = 102'400;
   uint32_t transaction_timeout_ms = 0;
   uint32_t idle_transaction_timeout_ms = 600'000;
   uint32_t reservation_timeout_ms = 2000;

@@ -219,6 +219,14 @@ const std::vector<ConfigKey>& config_keys() {
        .fallback = "false",
        .help = "For the openCypher TCK only, never in a server that people use: lets clients register procedures.",
        .boolean = &Config::test_procedures},
+      {.name = "test_spill_rows",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = UINT32_MAX,
+       .fallback = "0",
+       .help = "For tests only: statements spill to disk after this many rows, whatever memory they have. 0: when it "
+               "is short.",
+       .medium = &Config::test_spill_rows},
       {.name = "import_directory",
        .type = KeyType::kText,
        .fallback = "",
@@ -310,8 +318,8 @@ const std::vector<ConfigKey>& config_keys() {
        .low = 0,
        .high = 1 << 24,
        .fallback = "0",
-       .help = "MiB that one statement may hold for sorting, grouping, joining, lists and answers; beyond, it ends "
-               "with an error. 0: a quarter of total_query_memory_mb.",
+       .help = "MiB that one statement may hold for sorting, grouping, joining, lists and answers; beyond, it spills "
+               "to temp_directory or ends with an error. 0: a quarter of total_query_memory_mb.",
        .medium = &Config::query_memory_mb},
       {.name = "total_query_memory_mb",
        .type = KeyType::kInteger,
@@ -321,6 +329,20 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "MiB that all statements together may hold; the one that asks for more ends with an error that drivers "
                "retry. Databases that hold little may take an eighth more. 0: 36 % of memory_limit_mb.",
        .medium = &Config::total_query_memory_mb},
+      {.name = "temp_directory",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help = "Where statements keep the rows that do not fit into query_memory_mb; not a file system in memory. "
+               "Empty: the folder temp in directory.",
+       .text = &Config::temp_directory},
+      {.name = "temp_limit_mb",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = UINT32_MAX,
+       .fallback = "102400",
+       .help = "MiB that the files of all statements in temp_directory may take; the one that needs more ends with an "
+               "error. 0: no statement spills to disk.",
+       .medium = &Config::temp_limit_mb},
       {.name = "transaction_timeout_ms",
        .type = KeyType::kInteger,
        .low = 0,

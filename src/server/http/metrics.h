@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cypher/query.h"
+#include "cypher/runtime/spill_space.h"
 #include "replication/replica.h"
 #include "server/admin/certificate_watch.h"
 #include "server/statement/client_metrics.h"
@@ -23,6 +24,7 @@ struct MetricSources {
   std::shared_ptr<const ClientMetrics> clients;
   std::function<size_t()> bolt_connections;
   const CertificateWatch& certificates;
+  const cypher::SpillSpace& spill;
 };
 
 // In Prometheus' text form, version 0.0.4. Io role.

@@ -105,6 +105,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.server = services.information;
   options.imports = services.imports;
   options.import_hosts = services.import_hosts;
+  options.spill = services.spill;
   options.transaction_number = statement.transaction_number;
   options.other_members = setting.other_members.get();
   if (!view.is_version() && statement.effects == nullptr)

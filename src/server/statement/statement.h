@@ -62,6 +62,7 @@ struct SharedServices {
   cypher::ServerInformation* information = nullptr;
   const cypher::ImportDirectory* imports = nullptr;
   const cypher::ImportHosts* import_hosts = nullptr;
+  cypher::SpillSpace* spill = nullptr;
   backup::Sessions* backups = nullptr;
   // SHOW and TERMINATE run here, so that they get through when all workers are busy. Null: on a worker.
   env::TaskRunner* control = nullptr;

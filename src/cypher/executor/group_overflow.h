@@ -1,0 +1,64 @@
+#pragma once
+
+// The rows for whose keys a full GroupTable has no room. They wait on disk with their positions, partitioned by hash.
+// After the input each partition is grouped in a table of its own, which may overflow in turn. So all rows of a group
+// meet one state in their order, and no state is written. The results are merged by the groups' first positions.
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "cypher/executor/group_table.h"
+#include "cypher/executor/hash_partitions.h"
+#include "cypher/executor/sorted_runs.h"
+#include "cypher/executor/spill_gauge.h"
+
+namespace graft::cypher {
+
+class GroupOverflow {
+ public:
+  // What makes a row of each group of a partition.
+  class Reducer {
+   public:
+    virtual ~Reducer() = default;
+    virtual void begin_partition() = 0;
+    // Columns as in divert(), and one more.
+    virtual void reduce(const SpillRows& rows, const uint32_t* groups, uint32_t group_count) = 0;
+    virtual void spill_states() = 0;  // memory is short
+    // The rows of the next groups, in their order. False: there are no more.
+    virtual bool next_groups(const GroupTable& table, SpillRows* out) = 0;
+  };
+
+  // keys: how many of the rows' first columns.
+  GroupOverflow(QueryContext& context, size_t keys);
+
+  void add(SpillRows* from, std::span<const uint32_t> rows);
+  // Takes the rows whose keys are not in the table. The others stay, and *groups become theirs.
+  void divert(const GroupTable& table, SpillRows* rows, std::vector<uint32_t>* groups);
+
+  // Once, after all rows. Without a reducer, the result of a group is its first row.
+  void reduce(Reducer* reducer);
+  SpillRows* next();  // results, with one more column; null at the end
+
+ private:
+  struct Partition {
+    SpillRun rows;
+    uint32_t level = 0;
+  };
+  void set_aside(const GroupTable& table, SpillRows* rows, std::vector<uint32_t>* groups);
+  void end_overflow(uint32_t level);
+  void reduce_partition(const Partition& partition, Reducer* reducer);
+  void write_groups(const GroupTable& table, std::span<const uint64_t> positions, Reducer& reducer);
+  void write_results(const SpillRows& from, std::span<const uint32_t> rows);
+
+  QueryContext& context_;
+  const size_t keys_;
+  uint64_t position_ = 0;
+  std::optional<HashPartitions> overflow_;  // of the table that is in use
+  std::vector<Partition> waiting_;
+  SortedRuns results_;  // with their positions in the first column
+  std::vector<uint32_t> absent_, present_;
+  SpillRows staying_;
+};
+
+}  // namespace graft::cypher

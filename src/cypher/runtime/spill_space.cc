@@ -1,0 +1,80 @@
+#include "cypher/runtime/spill_space.h"
+
+#include <algorithm>
+
+namespace graft::cypher {
+
+namespace {
+
+constexpr const char* kSpillFilePrefix = "graft-spill-";
+constexpr uint64_t kBytesBetweenDiskLooks = uint64_t{1} << 20;
+// Or a tenth of the disk, if that is less: more than a member needs to go on accepting writes.
+constexpr uint64_t kDiskLeftFree = uint64_t{2} << 30;
+
+Error spill_refusal(const std::string& cause, const std::string& remedy) {
+  return {ErrorCode::kQueryMemory, "The query's rows do not fit into its memory (query_memory_mb), and " + cause +
+                                       "; sort, group or join fewer rows, or " + remedy};
+}
+
+}  // namespace
+
+// Other files may lie there too. A running server that shares the directory has its own open, and misses no name.
+void SpillSpace::remove_leftovers() {
+  const auto names = files_.list(options_.directory);
+  if (!names.ok()) return;
+  for (const std::string& name : *names) {
+    if (name.starts_with(kSpillFilePrefix)) static_cast<void>(files_.remove(options_.directory + "/" + name));
+  }
+}
+
+bool SpillSpace::disk_has_room(uint64_t bytes) const {
+  if (options_.disk == nullptr) return true;
+  const Result<env::DiskSpace> space = options_.disk->space(options_.directory);
+  return !space.ok() || space->free >= bytes + std::min(kDiskLeftFree, space->total / 10);
+}
+
+SpillSpace::File::~File() {
+  space_.used_.fetch_sub(size_, std::memory_order_relaxed);
+  if (file_ == nullptr) return;
+  static_cast<void>(space_.files_.remove(path_));  // else the next start does
+  if (space_.options_.closer != nullptr) space_.options_.closer->post([file = std::move(file_)] {});
+}
+
+Status SpillSpace::File::create() {
+  GRAFT_TRY(space_.files_.create_directories(space_.options_.directory));
+  while (true) {
+    path_ = space_.options_.directory + "/" + kSpillFilePrefix + std::to_string(++space_.names_);
+    Result<std::unique_ptr<env::File>> file = space_.files_.open(path_, env::OpenMode::kCreateNew);
+    if (file.ok()) {
+      file_ = std::move(file).value();
+      return {};
+    }
+    GRAFT_TRY_ASSIGN(const bool is_taken, space_.files_.exists(path_));
+    if (!is_taken) return file.error();
+  }
+}
+
+Status SpillSpace::File::write(std::string_view bytes) {
+  const uint64_t offset = size_ - bytes.size();
+  const bool looks = file_ == nullptr || offset / kBytesBetweenDiskLooks != size_ / kBytesBetweenDiskLooks;
+  if (file_ == nullptr) GRAFT_TRY(create());
+  if (looks && !space_.disk_has_room(bytes.size())) return Error{env::kNoRoom, {}};
+  return file_->write_at(offset, bytes);
+}
+
+Status SpillSpace::File::append(std::string_view bytes) {
+  size_ += bytes.size();
+  const uint64_t limit = space_.options_.limit_bytes;
+  if (space_.used_.fetch_add(bytes.size(), std::memory_order_relaxed) + bytes.size() > limit) {
+    return spill_refusal("the temporary files of all queries have reached their limit of " +
+                             std::to_string(limit >> 20) + " MiB (temp_limit_mb)",
+                         "raise one of the limits");
+  }
+  Status status = write(bytes);
+  if (env::lacks_room(status))
+    return spill_refusal("the disk for temporary files (temp_directory) is nearly full", "make room on that disk");
+  if (status.ok()) space_.written_.fetch_add(bytes.size(), std::memory_order_relaxed);
+  return status;
+}
+
+}  // namespace graft::cypher

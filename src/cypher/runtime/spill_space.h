@@ -1,0 +1,67 @@
+#pragma once
+
+// The directory in which statements keep the rows that do not fit into their memory, and the limits on it.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "env/disk_space.h"
+#include "env/file.h"
+#include "env/task_runner.h"
+
+namespace graft::cypher {
+
+// Thread-safe, if its file system is.
+class SpillSpace {
+ public:
+  struct Options {
+    std::string directory;              // made when it is first needed
+    uint64_t limit_bytes = UINT64_MAX;  // of all files together
+    uint32_t test_rows = 0;             // not 0: operators spill after this many rows, whatever memory they have
+    env::DiskMeter* disk = nullptr;     // null: only a failed write shows that the disk is full
+    env::TaskRunner* closer = nullptr;  // closes removed files, which takes long for large ones. Null: their owners do
+  };
+  SpillSpace(env::FileSystem& files, Options options) : files_(files), options_(std::move(options)) {}
+
+  void remove_leftovers();  // of a process that has crashed; before the first statement
+
+  uint32_t test_rows() const { return options_.test_rows; }
+  uint64_t used_bytes() const { return used_.load(std::memory_order_relaxed); }
+  uint64_t written_bytes() const { return written_.load(std::memory_order_relaxed); }  // so far
+
+  // Exists from the first append() to its destruction. Never synced.
+  class File {
+   public:
+    explicit File(SpillSpace& space) : space_(space) {}
+    ~File();
+    File(const File&) = delete;
+    File& operator=(const File&) = delete;
+
+    uint64_t size() const { return size_; }
+    // kQueryMemory at the limit, and where the disk is nearly full. After an error only destruction is allowed.
+    Status append(std::string_view bytes);
+    Status read_at(uint64_t offset, char* out, size_t n) const { return file_->read_at(offset, out, n); }
+
+   private:
+    Status create();
+    Status write(std::string_view bytes);
+
+    SpillSpace& space_;
+    std::string path_;
+    std::unique_ptr<env::File> file_;
+    uint64_t size_ = 0;
+  };
+
+ private:
+  bool disk_has_room(uint64_t bytes) const;
+
+  env::FileSystem& files_;
+  const Options options_;
+  std::atomic<uint64_t> used_{0}, written_{0}, names_{0};
+};
+
+}  // namespace graft::cypher
