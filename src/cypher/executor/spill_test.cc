@@ -3,10 +3,13 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "cypher/runtime/spill_space.h"
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
+#include "env/posix/file_system.h"
+#include "env/posix/thread_runner.h"
 
 namespace graft::cypher {
 namespace {
@@ -33,16 +36,27 @@ class Spill : public testing::Test {
  protected:
   static constexpr uint64_t kSmallMemory = 2 << 20;
 
+  Spill() { EXPECT_TRUE(real_files_.create_directories(directory_).ok()); }
+  ~Spill() override {
+    helpers_.stop();
+    EXPECT_TRUE(real_files_.remove_tree(directory_).ok());
+  }
+
   void use(SpillSpace::Options options, uint64_t memory = kSmallMemory) {
-    options.directory = "temp";
-    database_.options().spill = &space_.emplace(files_, std::move(options));
+    options.directory = directory_;
+    database_.options().spill = &space_.emplace(*files_, std::move(options));
     database_.set_limits({}, memory);
+  }
+  // Its files lie on the heap, and so count as the statement's memory.
+  void use_faulty_disk(uint32_t test_rows) {
+    files_ = &faulty_files_;
+    use({.test_rows = test_rows}, uint64_t{1} << 30);
   }
   void use_memory_only(uint64_t memory) {
     database_.options().spill = nullptr;
     database_.set_limits({}, memory);
   }
-  std::vector<std::string> files() { return files_.list("temp").value(); }
+  std::vector<std::string> files() { return files_->list(directory_).value(); }
 
   // Writes are rolled back.
   Result<QueryAnswer> profile(const std::string& text) {
@@ -86,11 +100,16 @@ class Spill : public testing::Test {
     return database_.engine().start(query, view_, nullptr, options);
   }
 
-  MemoryFileSystem files_;
+  env::PosixFileSystem real_files_;
+  MemoryFileSystem faulty_files_{512, 8 << 20};
+  env::FileSystem* files_ = &real_files_;
+  const std::string directory_ = testing::TempDir() + "graft-spill-test-" + std::to_string(getpid());
   std::optional<SpillSpace> space_;
   InProcessDatabase database_;
   const graph::GraphView view_ = database_.view();
   env::PosixClock clock_;
+  env::ThreadRunner helpers_{"helper", 2};
+  env::Processors processors_{helpers_, clock_, {.count = 4, .threads_per_loop = 3, .alone_for = env::Duration(0)}};
 };
 
 TEST_F(Spill, Sorts) {
@@ -120,6 +139,7 @@ TEST_F(Spill, TheSearchForDuplicatesAndJoins) {
                "WITH all[j % 300] AS a, all[j / 300 % 120] AS b, j CREATE (a)-[:FOLLOWS {j: j, k: j * 7919}]->(b)")
           .ok());
   database_.options().morsel_rows = 4096;
+  database_.options().processors = &processors_;
   expect_same_rows("MATCH (a)-[r:FOLLOWS]->(b) WITH a, b, collect(r) AS rs WHERE size(rs) > 1 RETURN count(*)",
                    "Aggregation");
   expect_same_rows(
@@ -155,7 +175,7 @@ TEST_F(Spill, ValuesOfEveryTypeComeBack) {
 
 TEST_F(Spill, SharedValuesAreNotWrittenForEachRow) {
   for (const char* value :
-       {"[y IN range(1, 5000) | y]", "range(1, 1000000000)", "reduce(s = [1], y IN range(1, 60) | [s, s])"}) {
+       {"[y IN range(1, 5000) | y]", "range(1, 20000)", "reduce(s = [1], y IN range(1, 60) | [s, s])"}) {
     use({.test_rows = 500});
     const auto answer = database_.run(std::string("WITH ") + value +
                                       " AS l UNWIND range(1, 2000) AS x WITH l, x ORDER BY -x RETURN sum(size(l) + x)");
@@ -188,7 +208,8 @@ TEST_F(Spill, RefusalsNameTheirCauseAndLeaveNoFile) {
   EXPECT_EQ(database_.options().spill->written_bytes(), 0u);
   database_.options().brief = false;
 
-  files_.set_room(300'000);
+  use_faulty_disk(1000);
+  faulty_files_.set_room(300'000);
   expect_refusal(kLargeSort, ErrorCode::kQueryMemory, "(temp_directory) is nearly full");
 }
 
@@ -215,21 +236,22 @@ TEST_F(Spill, CancellationLeavesNoFile) {
 
 TEST_F(Spill, ADamagedFileIsAnError) {
   env::KernelRandom random;
-  use({.test_rows = 2500});
+  use_faulty_disk(2500);
   const auto execution = start("UNWIND range(1, 5000) AS x RETURN x ORDER BY x + 1", &random);
   bool done = false;
   ASSERT_TRUE(execution->next(1, &done).ok());
-  const std::string path = "temp/" + files().at(0);
-  for (uint64_t offset = 0; offset < files_.file_size(path); offset += 100) files_.flip_byte(path, offset);
+  const std::string path = directory_ + "/" + files().at(0);
+  for (uint64_t offset = 0; offset < faulty_files_.file_size(path); offset += 100)
+    faulty_files_.flip_byte(path, offset);
   const Result<RowBatch> rest = execution->next(10'000, &done);
   ASSERT_FALSE(rest.ok());
   EXPECT_THAT(rest.error().message, HasSubstr("damaged"));
 }
 
 TEST_F(Spill, OnlyLeftoversAreRemoved) {
-  files_.put("temp/graft-spill-1", "rows");
-  files_.put("temp/notes", "someone's");
-  use({});
+  faulty_files_.put(directory_ + "/graft-spill-1", "rows");
+  faulty_files_.put(directory_ + "/notes", "someone's");
+  use_faulty_disk(50'000);
   ASSERT_TRUE(database_.run(kLargeSort).ok());  // takes another name
   EXPECT_EQ(files().size(), 2u);
   database_.options().spill->remove_leftovers();

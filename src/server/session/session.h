@@ -145,6 +145,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   Status take_extra(const TransactionExtra& extra);
   std::shared_ptr<RunningTransaction> enter_registry(const TransactionExtra& extra);
   bool is_idle(env::Duration now, env::Duration limit) const;
+  // An autocommit write may run for long before it is proposed. Afterwards a cancellation changes nothing.
+  bool runs_write() const { return statement_ != nullptr && waits_for() == Wait::kCommit; }
   void release_lost_pin();
 
   // session_routing.cc: forwarding to the leader

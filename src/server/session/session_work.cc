@@ -295,7 +295,8 @@ void Session::end_work(const Error& why) {
     give_up_wait();
     return go_on([&] { fail(statement_ != nullptr ? statement_->abort_error(why) : why); });
   }
-  if (wait == Wait::kWorker) cancel_running(why.code);
+  const bool at_limit = why.code == ErrorCode::kTimeout || why.code == ErrorCode::kOutOfMemory;
+  if (wait == Wait::kWorker || (at_limit && runs_write())) cancel_running(why.code);
   if (transaction_ != nullptr) {
     transaction_->end(why);
     if (wait == Wait::kWorker) return;
@@ -331,7 +332,7 @@ uint64_t Session::reclaimable_bytes(env::Duration now, const Tenant* tenant) con
         (own != nullptr ? own->database() : Tenants::kSystem) != tenant->database())
       return 0;
   } else if (!is_idle(now, env::Duration(0))) {
-    return waits_for() == Wait::kWorker ? entry_->held_bytes() + entry_->query().bytes : 0;
+    return waits_for() == Wait::kWorker || runs_write() ? entry_->held_bytes() + entry_->query().bytes : 0;
   }
   return transaction_ != nullptr ? transaction_->memory_bytes() : statement_->memory_bytes();
 }
