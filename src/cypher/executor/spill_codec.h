@@ -51,7 +51,8 @@ class SpillDecoder {
 
   template <class T>
   void take_all(T* items, size_t count) {
-    std::memcpy(items, raw(count * sizeof(T)).data(), count * sizeof(T));
+    const std::string_view taken = raw(count * sizeof(T));
+    std::memcpy(items, taken.data(), taken.size());
   }
   template <class T>
   T take() {
