@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import select
 import socket
 import urllib.request
@@ -46,6 +47,10 @@ class Member:
     def usage(self, column):
         return self.command(f"SHOW DATABASE loud YIELD {column}")[0][0]
 
+    def held_by(self, client):
+        rows = self.command("SHOW TRANSACTIONS YIELD connectionId, estimatedUsedHeapMemory")
+        return dict(rows).get(client.hello["connection_id"], 0)
+
     def start(self, text, **parameters):
         client = self.connect("loud")
         client.send(RUN, text, parameters, {})
@@ -73,7 +78,14 @@ def member(tmp_path):
         yield Member(server.wait_serving(), stack)
 
 
-def refusal(client, text, **parameters):
+@contextlib.contextmanager
+def fails(code, message):
+    with pytest.raises(Failure, match=code) as failure:
+        yield
+    assert re.search(message, failure.value.metadata["message"])
+
+
+def refusal(client, text, /, **parameters):
     with pytest.raises(Failure) as failure:
         client.run(text, parameters)
     return failure.value.metadata["neo4j_code"], failure.value.metadata["message"]
@@ -104,12 +116,11 @@ def test_memory_without_a_limit_of_its_own(member):
     idle, member.calm = member.calm, member.connect("calm")
     for n in (100_000, 20_000, 1000):  # ever smaller ones, until nothing is left
         while True:
-            before = member.usage("usedMemory")
             client = member.start(HOLD, n=n)
-            wait_for(lambda b=before, c=client: has_answer(c) or member.usage("usedMemory") > b + 16 * n, "it holds")
+            wait_for(lambda c=client, n=n: has_answer(c) or member.held_by(c) > 8 * n, "it holds")
             if has_answer(client):
                 break
-    with pytest.raises(Failure, match="MemoryPoolOutOfMemoryError.*total_query_memory_mb"):
+    with fails("MemoryPoolOutOfMemoryError", "total_query_memory_mb"):
         client.answer()
     member.others_work()
     member.terminate_all()
@@ -155,14 +166,14 @@ def test_transaction_timeout(member):
         code, message = refusal(member.connect("loud"), text)
         assert code.endswith("TransactionTimedOut") and "transactionTimeout" in message
     wait_for(lambda: member.usage("currentTransactions") == 0, "the open one has ended too")
-    with pytest.raises(Failure, match="transactionTimeout"):
+    with fails("TransactionTimedOut", "transactionTimeout"):
         idle.ask(COMMIT)
     member.calm.run("CALL apoc.util.sleep(900)")
 
 
 def test_projections(member):
     loud = member.connect("loud")
-    with pytest.raises(Failure, match="those of this database.*total_query_memory_mb"):
+    with fails("TransactionOutOfMemoryError", "those of this database.*total_query_memory_mb"):
         for i in range(1000):
             loud.run(PROJECT, {"name": f"g{i}", "nodes": 30_000})
     assert member.usage("usedMemory") > 12 << 20
@@ -204,6 +215,17 @@ def test_the_budget_is_divided_and_shown(tmp_path):
 
 
 @counts_heap
+def test_the_budget_holds_whatever_statements_are_allowed(tmp_path):
+    with (
+        Server.standalone(tmp_path, memory_limit_mb=96, query_memory_mb=4000) as server,
+        Bolt(server.wait_serving().address, (5, 8), AUTH) as client,
+    ):
+        with fails("MemoryPoolOutOfMemoryError", "memory_limit_mb"):
+            client.run("UNWIND range(1, 20000) AS i RETURN size(collect($text + i))", {"text": "x" * 20_000})
+        assert client.run("RETURN 1")[0] == [[1]]
+
+
+@counts_heap
 def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_path):
     text = os.urandom(25_000).hex()
     keys = {"memory_limit_mb": 192, "bolt_raft_election_tick": 100}
@@ -220,11 +242,12 @@ def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_pa
                 readers[-1].run("MATCH (n) RETURN count(n)")
 
         def old_versions_fit():
+            writer.run("CREATE ()")  # the store looks at its pins when it changes
             (pool,) = (row for row in leader.query("CALL dbms.listPools()") if row["pool"] == "old_versions")
             return 0 < int(pool["heapMemoryUsedBytes"]) <= int(pool["totalPoolMemoryBytes"])
 
         wait_for(old_versions_fit, "readers that keep too much have been ended")
-        with pytest.raises(Failure, match="Transient.*memory_limit_mb"):
+        with fails("Transient", "memory_limit_mb"):
             for reader in readers:
                 reader.run("RETURN 1")
         away.start().wait_serving(60)
