@@ -90,6 +90,7 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
   const uint64_t large_bytes[] = {o.large_bytes, 48, 160};
   if (tiny_parts_) o.large_bytes = large_bytes[seed_ % 3];
   o.disk_reserve_bytes = 64 << 10;
+  if (seed_ % 4 == 1) o.memory->apply_backlog.set_limit(2000);  // members that catch up read from their logs
   return o;
 }
 

@@ -385,13 +385,13 @@ def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
     ):
         idle = session.begin_transaction()
         idle.run(
-            "UNWIND range(1, 80000) AS i CREATE (:Idle {i: i, t: 'a text of some length, which takes some room'})"
+            "UNWIND range(1, 160000) AS i CREATE (:Idle {i: i, t: 'a text of some length, which takes some room'})"
         ).consume()
         held = driver.execute_query(
             "SHOW TRANSACTIONS YIELD currentQuery, estimatedUsedHeapMemory AS bytes "
             "WHERE currentQuery STARTS WITH 'UNWIND' RETURN bytes"
         ).records
-        assert held[0]["bytes"] > 10 << 20, held
+        assert held[0]["bytes"] > 25 << 20, held
         wait_for(
             lambda: (
                 driver.execute_query("UNWIND range(1, 1400000) AS x WITH collect(x) AS l RETURN size(l) AS s").records[

@@ -5,24 +5,14 @@
 #include <fmt/format.h>
 
 #include "graph/access/database_records.h"
-#include "graph/pages/layout.h"
+#include "graph/read/stored_size.h"
 #include "replication/disk/disk_room.h"
 
 namespace graft::replication {
 namespace {
 
-uint64_t graph_bytes(const storage::PageReader& pages) {
-  uint64_t bytes = 0;
-  for (const storage::TableId table : pages.tables()) {
-    if (table >> graph::kGenerationShift != 0) bytes += pages.table_bytes(table);  // not its history, nor staged parts
-  }
-  return bytes;
-}
-
-uint64_t catalog_bytes(const storage::PageReader& pages) {
-  return pages.page(graph::kMetaTable, graph::kCatalogPage).size() +
-         pages.page(graph::kMetaTable, graph::kLabelSetsPage).size();
-}
+using graph::catalog_bytes;
+using graph::graph_bytes;
 
 bool only_removes(const graph::WriteCounters& c) {
   return c.properties_set == c.properties_removed &&

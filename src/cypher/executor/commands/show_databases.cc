@@ -6,7 +6,7 @@
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/database_options.h"
 #include "graph/history/history_table.h"
-#include "graph/pages/layout.h"
+#include "graph/read/stored_size.h"
 
 namespace graft::cypher {
 
@@ -60,17 +60,12 @@ void add_usage(QueryContext& context, graph::DatabaseNo database, bool with_size
   }
   if (!with_sizes) return;
   const storage::PageReader pages = context.view().version().reader_of(database);
-  // As the guard of maxSize counts: the graph and its names, without history and staged parts.
-  uint64_t counted = pages.page(graph::kMetaTable, graph::kCatalogPage).size() +
-                     pages.page(graph::kMetaTable, graph::kLabelSetsPage).size();
   uint64_t all = 0;
   for (const storage::TableId table : pages.tables()) {
     context.check();
-    const uint64_t bytes = pages.table_bytes(table);
-    all += bytes;
-    if (table >> graph::kGenerationShift != 0) counted += bytes;
+    all += pages.table_bytes(table);
   }
-  add("currentSize", counted);
+  add("currentSize", graph::graph_bytes(pages) + graph::catalog_bytes(pages));
   add("sizeOnDisk", all);
 }
 

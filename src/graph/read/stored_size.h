@@ -1,0 +1,21 @@
+#pragma once
+
+// What counts towards a database's maxSize: its graph and its names, but not its history, nor staged parts.
+
+#include "graph/pages/layout.h"
+
+namespace graft::graph {
+
+inline uint64_t graph_bytes(const storage::PageReader& pages) {
+  uint64_t bytes = 0;
+  for (const storage::TableId table : pages.tables()) {
+    if (table >> kGenerationShift != 0) bytes += pages.table_bytes(table);
+  }
+  return bytes;
+}
+
+inline uint64_t catalog_bytes(const storage::PageReader& pages) {
+  return pages.page(kMetaTable, kCatalogPage).size() + pages.page(kMetaTable, kLabelSetsPage).size();
+}
+
+}  // namespace graft::graph
