@@ -201,14 +201,12 @@ class TreeMerge {
          ++i) {
       if (std::ranges::binary_search(*removed, i)) continue;
       const bool is_sparse = std::ranges::binary_search(sparse, i);
-      if (left && (left_is_sparse || is_sparse) && join(node(page), *left, i)) {
-        joined.push_back(i);
-        left_is_sparse = true;
-        continue;
-      }
-      const bool was_split = std::ranges::binary_search(added, i, {}, &Sibling::after);
-      left = was_split ? std::nullopt : std::optional(i);
-      left_is_sparse = is_sparse;
+      const bool is_joined = left && (left_is_sparse || is_sparse) && join(node(page), *left, i);
+      if (is_joined) joined.push_back(i);
+      else left = i;
+      left_is_sparse = is_joined || is_sparse;
+      // What was split off stands between this child and the next.
+      if (std::ranges::binary_search(added, i, {}, &Sibling::after)) left.reset();
     }
     const auto middle = removed->insert(removed->end(), joined.begin(), joined.end());
     std::inplace_merge(removed->begin(), middle, removed->end());
