@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "env/memory_pool.h"
+
 namespace graft::cypher {
 
 namespace {
@@ -27,14 +29,28 @@ void SpillSpace::remove_leftovers() {
   }
 }
 
-bool SpillSpace::disk_has_room(uint64_t bytes) const {
+uint64_t SpillSpace::take(const std::string& database, uint64_t bytes) {
+  used_.fetch_add(bytes, std::memory_order_relaxed);
+  const MutexLock lock(mutex_);
+  return used_by_[database] += bytes;
+}
+
+void SpillSpace::give_back(const std::string& database, uint64_t bytes) {
+  used_.fetch_sub(bytes, std::memory_order_relaxed);
+  const MutexLock lock(mutex_);
+  if ((used_by_[database] -= bytes) == 0) used_by_.erase(database);
+}
+
+bool SpillSpace::disk_has_room(uint64_t bytes, bool may_use_reserve) const {
   if (options_.disk == nullptr) return true;
   const Result<env::DiskSpace> space = options_.disk->space(options_.directory);
-  return !space.ok() || space->free >= bytes + std::min(kDiskLeftFree, space->total / 10);
+  if (!space.ok()) return true;
+  const uint64_t left_free = std::min(kDiskLeftFree, space->total / 10);
+  return space->free >= bytes + left_free - (may_use_reserve ? left_free / env::MemoryPool::kReserveParts : 0);
 }
 
 SpillSpace::File::~File() {
-  space_.used_.fetch_sub(size_, std::memory_order_relaxed);
+  space_.give_back(database_, size_);
   if (file_ == nullptr) return;
   static_cast<void>(space_.files_.remove(path_));  // else the next start does
   if (space_.options_.closer != nullptr) space_.options_.closer->post([file = std::move(file_)] {});
@@ -54,23 +70,25 @@ Status SpillSpace::File::create() {
   }
 }
 
-Status SpillSpace::File::write(std::string_view bytes) {
+Status SpillSpace::File::write(std::string_view bytes, bool may_use_reserve) {
   const uint64_t offset = size_ - bytes.size();
   const bool looks = file_ == nullptr || offset / kBytesBetweenDiskLooks != size_ / kBytesBetweenDiskLooks;
   if (file_ == nullptr) GRAFT_TRY(create());
-  if (looks && !space_.disk_has_room(bytes.size())) return Error{env::kNoRoom, {}};
+  if (looks && !space_.disk_has_room(bytes.size(), may_use_reserve)) return Error{env::kNoRoom, {}};
   return file_->write_at(offset, bytes);
 }
 
 Status SpillSpace::File::append(std::string_view bytes) {
   size_ += bytes.size();
+  const uint64_t own = space_.take(database_, bytes.size()), used = space_.used_bytes();
   const uint64_t limit = space_.options_.limit_bytes;
-  if (space_.used_.fetch_add(bytes.size(), std::memory_order_relaxed) + bytes.size() > limit) {
+  const bool may_use_reserve = own <= used / env::MemoryPool::kSmallHolderParts;
+  if (used > limit && (!may_use_reserve || used - limit > limit / env::MemoryPool::kReserveParts)) {
     return spill_refusal("the temporary files of all queries have reached their limit of " +
                              std::to_string(limit >> 20) + " MiB (temp_limit_mb)",
                          "raise one of the limits");
   }
-  Status status = write(bytes);
+  Status status = write(bytes, may_use_reserve);
   if (env::lacks_room(status))
     return spill_refusal("the disk for temporary files (temp_directory) is nearly full", "make room on that disk");
   if (status.ok()) space_.written_.fetch_add(bytes.size(), std::memory_order_relaxed);

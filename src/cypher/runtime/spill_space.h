@@ -4,10 +4,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "env/disk_space.h"
 #include "env/file.h"
@@ -15,7 +17,8 @@
 
 namespace graft::cypher {
 
-// Thread-safe, if its file system is.
+// Thread-safe, if its file system is. Like a full MemoryPool, a full space has a reserve for the databases that hold
+// little of it.
 class SpillSpace {
  public:
   struct Options {
@@ -36,7 +39,7 @@ class SpillSpace {
   // Exists from the first append() to its destruction. Never synced.
   class File {
    public:
-    explicit File(SpillSpace& space) : space_(space) {}
+    File(SpillSpace& space, std::string database) : space_(space), database_(std::move(database)) {}
     ~File();
     File(const File&) = delete;
     File& operator=(const File&) = delete;
@@ -48,20 +51,25 @@ class SpillSpace {
 
    private:
     Status create();
-    Status write(std::string_view bytes);
+    Status write(std::string_view bytes, bool may_use_reserve);
 
     SpillSpace& space_;
+    const std::string database_;
     std::string path_;
     std::unique_ptr<env::File> file_;
     uint64_t size_ = 0;
   };
 
  private:
-  bool disk_has_room(uint64_t bytes) const;
+  uint64_t take(const std::string& database, uint64_t bytes);  // returns all that the database holds then
+  void give_back(const std::string& database, uint64_t bytes);
+  bool disk_has_room(uint64_t bytes, bool may_use_reserve) const;
 
   env::FileSystem& files_;
   const Options options_;
   std::atomic<uint64_t> used_{0}, written_{0}, names_{0};
+  Mutex mutex_;
+  std::map<std::string, uint64_t> used_by_ ABSL_GUARDED_BY(mutex_);  // databases that hold anything
 };
 
 }  // namespace graft::cypher
