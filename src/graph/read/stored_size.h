@@ -6,10 +6,12 @@
 
 namespace graft::graph {
 
+constexpr bool is_graph_table(storage::TableId table) { return table >> kGenerationShift != 0; }
+
 inline uint64_t graph_bytes(const storage::PageReader& pages) {
   uint64_t bytes = 0;
   for (const storage::TableId table : pages.tables()) {
-    if (table >> kGenerationShift != 0) bytes += pages.table_bytes(table);
+    if (is_graph_table(table)) bytes += pages.table_bytes(table);
   }
   return bytes;
 }

@@ -60,12 +60,14 @@ void add_usage(QueryContext& context, graph::DatabaseNo database, bool with_size
   }
   if (!with_sizes) return;
   const storage::PageReader pages = context.view().version().reader_of(database);
-  uint64_t all = 0;
+  uint64_t all = 0, of_graph = 0;
   for (const storage::TableId table : pages.tables()) {
     context.check();
-    all += pages.table_bytes(table);
+    const uint64_t bytes = pages.table_bytes(table);
+    all += bytes;
+    if (graph::is_graph_table(table)) of_graph += bytes;
   }
-  add("currentSize", graph::graph_bytes(pages) + graph::catalog_bytes(pages));
+  add("currentSize", of_graph + graph::catalog_bytes(pages));
   add("sizeOnDisk", all);
 }
 
