@@ -69,13 +69,13 @@ class ColumnReader {
  private:
   void prefetch_long_values(std::span<const uint64_t> ids) const;
   void prefetch_rows(std::span<const uint64_t> ids) const;
+  void prefetch_sparse(std::span<const uint64_t> ids) const;
   const ColumnHeader* load(uint64_t id);
   std::optional<std::string_view> other_cell(uint64_t id) const;  // without a column page; as find_in_row
 
   storage::PageReader reader_;
   storage::TableReader columns_;
-  storage::TableReader rows_;  // set once a column page was absent
-  SparsePage sparse_;          // likewise
+  SparsePage sparse_;  // set once a column page was absent
   storage::TableId long_table_, row_table_, sparse_table_;
   PropertyKeyId key_;
   storage::PageNo page_no_ = ~storage::PageNo{0};

@@ -17,10 +17,7 @@ const ColumnHeader* ColumnReader::load(uint64_t id) {
   if (no != page_no_) {
     page_ = columns_.page(no);
     page_no_ = no;
-    if (page_.data() == nullptr) {
-      rows_ = reader_.table(row_table_);
-      sparse_ = SparsePage(reader_, sparse_table_, id);
-    }
+    if (page_.data() == nullptr) sparse_ = SparsePage(reader_, sparse_table_, id);
   }
   return page_.data() == nullptr ? nullptr : header_of(page_);
 }
@@ -48,7 +45,10 @@ void ColumnReader::prefetch(std::span<const uint64_t> ids) const {
       __builtin_prefetch(page + sizeof(ColumnHeader) + slots[i] * bytes / kColumnSlots);
     }
   }
-  if (any_absent) prefetch_rows(ids);
+  if (any_absent) {
+    prefetch_rows(ids);
+    prefetch_sparse(ids);
+  }
   prefetch_long_values(ids);
 }
 
@@ -57,6 +57,20 @@ void ColumnReader::prefetch_rows(std::span<const uint64_t> ids) const {
   if (rows.empty()) return;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (i == 0 || row_page(ids[i]) != row_page(ids[i - 1])) rows.fetch(rows.entry(row_page(ids[i])));
+  }
+}
+
+// The whole of a short page: where a value lies is only known from the page's entries.
+void ColumnReader::prefetch_sparse(std::span<const uint64_t> ids) const {
+  constexpr size_t kMostBytes = 768;
+  const storage::TableReader sparse = reader_.table(sparse_table_);
+  if (sparse.empty()) return;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (i > 0 && block_of(ids[i]) == block_of(ids[i - 1])) continue;
+    const uint64_t* const entry = sparse.entry(block_of(ids[i]));
+    const char* const page = sparse.peek(entry);
+    const size_t size = page == nullptr ? 0 : std::min<size_t>(storage::slot_length_field(*entry), kMostBytes);
+    for (size_t offset = 0; offset < size; offset += 64) __builtin_prefetch(page + offset);
   }
 }
 
@@ -71,7 +85,7 @@ void ColumnReader::prefetch_long_values(std::span<const uint64_t> ids) const {
 
 std::optional<std::string_view> ColumnReader::other_cell(uint64_t id) const {
   if (const std::optional<std::string_view> cell = sparse_.find(id, key_)) return cell;
-  return rows_.empty() ? std::nullopt : find_in_row(rows_.page(row_page(id)), id, key_);
+  return find_in_row(reader_.page(row_table_, row_page(id)), id, key_);
 }
 
 bool ColumnReader::has(uint64_t id) {

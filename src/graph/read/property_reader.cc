@@ -47,6 +47,7 @@ ValueType PropertyReader::read(std::span<const uint64_t> ids, uint64_t* words, s
   view_.record_property_reads(kind_, ids, key_);
   if (!view_.is_version()) pages_[0] = {};
   table_ = view_.reader().table(column_table(view_.meta().generation, kind_, key_));
+  other_tables_.reset();
   misses_ = prefetched_ = 0;
   const bool scattered = pages_.size() > 1;
   const size_t step = scattered ? kIdsPerPrefetch : ids.size();
@@ -111,7 +112,7 @@ bool PropertyReader::read_range(std::span<const uint64_t> ids, size_t begin, siz
         if (!read_string(header, column_slot(ids[i]), &words[i])) return false;
       }
     } else if (page.tag == page_tag(id, kInRows)) {
-      const storage::TableReader rows = row_pages();
+      const storage::TableReader rows = other_tables().rows;
       for (; in_page(); ++i) {
         if (!accept(read_encoded(find_in_row(rows.page(row_page(ids[i])), ids[i], key_), &words[i]), i)) return false;
       }
@@ -165,8 +166,9 @@ void PropertyReader::load(std::span<const uint64_t> ids, size_t at, size_t place
   const ColumnHeader* header = bytes.data() == nullptr ? nullptr : header_of(bytes);
   uint64_t contents = kNotFull;
   if (header == nullptr) {
-    if (sparse_page(ids[at]).count(no, key_) != 0) contents = kInSparse;
-    else if (has_rows(row_pages(), no)) contents = kInRows;
+    const SparsePage sparse = sparse_page(ids[at]);
+    if (has_rows(other_tables().rows, no)) contents = sparse.count(no, key_) != 0 ? kInSparse : kInRows;
+    else if (!sparse.entries().empty()) contents = kInSparse;
   } else if (header->valid_count == kColumnSlots && header->width != 0) {
     contents = kPacked | static_cast<uint64_t>(header->type);
     packings_.resize(pages_.size());
@@ -195,12 +197,11 @@ inline PropertyReader::Cell PropertyReader::read_cell(const ColumnHeader* header
                                                                                                       : Cell::kUnfit;
 }
 
-storage::TableReader PropertyReader::row_pages() const {
-  return view_.reader().table(row_table(view_.meta().generation, kind_));
-}
-
-SparsePage PropertyReader::sparse_page(uint64_t id) const {
-  return {view_.reader(), sparse_table(view_.meta().generation, kind_), id};
+const PropertyReader::OtherTables& PropertyReader::other_tables() {
+  if (other_tables_) return *other_tables_;
+  const uint32_t generation = view_.meta().generation;
+  return other_tables_.emplace(OtherTables{view_.reader().table(row_table(generation, kind_)),
+                                           view_.reader().table(sparse_table(generation, kind_))});
 }
 
 PropertyReader::Cell PropertyReader::read_encoded(std::optional<std::string_view> encoded, uint64_t* word) {

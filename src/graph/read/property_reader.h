@@ -3,6 +3,7 @@
 // Reads one property of many entities into a plain array.
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,9 @@ class PropertyReader {
     uint64_t base = 0;
     uint32_t width = 0;
   };
+  struct OtherTables {  // for values without a column page
+    storage::TableReader rows, sparse;
+  };
   enum class Cell : uint8_t { kValue, kNull, kUnfit };
 
   void prefetch_cells(std::span<const uint64_t> ids) const;
@@ -52,8 +56,8 @@ class PropertyReader {
   PackedWords words_at(size_t place) const;
   void load(std::span<const uint64_t> ids, size_t at, size_t place);
   Cell read_cell(const ColumnHeader* header, uint32_t slot, uint64_t* word);
-  storage::TableReader row_pages() const;
-  SparsePage sparse_page(uint64_t id) const;
+  const OtherTables& other_tables();
+  SparsePage sparse_page(uint64_t id) { return SparsePage(other_tables().sparse.page(block_of(id))); }
   Cell read_encoded(std::optional<std::string_view> encoded, uint64_t* word);
   bool accepts(ValueType type);
 
@@ -65,6 +69,7 @@ class PropertyReader {
   std::vector<Page> pages_;            // a direct-mapped cache, which grows while it misses often
   std::vector<Packing> packings_;      // beside it, as far as it has had packed pages
   storage::TableReader table_;
+  std::optional<OtherTables> other_tables_;  // once the present call has needed them
   storage::PageNo loaded_last_ = 0;
   size_t misses_ = 0, prefetched_ = 0;  // of the present call
 };
