@@ -32,6 +32,21 @@ TEST(DatabaseFormat, CommandsSayWhyTheyWait) {
   for (const char* command : commands) EXPECT_TRUE(database.run(command).ok()) << command;
 }
 
+TEST(DatabaseFormat, LimitsOfTenantsWait) {
+  for (const char* command :
+       {"CREATE DATABASE abc OPTIONS {maxConcurrentTransactions: 2}",
+        "ALTER DATABASE neo4j SET OPTION totalQueryMemory '8MB'",
+        "ALTER DATABASE neo4j SET OPTION transactionTimeout '1s'", "ALTER DATABASE neo4j SET OPTION queryThreads 1"}) {
+    InProcessDatabase database;
+    set_stored_format(database, 3);
+    const Result<QueryAnswer> answer = database.run(command);
+    ASSERT_FALSE(answer.ok()) << command;
+    EXPECT_NE(answer.error().message.find("needs format 4: upgrade all members"), std::string::npos) << command;
+    set_stored_format(database, 4);
+    EXPECT_TRUE(database.run(command).ok()) << command;
+  }
+}
+
 TEST(DatabaseFormat, RecordsOfDatabasesLeaveCachedRightsAlone) {
   InProcessDatabase database;
   const Sum128 before = graph::access_version(database.view());

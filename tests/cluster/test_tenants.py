@@ -226,6 +226,26 @@ def test_the_budget_holds_whatever_statements_are_allowed(tmp_path):
 
 
 @counts_heap
+def test_the_largest_running_statement_ends_when_small_ones_exceed_the_budget(tmp_path):
+    hold = "UNWIND range(1, $n) AS i WITH collect($text + i) AS held CALL apoc.util.sleep(600000) RETURN size(held)"
+    keys = {"memory_limit_mb": 160, "query_memory_mb": 4000}
+    with Server.standalone(tmp_path, **keys) as server, contextlib.ExitStack() as stack:
+        member = Member(server.wait_serving(), stack)
+        largest = member.start(hold, n=4500, text="x" * 20_000)
+        wait_for(lambda: member.held_by(largest) > 85_000_000, "it holds")
+        small = []
+        for i in range(10):
+            member.command(f"CREATE DATABASE small{i}", "system")
+            small.append(member.connect())
+            small[-1].send(RUN, hold, {"n": 300, "text": "x" * 20_000}, {"db": f"small{i}"})
+            small[-1].send(PULL, {"n": -1})
+        with fails("OutOfMemory", "no other held more"):
+            largest.answer()
+            largest.answer()
+        wait_for(lambda: all(member.held_by(client) > 5_000_000 for client in small), "the small ones go on")
+
+
+@counts_heap
 def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_path):
     text = os.urandom(25_000).hex()
     keys = {"memory_limit_mb": 192, "bolt_raft_election_tick": 100}
