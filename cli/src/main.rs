@@ -53,14 +53,13 @@ fn run(options: Options) -> ExitCode {
         options.statement.is_none() && file.is_none() && !options.non_interactive && io::stdin().is_terminal();
     let question = format!("Password of {}: ", options.user);
     let password = options.password.or_else(|| std::env::var("GRAFT_PASSWORD").ok());
-    let mut tries = if password.is_some() { 0 } else { LOGIN_TRIES };
-    let (security, identity) = (options.target.security, options.identity);
-    let login =
-        Login { user: options.user, password, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
+    let mut tries = if password.is_some() || options.token.is_some() { 0 } else { LOGIN_TRIES };
+    let (user, token, security, identity) = (options.user, options.token, options.target.security, options.identity);
+    let login = Login { user, password, token, security, identity, connect_ms: CONNECT_MS, interrupted: &INTERRUPTED };
     let mut client = Client::new(options.target, login, options.database, shell::session::remark);
     while let Err(failure) = client.start() {
         // The first attempt without a password only finds out whether the server wants one.
-        let probed = failure.is_login() && client.login().password.is_none();
+        let probed = failure.is_login() && client.login().password.is_none() && client.login().token.is_none();
         if !probed {
             shell::session::report(&failure, "");
         }
@@ -96,6 +95,7 @@ fn run(options: Options) -> ExitCode {
         // The reader has enough, for example `| head`.
         Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(Failure::Connection(_)) => ExitCode::from(3),
+        Err(failure) if failure.is_token_expired() => ExitCode::from(3),
         Err(_) => ExitCode::FAILURE,
     }
 }

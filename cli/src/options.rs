@@ -7,6 +7,7 @@ use lexopt::prelude::*;
 
 use crate::bolt::target::{Security, Target};
 use crate::bolt::tls::Identity;
+use crate::bolt::token::Token;
 use crate::print::output::Format;
 
 pub const HELP: &str = "\
@@ -20,6 +21,8 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
                        bolt://HOST:PORT uses one member. Scheme with +s: TLS; +ssc: TLS with any certificate
                        (default: GRAFT_URI, or neo4j://127.0.0.1:7687)
   -u, --user NAME      (default: GRAFT_USER, or admin)
+  --token-file FILE    logs in with an identity provider's token instead of user and password; read again for each
+                       connection (default: GRAFT_TOKEN_FILE, or the token itself in GRAFT_TOKEN)
   -d, --database NAME  NAME@MOMENT reads its past: sales@41, sales@-PT10M (default: the user's home database)
   --client-cert FILE   a PEM certificate, for a server with client_ca (default: GRAFT_CLIENT_CERT)
   --client-key FILE    its private key, if that is not in the same file (default: GRAFT_CLIENT_KEY)
@@ -55,6 +58,7 @@ pub struct Options {
     pub user: String,
     /// Only from a command line in TuGraph's form, with --ip or --port.
     pub password: Option<String>,
+    pub token: Option<Token>,
     /// Empty: the user's home database.
     pub database: String,
     pub format: Option<Format>,
@@ -102,6 +106,15 @@ fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Optio
     }
 }
 
+/// A file goes before the variable.
+fn token_of(file: String, variable: String) -> Option<Token> {
+    if file.is_empty() {
+        (!variable.is_empty()).then_some(Token::Variable(variable))
+    } else {
+        Some(Token::File(file))
+    }
+}
+
 fn tugraph_uri(ip: &str, port: &str) -> String {
     if ip.contains(':') {
         format!("bolt://[{ip}]:{port}")
@@ -115,6 +128,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let variable = |name: &str, default: &str| env::var(name).unwrap_or_else(|_| default.to_owned());
     let mut uri = variable("GRAFT_URI", "neo4j://127.0.0.1:7687");
     let mut user = variable("GRAFT_USER", "admin");
+    let mut token_file = variable("GRAFT_TOKEN_FILE", "");
     let mut database = String::new();
     let (mut certificate, mut key) = (variable("GRAFT_CLIENT_CERT", ""), variable("GRAFT_CLIENT_KEY", ""));
     let (mut format, mut statement) = (None, None);
@@ -131,6 +145,15 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
                 if database.is_empty() {
                     return Err("the name of the database is empty".to_owned());
                 }
+            }
+            Long("token-file") => {
+                token_file = value_of(&mut parser)?;
+                if token_file.is_empty() {
+                    return Err("the name after --token-file is empty".to_owned());
+                }
+            }
+            Long("token") => {
+                return Err("others can see a token on the command line: use --token-file or GRAFT_TOKEN".to_owned())
             }
             Long("client-cert") => certificate = value_of(&mut parser)?,
             Long("client-key") => key = value_of(&mut parser)?,
@@ -178,11 +201,14 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     }
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
     let identity = identity_of(&certificate, &key, target.security)?;
+    let token = token_of(token_file, variable("GRAFT_TOKEN", ""));
+    token.as_ref().map(Token::read).transpose()?;
     Ok(Wish::Run(Box::new(Options {
         target,
         identity,
         user,
         password,
+        token,
         database,
         format,
         statement,
@@ -223,7 +249,9 @@ mod tests {
 
     #[test]
     fn wrong_use_is_told() {
-        for line in ["--nothing", "--format xml", "a b", "--uri http://x", "--password secret", "--uri"] {
+        for line in
+            ["--nothing", "--format xml", "a b", "--uri http://x", "--password secret", "--token secret", "--uri"]
+        {
             let reason = options(line).err().unwrap();
             assert!(!reason.contains("secret"), "{reason}");
         }

@@ -222,9 +222,14 @@ impl Client {
     /// Retries `work` while it fails without effect; `work` also returns whether a retry is allowed.
     fn repeat<T>(&mut self, mut work: impl FnMut(&mut Client) -> (Result<T, Failure>, bool)) -> Result<T, Failure> {
         let begun = Instant::now();
-        let (mut pause, mut told) = (FIRST_PAUSE, false);
+        let (mut pause, mut told, mut renewed) = (FIRST_PAUSE, false, false);
         loop {
             let failure = match work(self) {
+                // The next connection reads the token's file again.
+                (Err(failure), true) if failure.is_token_expired() && !renewed => {
+                    renewed = true;
+                    continue;
+                }
                 (Err(failure), true) if failure.is_repeatable() && begun.elapsed() < REPEAT_TIME => failure,
                 (result, _) => return result,
             };
@@ -264,6 +269,7 @@ impl Client {
             }
             // Another member may be the leader by now: reconnect.
             Err(failure) if failure.is_repeatable() || matches!(failure, Failure::Unknown(_)) => false,
+            Err(failure) if failure.is_token_expired() => false,
             Err(_) => connection.reset().is_ok(),
         };
         if keep {
@@ -317,7 +323,7 @@ impl Client {
                 }
                 self.connection = Some(connection);
             }
-            Err(failure) if failure.is_repeatable() => {}
+            Err(failure) if failure.is_repeatable() || failure.is_token_expired() => {}
             Err(_) if connection.reset().is_ok() => self.connection = Some(connection),
             Err(_) => {}
         }

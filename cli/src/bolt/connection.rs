@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use super::failure::{Failure, ServerFailure};
 use super::target::{Address, Security};
 use super::tls::{certificate_refusal, Identity, Stream};
+use super::token::Token;
 use super::value::Value;
 
 const SEND_TIME: Duration = Duration::from_secs(5);
@@ -41,12 +42,36 @@ pub struct Login {
     pub user: String,
     /// None: for a server without logins. Others refuse that, and count no failed attempt.
     pub password: Option<String>,
+    /// With it, user and password are not used.
+    pub token: Option<Token>,
     pub security: Security,
     pub identity: Option<Identity>,
     /// Time limit for connecting.
     pub connect_ms: u64,
     /// Set by Ctrl-C; ends any wait.
     pub interrupted: &'static AtomicBool,
+}
+
+impl Login {
+    fn credentials(&self) -> Result<Value, Failure> {
+        if let Some(token) = &self.token {
+            let text = token.read().map_err(Failure::Usage)?;
+            return Ok(Value::map([("scheme", Value::text("bearer")), ("credentials", Value::Text(text))]));
+        }
+        Ok(Value::map([
+            ("scheme", Value::text(if self.password.is_some() { "basic" } else { "none" })),
+            ("principal", Value::text(&self.user)),
+            ("credentials", Value::text(self.password.as_deref().unwrap_or_default())),
+        ]))
+    }
+
+    /// Adds where a refused token came from: it may be a forgotten variable.
+    fn explain(&self, mut failure: Failure) -> Failure {
+        if let (true, Some(token), Failure::Server(server)) = (failure.is_login(), &self.token, &mut failure) {
+            server.message = format!("the login with {token} was refused: {}", server.message);
+        }
+        failure
+    }
 }
 
 pub enum Reply {
@@ -114,7 +139,7 @@ impl Connection {
             interrupted: login.interrupted,
             within_message: false,
         };
-        connection.log_in(login, routing)?;
+        connection.log_in(login, routing).map_err(|failure| login.explain(failure))?;
         Ok(connection)
     }
 
@@ -132,11 +157,7 @@ impl Connection {
             [0, 0, 0, 0] => return Err(self.lost("no Bolt version in common (supported: 4.4 and 5.0 to 5.8)")),
             _ => return Err(self.lost("this is not a Bolt server")),
         };
-        let token = Value::map([
-            ("scheme", Value::text(if login.password.is_some() { "basic" } else { "none" })),
-            ("principal", Value::text(&login.user)),
-            ("credentials", Value::text(login.password.as_deref().unwrap_or_default())),
-        ]);
+        let token = login.credentials()?;
         let agent = concat!("lgraph_cli/", env!("CARGO_PKG_VERSION"));
         let mut hello = vec![("user_agent".to_owned(), Value::text(agent))];
         if routing {

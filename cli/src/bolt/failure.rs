@@ -94,7 +94,12 @@ impl Failure {
         matches!(self, Failure::Server(failure) if failure.code.ends_with(".DatabaseNotFound"))
     }
 
-    /// The user or password is wrong, or there were too many attempts.
+    /// The connection is of no more use; a new one with a renewed token is.
+    pub fn is_token_expired(&self) -> bool {
+        matches!(self, Failure::Server(failure) if failure.code.ends_with(".TokenExpired"))
+    }
+
+    /// The user, password or token is wrong, or there were too many attempts.
     pub fn is_login(&self) -> bool {
         let is_login = |code: &str| code.starts_with("Neo.ClientError.Security.") && !code.ends_with(".Forbidden");
         matches!(self, Failure::Server(failure) if is_login(&failure.code))

@@ -5,4 +5,5 @@ pub mod connection;
 pub mod failure;
 pub mod target;
 pub mod tls;
+pub mod token;
 pub mod value;

@@ -76,6 +76,7 @@ fn hint(failure: &Failure) -> Option<String> {
     let text = match server.code.as_str() {
         "Neo.ClientError.Statement.ParameterMissing" => ":param NAME => VALUE sets a parameter",
         "Neo.ClientError.Cluster.NotALeader" => "bolt:// uses a single member; neo4j:// finds the leader",
+        "Neo.ClientError.Security.TokenExpired" => "get a new token; one in --token-file is taken up without a restart",
         "Neo.ClientError.Procedure.ProcedureNotFound" => "SHOW PROCEDURES lists them",
         "Neo.ClientError.Database.DatabaseNotFound" => "SHOW DATABASES lists them",
         "Neo.TransientError.General.DatabaseUnavailable" if !server.is_closed_database() => ":cluster shows which members answer",
