@@ -1,6 +1,7 @@
 """docs/configuration.md and docs/reference.md match the program's own tables."""
 
 import pathlib
+import re
 import runpy
 import subprocess
 
@@ -16,5 +17,23 @@ def test_configuration_page_is_the_programs():
 
 def test_reference_page_is_the_servers(standalone):
     made = runpy.run_path(str(ROOT / "scripts" / "reference.py"))["reference"](standalone)
-    assert "| `db.labels() :: (label :: STRING)` | READ |" in made and "| `abs(" in made
+    assert "| `db.labels() :: (label :: STRING)` | The labels" in made and "| `abs(" in made
+    assert (
+        "| `db.dropDB()` | `SCHEMA` " in made
+        and "| `pageRank` | all, N | `nodeId :: INTEGER, score :: FLOAT` |" in made
+    )
     assert made == (ROOT / "docs" / "reference.md").read_text(), "run: .venv/bin/python scripts/reference.py"
+
+
+def test_the_reference_shortens_rows_but_leaves_no_name_out(standalone):
+    page = (ROOT / "docs" / "reference.md").read_text()
+    names = [row["name"] for what in ("PROCEDURES", "FUNCTIONS") for row in standalone.query(f"SHOW {what} YIELD name")]
+
+    def is_there(name):
+        name = name.removesuffix(".estimate").replace("gds.linkprediction", "gds.alpha.linkprediction")
+        name = re.sub(r"^(local)?(date)?time\.(?!from)", "date.", name)
+        algorithm = re.fullmatch(r"gds\.(.*)\.(stream|stats|mutate|write)", name)
+        by_rule = algorithm and re.search(rf"\n\| `{re.escape(algorithm[1])}` \| (all|[^|]*{algorithm[2]})", page)
+        return by_rule or f"| `{name}(" in page or f"Also `{name}`." in page
+
+    assert len(names) > 500 and [name for name in names if not is_there(name)] == []
