@@ -22,7 +22,7 @@ graft_layer(graph DEPS storage env base
     nlohmann_json::nlohmann_json)
 graft_layer(raft DEPS env base LIBS graft_raft_core)
 graft_layer(replication DEPS graph raft storage env base LIBS prometheus-cpp-core)
-graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml absl::strings absl::time)
+graft_layer(backup DEPS replication graph raft storage env base LIBS zstd pugixml argon2 OpenSSL::Crypto absl::strings absl::time)
 graft_layer(algorithms DEPS env base)
 # By itself, so that no other file waits for Boost.Graph's headers.
 set_source_files_properties(algorithms/boost_graph.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -45,7 +45,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT GRAFT_SANITIZER)
 endif()
 include(${CMAKE_SOURCE_DIR}/cmake/Page.cmake)
 graft_layer(server DEPS backup libraries cypher replication graph raft storage env base
-  LIBS graft_page nlohmann_json::nlohmann_json absl::strings CLI11::CLI11)
+  LIBS graft_page cjose nlohmann_json::nlohmann_json absl::strings CLI11::CLI11)
 add_custom_target(check_includes ALL Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/tidy/test_tree.py
   COMMENT "Checking that includes go one way")
 # The description of the HTTP port's API, as the server serves it.

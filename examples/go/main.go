@@ -1,8 +1,9 @@
-// Writes a few people and reads whom Ada knows.
+// Counts a meeting of Ada with her friends, exactly once, and reads whom she knows.
 package main
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log"
 	"os"
@@ -18,11 +19,12 @@ func setting(name, otherwise string) string {
 	return otherwise
 }
 
-func addFriends(ctx context.Context, name string, friends []string) neo4j.ManagedTransactionWork {
+func meet(ctx context.Context, name string, friends []string) neo4j.ManagedTransactionWork {
 	return func(tx neo4j.ManagedTransaction) (any, error) {
 		result, err := tx.Run(ctx, `MERGE (p:Person {name: $name})
 			WITH p UNWIND $friends AS friend
-			MERGE (f:Person {name: friend}) MERGE (p)-[:KNOWS]->(f)`,
+			MERGE (f:Person {name: friend}) MERGE (p)-[k:KNOWS]->(f)
+			SET k.meetings = coalesce(k.meetings, 0) + 1`,
 			map[string]any{"name": name, "friends": friends})
 		if err != nil {
 			return nil, err
@@ -46,6 +48,17 @@ func friendsOf(ctx context.Context, name string) neo4j.ManagedTransactionWork {
 	}
 }
 
+// The driver does not repeat a commit whose answer is lost. With the same key that is safe.
+func writeOnce(ctx context.Context, session neo4j.Session, key string, work neo4j.ManagedTransactionWork) (any, error) {
+	once := neo4j.WithTxMetadata(map[string]any{"graft.idempotencyKey": key})
+	for tries := 1; ; tries++ {
+		result, err := session.ExecuteWrite(ctx, work, once)
+		if !neo4j.IsConnectivityError(err) || tries == 10 {
+			return result, err
+		}
+	}
+}
+
 func run(ctx context.Context) error {
 	auth := neo4j.BasicAuth(setting("GRAFT_USER", "admin"), setting("GRAFT_PASSWORD", "73@TuGraph"), "")
 	driver, err := neo4j.NewDriver(setting("GRAFT_URI", "neo4j://127.0.0.2:7687"), auth)
@@ -56,7 +69,7 @@ func run(ctx context.Context) error {
 	session := driver.NewSession(ctx, neo4j.SessionConfig{DatabaseName: "default"})
 	defer session.Close(ctx)
 
-	if _, err := session.ExecuteWrite(ctx, addFriends(ctx, "Ada", []string{"Grace", "Edsger"})); err != nil {
+	if _, err := writeOnce(ctx, session, rand.Text(), meet(ctx, "Ada", []string{"Grace", "Edsger"})); err != nil {
 		return err
 	}
 	friends, err := session.ExecuteRead(ctx, friendsOf(ctx, "Ada"))

@@ -5,7 +5,7 @@ import os
 import time
 import uuid
 
-from neo4j import Driver, GraphDatabase
+from neo4j import Driver, GraphDatabase, Query
 from neo4j.exceptions import IncompleteCommit
 
 URI = os.environ.get("GRAFT_URI", "neo4j://127.0.0.2:7687")
@@ -14,13 +14,14 @@ AUTH = (os.environ.get("GRAFT_USER", "admin"), os.environ.get("GRAFT_PASSWORD", 
 
 def store(driver: Driver, order: str) -> str:
     """Returns the address of the member that took the write."""
+    create = Query("CREATE (:Order {id: $id})", metadata={"graft.idempotencyKey": order})
     while True:
         try:
             # The driver repeats this after any error that has left the graph unchanged.
-            done = driver.execute_query("MERGE (:Order {id: $id})", id=order, database_="default")
+            done = driver.execute_query(create, id=order, database_="default")
             return done.summary.server.address[0]
         except IncompleteCommit:
-            continue  # The order may be stored or not. MERGE with the same id is right in both cases.
+            continue  # The order may be stored or not. With the same key, a repetition is right in both cases.
 
 
 logging.getLogger("neo4j").setLevel(logging.CRITICAL)  # the driver would report each retry

@@ -12,7 +12,7 @@ void add_apoc_library(ProcedureRegistry& registry) {
        {add_apoc_meta_procedures, add_apoc_schema_procedures, add_apoc_merge_procedures, add_apoc_create_procedures,
         add_apoc_copy_procedures, add_apoc_cypher_procedures, add_apoc_periodic_procedures, add_apoc_path_procedures,
         add_apoc_assert_procedure, add_apoc_property_procedures, add_apoc_export_procedures, add_apoc_load_procedures,
-        add_apoc_refactor_procedures, add_apoc_value_procedures, add_apoc_tree_procedures})
+        add_apoc_refactor_procedures, add_apoc_value_procedures, add_apoc_tree_procedures, add_apoc_ttl_procedures})
     add(own);
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;

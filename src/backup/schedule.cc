@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "backup/create.h"
+#include "backup/encrypted_store.h"
 #include "backup/history_check.h"
 #include "backup/lease.h"
 #include "backup/maintenance.h"
@@ -52,7 +53,9 @@ Status Schedule::start(env::FileSystem& fs) {
     note_failure(reason);
     env::trace(env::TraceLevel::kWarning, "backup", "{}", reason);
   };
-  GRAFT_TRY_ASSIGN(store_, open_object_store(options_.location, fs, random_, {&cancelled_, on_delay}));
+  GRAFT_TRY_ASSIGN(std::optional<Passphrase> passphrase, read_passphrase(fs, options_.key_file));
+  GRAFT_TRY_ASSIGN(auto files, open_object_store(options_.location, fs, random_, {&cancelled_, on_delay}));
+  store_ = with_encryption(std::move(files), std::move(passphrase), random_);
   repository_ = std::make_unique<Repository>(*store_);
   role_.post([this] { tick(); });
   return {};

@@ -19,6 +19,7 @@ class Schedule {
     env::Duration interval{0};
     size_t keep = 0;  // 0: all
     bool archive = false;
+    std::string key_file = {};  // empty: the repository is plain
   };
 
   // role: a dedicated runner, since it blocks on I/O. Stop it before this object is destroyed.

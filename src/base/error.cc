@@ -64,6 +64,8 @@ constexpr Row kRows[] = {
     {ErrorCode::kUnauthorized, "Neo.ClientError.Security.Unauthorized", false},
     {ErrorCode::kCredentialsExpired, "Neo.ClientError.Security.CredentialsExpired", false},
     {ErrorCode::kAuthorizationExpired, "Neo.ClientError.Security.AuthorizationExpired", true},
+    {ErrorCode::kTokenExpired, "Neo.ClientError.Security.TokenExpired", false},
+    {ErrorCode::kAlreadyCommitted, "Neo.ClientError.Transaction.AlreadyCommitted", false},
     {ErrorCode::kAuthRateLimit, "Neo.ClientError.Security.AuthenticationRateLimit", false},
     {ErrorCode::kForbidden, "Neo.ClientError.Security.Forbidden", false},
     {ErrorCode::kAccessMode, "Neo.ClientError.Statement.AccessMode", false},

@@ -32,9 +32,11 @@ TEST(DatabaseFormat, CommandsSayWhyTheyWait) {
   for (const char* command : commands) EXPECT_TRUE(database.run(command).ok()) << command;
 }
 
-TEST(DatabaseFormat, LimitsOfTenantsWait) {
+TEST(DatabaseFormat, OptionsOfFormat4Wait) {
   for (const char* command :
        {"CREATE DATABASE abc OPTIONS {maxConcurrentTransactions: 2}",
+        "CREATE INDEX FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: '1h'}",
+        "ALTER DATABASE neo4j SET OPTION expiry 'PAUSED'", "ALTER DATABASE neo4j SET OPTION idempotencyWindow '1m'",
         "ALTER DATABASE neo4j SET OPTION totalQueryMemory '8MB'",
         "ALTER DATABASE neo4j SET OPTION transactionTimeout '1s'", "ALTER DATABASE neo4j SET OPTION queryThreads 1"}) {
     InProcessDatabase database;

@@ -50,7 +50,7 @@ class Prepared final : public PreparedQuery {
   // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
   Prepared(std::string_view text, PlannedStatement planned, std::shared_ptr<const Plan> unproved,
            std::vector<Notification> notifications, const Statement& statement, Analysis analysis, bool restricted,
-           uint64_t bytes)
+           uint64_t bytes, std::string shape)
       : text_(text.substr(0, kMaxTextBytes)),
         planned_(std::move(planned)),
         unproved_(std::move(unproved)),
@@ -67,6 +67,8 @@ class Prepared final : public PreparedQuery {
         used_databases_(statement.used_databases),
         copy_source_(copy_source_of(statement)),
         wait_(wait_of(statement)) {
+    shape_.hash = checksum64(shape);
+    shape_.text = std::move(shape);
     // The planner finds the writes by itself.
     GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.has(Effect::kWritesGraph) || effects_.changes_records());
     if (wait_) columns_ = {"address", "state", "message", "success"};
@@ -256,6 +258,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     options.nested = this;
     options.language = prepared.language();
     options.statement = prepared.text();
+    options.shape = prepared.shape().text;
     for (const Library& library : procedures_->libraries()) {
       if (library.convert_parameter == nullptr) continue;
       for (auto& [name, value] : options.parameters) value = library.convert_parameter(value);
@@ -359,7 +362,8 @@ class Engine final : public QueryEngine, public NestedStatements {
                                             FilterSampler* sampler) const {
     const int64_t heap_before = env::thread_heap_bytes();
     auto arena = std::make_shared<Arena>();
-    Statement statement = parse(text, arena.get());
+    std::string shape;
+    Statement statement = parse(text, arena.get(), &shape);
     Analysis analysis = analyze(&statement, arena.get(), *procedures_);
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text);
@@ -375,7 +379,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     }
     const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
     return std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications),
-                                      statement, std::move(analysis), view.access() != nullptr, bytes);
+                                      statement, std::move(analysis), view.access() != nullptr, bytes,
+                                      std::move(shape));
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;

@@ -23,6 +23,7 @@
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/import_hosts.h"
 #include "cypher/runtime/other_members.h"
+#include "cypher/runtime/scan_tallies.h"
 #include "cypher/search/vector_index.h"
 #include "cypher/secret_text.h"
 
@@ -55,6 +56,12 @@ class RunningTime {
   mutable std::atomic<int> long_writes_{0};
 };
 
+// A statement's text without its values (parser/shape.h).
+struct StatementShape {
+  std::string text;
+  uint64_t hash = 0;
+};
+
 // A parsed, checked and planned statement. Immutable, shared through the plan cache, thread-safe.
 class PreparedQuery {
  public:
@@ -83,10 +90,17 @@ class PreparedQuery {
   // else.
   virtual bool is_large_pure_read(const graph::GraphView& /*view*/) const { return false; }
   const RunningTime& running_time() const { return running_time_; }
+  const StatementShape& shape() const { return shape_; }
+
+ protected:
+  StatementShape shape_;
 
  private:
   RunningTime running_time_;
 };
+
+// The plan's operators from the top, each a map of operator, details and depth, without the statement's values.
+graph::Value plan_outline(const PreparedQuery& query);
 
 // Holds the plan cache, the functions and the procedures. One per database process; thread-safe.
 class QueryEngine {

@@ -109,6 +109,7 @@ class ReplicaHandle final : public Replica {
   std::vector<ClusterEvent> events() const override { return life_->core()->monitor().events(); }
   raft::MemberId leader_hint() const override { return life_->core()->board().leader_hint(); }
   bool misses_member() const override { return life_->core()->board().misses_member(); }
+  std::optional<env::Duration> cluster_time() const override { return life_->core()->board().cluster_time(); }
   void wait_for_leader(env::Duration timeout, std::function<void(Status)> done) override {
     life_->core()->board().wait_for_leader(timeout, std::move(done));
   }

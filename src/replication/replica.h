@@ -93,7 +93,8 @@ class Replica {
   virtual std::vector<MemberHealth> health() const = 0;  // sorted by id
   virtual std::vector<ClusterEvent> events() const = 0;  // oldest first
   virtual raft::MemberId leader_hint() const = 0;
-  virtual bool misses_member() const = 0;  // some member is away
+  virtual bool misses_member() const = 0;                         // some member is away
+  virtual std::optional<env::Duration> cluster_time() const = 0;  // see StatusBoard
   // Calls back when a leader is known (this node included), or with kUnavailable at the timeout.
   virtual void wait_for_leader(env::Duration timeout, std::function<void(Status)> done) = 0;
 

@@ -318,7 +318,7 @@ void ReplicaCore::on_peer_applied(raft::MemberId from, raft::LogIndex index) {
 void ReplicaCore::on_peer_report(raft::MemberId from, std::string_view bytes) {
   SelfReport report = decode_self_report(bytes);
   const bool serves = report.health != Health::kFailed && report.health != Health::kHealing;
-  board_.on_pong(from, {report.term, report.leader, serves, report.ready, report.cut_off});
+  board_.on_pong(from, {report.term, report.leader, serves, report.ready, report.cut_off, report.wall});
   monitor_->on_peer_report(from, std::move(report));
 }
 

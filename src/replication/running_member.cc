@@ -58,6 +58,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
                                            context.options.metrics->registry),
             context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
+      expiry_watch_(chain_, lane_, context.board, context.clock, context.background),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics, memory_},
@@ -98,6 +99,7 @@ std::function<void(Error)> RunningMember::failure_callback() {
 }
 
 void RunningMember::start() {
+  expiry_watch_.start();
   context_.board.begin_catching_up();
   const AppliedPoint point = chain_.applied();
   publish_applied(point);

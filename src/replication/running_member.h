@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "replication/commit/client_work.h"
+#include "replication/commit/expiry_watch.h"
 #include "replication/consensus/analysis_watch.h"
 #include "replication/consensus/cluster_watch.h"
 #include "replication/consensus/format_upgrade.h"
@@ -138,6 +139,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   RaftDriver driver_;
   Lane lane_;
   SchemaBuilder schema_builder_;
+  ExpiryWatch expiry_watch_;
   Checkpointer checkpointer_;
   Scrubber scrubber_;
   FlowControl flow_;

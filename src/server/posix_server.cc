@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "backup/repository_key.h"
 #include "env/mapped.h"
 #include "env/memory_shortage.h"
 #include "env/posix/machine.h"
@@ -66,7 +67,8 @@ ServerRoles PosixServer::roles() {
           audit_,
           backup_,
           bolt_transport_.runners(),
-          &vector_};
+          &vector_,
+          &identity_};
 }
 
 ServerPlatform PosixServer::platform(uint64_t descriptors) {
@@ -98,6 +100,8 @@ Status PosixServer::probe(bool running) {
   if (!config_.backup_to.empty()) {
     const auto store = backup::open_object_store(config_.backup_to, files_, random_);
     if (!store.ok()) return Error{store.error().code, "'backup_to': " + store.error().message};
+    const auto key = backup::read_passphrase(files_, config_.backup_key_file);
+    if (!key.ok()) return Error{key.error().code, "'backup_key_file': " + key.error().message};
   }
   if (!running) {
     GRAFT_TRY(try_port("bolt_raft_port", config_.bolt_raft_port, nullptr));

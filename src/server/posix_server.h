@@ -45,7 +45,7 @@ class PosixServer {
   env::CurlDownloader downloader_;
   env::ThreadRunner log_{"log"}, lane_{"lane"}, apply_{"apply"}, background_{"background"};
   env::ThreadRunner helper_, worker_, control_{"control"}, login_, watch_{"watch"}, load_{"load"}, audit_{"audit"},
-      backup_{"backup"}, vector_{"vector"};
+      backup_{"backup"}, vector_{"vector"}, identity_{"identity"};
   // The raft role is the thread of the members' transport: nearly all that it does begins or ends with a message.
   env::AsioTransport raft_transport_, bolt_transport_;
   env::WebSocketTransport web_sockets_;

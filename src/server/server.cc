@@ -15,6 +15,7 @@
 #include "server/admin/pools_procedure.h"
 #include "server/admin/procedures.h"
 #include "server/admin/reports.h"
+#include "server/admin/statement_procedures.h"
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 #include "server/http/origin.h"
@@ -92,6 +93,8 @@ Server::Server(Config config, const ServerDoors& doors, const ServerRoles& roles
 Server::~Server() {
   if (roles_.vector != nullptr) platform_.stop_role(*roles_.vector);
   if (backup_schedule_) backup_schedule_->cancel();
+  if (token_verifier_) token_verifier_->cancel();
+  if (roles_.identity != nullptr) platform_.stop_role(*roles_.identity);
   platform_.stop_role(roles_.watch);
   for (env::TaskRunner* role : roles_.io_roles) platform_.stop_role(*role);
   for (env::TaskRunner* role :
@@ -130,10 +133,16 @@ Status Server::start(replication::ReplicaOptions options) {
   if (config_.enable_audit_log) GRAFT_TRY(start_audit_log());
   Authenticator& authenticator = authenticator_.emplace(doors_.clock, doors_.random, roles_.io, roles_.login,
                                                         platform_.login_threads, audit_log());
+  if (!config_.oidc.empty()) {
+    GRAFT_CHECK(doors_.downloader != nullptr && roles_.identity != nullptr);
+    const TokenVerifier::Services around{doors_.clock, *doors_.downloader, roles_.login, *roles_.identity, audit_log()};
+    token_verifier_.emplace(config_.oidc, around).start();
+  }
   SharedServices services = shared_services();
   services.registry = registry.get();
-  services.information =
-      &information_.emplace(config_, doors_.clock, *replica_, services.transactions, *tenants_, *vector_indexes_);
+  services.information = &information_.emplace(config_, doors_.clock, *replica_, services.transactions, *tenants_,
+                                               *vector_indexes_, services.statistics);
+  add_statement_procedures(*registry, services.statistics);
   add_dbms_procedures(*registry, config_, services.transactions, services.connections);
   add_pools_procedure(*registry, *memory_, *tenants_);
   GRAFT_TRY(start_backups(options.metrics->registry));
@@ -175,6 +184,9 @@ SharedServices Server::shared_services() {
   services.tenants = tenants_;
   services.limits.transaction_timeout = std::chrono::milliseconds(config_.transaction_timeout_ms);
   services.limits.idle_timeout = std::chrono::milliseconds(config_.idle_transaction_timeout_ms);
+  services.limits.slow_time = std::chrono::milliseconds(config_.slow_query_ms);
+  if (config_.statement_statistics)
+    services.statistics = std::make_shared<StatementStatistics>(roles_.io_roles.size(), doors_.clock.wall());
   services.control = &roles_.control;
   services.timers = &roles_.watch;
   for (env::Processors& fewer : fewer_processors_) services.processors.push_back(&fewer);
@@ -185,6 +197,7 @@ SharedServices Server::shared_services() {
 SessionOptions Server::session_options(Authenticator& authenticator) {
   SessionOptions options{authenticator};
   options.disable_auth = config_.disable_auth;
+  if (token_verifier_) options.tokens = &*token_verifier_;
   options.require_password_change = config_.require_password_change;
   options.check_hosts = config_.enable_ip_check;
   options.server_side_routing = config_.server_side_routing;
@@ -201,7 +214,8 @@ std::vector<SessionServices> Server::session_services(const SharedServices& shar
   by_role.reserve(roles_.io_roles.size());
   for (size_t i = 0; i < roles_.io_roles.size(); ++i) {
     by_role.push_back(
-        {{shared, *roles_.io_roles[i], &io_statements_[i], std::make_shared<DiskWaitBackoff>(platform_.disk_waits)},
+        {{shared, *roles_.io_roles[i], &io_statements_[i], std::make_shared<DiskWaitBackoff>(platform_.disk_waits),
+          shared.statistics == nullptr ? nullptr : &shared.statistics->shard(i)},
          options});
   }
   return by_role;
@@ -233,7 +247,7 @@ Status Server::start_backups(prometheus::Registry& metrics) {
   backup_sessions_ = std::make_unique<backup::Sessions>(*replica_, doors_.clock, doors_.random);
   backup_sessions_->expire_on(roles_.load);
   const backup::Schedule::Options options{config_.backup_to, std::chrono::seconds(config_.backup_interval_s),
-                                          config_.backup_keep, config_.backup_archive};
+                                          config_.backup_keep, config_.backup_archive, config_.backup_key_file};
   backup_schedule_ =
       std::make_unique<backup::Schedule>(options, *replica_, roles_.backup, doors_.clock, doors_.random, metrics);
   return backup_schedule_->start(doors_.files);

@@ -40,7 +40,7 @@ struct ServerDoors {
   env::MemberTransport& members;          // its handlers run on the role `members_io`
   env::Transport& bolt;                   // its handlers run on the `io_roles`
   env::Transport& http;                   // its handlers run on the first of them
-  env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts
+  env::Downloader* downloader = nullptr;  // needed if the configuration has import_hosts or oidc
 };
 
 // See docs/architecture.md. All outlive the server.
@@ -56,7 +56,8 @@ struct ServerRoles : replication::Roles {
   // Bolt connections are spread over these. The first is `io`: it also serves HTTP and the clients that other members
   // forward, and owns the authenticator's state.
   std::vector<env::TaskRunner*> io_roles;
-  env::TaskRunner* vector = nullptr;  // null: the role `load` builds vector indexes too
+  env::TaskRunner* vector = nullptr;    // null: the role `load` builds vector indexes too
+  env::TaskRunner* identity = nullptr;  // needed if the configuration has oidc
 };
 
 // What the server knows of the machine under it.
@@ -144,6 +145,7 @@ class Server {
   std::unique_ptr<backup::Schedule> backup_schedule_;
   std::optional<AuditLog> audit_log_;
   std::optional<Authenticator> authenticator_;
+  std::optional<TokenVerifier> token_verifier_;
   std::deque<IoStatement> io_statements_;  // one for each io role
   StallWatch stalls_{roles_.watch, doors_.clock};
   std::optional<env::FileLoader> loader_;  // load role only

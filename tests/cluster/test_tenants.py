@@ -51,7 +51,7 @@ class Member:
         rows = self.command("SHOW TRANSACTIONS YIELD connectionId, estimatedUsedHeapMemory")
         return dict(rows).get(client.hello["connection_id"], 0)
 
-    def start(self, text, **parameters):
+    def start(self, text, /, **parameters):
         client = self.connect("loud")
         client.send(RUN, text, parameters, {})
         client.send(PULL, {"n": -1})

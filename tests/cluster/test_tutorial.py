@@ -14,8 +14,9 @@ import subprocess
 import termios
 import time
 
+import neo4j
 import pytest
-from harness import BUILD, ROOT, wait_for
+from harness import AUTH, BUILD, ROOT, wait_for
 from test_manual import LOOKS, as_shown, steps
 
 ADDRESSES = [(f"127.0.0.{host}", port) for host in (2, 3, 4) for port in (7687, 7688, 7070)]
@@ -128,6 +129,9 @@ def test_the_example(language, clone):
     command = ["bash", "-c", EXAMPLES[language]]
     done = subprocess.run(command, cwd=clone, env=ENVIRONMENT, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and "Ada knows Grace, Edsger\n" in done.stdout, done.stdout + done.stderr
+    with neo4j.GraphDatabase.driver("neo4j://127.0.0.2", auth=AUTH) as driver:
+        (newest,) = driver.execute_query("CALL db.history() YIELD metadata RETURN metadata LIMIT 1").records
+    assert "graft.idempotencyKey" in newest["metadata"]
 
 
 def test_the_tutorial(clone):

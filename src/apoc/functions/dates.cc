@@ -200,4 +200,6 @@ void add_date_functions(FunctionTable& table) {
         temporal_to_zoned, "The date and time that a text stands for, in a time zone.", kSeesNull | kReadsClock}});
 }
 
+int64_t unit_millis(std::string_view unit) { return unit_named(unit, false).millis; }
+
 }  // namespace graft::cypher::apoc

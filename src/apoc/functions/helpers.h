@@ -39,7 +39,9 @@ struct Function {
 };
 void add_functions(FunctionTable& table, std::string_view category, std::initializer_list<Function> functions);
 
-const FunctionTable& function_table();  // with all families
+const FunctionTable& function_table();       // with all families
+int64_t unit_millis(std::string_view unit);  // "s", "hours" ...
+
 void add_coll_functions(FunctionTable& table);
 void add_coll_set_functions(FunctionTable& table);
 void add_coll_order_functions(FunctionTable& table);

@@ -24,6 +24,7 @@ void add_apoc_export_procedures(ProcedureRegistry& registry);    // apoc.export.
 void add_apoc_load_procedures(ProcedureRegistry& registry);      // apoc.load.json, jsonArray
 void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refactor.mergeNodes
 void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
+void add_apoc_ttl_procedures(ProcedureRegistry& registry);       // apoc.ttl.*
 void add_apoc_tree_procedures(ProcedureRegistry& registry);      // apoc.convert.toTree
 
 // A procedure's map of options. Null stands for the default, and unknown keys are ignored. Throws kArgument.

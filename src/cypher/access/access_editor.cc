@@ -186,6 +186,9 @@ void AccessEditor::alter_user(const std::string& name, const UserSettings& setti
 void AccessEditor::change_own_password(std::string_view present, std::string_view wanted) {
   std::optional<UserRecord> user = graph::find_user(view(), caller());
   const std::string failure = fmt::format("User '{}' failed to alter their own password", caller());
+  if (const graph::AccessRights* rights = context_.options().procedure_context.rights;
+      rights != nullptr && rights->is_external())
+    reject("{}: It is kept by the identity provider, and has to be changed there.", failure);
   if (!user || !verify_once(user->password_hash, present, context_.options())) {
     throw_error(ErrorCode::kArgument, failure + ": Invalid principal or credentials.");
   }

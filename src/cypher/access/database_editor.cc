@@ -43,6 +43,8 @@ void require_format(const QueryContext& context, uint8_t format, std::string_vie
 }
 
 void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options) {
+  if (options.expiry != graph::ExpiryOptions())
+    require_format(context, graph::kFormatWithExpiry, "Setting expiry or idempotencyWindow");
   if (options.limits == graph::TenantLimits()) return;
   require_format(context, graph::kFormatWithTenantLimits,
                  "Setting maxConcurrentTransactions, queryThreads, totalQueryMemory or transactionTimeout");

@@ -50,6 +50,7 @@ void BatchedSeek::prepare(const Batch& batch, std::span<const uint32_t> rows) {
     context.tick();
     if (!evaluate(batch, row, &values_)) break;
   }
+  context.note_index_read(seek_.index);
   context.view().index_seeks(seek_.index, values_, keys_.size(), kMaxMatches, &ids_, &ends_);
   prepared_at_ = context.transaction() == nullptr ? 0 : context.transaction()->change_position();
 }

@@ -39,6 +39,7 @@ std::unique_ptr<EntityFinder> EntityFinder::make(QueryContext& context, Subquery
 const std::vector<uint64_t>* EntityFinder::find(const Frame& frame, uint64_t otherwise_read) {
   found_.clear();
   rarest_ = graph::kNoToken;
+  tabled_ = 0;
   const Key key = evaluate(frame);
   if (key != Key::kKnown) return key == Key::kMatchesNothing ? &found_ : nullptr;
   for (const uint32_t name : names_) {
@@ -120,6 +121,7 @@ bool EntityFinder::find_in_index(const graph::IndexDefinition& index, uint64_t m
   values.reserve(index.keys.size());
   for (const graph::PropertyKeyId key : index.keys)
     values.push_back(values_[static_cast<size_t>(std::ranges::find(keys_, key) - keys_.begin())]);
+  context_.note_index_read(index.id);
   const std::unique_ptr<graph::NodeCursor> cursor = context_.view().index_seek(index.id, values);
   while (found_.size() <= most) {
     context_.tick();
@@ -154,6 +156,7 @@ bool EntityFinder::find_in_table(uint64_t otherwise_read, uint64_t most) {
     const bool pays = few_ == 0 || table.read_without > kRandomAccessCost * entities;
     if (!pays || !KeyTable::has_room(context_, entities)) return false;
     table.built = std::make_unique<KeyTable>(context_, entity_, rarest_, keys_);
+    tabled_ = entities;
   }
   return table.built->find(values_, most, &found_);
 }

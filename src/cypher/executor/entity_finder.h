@@ -48,6 +48,7 @@ class EntityFinder {
   const std::vector<uint64_t>* find(const Frame& frame, uint64_t otherwise_read);
   // After find(): the rarest of the labels, or the type. kNoToken: none is known.
   uint32_t rarest_name() const { return rarest_; }
+  uint64_t tabled() const { return tabled_; }  // the same: how many entities it has read into a table
 
  private:
   struct Table {
@@ -77,6 +78,7 @@ class EntityFinder {
   // Of the present row
   std::vector<uint32_t> names_;
   uint32_t rarest_ = graph::kNoToken;
+  uint64_t tabled_ = 0;
   std::vector<graph::PropertyKeyId> keys_;
   std::vector<graph::Value> values_;
   std::vector<uint64_t> found_;

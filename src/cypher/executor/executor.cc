@@ -52,6 +52,25 @@ void Executor::add_counters(const std::vector<OperatorCounters>& more) {
   }
 }
 
+void Executor::tally(int candidate, uint64_t scanned, uint64_t kept) {
+  constexpr uint64_t kFewRows = 64;  // cost about as much as a seek, and are not worth the tallies' lock
+  const ExecutionOptions& options = context_.options();
+  if (options.scans == nullptr) return;
+  tallies_.resize(plan_->index_candidates.size());
+  PendingTally& pending = tallies_[static_cast<size_t>(candidate)];
+  pending.scanned += scanned;
+  pending.kept += kept;
+  if (pending.counts == nullptr) {
+    if (pending.scanned < kFewRows) return;
+    pending.counts = options.scans->counts_for(options.procedure_context.database,
+                                               plan_->index_candidates[static_cast<size_t>(candidate)],
+                                               options.procedure_context.user, options.shape);
+  }
+  if (pending.scanned != 0)
+    pending.counts->scanned.fetch_add(std::exchange(pending.scanned, 0), std::memory_order_relaxed);
+  if (pending.kept != 0) pending.counts->kept.fetch_add(std::exchange(pending.kept, 0), std::memory_order_relaxed);
+}
+
 Operator& Executor::root() {
   if (root_ == nullptr) {
     root_ = make_operator(*this, *plan_->root);

@@ -39,6 +39,11 @@ class Executor final : public SubqueryFactory {
   bool is_root_argument(const Argument& argument) const {
     return argument.batch == &argument_ && argument.morsel == nullptr;
   }
+  // For index advice: adds rows to those that the operator has scanned, or kept.
+  void tally(const PlanNode& node, uint64_t scanned, uint64_t kept) {
+    if (node.scans_for >= 0) tally(node.scans_for, scanned, 0);
+    if (node.keeps_for >= 0) tally(node.keeps_for, 0, kept);
+  }
   BatchRunner& batches() { return batches_; }
   graph::Value* locals() { return locals_.data(); }
   size_t slot_count() const { return plan_->slots.size(); }
@@ -47,6 +52,12 @@ class Executor final : public SubqueryFactory {
 
  private:
   friend class OperatorTimer;
+  struct PendingTally {
+    uint64_t scanned = 0, kept = 0;
+    std::shared_ptr<ScanTallies::Counts> counts;  // null: too few rows so far
+  };
+
+  void tally(int candidate, uint64_t scanned, uint64_t kept);
 
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
@@ -57,6 +68,7 @@ class Executor final : public SubqueryFactory {
   QueryContext& context_;
   std::vector<graph::Value> locals_;
   std::vector<OperatorCounters> counters_;  // empty unless profiling
+  std::vector<PendingTally> tallies_;       // by candidate, once one has rows
   BatchRunner batches_;
   std::unique_ptr<Operator> root_;
   Batch argument_;

@@ -83,6 +83,7 @@ IndexReader::IndexReader(QueryContext& context, SubqueryFactory* subqueries, con
 }
 
 void IndexReader::open(const Frame& frame) {
+  context_.note_index_read(seek_.index);
   cursor_ = nullptr;
   more_ = false;
   for (size_t key = 0; key < choices_.size(); ++key) {

@@ -96,6 +96,7 @@ class NodeScan final : public Operator {
     } else if (labels_.empty()) {
       cursor_ = open_cursor(finder_->rarest_name());
     }
+    executor_.tally(plan_node_, finder_->tabled(), 0);
     if (cursor_ != nullptr) position_ = 1;
     return cursor_ != nullptr;
   }

@@ -72,6 +72,7 @@ class RelationshipScan final : public Operator {
     } else if (types_.empty()) {
       cursor_ = open_cursor(finder_->rarest_name());
     }
+    executor_.tally(plan_node_, finder_->tabled(), 0);
     if (cursor_ != nullptr) position_ = 1;
     return cursor_ != nullptr;
   }

@@ -26,7 +26,9 @@ Batch* Operator::pull() {
   Batch* batch = next();
   open_ = batch != nullptr;
   GRAFT_CHECK(batch == nullptr || (batch->count() > 0 && batch->size <= kMaxBatchRows));
-  if (executor_.profiling() && batch != nullptr) executor_.counters(plan_node_).rows += batch->count();
+  if (batch == nullptr) return nullptr;
+  if (executor_.profiling()) executor_.counters(plan_node_).rows += batch->count();
+  executor_.tally(plan_node_, batch->count(), batch->count());
   return batch;
 }
 

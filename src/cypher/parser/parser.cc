@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/parser/parser_impl.h"
+#include "cypher/parser/shape.h"
 
 namespace graft::cypher {
 
@@ -163,11 +164,14 @@ Parser::Depth::Depth(Parser* p) : parser(p) {
   }
 }
 
-Statement parse(std::string_view text, Arena* arena) {
+Statement parse(std::string_view text, Arena* arena, std::string* shape) {
   constexpr size_t kMaxBytes = size_t{64} << 20;
   if (text.size() > kMaxBytes)
     throw QueryError{ErrorCode::kSyntax, "The query text is too long: more than 64 MiB", std::nullopt};
-  return Parser(text, arena).run();
+  Parser parser(text, arena);
+  Statement statement = parser.run();
+  if (shape != nullptr) *shape = shape_of(text, parser.all_tokens(), [](const LexToken&) { return false; });
+  return statement;
 }
 
 namespace {

@@ -25,6 +25,7 @@ class Parser {
  public:
   Parser(std::string_view text, Arena* arena) : text_(text), arena_(arena), tokens_(tokenize(text)) {}
   Statement run();
+  const std::vector<LexToken>& all_tokens() const { return tokens_; }
 
  private:
   // ---- Tokens (parser.cc)

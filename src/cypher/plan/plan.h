@@ -24,6 +24,7 @@
 
 #include "cypher/parser/arena.h"
 #include "cypher/parser/ast.h"
+#include "cypher/runtime/scan_tallies.h"
 
 namespace graft::cypher {
 
@@ -97,6 +98,8 @@ struct PlanNode {
   int depth = 1;                      // of the tree below: bounded, since operators call one another
   int id = 0;  // preorder number, dense from 0, over all plans of the statement: keys runtime counters
 
+  // Positions in Plan::index_candidates, or -1: its rows count as scanned for the first, and as kept for the second
+  int scans_for = -1, keeps_for = -1;
   explicit PlanNode(PlanOp o) : op(o) {}
   virtual ~PlanNode() = default;
 };
@@ -415,6 +418,7 @@ struct Plan {
   PlanNode* root = nullptr;      // kProduceResults or kEmptyResult
   std::vector<SlotInfo> slots;
   int node_count = 0;  // PlanNode::id < node_count
+  std::vector<IndexCandidate> index_candidates;
 };
 
 }  // namespace graft::cypher

@@ -1,6 +1,7 @@
 #include "cypher/planner/planner.h"
 
 #include "cypher/planner/eager_analysis.h"
+#include "cypher/planner/index_candidates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/key_lookups.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
@@ -16,6 +17,7 @@ PlannedStatement plan_statement(const Statement& statement, Analysis analysis, s
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
   EagerAnalysis(&draft.plan(), options.entity_parameters).run();
+  mark_index_candidates(&draft.plan());
   out.plan = draft.finish();
   out.counts_used = estimates.take_counts_used();
   out.samples_used = estimates.take_samples_used();

@@ -115,32 +115,54 @@ std::optional<uint64_t> option_count(std::string_view key, const Value& value) {
   return value.as_integer() == 0 ? std::nullopt : std::optional(static_cast<uint64_t>(value.as_integer()));
 }
 
+constexpr uint64_t kLongestOptionMs = 30 * kOptionDay * 1000;
+
 std::optional<uint64_t> option_timeout_ms(std::string_view key, const Value& value) {
-  constexpr uint64_t kLongestMs = 30 * kOptionDay * 1000;
-  if (value.is_null() || (value.type() == ValueType::kInteger && value.as_integer() == 0)) return std::nullopt;
-  std::optional<uint64_t> ms;
-  Value duration = value;
-  if (value.type() == ValueType::kString) {
-    const std::string text = absl::AsciiStrToLower(std::string(value.as_string()));
-    ms = text == "0" ? std::optional<uint64_t>(0) : number_with_unit(text, kOptionTimeoutUnits);
-    try {
-      if (text.starts_with('p')) duration = parse_duration(absl::AsciiStrToUpper(text));
-    } catch (const QueryError&) {
-      ms.reset();  // the refusal below names the option
-    }
-  }
-  if (duration.type() == ValueType::kDuration) {
-    const graph::Duration& d = duration.as_duration();
-    const __int128 seconds = (static_cast<__int128>(d.months) * 30 + d.days) * kOptionDay + d.seconds;
-    if (seconds >= 0 && seconds <= kLongestMs)
-      ms = static_cast<uint64_t>(seconds) * 1000 + static_cast<uint64_t>(d.nanos + 999'999) / 1'000'000;
-  }
-  if (!ms || *ms > kLongestMs)
+  const std::optional<uint64_t> ms = value.is_null() ? 0 : duration_option_ms(value);
+  if (!ms || *ms > kLongestOptionMs)
     refuse_option_value(key, "a duration of at most 30 days, such as '500ms', '30s' or 'PT5M', or 0 for no limit");
   return *ms == 0 ? std::nullopt : ms;
 }
 
+std::optional<uint64_t> option_window_ms(std::string_view key, const Value& value) {
+  if (value.is_null()) return std::nullopt;
+  const std::optional<uint64_t> ms = duration_option_ms(value);
+  if (!ms || *ms < 1000 || *ms > kLongestOptionMs)
+    refuse_option_value(key, "a duration from 1 second to 30 days, such as '10m' or 'PT24H'");
+  return ms;
+}
+
+bool option_is_paused(std::string_view key, const Value& value) {
+  if (value.is_null()) return false;
+  const std::string name =
+      value.type() == ValueType::kString ? absl::AsciiStrToUpper(std::string(value.as_string())) : std::string();
+  if (name != "ON" && name != "PAUSED") refuse_option_value(key, "'ON' or 'PAUSED'");
+  return name == "PAUSED";
+}
+
 }  // namespace
+
+std::optional<uint64_t> duration_option_ms(Value value) {
+  if (value.type() == ValueType::kInteger && value.as_integer() == 0) return 0;
+  if (value.type() == ValueType::kString) {
+    const std::string text = absl::AsciiStrToLower(std::string(value.as_string()));
+    if (!text.starts_with('p')) return text == "0" ? 0 : number_with_unit(text, kOptionTimeoutUnits);
+    try {
+      value = parse_duration(absl::AsciiStrToUpper(text));
+    } catch (const QueryError&) {
+      return std::nullopt;  // the caller's refusal names the option
+    }
+  }
+  if (value.type() != ValueType::kDuration) return std::nullopt;
+  const graph::Duration& d = value.as_duration();
+  const __int128 seconds = (static_cast<__int128>(d.months) * 30 + d.days) * kOptionDay + d.seconds;
+  if (seconds < 0 || seconds > kLargestOption / 1000) return std::nullopt;
+  return static_cast<uint64_t>(seconds) * 1000 + static_cast<uint64_t>(d.nanos + 999'999) / 1'000'000;
+}
+
+Value duration_of_ms(uint64_t ms) {
+  return Value::duration({0, 0, static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000});
+}
 
 void set_database_option(std::string_view key, const Value& value, graph::DatabaseOptions* options) {
   const std::string lower = absl::AsciiStrToLower(std::string(key));
@@ -156,6 +178,10 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->limits.timeout_ms = option_timeout_ms(key, value);
   } else if (lower == "querythreads") {
     options->limits.threads = option_count(key, value);
+  } else if (lower == "idempotencywindow") {
+    options->expiry.idempotency_window_ms = option_window_ms(key, value);
+  } else if (lower == "expiry") {
+    options->expiry.paused = option_is_paused(key, value);
   } else if (lower == "description") {
     const bool fits = value.type() == ValueType::kString && value.as_string().size() <= kLongestDatabaseDescription;
     if (!fits && !value.is_null())
@@ -166,7 +192,8 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   } else if (lower == "history") {
     options->history = option_history(value);
   } else {
-    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, history, "
+    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, expiry, history, "
+                                                  "idempotencyWindow, "
                                                   "maxConcurrentTransactions, maxSize, queryMemory, queryThreads, "
                                                   "totalQueryMemory, transactionTimeout or txLogEnrichment.",
                                                   key));
@@ -187,11 +214,10 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
   if (limits.memory_bytes) shown.emplace_back("totalQueryMemory", integer(*limits.memory_bytes));
   if (limits.transactions) shown.emplace_back("maxConcurrentTransactions", integer(*limits.transactions));
   if (limits.threads) shown.emplace_back("queryThreads", integer(*limits.threads));
-  if (limits.timeout_ms) {
-    const auto ms = static_cast<int64_t>(*limits.timeout_ms);
-    shown.emplace_back("transactionTimeout",
-                       Value::duration({0, 0, ms / 1000, static_cast<int32_t>(ms % 1000) * 1'000'000}));
-  }
+  if (limits.timeout_ms) shown.emplace_back("transactionTimeout", duration_of_ms(*limits.timeout_ms));
+  if (const auto window = options.expiry.idempotency_window_ms)
+    shown.emplace_back("idempotencyWindow", duration_of_ms(*window));
+  if (options.expiry.paused) shown.emplace_back("expiry", Value::string("PAUSED"));
   if (options.enrichment)
     shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));
   return Value::map(std::move(shown));

@@ -106,7 +106,7 @@ std::unique_ptr<ProcedureRows> retrieve_statistics(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
   const std::string section = to_upper(call.arguments[0].as_string());
   if (section == "TOKENS") return make_rows({{Value::string(section), token_statistics(view.catalog())}});
-  if (section == "QUERIES") return make_rows({});  // statements are not collected
+  if (section == "QUERIES") return make_rows({});  // a server adds them
   if (section != "GRAPH COUNTS") {
     throw_error(ErrorCode::kInvalidOptions, "Unknown section " + graph::to_text(call.arguments[0]) +
                                                 ", known sections are [GRAPH COUNTS, TOKENS, QUERIES]");
@@ -134,7 +134,7 @@ void add_statistics_procedures(ProcedureRegistry& r) {
          .inputs = {{"section", "STRING", {}}, {"config", "MAP", Value::map({})}},
          .outputs = {{"section", "STRING"}, {"data", "MAP"}},
          .admin = true,
-         .description = "The graph's counts ('GRAPH COUNTS') or names ('TOKENS').",
+         .description = "The graph's counts ('GRAPH COUNTS'), names ('TOKENS') or statements ('QUERIES').",
          .call = retrieve_statistics});
   r.add({.name = "db.clearQueryCaches",
          .outputs = {{"value", "STRING"}},

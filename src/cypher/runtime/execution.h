@@ -15,6 +15,7 @@
 
 #include "base/result.h"
 #include "cypher/parser/position.h"
+#include "cypher/runtime/run_report.h"
 #include "env/clock.h"
 #include "env/file.h"
 #include "env/memory_pool.h"
@@ -37,6 +38,7 @@ using env::MemoryShare;
 class NestedStatements;
 class OtherMembers;
 class ProcedureRegistry;
+class ScanTallies;
 class SpillSpace;
 struct ImportHosts;
 
@@ -102,6 +104,12 @@ class ServerInformation {
     uint64_t memory_bytes = 0, transactions = 0;
   };
   virtual Usage usage(graph::DatabaseNo database) = 0;
+  // How often an index has been read on this member, for SHOW INDEXES. Times are since 1970. nullopt: nobody counts.
+  struct IndexUse {
+    uint64_t statements = 0;
+    env::Duration last{0}, tracked_since{0};
+  };
+  virtual std::optional<IndexUse> index_use(graph::DatabaseNo database, graph::IndexId index) = 0;
 };
 
 // The folder that LOAD CSV may read from.
@@ -151,6 +159,7 @@ struct ExecutionServices {
   const ImportDirectory* imports = nullptr;       // null: no file is loaded
   const ImportHosts* import_hosts = nullptr;      // null: nothing is downloaded
   SpillSpace* spill = nullptr;                    // null: all rows have to fit into memory
+  ScanTallies* scans = nullptr;                   // null: nobody gives advice
   BatchTransactions* batches = nullptr;           // null: IN TRANSACTIONS may not write
   const ProcedureRegistry* procedures = nullptr;  // set by QueryEngine::start
   NestedStatements* nested = nullptr;             // the same
@@ -162,6 +171,7 @@ struct StateBetweenRuns {
   mutable size_t effects_passed = 0;        // by this run
   std::shared_ptr<ChangeWait> change_wait;  // null where the statement cannot be restarted
   std::shared_ptr<DatabaseCopy> copy;       // null where no server would fill the copy
+  std::shared_ptr<RunReport> report;        // null: it is not measured
 };
 
 struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
@@ -172,6 +182,7 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   uint64_t transaction_number = 0;                       // the server's, as in SHOW TRANSACTIONS
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   std::string_view statement;                            // the same; of a long text only the first bytes
+  std::string_view shape;                                // the same: parser/shape.h
   int nesting = 0;                                       // the nested statements that are running, one within the other
   uint64_t morsel_rows = 32768;                          // the work of one morsel: executor/morsels.h
   bool row_by_row = false;                               // the oracle of tests: boxed values, one row at a time

@@ -210,6 +210,7 @@ void QueryContext::reserve(size_t needed) {
   if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved(), &refuser))
     throw_error(refuser->refusal("this query"));
   statement_.reserved_.store(wanted, std::memory_order_relaxed);
+  if (options_.report != nullptr) options_.report->note_memory(wanted);
 }
 
 void QueryContext::make_room(size_t bytes) {

@@ -140,6 +140,9 @@ class QueryContext {
   size_t heap_held() const;
   size_t memory_used() const { return std::max(charged_, heap_held()); }  // the same
   void note_spilled(uint64_t bytes) { spilled_bytes_ += bytes; }
+  void note_index_read(graph::IndexId index) const {
+    if (options_.report != nullptr) options_.report->note_index(index);
+  }
   uint64_t spilled_bytes() const { return spilled_bytes_; }  // by this context, so far
   // Transfers this many bytes to another owner.
   void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }

@@ -350,6 +350,7 @@ bool only_spaces(std::string_view text) { return text.find_first_not_of(" \t\n\r
 
 std::unique_ptr<TextRanking> search_text(QueryContext& context, const graph::IndexDefinition& index,
                                          std::string_view text, const graph::TextAnalyzer* analyzer) {
+  context.note_index_read(index.id);
   if (only_spaces(text))
     throw_error(ErrorCode::kProcedureCallFailed,
                 "Cannot parse the full text query '" + std::string(text) + "': it is empty");

@@ -113,6 +113,7 @@ std::vector<float> query_vector(const graph::Value& value, const graph::IndexDef
 std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
                                        const graph::IndexDefinition& index, std::span<const float> query, size_t k,
                                        const SearchFilter* filter) {
+  context.note_index_read(index.id);
   NeighbourSearch search(context, index, query, k, filter);
   return index.state == graph::IndexState::kOnline ? search.with_index(indexes) : search.without_index();
 }

@@ -85,12 +85,17 @@ std::string own_database_name(const GraphView& view, const std::string& name) {
 
 }  // namespace
 
-AccessRights::AccessRights(const GraphView& view, std::string user, std::string_view database)
+AccessRights::AccessRights(const GraphView& view, std::string user, std::string_view database,
+                           const std::vector<std::string>* given_roles)
     : user_(std::move(user)),
       database_(database),
       version_(access_version(view)),
-      home_version_(database_version(view)) {
-  const std::optional<UserRecord> record = find_user(view, user_);
+      home_version_(database_version(view)),
+      external_(given_roles != nullptr) {
+  std::optional<UserRecord> record = external_ ? UserRecord{.roles = *given_roles} : find_user(view, user_);
+  if (external_)
+    std::erase_if(record->roles,
+                  [&](const std::string& role) { return role == kPublicRole || !find_role(view, role); });
   if (record && !record->home_database.empty() && !is_system_database(record->home_database))
     given_home_ = record->home_database;
   home_ = own_database_name(view, given_home_);

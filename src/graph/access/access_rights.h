@@ -25,7 +25,9 @@ class AccessRights {
  public:
   // Reads the rights from `view`. A missing or suspended user has no roles and no rights.
   // database: its name, not an alias; it need not exist.
-  AccessRights(const GraphView& view, std::string user, std::string_view database = kDefaultDatabase);
+  // given_roles: those of a user from an identity provider, who has no record; null for all others.
+  AccessRights(const GraphView& view, std::string user, std::string_view database = kDefaultDatabase,
+               const std::vector<std::string>* given_roles = nullptr);
 
   // Whether they still hold in `view`.
   bool hold_in(const GraphView& view) const;
@@ -36,6 +38,7 @@ class AccessRights {
   const std::string& home_database() const { return home_; }  // its own name, if it exists
   // Neither missing nor suspended.
   bool is_active() const { return active_; }
+  bool is_external() const { return external_; }  // made with given_roles
   bool password_change_required() const { return password_change_required_; }
 
   // Everything is allowed: no checks are needed.
@@ -88,6 +91,7 @@ class AccessRights {
   std::vector<std::string> roles_;
   std::vector<Privilege> privileges_;  // those that concern the database or the DBMS
   std::vector<Privilege> elsewhere_;   // those that concern only other databases
+  const bool external_;
   bool active_ = false, password_change_required_ = false, unlimited_ = false;
   std::shared_ptr<const ReadAccess> read_access_;
 };

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::string_view kDatabasePrefix = "database/", kNumberPrefix = "database-number/",
                            kAliasPrefix = "database-alias/";
-// The second ends with the TenantLimits, and is written only if one is set.
-constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2;
+// Each form adds fields at the end, and is written only if one of them is set.
+constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2, kDatabaseFormWithExpiry = 3;
 constexpr size_t kLongestShownName = 80;  // bytes
 
 std::string folded_name(std::string_view name) { return absl::AsciiStrToLower(std::string(name)); }
@@ -44,13 +44,13 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   const uint8_t enrichment = in.u8();
   if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
   options.description = in.bytes();
-  if (form == kDatabaseFormWithLimits) {
+  if (form < kDatabaseForm || form > kDatabaseFormWithExpiry) return std::nullopt;
+  if (form >= kDatabaseFormWithLimits) {
     TenantLimits& limits = options.limits;
     for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
       *number = read_optional(&in);
-  } else if (form != kDatabaseForm) {
-    return std::nullopt;
   }
+  if (form >= kDatabaseFormWithExpiry) options.expiry = {read_optional(&in), in.u8() != 0};
   if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
   return database;
 }
@@ -174,8 +174,10 @@ std::string encode_database(const DatabaseRecord& database) {
   std::string record;
   ByteWriter out(&record);
   const TenantLimits& limits = database.options.limits;
-  const bool has_limits = limits != TenantLimits();
-  out.u8(has_limits ? kDatabaseFormWithLimits : kDatabaseForm);
+  const uint8_t form = database.options.expiry != ExpiryOptions() ? kDatabaseFormWithExpiry
+                       : limits != TenantLimits()                 ? kDatabaseFormWithLimits
+                                                                  : kDatabaseForm;
+  out.u8(form);
   out.bytes(database.name);
   out.u32(database.number);
   out.u8(database.stopped ? 1 : 0);
@@ -188,9 +190,12 @@ std::string encode_database(const DatabaseRecord& database) {
     write_optional(number, &out);
   out.u8(static_cast<uint8_t>(options.enrichment ? static_cast<int>(*options.enrichment) + 1 : 0));
   out.bytes(options.description);
-  if (!has_limits) return record;
+  if (form < kDatabaseFormWithLimits) return record;
   for (const auto& number : {limits.memory_bytes, limits.transactions, limits.timeout_ms, limits.threads})
     write_optional(number, &out);
+  if (form < kDatabaseFormWithExpiry) return record;
+  write_optional(options.expiry.idempotency_window_ms, &out);
+  out.u8(options.expiry.paused ? 1 : 0);
   return record;
 }
 

@@ -43,6 +43,14 @@ struct TenantLimits {
   bool operator==(const TenantLimits&) const = default;
 };
 
+// What a database deletes by itself. None of this may be stored before kFormatWithExpiry.
+struct ExpiryOptions {
+  static constexpr uint64_t kUsualWindowMs = 3'600'000;
+  std::optional<uint64_t> idempotency_window_ms;  // idempotencyWindow
+  bool paused = false;                            // expiry; it concerns nodes and relationships only
+  bool operator==(const ExpiryOptions&) const = default;
+};
+
 // nullopt: not set.
 struct DatabaseOptions {
   std::optional<uint64_t> max_bytes;           // maxSize
@@ -51,6 +59,7 @@ struct DatabaseOptions {
   std::optional<Enrichment> enrichment;  // txLogEnrichment
   HistoryWindow history;
   TenantLimits limits;
+  ExpiryOptions expiry;
   bool operator==(const DatabaseOptions&) const = default;
 };
 

@@ -23,6 +23,7 @@
 //   columns (per key)         entity id >> 8             ColumnHeader and values of 256 slots: see column.h
 //   kNodeRows, ...Rows        entity id >> 3             8 entities' values of keys without a column page: see row.h
 //   kNodeSparse, ...Sparse    block                      what is left of nearly empty column pages: see sparse.h
+//   kReceiptIds, kReceipts    B+trees                    answers of transactions with a key: see receipt_table.h
 //   long values (per key)     entity id                  one encoded value
 //   index                     B+tree                     encoded values, entity id (big-endian)
 //   full text index           see packed_text.h          postings in segments; in older revisions a B+tree: fulltext.h
@@ -65,6 +66,8 @@ enum class LocalTable : uint32_t {
   kRelationshipKeyMasks,
   kNodeSparse,
   kRelationshipSparse,
+  kReceiptIds,
+  kReceipts,
   kFixedEnd = 32,
 };
 inline constexpr storage::TableId kMetaTable = 0;

@@ -27,6 +27,7 @@ enum TermKind : uint64_t {
   kNames,
   kRules,
   kSystemRecords,
+  kReceipt,
 };
 
 constexpr size_t kMaxRanges = 64;
@@ -204,6 +205,8 @@ void ReadSet::read_index_range(IndexId index, std::string_view low, std::string_
 void ReadSet::read_missing_name(NameKind kind, std::string_view name) { read_whole(name_term(kind, name)); }
 void ReadSet::read_names() { read_whole(term(kNames, 0)); }
 void ReadSet::read_indexes() { read_whole(term(kIndexes, 0)); }
+// Not in the outline: every run of a transaction has the same key.
+void ReadSet::read_receipt(std::string_view id) { terms_.add(term(kReceipt, checksum64(id))); }
 void ReadSet::read_system_records() {
   system_records_read_ = true;
   read_whole(term(kSystemRecords, 0));
@@ -289,6 +292,8 @@ void WriteSet::write_name(NameKind kind, std::string_view name) {
   write_whole(name_term(kind, name));
   write_whole(term(kNames, 0));
 }
+
+void WriteSet::write_receipt(std::string_view id) { terms_.add(term(kReceipt, checksum64(id))); }
 
 void WriteSet::write_indexes() { write_whole(term(kIndexes, 0)); }
 

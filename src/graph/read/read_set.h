@@ -20,7 +20,7 @@ namespace graft::graph {
 //   (entity, existence | property key | all properties), (node, labels), (node, direction, type | all
 //   types), (start, end, type), (label | all nodes), (type | all relationships), (index, exact value, misses too),
 //   (index, range), (name that is not there yet), all names, the list of indexes, (existence of an index),
-//   rules: constraints and schemas, system records
+//   rules: constraints and schemas, system records, (receipt)
 // The terms of 64 consecutive entities differ only in their last six bits, and share a word of the set. Terms of index
 // values and of pairs of nodes take a word each: a set that is crowded names the whole index or the start node instead.
 class TermSet {
@@ -96,6 +96,7 @@ class ReadSet {
   void read_indexes();  // the list of indexes
   void read_rules();    // constraints and typed schemas
   void read_system_records();
+  void read_receipt(std::string_view id);
   bool has_read_system_records() const { return system_records_read_; }
 
   size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
@@ -136,6 +137,7 @@ class WriteSet {
   void write_dropped_index(IndexId index);
   void write_rules();
   void write_system_records();
+  void write_receipt(std::string_view id);
   bool has_written_system_records() const { return system_records_written_; }
   void write_everything();
   bool empty() const { return terms_.empty(); }

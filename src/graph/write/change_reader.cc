@@ -48,6 +48,12 @@ uint64_t ChangeReader::below(uint64_t limit) {
   return in_.ok() ? number : 0;
 }
 
+ReceiptId ChangeReader::receipt_id() {
+  ReceiptId id{};
+  in_.raw(id.size()).copy(id.data(), id.size());
+  return id;
+}
+
 std::string_view ChangeReader::properties() {
   const std::string_view from = rest();
   for (uint64_t n = in_.varint(); n > 0 && in_.ok(); --n) {
@@ -77,6 +83,12 @@ Change ChangeReader::read(ChangeKind kind) {
       return record;
     }
     case ChangeKind::kTrimHistory: return change::TrimHistory{below(2) == 1};
+    case ChangeKind::kAddReceipt: {
+      const change::AddReceipt receipt{receipt_id(), in_.varint(), in_.bytes()};
+      if (receipt.content.empty() || receipt.content.size() > kMaxReceiptBytes) in_.fail();
+      return receipt;
+    }
+    case ChangeKind::kDropReceipt: return change::DropReceipt{receipt_id()};
     case ChangeKind::kStagePart:
     case ChangeKind::kApplyStaged:
     case ChangeKind::kDropStaged: return read_staged_change(kind);

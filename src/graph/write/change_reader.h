@@ -12,6 +12,7 @@
 #include "base/codec.h"
 #include "graph/catalog/catalog.h"
 #include "graph/history/event.h"
+#include "graph/pages/receipt_table.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/staged_changes.h"
 
@@ -45,6 +46,8 @@ enum class ChangeKind : uint8_t {
   kRebuildIndex,  // this and the next two: from format 3 on
   kCommitHeader,
   kTrimHistory,
+  kAddReceipt,  // this and the next: from format 4 on
+  kDropReceipt,
   kStagePart = 32,
   kApplyStaged,
   kDropStaged,  // see staged_changes.h
@@ -77,6 +80,8 @@ struct RuleChecked { SchemaTask task; };
 struct DropAll { bool with_schema; };
 struct SystemRecord { std::string_view key, value; };
 struct TrimHistory { bool purge; };
+struct AddReceipt { ReceiptId id; uint64_t time_ms; std::string_view content; };
+struct DropReceipt { ReceiptId id; };
 struct StagePart { StagedId id; uint64_t part; std::string_view bytes; };
 struct ApplyStaged { StagedChanges staged; };
 struct DropStaged { StagedId from, to; };
@@ -89,7 +94,7 @@ using Change =
                  change::SetProperty, change::SetLabel, change::CreateIndex, change::DropIndex, change::BuildIndexSlice,
                  change::RebuildIndex, change::CreateConstraint, change::DropConstraint, change::PutSchema,
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
-                 change::StagePart, change::ApplyStaged, change::DropStaged>;
+                 change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged, change::DropStaged>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {
@@ -114,6 +119,7 @@ class ChangeReader {
   uint64_t below(uint64_t limit);
   uint32_t token() { return static_cast<uint32_t>(below(uint64_t{kNoToken} + 1)); }
   uint64_t entity_id() { return below(kMaxEntityId + 1); }
+  ReceiptId receipt_id();
   std::string_view properties();
   std::string_view rest() const { return all_.substr(all_.size() - in_.remaining()); }
 

@@ -8,8 +8,8 @@ namespace {
 // Others change the schema, or everything: they depend on their place in the log.
 bool may_commute(const Change& c) {
   return is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::Delete,
-                   change::SetProperty, change::SetLabel, change::StagePart, change::ApplyStaged, change::DropStaged>(
-      c);
+                   change::SetProperty, change::SetLabel, change::AddReceipt, change::DropReceipt, change::StagePart,
+                   change::ApplyStaged, change::DropStaged>(c);
 }
 
 bool may_change_index(const Change& c, const IndexDefinition& index) {

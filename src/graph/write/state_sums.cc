@@ -146,9 +146,23 @@ Part history_part(const GraphView& view, Sum128* sum) {
   };
 }
 
-StateSums sums_of(const Sums& s, const storage::PageReader& pages) {
-  StateSums sums{
-      s.nodes, s.properties, s.relationships, s.out_adjacency, s.in_adjacency, s.indexes, s.catalog, s.system, {}, {}};
+Part receipts_part(const GraphView& view, Sum128* sum) {
+  return [receipts = ReceiptReader(view.reader(), view.meta()), sum,
+          last = std::optional<Receipt>()](size_t most) mutable {
+    for (; most > 0; --most) {
+      last = receipts.next(last ? &*last : nullptr);
+      if (!last) return true;
+      if (receipts.find(last->id)) *sum += last->item();
+    }
+    return false;
+  };
+}
+
+StateSums sums_of(const Meta& meta, const storage::PageReader& pages) {
+  const Sums& s = meta.sums;
+  StateSums sums{s.nodes,        s.properties, s.relationships, s.out_adjacency,
+                 s.in_adjacency, s.indexes,    s.catalog,       s.system};
+  sums.receipts = ReceiptReader(pages, meta).sum();
   sums.history = history_sum(pages, read_history_state(pages).fragments);
   return sums;
 }
@@ -171,17 +185,18 @@ std::string StateSums::to_string() const {
   add_text("catalog", catalog, &out);
   add_text("system", system, &out);
   if (history != Sum128{}) add_text("history", history, &out);
+  if (receipts != Sum128{}) add_text("receipts", receipts, &out);
   if (databases != Sum128{}) add_text("databases", databases, &out);
   return out;
 }
 
 StateSums state_sums(const GraphView& view) {
   view.write_pending();
-  StateSums sums = sums_of(view.meta().sums, view.reader());
+  StateSums sums = sums_of(view.meta(), view.reader());
   sums.catalog = view.catalog_data().hash();  // in a transaction it is written only at the end
   if (view.database() != 0) return sums;
   sums.databases = view.version().sum_over_roots([](DatabaseNo database, const storage::PageReader& pages) {
-    return database_item(database, sums_of(read_meta(pages).sums, pages));
+    return database_item(database, sums_of(read_meta(pages), pages));
   });
   return sums;
 }
@@ -191,6 +206,7 @@ StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
   parts_.push_back(nodes_part(view_, &sums_));
   parts_.push_back(relationships_part(view_, &sums_));
   parts_.push_back(history_part(view_, &sums_.history));
+  parts_.push_back(receipts_part(view_, &sums_.receipts));
   parts_.push_back(adjacency_part(view_, Direction::kOutgoing, &sums_.out_adjacency));
   parts_.push_back(adjacency_part(view_, Direction::kIncoming, &sums_.in_adjacency));
   for (const IndexDefinition& index : view_.catalog_data().indexes()) {

@@ -48,6 +48,7 @@ bool WriteCounters::contains_updates() const {
   none.system_updates = system_updates;
   none.properties_removed = properties_removed;
   none.catalog_bytes = catalog_bytes;
+  none.receipts_added = receipts_added;
   return !(*this == none);
 }
 

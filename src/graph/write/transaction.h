@@ -18,6 +18,7 @@
 #include "base/result.h"
 #include "graph/catalog/catalog.h"
 #include "graph/history/commit_header.h"
+#include "graph/pages/receipt_table.h"
 #include "graph/read/view.h"
 #include "graph/write/id_allocator.h"
 #include "graph/write/replay_cost.h"
@@ -39,9 +40,9 @@ struct WriteCounters {  // the statistics in SUCCESS
   uint64_t indexes_added = 0, indexes_removed = 0, constraints_added = 0, constraints_removed = 0;
   uint64_t system_updates = 0;
   std::vector<SchemaTask> unfinished;  // tasks that new constraints and schemas still have to wait for
-  // For maxSize, not for clients: those of properties_set that are removals, and the size of new names and rules.
-  uint64_t properties_removed = 0, catalog_bytes = 0;
-  // Sums and differences of the statistics; the three fields above are left out.
+  // For maxSize, not for clients: the removals among properties_set, the size of new names and rules, and receipts.
+  uint64_t properties_removed = 0, catalog_bytes = 0, receipts_added = 0;
+  // Sums and differences of the statistics; the four fields above are left out.
   WriteCounters& operator+=(const WriteCounters& more);
   friend WriteCounters operator-(const WriteCounters& now, const WriteCounters& before);
   bool contains_updates() const;
@@ -141,6 +142,11 @@ class GraphTransaction {  // many methods: one for each kind of change
   // Makes the commit apply its options to the history, even if it changes nothing else. purge: it drops all records.
   void trim_history(bool purge);
 
+  // Receipts (pages/receipt_table.h). They go with the graph in drop_all and drop_entities.
+  std::optional<Receipt> receipt(const ReceiptId& id) const;
+  Status add_receipt(Receipt receipt);  // needs kFormatWithReceipts. Error: receipt_conflict()
+  void drop_receipt(const ReceiptId& id);
+
   // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
   Status check_constraints();
 
@@ -205,6 +211,8 @@ class GraphTransaction {  // many methods: one for each kind of change
   std::unique_ptr<State> state_;
 };
 
+Error receipt_conflict();  // kConflict: its id is taken
+
 // Restricts a transaction as long as it exists.
 class AccessScope {
  public:
@@ -236,7 +244,7 @@ class ActingFor {
 // 128-bit sums that each version carries; independent of page layout.
 struct StateSums {
   Sum128 nodes, properties, relationships, out_adjacency, in_adjacency, indexes, catalog, system;
-  Sum128 history;
+  Sum128 history, receipts;
   Sum128 databases;  // in database 0: of the sums of all others, so that one comparison covers the whole version
   bool operator==(const StateSums&) const = default;
   std::string to_string() const;

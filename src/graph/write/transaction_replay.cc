@@ -80,6 +80,13 @@ struct GraphTransaction::State::Replayer {
     return {};
   }
 
+  Status operator()(const change::AddReceipt& c) const {
+    return s.add_receipt({c.id, c.time_ms, std::string(c.content)});
+  }
+  Status operator()(const change::DropReceipt& c) const {
+    s.drop_receipt(c.id);
+    return {};
+  }
   Status operator()(const change::StagePart& c) const {
     s.stage_part(c);
     return {};

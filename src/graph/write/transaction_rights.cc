@@ -85,4 +85,16 @@ Status GraphTransaction::State::may_delete_all(bool with_schema) {
   return rights->check_schema(PrivilegeAction::kDropConstraint);
 }
 
+// The cluster will delete for this user: whatever other labels a node has, with its relationships, hidden or not.
+Status GraphTransaction::State::may_expire(const IndexDefinition& index) {
+  const Status deletes = index.entity == EntityKind::kNode
+                             ? rights->check_delete_all()
+                             : rights->check_delete(index.entity, names_of(index.entity, index.labels_or_types));
+  if (deletes.ok() && rights->read_access() == nullptr) return {};
+  return Error{ErrorCode::kForbidden,
+               "An index with expireAfter deletes data, so " + rights->description() +
+                   " needs to read the whole graph, and to DELETE " +
+                   (index.entity == EntityKind::kNode ? "any node and relationship." : "these relationships.")};
+}
+
 }  // namespace graft::graph

@@ -9,6 +9,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/search_options.h"
+#include "graph/write/expiry.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -286,6 +287,10 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
     GRAFT_TRY(state_->check_format(kFormatWithInnerProduct, "A vector index by inner product"));
   if (definition.kind == IndexKind::kVector && (definition.keys.size() > 1 || definition.labels_or_types.size() > 1))
     GRAFT_TRY(state_->check_format(kFormatWithVectorFilters, "A vector index with filter keys or several labels"));
+  if (expire_after_ms(definition)) {
+    GRAFT_TRY(state_->check_format(kFormatWithExpiry, "An index with expireAfter"));
+    if (state_->rights != nullptr) GRAFT_TRY(state_->may_expire(definition));
+  }
   definition.id = state_->ids.index();
   if (definition.kind == IndexKind::kFulltext)
     set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);

@@ -123,6 +123,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   Status may_label(LabelId label, bool add);
   Status may_schema(PrivilegeAction action);
   Status may_delete_all(bool with_schema);
+  Status may_expire(const IndexDefinition& index);
   std::vector<std::string_view> names_of(EntityKind kind, std::span<const uint32_t> labels_or_type) const;
 
   // Rules (transaction_rules.cc).
@@ -184,6 +185,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   void drop_all();
   void drop_entities();
   void set_system_record(std::string_view key, std::string_view value);
+
+  // transaction_receipts.cc
+  Status add_receipt(Receipt receipt);
+  void drop_receipt(const ReceiptId& id);
 
   // Replay (transaction_replay.cc).
   struct Replayer;

@@ -78,6 +78,8 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
       writer.set_system_record(record->key, record->value);
       break;
     }
+    case Kind::kAddedReceipt: erase_receipt(writer.fork(), writer.meta(), *undo.object_of<Receipt>(r)); break;
+    case Kind::kDroppedReceipt: insert_receipt(writer.fork(), writer.meta(), *undo.object_of<Receipt>(r)); break;
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
     case Kind::kTrimHistory: break;

@@ -37,6 +37,8 @@ struct UndoRecord {
     kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
     kCatalog,      // from here on each has an object, whose number is `id`
     kDropAll,
+    kAddedReceipt,
+    kDroppedReceipt,
     kSystemRecord,
   };
   Kind kind = Kind::kProperty;

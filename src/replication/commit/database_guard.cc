@@ -14,7 +14,9 @@ namespace {
 using graph::catalog_bytes;
 using graph::graph_bytes;
 
+// A removal may bring its receipt, or clients that give keys could not make room.
 bool only_removes(const graph::WriteCounters& c) {
+  if (c.receipts_added != 0 && !c.contains_updates()) return false;
   return c.properties_set == c.properties_removed &&
          c.nodes_created + c.relationships_created + c.labels_added + c.catalog_bytes == 0;
 }

@@ -274,6 +274,12 @@ void ClusterMonitor::on_peer_report(raft::MemberId id, SelfReport report) {
   });
 }
 
+std::string ClusterMonitor::self_report() const {
+  SelfReport report = self_report_;
+  report.wall = clock_.wall();
+  return encode_self_report(report);
+}
+
 void ClusterMonitor::merge(const History& other) {
   for (const ClusterEvent& event : other.events()) {
     if (!history_.add(event)) continue;

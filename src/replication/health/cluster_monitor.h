@@ -42,7 +42,7 @@ class ClusterMonitor {
   void on_peer_applied(raft::MemberId id, raft::LogIndex applied);
   void on_peer_report(raft::MemberId id, SelfReport report);
   void on_message(raft::MemberId from);
-  std::string self_report() const { return encode_self_report(self_report_); }
+  std::string self_report() const;
   std::string encoded_history() const { return encode_history(history_, cluster_id_); }
 
   // ---- from this member

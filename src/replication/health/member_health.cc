@@ -30,6 +30,7 @@ std::string encode_self_report(const SelfReport& report) {
   out.u64(report.leader);
   out.u8(report.ready ? 1 : 0);
   out.u8(report.cut_off ? 1 : 0);
+  if (report.wall) out.zigzag(report.wall->count());
   return bytes;
 }
 
@@ -41,6 +42,7 @@ SelfReport decode_self_report(std::string_view bytes) {
     report.ready = in.u8() != 0;
     report.cut_off = in.u8() != 0;
   }
+  if (!in.done()) report.wall = env::Duration(std::clamp<int64_t>(in.zigzag(), 0, INT64_MAX / 2));
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }

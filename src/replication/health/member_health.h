@@ -38,6 +38,7 @@ struct SelfReport {
   raft::MemberId leader = 0;  // see MemberReport
   bool ready = true;
   bool cut_off = false;
+  std::optional<env::Duration> wall;  // its clock when it sent the report
 };
 std::string encode_self_report(const SelfReport& report);
 // What an older program leaves out has its default, as has all of a malformed report.

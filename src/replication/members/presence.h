@@ -48,10 +48,11 @@ class Presence {
 // What another member said of itself in its last pong.
 struct MemberReport {
   raft::Term term = 0;
-  raft::MemberId leader = 0;  // 0: it has none, or its program does not tell
-  bool serves = true;         // false: it has failed, or it heals
-  bool ready = true;          // as ReplicaStatus::ready
-  bool cut_off = false;       // as ReplicaStatus::is_cut_off
+  raft::MemberId leader = 0;          // 0: it has none, or its program does not tell
+  bool serves = true;                 // false: it has failed, or it heals
+  bool ready = true;                  // as ReplicaStatus::ready
+  bool cut_off = false;               // as ReplicaStatus::is_cut_off
+  std::optional<env::Duration> wall;  // its clock; nullopt: its program does not tell
 };
 
 }  // namespace graft::replication

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/container/inlined_vector.h>
 #include <fmt/format.h>
 
 #include "env/trace.h"
@@ -128,6 +129,25 @@ Presence StatusBoard::presence(raft::MemberId id) const {
   Presence own;
   for (Direction direction : {Direction::kIncoming, Direction::kOutgoing}) own.on_heard(direction, clock_.monotonic());
   return own;
+}
+
+// A report's time on its way only makes the result earlier.
+std::optional<env::Duration> StatusBoard::cluster_time() const {
+  const env::Duration now = clock_.monotonic();
+  absl::InlinedVector<env::Duration, 8> times;
+  size_t voters = 0;
+  MutexLock lock(mutex_);
+  for (const Member& member : cluster_.members) {
+    if (member.learner) continue;
+    ++voters;
+    const Peer& other = peer(member.id);
+    if (member.id == self_) times.push_back(clock_.wall());
+    else if (other.report.wall && other.presence.is_heard(Direction::kOutgoing, now))
+      times.push_back(*other.report.wall + (now - other.reported_at));
+  }
+  if (times.size() <= voters / 2) return std::nullopt;
+  std::ranges::sort(times, std::greater());
+  return times[voters / 2];
 }
 
 bool StatusBoard::misses_member() const {
@@ -389,6 +409,7 @@ void StatusBoard::on_pong(raft::MemberId from, const MemberReport& report) {
     Peer& sender = peers_[from];
     sender.presence.on_heard(Direction::kOutgoing, clock_.monotonic());
     sender.report = report;
+    sender.reported_at = clock_.monotonic();
   }
   settle_waiters();
 }

@@ -102,6 +102,9 @@ class StatusBoard {
   Status check_room() const;
   Presence presence(raft::MemberId id) const;
   bool misses_member() const;  // some member is away
+  // The latest time since 1970 that the clocks of a majority of the voters have reached, so a minority of wrong clocks
+  // cannot advance it. nullopt: too few are heard.
+  std::optional<env::Duration> cluster_time() const;
 
   raft::MemberId leader() const;  // as Raft knows it; 0: none
   bool leads() const { return leader() == self_; }
@@ -142,6 +145,7 @@ class StatusBoard {
   struct Peer {
     Presence presence;
     MemberReport report;  // holds while its pongs are heard
+    env::Duration reported_at{0};
     bool filled = false;  // it has applied something
   };
   const Peer& peer(raft::MemberId id) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

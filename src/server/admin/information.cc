@@ -39,6 +39,7 @@ std::string valid_values(const ConfigKey& key) {
     case KeyType::kBoolean: return "a boolean";
     case KeyType::kSwitch: return fmt::format("a boolean or '{}'", key.word);
     case KeyType::kInteger: return fmt::format("an integer from {} to {}", key.low, key.high);
+    case KeyType::kProviders: return "a list of identity providers";
     default: return "a list of members";
   }
 }

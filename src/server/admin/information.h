@@ -8,6 +8,7 @@
 #include "env/clock.h"
 #include "replication/replica.h"
 #include "server/config/config.h"
+#include "server/statement/statement_statistics.h"
 #include "server/statement/transaction_registry.h"
 
 namespace graft::server {
@@ -16,13 +17,14 @@ class Information final : public cypher::ServerInformation {
  public:
   Information(const Config& config, const env::Clock& clock, const replication::Replica& replica,
               std::shared_ptr<TransactionRegistry> transactions, const Tenants& tenants,
-              const cypher::VectorIndexes& vector_indexes)
+              const cypher::VectorIndexes& vector_indexes, std::shared_ptr<const StatementStatistics> statistics)
       : config_(config),
         clock_(clock),
         replica_(replica),
         transactions_(std::move(transactions)),
         tenants_(tenants),
-        vector_indexes_(vector_indexes) {}
+        vector_indexes_(vector_indexes),
+        statistics_(std::move(statistics)) {}
 
   // Other users' transactions require the SHOW or TERMINATE TRANSACTION privilege on those users.
   std::vector<graph::Map> transactions(const cypher::ProcedureContext& caller) override;
@@ -30,6 +32,9 @@ class Information final : public cypher::ServerInformation {
                                     const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
   Usage usage(graph::DatabaseNo database) override;
+  std::optional<IndexUse> index_use(graph::DatabaseNo database, graph::IndexId index) override {
+    return statistics_ == nullptr ? std::nullopt : std::optional(statistics_->index_use(database, index));
+  }
 
  private:
   graph::Map describe(const RunningTransaction& transaction, const replication::WriteWait& wait) const;
@@ -40,6 +45,7 @@ class Information final : public cypher::ServerInformation {
   const std::shared_ptr<TransactionRegistry> transactions_;
   const Tenants& tenants_;
   const cypher::VectorIndexes& vector_indexes_;
+  const std::shared_ptr<const StatementStatistics> statistics_;  // null: none are kept
 };
 
 }  // namespace graft::server

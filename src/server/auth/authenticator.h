@@ -16,15 +16,11 @@
 #include "env/clock.h"
 #include "env/random.h"
 #include "env/task_runner.h"
+#include "server/auth/user.h"
 
 namespace graft::server {
 
 class AuditLog;
-
-struct User {
-  std::string name;
-  bool has_default_password = false;
-};
 
 struct LoginAttempt {
   std::string name;

@@ -34,6 +34,11 @@ std::string logon(std::string_view user, std::string_view password) {
                                               {"principal", Value::string(user)},
                                               {"credentials", Value::string(password)}})});
 }
+std::string logon_by_token(std::string_view token) {
+  return encode_request("LOGON",
+                        {Value::map({{"scheme", Value::string("bearer")}, {"credentials", Value::string(token)}})});
+}
+
 std::string route(std::string_view routing_address, const Options& options) {
   const Value bookmarks = options.bookmark.empty() ? Value::list({}) : Value::list({Value::string(options.bookmark)});
   return encode_request("ROUTE", {routing(routing_address), bookmarks, extra({.database = options.database})});
@@ -68,7 +73,7 @@ std::string_view BoltReply::status() const { return text(body.find("neo4j_code")
 
 Error BoltReply::error() const {
   Error error{ErrorCode::kInternal, std::string(text("message"))};
-  for (int code = static_cast<int>(ErrorCode::kCredentialsExpired); code >= 0; --code) {
+  for (int code = static_cast<int>(ErrorCode::kAlreadyCommitted); code >= 0; --code) {
     if (neo4j_status(static_cast<ErrorCode>(code)) == status()) error.code = static_cast<ErrorCode>(code);
   }
   return error;

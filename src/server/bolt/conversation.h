@@ -28,6 +28,7 @@ struct Options {                   // of a transaction
 // routing_address: how a client that finds the leader itself has reached the server; empty for other clients.
 std::string hello(std::string_view agent, std::string_view routing_address = {});
 std::string logon(std::string_view user, std::string_view password);
+std::string logon_by_token(std::string_view token);
 std::string route(std::string_view routing_address, const Options& options = {});
 std::string begin(const Options& options = {});
 std::string run(std::string_view statement, graph::Map parameters = {}, const Options& options = {});

@@ -113,6 +113,7 @@ constexpr StatusRow kStatusRows[] = {
     {ErrorCode::kUnauthorized, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kAuthorizationExpired,
      {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
+    {ErrorCode::kTokenExpired, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kAuthRateLimit, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kForbidden, {"42NFF", "error: syntax error or access rule violation - permission/access denied"}},
     {ErrorCode::kConflict, {"50N05", "error: general processing exception - deadlock detected"}},

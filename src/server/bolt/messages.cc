@@ -145,6 +145,16 @@ Result<Request> hello(const Value& extra, BoltVersion version) {
   return finish(fields, std::move(request));
 }
 
+std::string idempotency_key(Fields& fields, const Value& metadata) {
+  constexpr size_t kLongestKey = 256;
+  const Value* key = metadata.find(kIdempotencyKey);
+  if (key == nullptr) return {};
+  if (key->type() == ValueType::kString && !key->as_string().empty() && key->as_string().size() <= kLongestKey)
+    return std::string(key->as_string());
+  fields.fail(kIdempotencyKey, "text of 1 to 256 bytes");
+  return {};
+}
+
 TransactionExtra transaction_extra(Fields& fields, BoltVersion version) {
   TransactionExtra extra;
   extra.bookmarks = fields.texts("bookmarks");
@@ -157,7 +167,11 @@ TransactionExtra transaction_extra(Fields& fields, BoltVersion version) {
   extra.mode = mode == "r" ? AccessMode::kRead : AccessMode::kWrite;
   extra.database = fields.text("db");
   extra.impersonated_user = fields.text("imp_user");
-  if (const Value* metadata = fields.map("tx_metadata")) extra.metadata = metadata->as_map();
+  if (const Value* metadata = fields.map("tx_metadata")) {
+    extra.metadata = metadata->as_map();
+    std::string key = idempotency_key(fields, *metadata);
+    if (extra.mode == AccessMode::kWrite) extra.idempotency_key = std::move(key);
+  }
   extra.notifications = notification_filter(fields, version);
   return extra;
 }

@@ -28,6 +28,9 @@ struct AuthToken {
 // Our own entry of patch_bolt: the client reads vectors, though its version of Bolt has none. The Query API sends it.
 inline constexpr std::string_view kVectorPatch = "graft.vectors";
 
+// Our own entry of the answer to a login by token: the user's name.
+inline constexpr std::string_view kLoggedInUser = "graft.user";
+
 struct HelloRequest {
   std::string user_agent;         // the application may set it
   std::string driver;             // bolt_agent.product, from 5.3
@@ -50,6 +53,8 @@ struct TelemetryRequest {};
 
 enum class AccessMode : uint8_t { kWrite, kRead };
 
+inline constexpr std::string_view kIdempotencyKey = "graft.idempotencyKey";  // in tx_metadata
+
 // The `extra` map of RUN (autocommit) and BEGIN.
 struct TransactionExtra {
   std::vector<std::string> bookmarks;
@@ -59,6 +64,7 @@ struct TransactionExtra {
   std::string impersonated_user;
   graph::Map metadata;  // tx_metadata
   NotificationFilter notifications;
+  std::string idempotency_key;  // empty: there is none, or the access mode is READ
 };
 struct RunRequest {
   std::string query;  // without passwords: they are parameters

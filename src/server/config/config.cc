@@ -225,6 +225,10 @@ Status set_key(const ConfigKey& key, const Json& value, Config* config) {
       config->*key.text = value.is_boolean() ? (value.get<bool>() ? "true" : "false") : key.word;
       return {};
     case KeyType::kPeers: return set_peers(value, config);
+    case KeyType::kProviders: {  // a flag has the list as text
+      GRAFT_TRY_ASSIGN(config->oidc, parse_oidc_providers(value.is_string() ? value.get<std::string>() : value.dump()));
+      return {};
+    }
     case KeyType::kInteger: break;
   }
   const std::optional<int64_t> v = integer_of(value);
@@ -358,6 +362,10 @@ Status check_config(const Config& c) {
     return bad_value("'backup_archive' is true, but 'backup_to' is empty: give a directory or s3://BUCKET/PREFIX.");
   if (const auto hosts = env::AllowedHosts::parse(c.import_hosts); !hosts.ok())
     return bad_value("'import_hosts': " + hosts.error().message);
+  if (!c.backup_key_file.empty() && c.backup_to.empty())
+    return bad_value("'backup_key_file' is set, but 'backup_to' is empty: give a directory or s3://BUCKET/PREFIX.");
+  if (!c.oidc.empty() && c.disable_auth)
+    return bad_value("'oidc' is set, but 'disable_auth' lets everybody in without a token: remove one of them.");
   GRAFT_TRY(check_tls(c));
   GRAFT_TRY(check_distinct_peers(c.bolt_raft_init_peers));
   return check_own_peer(c);
@@ -435,9 +443,9 @@ Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
 
 Status check_paths(const Config& c, env::FileSystem& files) {
   for (const ConfigKey& key : config_keys()) {
-    for (const auto path :
-         {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
-          &Config::client_ca, &Config::web, &Config::import_directory, &Config::temp_directory, &Config::backup_to}) {
+    for (const auto path : {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key,
+                            &Config::server_cert, &Config::client_ca, &Config::web, &Config::import_directory,
+                            &Config::temp_directory, &Config::backup_to, &Config::backup_key_file}) {
       if (key.text != path) continue;
       const std::string problem = unexpanded_path_problem(c.*path);
       if (problem.empty()) continue;

@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "env/file.h"
 #include "replication/members/member.h"
+#include "server/config/oidc_config.h"
 
 namespace graft::server {
 
@@ -41,6 +42,7 @@ struct Config {
   bool disable_auth = false;
   bool require_password_change = false;
   bool enable_ip_check = false;
+  std::vector<OidcProvider> oidc;
   std::string dialect = "cypher";
   std::string ssl_auth = "false";
   std::string server_key;
@@ -58,6 +60,8 @@ struct Config {
   uint32_t total_query_memory_mb = 0;
   std::string temp_directory;
   uint32_t temp_limit_mb = 102'400;
+  uint32_t slow_query_ms = 1000;
+  bool statement_statistics = true;
   uint32_t transaction_timeout_ms = 0;
   uint32_t idle_transaction_timeout_ms = 600'000;
   uint32_t reservation_timeout_ms = 2000;
@@ -68,6 +72,7 @@ struct Config {
   uint32_t import_download_mb = 256;
   uint32_t import_download_timeout_s = 300;
   std::string backup_to;
+  std::string backup_key_file;
   uint32_t backup_interval_s = 3600;
   uint32_t backup_keep = 24;
   bool backup_archive = false;
@@ -75,7 +80,14 @@ struct Config {
   std::vector<std::string> given;  // keys set by the file or a flag
 };
 
-enum class KeyType : uint8_t { kText, kBoolean, kInteger, kSwitch /* true, false or another word */, kPeers };
+enum class KeyType : uint8_t {
+  kText,
+  kBoolean,
+  kInteger,
+  kSwitch /* true, false or another word */,
+  kPeers,
+  kProviders
+};
 
 // A key of the table.
 struct ConfigKey {

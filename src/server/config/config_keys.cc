@@ -154,6 +154,11 @@ const std::vector<ConfigKey>& config_keys() {
        .fallback = "false",
        .help = "Lets everybody in as administrator, without a password.",
        .boolean = &Config::disable_auth},
+      {.name = "oidc",
+       .type = KeyType::kProviders,
+       .fallback = "[]",
+       .help = "The OpenID Connect providers whose tokens log users in: a list of {\"name\", \"issuer\", \"audience\", "
+               "\"group_to_role_mapping\", ...}, the same on all members."},
       {.name = "require_password_change",
        .type = KeyType::kBoolean,
        .fallback = "false",
@@ -261,6 +266,12 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "Where the leader writes scheduled backups: a directory or s3://BUCKET/PREFIX. Give all members the "
                "same. Empty: there is no schedule.",
        .text = &Config::backup_to},
+      {.name = "backup_key_file",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help = "The file with a passphrase of backup_to, if `lgraph_backup key add` has made that an encrypted "
+               "repository.",
+       .text = &Config::backup_key_file},
       {.name = "backup_interval_s",
        .type = KeyType::kInteger,
        .low = 1,
@@ -343,6 +354,18 @@ const std::vector<ConfigKey>& config_keys() {
        .help = "MiB that the files of all statements in temp_directory may take; the one that needs more ends with an "
                "error. 0: no statement spills to disk.",
        .medium = &Config::temp_limit_mb},
+      {.name = "slow_query_ms",
+       .type = KeyType::kInteger,
+       .low = 0,
+       .high = UINT32_MAX,
+       .fallback = "1000",
+       .help = "A statement or commit that takes this many milliseconds is logged, without its values. 0: none is.",
+       .medium = &Config::slow_query_ms},
+      {.name = "statement_statistics",
+       .type = KeyType::kBoolean,
+       .fallback = "true",
+       .help = "Counts what statements cost, for db.stats.statements, db.stats.indexAdvice and SHOW INDEXES.",
+       .boolean = &Config::statement_statistics},
       {.name = "transaction_timeout_ms",
        .type = KeyType::kInteger,
        .low = 0,
@@ -395,6 +418,11 @@ std::string value_text(const ConfigKey& key, const Config& config) {
   if (key.small != nullptr) return std::to_string(config.*key.small);
   if (key.medium != nullptr) return std::to_string(config.*key.medium);
   if (key.large != nullptr) return std::to_string(config.*key.large);
+  if (key.type == KeyType::kProviders) {
+    std::string names;
+    for (const OidcProvider& provider : config.oidc) names += (names.empty() ? "" : ", ") + provider.name;
+    return "[" + names + "]";
+  }
   std::string peers;
   for (const replication::Member& m : config.bolt_raft_init_peers) {
     peers += fmt::format("{}{}@{}:{}:{}", peers.empty() ? "" : ", ", m.id, m.ip, m.bolt_raft_port, m.bolt_port);

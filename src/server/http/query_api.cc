@@ -143,8 +143,12 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
                                "This is answered in application/json, application/jsonl or typed JSON: "
                                "application/vnd.neo4j.query."));
   }
-  QueryHead head{std::move(api->route), std::string(request.header("Authorization")),
-                 std::string(request.header("User-Agent")), body->form, *response};
+  QueryHead head{std::move(api->route),
+                 std::string(request.header("Authorization")),
+                 std::string(request.header("User-Agent")),
+                 body->form,
+                 *response,
+                 std::string(request.header("Idempotency-Key"))};
   auto exchange = std::make_shared<QueryExchange>(services_, std::move(head), reply);
   exchange->start();
   return exchange;

@@ -27,7 +27,8 @@ std::string digest(const std::string& text) {
 }
 
 int status_of(std::string_view code) {
-  if (code == neo4j_status(ErrorCode::kUnauthorized) || code == neo4j_status(ErrorCode::kAuthorizationExpired))
+  if (code == neo4j_status(ErrorCode::kUnauthorized) || code == neo4j_status(ErrorCode::kAuthorizationExpired) ||
+      code == neo4j_status(ErrorCode::kTokenExpired))
     return 401;
   if (code == neo4j_status(ErrorCode::kAuthRateLimit)) return 429;
   if (code == neo4j_status(ErrorCode::kDatabaseNotFound) || code == neo4j_status(ErrorCode::kTransactionNotFound))
@@ -68,6 +69,7 @@ void QueryExchange::log_in() {
   wipe(&head_.authorization);
   if (!login.ok()) return fail(login.error());
   user_ = text_in(*login, "principal");
+  by_token_ = text_in(*login, "scheme") == "bearer";
   client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer());
   listen();
   ask(Step::kHello, "HELLO",
@@ -118,8 +120,9 @@ void QueryExchange::on_body(Result<std::string> body) {
   GRAFT_CHECK(services_.io.is_current());
   if (!body.ok()) return fail(body.error());
   const bool is_short = body->size() <= kShortBody;
-  auto read = [text = std::move(*body), form = head_.body, route = head_.route, memory = services_.memory] {
-    return with_memory_errors([&] { return translate(text, form, route, memory); });
+  auto read = [text = std::move(*body), form = head_.body, route = head_.route, key = head_.idempotency_key,
+               memory = services_.memory] {
+    return with_memory_errors([&] { return translate(text, form, route, key, memory); });
   };
   if (is_short) return run(read());
   services_.worker.post([&io = services_.io, read = std::move(read), weak = weak_from_this()] {
@@ -131,13 +134,14 @@ void QueryExchange::on_body(Result<std::string> body) {
 }
 
 Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, JsonForm form, const QueryRoute& route,
-                                                         cypher::MemoryPool* pool) {
+                                                         std::string_view idempotency_key, cypher::MemoryPool* pool) {
   constexpr size_t kUnchargedValues = 4 << 20, kBytesPerValue = 64;
   const size_t most_values = 1 + std::ranges::count_if(body, [](char c) { return c == ',' || c == '[' || c == '{'; });
   cypher::MemoryShare memory(pool);
   const bool has_room = most_values > kUnchargedValues && memory.resize(most_values * kBytesPerValue);
   GRAFT_TRY_ASSIGN(QueryRequest request,
                    read_query_request(body, form, route.database, has_room ? most_values : kUnchargedValues));
+  if (!idempotency_key.empty()) GRAFT_TRY(add_idempotency_key(idempotency_key, &request));
   const bool alone = route.kind == Kind::kQuery;
   if (alone && request.statement.empty()) {
     return Error{ErrorCode::kRequestInvalid,
@@ -239,7 +243,9 @@ bool QueryExchange::take_answer(const BoltReply& answer) {
   switch (step) {
     case Step::kHello:
     case Step::kRun: return true;
-    case Step::kLogon: return admit();
+    case Step::kLogon:
+      if (by_token_) user_ = answer.text(kLoggedInUser);
+      return admit();
     case Step::kBegin: {
       auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_));
       if (!made.ok()) {
@@ -277,7 +283,9 @@ void QueryExchange::fail(std::string_view code, const std::string& message) {
   if (over_) return;
   response_->fail(code, message);
   const int status = status_of(code);
-  close_with(status, status == 401 ? "WWW-Authenticate: Basic realm=\"graft\", charset=\"UTF-8\"\r\n" : "");
+  const char* const challenge =
+      by_token_ ? R"(Bearer realm="graft", error="invalid_token")" : R"(Basic realm="graft", charset="UTF-8")";
+  close_with(status, status == 401 ? fmt::format("WWW-Authenticate: {}\r\n", challenge) : "");
 }
 
 void QueryExchange::close_with(int status, const std::string& more_headers) {

@@ -43,6 +43,7 @@ struct QueryHead {
   std::string authorization, user_agent;
   JsonForm body = JsonForm::kPlain;
   ResponseFormat response;
+  std::string idempotency_key;  // the header; empty: there is none
 };
 
 class QueryExchange final : public HttpResponder, public std::enable_shared_from_this<QueryExchange> {
@@ -65,7 +66,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
     bool with_counters = false;
   };
   static Result<Messages> translate(std::string_view body, JsonForm form, const QueryRoute& route,
-                                    cypher::MemoryPool* pool);  // any thread
+                                    std::string_view idempotency_key, cypher::MemoryPool* pool);  // any thread
 
   // The entry point for tasks on the io role. Does nothing if the exchange has ended.
   template <class Work>
@@ -96,6 +97,7 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   QueryHead head_;
   const std::string login_;  // a digest of the authorization
   std::string user_;         // set by start()
+  bool by_token_ = false;
   HttpReply& reply_;
   std::shared_ptr<RunningRequests> counted_in_;   // set by admit()
   std::unique_ptr<LocalBoltClient> client_;       // until it belongs to a transaction

@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/user_text.h"
 #include "graph/value/json_text.h"
+#include "server/bolt/messages.h"
 #include "server/bolt/value_codec.h"
 
 namespace graft::server {
@@ -123,10 +125,28 @@ Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, st
   return request;
 }
 
+Status add_idempotency_key(std::string_view header, QueryRequest* request) {
+  if (header.size() >= 2 && header.starts_with('"') && header.ends_with('"'))  // as the IETF's draft writes it
+    header = header.substr(1, header.size() - 2);
+  if (valid_utf8_bytes(header) != header.size()) return bad_field("Idempotency-Key", "text in UTF-8");
+  auto field = std::ranges::find(request->extra, "tx_metadata", &graph::Map::value_type::first);
+  if (field == request->extra.end()) field = request->extra.emplace(field, "tx_metadata", Value::map({}));
+  if (const Value* given = field->second.find(kIdempotencyKey)) {
+    if (given->type() == ValueType::kString && given->as_string() == header) return {};
+    return bad_field("Idempotency-Key", "the same as graft.idempotencyKey in txMetadata, or be left out");
+  }
+  graph::Map metadata = field->second.as_map();
+  metadata.emplace_back(kIdempotencyKey, Value::string(header));
+  field->second = Value::map(std::move(metadata));
+  return {};
+}
+
 Result<graph::Map> read_authorization(std::string_view header) {
   if (header.empty()) return graph::Map{{"scheme", Value::string("none")}};
   const size_t space = header.find(' ');
   const std::string scheme = absl::AsciiStrToLower(std::string(header.substr(0, space)));
+  if (const size_t token = header.find_first_not_of(' ', space); scheme == "bearer" && token != std::string_view::npos)
+    return graph::Map{{"scheme", Value::string(scheme)}, {"credentials", Value::string(header.substr(token))}};
   std::string credentials;
   const bool read =
       space != std::string_view::npos && absl::Base64Unescape(std::string(header.substr(space)), &credentials);

@@ -22,6 +22,9 @@ struct QueryRequest {
 Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, std::string_view database,
                                         size_t max_values);
 
+// Puts the header Idempotency-Key into the transaction's metadata. kRequestInvalid: that has another key.
+Status add_idempotency_key(std::string_view header, QueryRequest* request);
+
 // LOGON's field, from the Authorization header; empty: no login. kUnauthorized: the header cannot be read.
 Result<graph::Map> read_authorization(std::string_view header);
 

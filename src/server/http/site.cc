@@ -71,6 +71,16 @@ HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) con
                            {"neo4j_version", kNeo4jVersion},
                            {"neo4j_edition", "enterprise"}};
   if (sources_.config.disable_auth) document["auth_disabled"] = true;
+  for (const OidcProvider& provider : sources_.config.oidc) {
+    if (provider.client_id.empty()) continue;
+    document["auth_config"]["oidc_providers"].push_back(
+        {{"id", provider.name},
+         {"name", provider.display_name},
+         {"auth_flow", "pkce"},
+         {"well_known_discovery_uri", provider.discovery_uri},
+         {"params", {{"client_id", provider.client_id}, {"response_type", "code"}, {"scope", provider.scope}}},
+         {"config", {{"token_type_authentication", provider.token_type}}}});
+  }
   return json_answer(200, document);
 }
 
@@ -92,13 +102,20 @@ HttpAnswer Site::page_file(const env::HttpReader& request, std::string_view name
   return {200, file->type, file->content, std::move(headers)};
 }
 
-// The page may talk to all members, by Bolt over WebSocket; to the founders while there is no cluster yet.
+// The page may talk to all members, by Bolt over WebSocket; to the founders while there is no cluster yet. And to
+// the identity providers that it offers.
 std::string Site::policy(const std::string& bolt) const {
   std::string members = fmt::format("ws://{0} wss://{0}", bolt);
   const replication::ReplicaStatus status = sources_.replica.status();
   const auto& known = status.members.empty() ? sources_.config.bolt_raft_init_peers : status.members;
   for (const replication::Member& member : known)
     members += fmt::format(" ws://{0} wss://{0}", advertised_address(member, status.advertised));
+  for (const OidcProvider& provider : sources_.config.oidc) {
+    for (const std::string& url : {provider.issuer, provider.discovery_uri, provider.token_endpoint}) {
+      const std::string origin = secure_origin(url);
+      if (!provider.client_id.empty() && !origin.empty()) members += " " + origin;
+    }
+  }
   return "default-src 'self'; connect-src 'self' " + members +
          "; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 }

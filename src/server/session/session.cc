@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include "env/trace_limited.h"
+#include "graph/read/stored_format.h"
+#include "server/auth/token_claims.h"
 #include "server/statement/failure_cause.h"
+#include "server/statement/keyed_transaction.h"
 #include "server/statement/refusals.h"
 
 namespace graft::server {
@@ -173,6 +176,8 @@ void Session::handle_decoded(Result<Request> request, bool logged_in) {
   }
   if (login_expired_ && !is_one_of<ResetRequest, RollbackRequest, LogoffRequest, GoodbyeRequest>(*request))
     return renew_login(std::move(*request));
+  if (has_expired_token() && is_one_of<RunRequest, BeginRequest, RouteRequest>(*request))
+    return fail(token_expired_error());
   dispatch(*request);
 }
 
@@ -239,6 +244,7 @@ void Session::handle_reset() {
 
 // Frees on a worker: there may be a lot of memory, and a client is waiting for the reply.
 void Session::drop_work() {
+  meter_.close_all(entry_.get());
   fetch_.reset();
   wipe(&for_leader_);
   if (leader_ != nullptr) leader_->reset();
@@ -251,9 +257,18 @@ void Session::drop_work() {
   services_.worker.post([work = std::exchange(transaction_, nullptr)]() mutable { work.reset(); });
 }
 
+Error Session::client_error(const Error& symptom) const {
+  if (login_expired_ && symptom.code == ErrorCode::kAuthorizationExpired) return login_expired_error();
+  // Under an older format the leader may be a program that ignores keys.
+  if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome &&
+      services_.replica.status().format >= graph::kFormatWithReceipts)
+    return retryable_with_key(symptom);
+  return failure_cause(symptom, services_.replica, entry_.get());
+}
+
 void Session::fail(const Error& symptom) {
-  const bool ended_by_login = login_expired_ && symptom.code == ErrorCode::kAuthorizationExpired;
-  const Error error = ended_by_login ? login_expired_error() : failure_cause(symptom, services_.replica, entry_.get());
+  const Error error = client_error(symptom);
+  meter_.failed(error.code, entry_.get(), last_request_);
   if (error.code == ErrorCode::kOverloaded)
     env::trace_limited(env::TraceLevel::kWarning, "server", "a queue is full, {} is refused: {}", channel_.peer(),
                        error.message);
@@ -286,6 +301,7 @@ void Session::end(bool at_once) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
   presence_ = nullptr;
+  if (waits_for() != Wait::kNothing) meter_.failed(ErrorCode::kCancelled, entry_.get(), last_request_);
   cancel_running();
   give_up_wait();
   drop_work();

@@ -21,6 +21,7 @@
 #include "env/transport.h"
 #include "graph/access/access_rights.h"
 #include "server/auth/authenticator.h"
+#include "server/auth/token_verifier.h"
 #include "server/bolt/channel.h"
 #include "server/bolt/driver_traits.h"
 #include "server/bolt/messages.h"
@@ -28,6 +29,7 @@
 #include "server/cluster/member_clients.h"
 #include "server/cluster/route_lifetime.h"
 #include "server/statement/request_flow.h"
+#include "server/statement/statement_meter.h"
 #include "server/transaction/autocommit_statement.h"
 #include "server/transaction/client_transaction.h"
 
@@ -46,7 +48,8 @@ struct SessionOptions {
   // How long drivers are told to wait for a silent server.
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
-  std::string bolt_address = {};  // of this member
+  std::string bolt_address = {};    // of this member
+  TokenVerifier* tokens = nullptr;  // outlives the sessions; null: there is no identity provider
 };
 
 // What the sessions of one io role use.
@@ -112,6 +115,7 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_reset();
   void drop_work();
   void fail(const Error& error);
+  Error client_error(const Error& symptom) const;
   void refuse(const Error& error);
   void fail_and_close(const Error& error);
   void end(bool at_once);
@@ -122,6 +126,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   void handle_logon(const AuthToken& token);
   void check_password(const AuthToken& token, std::function<void(Result<User>)> then);
   void renew_login(Request request);
+  std::function<void(Result<User>)> await_login(std::function<void(Result<User>)> then);
+  bool has_expired_token() const;
   void handle_logoff();
   void logged_in(User user);
   void gave_password();
@@ -204,6 +210,8 @@ class Session final : public env::ConnectionHandler, public RequestFlow {
   std::string database_;           // in which the last statement ran
   bool in_home_database_ = false;  // its request named no database
   bool gives_password_ = false;    // it may change the session user's password
+  bool keyed_ = false;             // it has an idempotency key
+  StatementMeter meter_{services_};
   env::Duration statement_started_{0};
   std::shared_ptr<RunningTransaction> entry_;       // its entry in the transaction registry
   std::shared_ptr<AutocommitStatement> statement_;  // from RUN to the end of kStreaming

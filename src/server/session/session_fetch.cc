@@ -63,6 +63,7 @@ void Session::handle_fetch(const FetchRequest& request) {
     fetch.result->abandon();
   }
   fetch_ = std::move(fetch);
+  meter_.fetches(fetch_->qid);
   fetch_more();
 }
 
@@ -91,9 +92,10 @@ void Session::fetch_more() {
 void Session::end_fetch() {
   const Fetch fetch = *std::exchange(fetch_, std::nullopt);
   StatementResult& result = *fetch.result;
+  const env::Duration now = services_.clock.monotonic();
+  meter_.fetched(now - last_request_, result.rows_told(), result.exhausted() ? entry_.get() : nullptr);
   if (!result.exhausted()) return channel_.succeed({{"has_more", graph::Value::boolean(true)}});
-  graph::Map metadata =
-      summary(result, database_, services_.clock.monotonic() - statement_started_, notifications_, channel_.version());
+  graph::Map metadata = summary(result, database_, now - statement_started_, notifications_, channel_.version());
   if (transaction_ == nullptr) {
     metadata.emplace_back("bookmark", graph::Value::string(statement_->bookmark()));
     statement_ = nullptr;

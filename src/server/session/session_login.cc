@@ -89,13 +89,19 @@ void Session::handle_logon(const AuthToken& token) {
       services_.audit->write(audit_entry(AuditEvent::kLogin, user.name, channel_.peer(), "", {}));
     return logged_in(user);
   }
+  const auto checked = [this](Result<User> user) { user.ok() ? logged_in(*user) : fail_and_close(user.error()); };
+  if (token.scheme == "bearer" && services_.tokens != nullptr)
+    return services_.tokens->verify(token.credentials, channel_.peer(), await_login(checked));
   if (token.scheme != "basic") {
     return fail_and_close(
         {ErrorCode::kUnauthorized,
-         fmt::format("The authentication scheme '{}' is not supported: use 'basic', a user and a password.",
-                     token.scheme)});
+         fmt::format("The authentication scheme '{}' is not supported: use 'basic', a user and a password{}.",
+                     token.scheme,
+                     services_.tokens != nullptr ? ", or 'bearer' and a token"
+                     : token.scheme == "bearer"  ? ", or give the server an identity provider (oidc)"
+                                                 : "")});
   }
-  check_password(token, [this](Result<User> user) { user.ok() ? logged_in(*user) : fail_and_close(user.error()); });
+  check_password(token, checked);
 }
 
 // The user's password has been set since the login. If it is the same again, the request goes on.
@@ -126,21 +132,30 @@ void Session::check_password(const AuthToken& token, std::function<void(Result<U
     return fail_and_close(unavailable_error(services_.replica));
   password_stamp_ = password_stamp(record);
   auto wanted = [presence = std::weak_ptr(presence_)] { return !presence.expired(); };
-  // The authenticator does not keep a session whose client is gone.
-  auto done = [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io,
-               then = std::move(then)](Result<User> user) {
+  services_.authenticator.check({token.principal, token.credentials, std::move(record), channel_.peer(),
+                                 std::move(wanted), await_login(std::move(then))});
+}
+
+// The callback is for any role, and does not keep a session whose client is gone.
+std::function<void(Result<User>)> Session::await_login(std::function<void(Result<User>)> then) {
+  return [weak = std::weak_ptr(self()), number = begin_wait(Wait::kLogin), &io = services_.io,
+          then = std::move(then)](Result<User> user) {
     io.post([weak, number, then, user = std::move(user)] {
       const std::shared_ptr<Session> session = weak.lock();
       if (session == nullptr || !session->end_wait(number)) return;
       session->go_on([&] { then(user); });
     });
   };
-  services_.authenticator.check(
-      {token.principal, token.credentials, std::move(record), channel_.peer(), std::move(wanted), std::move(done)});
+}
+
+// A transaction that has begun goes on.
+bool Session::has_expired_token() const {
+  return setting_.external != nullptr && state_ == State::kReady && setting_.external->expiry <= services_.clock.wall();
 }
 
 void Session::logged_in(User user) {
   setting_.user = std::move(user.name);
+  setting_.external = std::move(user.external);
   setting_.client = channel_.peer();
   setting_.password_expired = user.has_default_password && services_.require_password_change;
   if (!services_.disable_auth) {
@@ -149,7 +164,7 @@ void Session::logged_in(User user) {
     const graph::GraphView newest(applied.version);
     if (password_stamp(newest.system_record(graph::user_key(setting_.user))) != password_stamp_)
       return fail_and_close(login_expired_error());  // while its password was checked
-    setting_.rights = services_.rights->of(setting_.user, newest);
+    setting_.rights = setting_.rights_in(graph::kDefaultDatabase, newest);
   }
   renew_member_clients();
   listed_.emplace(services_.connections,
@@ -160,6 +175,7 @@ void Session::logged_in(User user) {
   channel_.set_message_limit(kMessageLimit);
   graph::Map metadata = by_hello ? hello_metadata() : graph::Map{};
   if (setting_.must_change_password()) metadata.emplace_back("credentials_expired", graph::Value::boolean(true));
+  if (setting_.external != nullptr) metadata.emplace_back(kLoggedInUser, graph::Value::string(setting_.user));
   channel_.succeed(metadata);
 }
 
@@ -232,6 +248,7 @@ void Session::handle_logoff() {
   if (members_ != nullptr) std::exchange(members_, nullptr)->hang_up();
   listed_.reset();
   setting_.user.clear();
+  setting_.external = nullptr;
   setting_.rights = nullptr;
   stranger_since_ = services_.clock.monotonic();
   state_ = State::kAuthentication;

@@ -35,6 +35,7 @@ bool expects_leader(const replication::ReplicaStatus& status) {
 Status Session::take_extra(const TransactionExtra& extra) {
   GRAFT_TRY(impersonate(extra.impersonated_user));
   notifications_ = extra.notifications.over(connection_notifications_);
+  keyed_ = !extra.idempotency_key.empty();
   return {};
 }
 
@@ -63,6 +64,7 @@ void Session::run_autocommit(RunRequest& request) {
     entry_->note_database({.name = home ? setting_.rights->home_database() : request.extra.database}, false);
   statement.transaction_number = entry_->number();
   statement.entry = entry_;
+  statement.run = meter_.begin();
   entry_->query_begins(statement.text, services_.clock.wall(), statement_started_, statement.canceller);
   in_home_database_ = request.extra.database.empty();
   statement_ =
@@ -87,6 +89,7 @@ void Session::run_in_transaction(RunRequest& request) {
   statement->memory = std::move(request.memory);
   statement->transaction_number = entry_->number();
   statement->entry = entry_;
+  statement->run = meter_.begin();
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
     entry_->note_memory(transaction_->changes_bytes());
@@ -107,6 +110,7 @@ void Session::answer_run(const StatementResult& result, const DatabaseChoice& da
   metadata.emplace_back("fields", Value::list(std::move(fields)));
   const env::Duration took = services_.clock.monotonic() - statement_started_;
   services_.metrics->answered(result.prepared()->type(), took);
+  meter_.answered(qid.value_or(-1), took);
   metadata.emplace_back("t_first", Value::integer(std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
   if (qid) metadata.emplace_back("qid", Value::integer(*qid));
   if (!qid) add_home_database(&metadata);
@@ -159,6 +163,7 @@ void Session::handle_commit() {
   if (const auto over = transaction_->over()) return fail(*over);
   if (timer_ != 0) services_.io.cancel(std::exchange(timer_, 0));
   auto committed = [this, entry = std::exchange(entry_, nullptr)](const Result<replication::Position>& position) {
+    meter_.committed(position.ok() ? std::nullopt : std::optional(position.error().code), *entry, last_request_);
     entry->leave_tenant();  // before the client can begin the next one
     if (!position.ok()) return refuse(failure_cause(position.error(), services_.replica, entry.get()));
     if (gives_password_) gave_password();

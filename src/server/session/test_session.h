@@ -114,6 +114,7 @@ class FakeReplica final : public replication::Replica {
   std::vector<replication::ClusterEvent> events() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool misses_member() const override { return false; }
+  std::optional<env::Duration> cluster_time() const override { return std::nullopt; }
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {
     leader_waiters.push_back(std::move(done));
   }

@@ -9,7 +9,7 @@ namespace {
 
 // One error for all causes, so that it does not tell which users exist.
 Status check_impersonation(const graph::GraphView& newest, const StatementSetting& setting) {
-  const auto own = setting.services->rights->of(setting.impersonator, newest);
+  const auto own = setting.services->rights->of(setting.impersonator, setting.external.get(), newest);
   if (own->password_change_required()) return password_expired_error();
   if (own->allows(graph::PrivilegeAction::kImpersonate, setting.user)) {
     const std::optional<graph::UserRecord> user = graph::find_user(newest, setting.user);
@@ -29,8 +29,7 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
     if (now != 0 && now != setting->password_stamp) return login_expired_error();
   }
   if (!hold && !setting->impersonator.empty()) GRAFT_TRY(check_impersonation(newest, *setting));
-  if (!hold || setting->rights->database() != database)
-    setting->rights = setting->services->rights->of(setting->user, newest, database);
+  if (!hold || setting->rights->database() != database) setting->rights = setting->rights_in(database, newest);
   return {};
 }
 
@@ -48,7 +47,9 @@ Status renew_database(const graph::GraphView& newest, StatementSetting* setting)
 // The same answer as for a database that exists, unless the user may know the difference.
 Error refuse_unknown(const graph::GraphView& newest, std::string_view name, const StatementSetting& setting) {
   if (setting.rights == nullptr || setting.rights->may_know_of(name)) return graph::no_such_database(name);
-  const Status allowed = graph::AccessRights(newest, setting.user, name).check_access();
+  const Status allowed = graph::AccessRights(newest, setting.user, name,
+                                             setting.rights->is_external() ? &setting.external->roles : nullptr)
+                             .check_access();
   return allowed.ok() ? graph::no_such_database(name) : allowed.error();  // the two differ if pages are damaged
 }
 

@@ -29,6 +29,16 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
   return charge();
 }
 
+Status RecordBuffer::append_messages(std::string_view rows) {
+  std::vector<std::string> messages;
+  GRAFT_TRY(MessageReader().feed(rows, &messages));
+  for (const std::string& message : messages) {
+    append_message(message, &bytes_);
+    ends_.push_back(bytes_.size());
+  }
+  return charge();
+}
+
 Status RecordBuffer::charge_all() {
   free_bytes_ = 0;
   return charge();

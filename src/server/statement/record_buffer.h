@@ -35,11 +35,13 @@ class RecordBuffer {
   explicit RecordBuffer(cypher::MemoryPool* pool = nullptr) : share_(std::make_unique<cypher::MemoryShare>(pool)) {}
   // Encodes the rows; entities are read from `view` now. kOutOfMemory.
   Status append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view);
+  Status append_messages(std::string_view rows);  // as take() gives them
   // From now on even a few rows are charged: for a client that has many buffers. kOutOfMemory.
   Status charge_all();
 
   size_t rows() const { return ends_.size(); }
   size_t bytes() const { return bytes_.size() - begin_; }
+  std::string_view messages() const { return std::string_view(bytes_).substr(begin_); }
   // Moves up to max_rows rows, and not much more than max_bytes, to *out (null: drops them); returns how many. digest:
   // updated with these rows; may be null.
   size_t take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest = nullptr);

@@ -142,6 +142,29 @@ void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescrip
   counters_ = counters;
 }
 
+Error answer_not_kept() {
+  return {ErrorCode::kAlreadyCommitted,
+          "The transaction with this idempotency key has been committed: do not run it again. Its answer cannot be "
+          "given, since it was longer than 16 KiB or was not read the first time."};
+}
+
+Status StatementResult::repeat(const FirstAnswer& answer) {
+  GRAFT_TRY(rows_.append_messages(answer.rows));
+  had_rows_ = rows_.rows() > 0;
+  counters_ = answer.counters;
+  lacks_rest_ = !answer.whole;
+  return {};
+}
+
+size_t StatementResult::tell_rows(size_t max_rows, size_t max_bytes, std::string* out) {
+  if (!told_->kept) return rows_.take(max_rows, max_bytes, out, &told_->rows);
+  const size_t before = told_->kept->size();
+  const size_t taken = rows_.take(max_rows, max_bytes, &*told_->kept, &told_->rows);
+  if (out != nullptr) out->append(*told_->kept, before);
+  if (told_->kept->size() > max_told_bytes_) told_->kept.reset();
+  return taken;
+}
+
 Status StatementResult::produce_batch(size_t max_rows) {
   bool ended = false;
   Result<cypher::RowBatch> next = execution_->next(max_rows, &ended);
@@ -168,6 +191,7 @@ Status StatementResult::produce_batch(size_t max_rows) {
 }
 
 Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
+  if (lacks_rest_) return answer_not_kept();
   while (!done() && batch_ == nullptr && rows_.rows() < max_rows && rows_.bytes() < max_bytes) {
     if (view_->pin_cancelled()) return graph::lost_pin(*view_);
     GRAFT_TRY(produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows())));
@@ -187,6 +211,7 @@ Status StatementResult::produce_all(Canceller* also) {
 }
 
 void StatementResult::abandon() {
+  lacks_rest_ = false;
   canceller_->detach();
   execution_ = nullptr;
   view_ = nullptr;

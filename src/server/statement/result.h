@@ -20,7 +20,16 @@ struct Told {
   // How far the statement has run, which may be further.
   uint64_t rows_produced = 0;
   bool all_produced = false;
+  std::optional<std::string> kept;  // the rows, for a receipt; nullopt: they are not wanted, or too long
 };
+
+// What a receipt has of a statement's result (keyed_transaction.h).
+struct FirstAnswer {
+  std::string rows;    // RECORD messages, ready to send
+  bool whole = false;  // false: there may have been more
+  graph::WriteCounters counters;
+};
+Error answer_not_kept();
 
 // Used by one thread at a time: a worker while it runs, otherwise the io role.
 class StatementResult {
@@ -50,6 +59,13 @@ class StatementResult {
   Status run_write(const Statement& statement, graph::GraphTransaction& transaction, cypher::MemoryShare* held);
   // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
+  // Gives that answer again. A client that asks for more than was kept gets answer_not_kept().
+  Status repeat(const FirstAnswer& answer);
+  // From now on told() has the rows too, unless they are longer than this.
+  void keep_told_rows(size_t max_bytes) {
+    told_->kept.emplace();
+    max_told_bytes_ = max_bytes;
+  }
   // Takes over Statement::memory: an open result keeps the parameters alive.
   void keep_charge(std::shared_ptr<const cypher::MemoryShare> memory) { statement_memory_ = std::move(memory); }
 
@@ -69,16 +85,15 @@ class StatementResult {
   void abandon();
 
   // Takes buffered rows for the client; see RecordBuffer::take.
-  size_t tell_rows(size_t max_rows, size_t max_bytes, std::string* out) {
-    return rows_.take(max_rows, max_bytes, out, &told_->rows);
-  }
+  size_t tell_rows(size_t max_rows, size_t max_bytes, std::string* out);
+  uint64_t rows_told() const { return told_->rows.count; }
   void tell_end() { told_->ended = true; }
   std::shared_ptr<const Told> told() const { return told_; }
 
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer& rows() { return rows_; }
   bool runs_batches() const { return batches_ != nullptr; }
-  bool done() const { return execution_ == nullptr; }
+  bool done() const { return execution_ == nullptr && !lacks_rest_; }
   bool exhausted() const { return done() && rows_.rows() == 0; }
   bool had_rows() const { return had_rows_; }
   uint64_t memory_bytes() const;
@@ -108,6 +123,8 @@ class StatementResult {
   std::shared_ptr<Told> told_ = std::make_shared<Told>();
   RecordBuffer rows_;
   bool had_rows_ = false;
+  bool lacks_rest_ = false;  // of a repeated answer
+  size_t max_told_bytes_ = 0;
   graph::WriteCounters counters_;
   std::optional<cypher::PlanDescription> plan_;
 };

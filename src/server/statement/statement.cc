@@ -121,6 +121,8 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.moment = setting.database->moment_text;
   options.change_wait = statement.change_wait;
   options.copy = statement.copy;
+  if (statement.run != nullptr) options.report = {statement.run, &statement.run->report};
+  if (services.statistics != nullptr) options.scans = &services.statistics->scans();
   options.procedure_context = {&view, transaction, setting.user, setting.rights.get(), setting.database->number()};
   return options;
 }

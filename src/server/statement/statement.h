@@ -26,6 +26,7 @@
 #include "server/statement/running_copies.h"
 #include "server/statement/start_action.h"
 #include "server/statement/statement_sources.h"
+#include "server/statement/statement_statistics.h"
 #include "server/statement/tenants.h"
 #include "server/statement/transaction_registry.h"
 
@@ -48,6 +49,7 @@ struct StatementLimits {
   uint64_t change_bytes = uint64_t{64} << 20;  // maximum size of a transaction's changes: the replica's limit
   env::Duration transaction_timeout{0};        // 0: none
   env::Duration idle_timeout = std::chrono::minutes(10);  // without a request in between; 0: none
+  env::Duration slow_time{0};                             // from which a statement is logged; 0: none is
 };
 
 // Services shared by all statements of a server, and so by all io roles: each has to be thread-safe. The referenced
@@ -78,6 +80,7 @@ struct SharedServices {
   AuditLog* audit = nullptr;  // null: nothing is recorded
   std::shared_ptr<ClientMetrics> metrics = std::make_shared<ClientMetrics>();
   const cypher::ProcedureRegistry* registry = nullptr;  // the engine's; null: its libraries are not swept
+  std::shared_ptr<StatementStatistics> statistics;      // null: none are kept
 };
 
 // What the statements of one io role use.
@@ -85,6 +88,7 @@ struct StatementServices : SharedServices {
   env::TaskRunner& io;                  // their clients are served there
   IoStatement* io_statement = nullptr;  // null: no watchdog for the role
   std::shared_ptr<DiskWaitBackoff> io_backoff = std::make_shared<DiskWaitBackoff>();
+  StatementStatistics::Shard* statistics_shard = nullptr;  // of `statistics`
 };
 
 // Context shared by all statements of one client.
@@ -94,6 +98,11 @@ struct StatementSetting {
   std::string user;          // whose rights apply
   std::string impersonator;  // who has logged in, if that is not `user`
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
+  std::shared_ptr<const ExternalLogin> external;  // of whoever has logged in; null: by a password
+  // Those of `user` in any database, as of `newest`.
+  std::shared_ptr<const graph::AccessRights> rights_in(std::string_view name, const graph::GraphView& newest) const {
+    return services->rights->of(user, impersonator.empty() ? external.get() : nullptr, newest, name);
+  }
   std::string client;             // address and port
   uint64_t password_stamp = 0;    // of the password with which the client has logged in; 0: it is not compared
   bool password_expired = false;  // the configuration forbids the default password
@@ -143,6 +152,8 @@ struct Statement {
   mutable std::shared_ptr<cypher::LibraryEffects> effects;  // made by the first run in a transaction
   std::shared_ptr<cypher::ChangeWait> change_wait;          // see ExecutionOptions for these two
   std::shared_ptr<cypher::DatabaseCopy> copy;
+  std::shared_ptr<StatementRun> run;       // null: it is not measured
+  mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it
 };
 
 replication::Author author_of(const StatementSetting& setting, const Statement& statement);

@@ -3,6 +3,7 @@
 #include "server/statement/admission.h"
 #include "server/statement/change_wait.h"
 #include "server/statement/index_wait.h"
+#include "server/statement/keyed_transaction.h"
 
 namespace graft::server {
 
@@ -27,6 +28,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
                    .wants_latest = request_.mode == AccessMode::kWrite || !request_.bookmarks.empty()};
   PastVersions::View view;
   const Status admitted = plan_and_admit(now, &facts, &view);
+  admitted_ = view != nullptr;
   if (!admitted.ok()) {
     if (facts.refusal == Refusal::kNone) facts.refusal = Refusal::kFinal;
     // A member that is cut off cannot know that a database does not exist: it may have missed its creation.
@@ -87,6 +89,7 @@ Status StatementStart::plan_and_admit(const Footing& footing, StartFacts* facts,
   const bool closed = database.record.stopped || database.record.read_only || database.record.copying;
   GRAFT_TRY(refuse_if(closed || database.homeless, Refusal::kByRecords,
                       admit(setting_, started_, *prepared_, request_.mode)));
+  if (!request_.idempotency_key.empty()) GRAFT_TRY(admit_with_key(*prepared_, !footing.writes_in_place));
   GRAFT_TRY(admit_to_tenant(setting_, &started_));
   *view = std::move(seen);
   return {};
@@ -122,7 +125,8 @@ void StatementStart::describe(const Footing& footing, const graph::GraphView& vi
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
     facts->awaits_indexes = !awaited_indexes_.empty();
   }
-  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place) && !footing.has_written;
+  facts->fits_io = plain && !in_past && !(writes && footing.writes_in_place) && !footing.has_written &&
+                   (writes || request_.idempotency_key.empty() || started_.memory == nullptr);  // its digest takes long
   facts->fits_control =
       !explains && !writes && !in_past &&
       effects.only({Effect::kAsksMember, Effect::kReadsRecords, Effect::kListsSchema, Effect::kChangesMembers});
@@ -147,6 +151,8 @@ Result<bool> StatementStart::run(PastVersions::View view, const StartFacts& fact
     result_->explain();
     return true;
   }
+  GRAFT_TRY(repeat_answer());
+  if (result_ != nullptr) return true;
   if (prepared_->is_server_call()) {
     auto made = services_.engine.server_call(*prepared_, *view, execution_options(setting_, started_, *view, nullptr));
     if (auto* error = std::get_if<cypher::QueryError>(&made)) return to_error(*error);
@@ -166,6 +172,7 @@ Result<bool> StatementStart::read(PastVersions::View view, const StartFacts& fac
 }
 
 void StatementStart::proceed(const Result<StartAction>& action) {
+  if (admitted_ && started_.run != nullptr) started_.run->admitted(prepared_, setting_.database->number());
   if (!action.ok()) return started(action.error());
   if (*action == StartAction::kRun) return started({});
   if (auto cancelled = started_.canceller->error()) return started(*std::move(cancelled));

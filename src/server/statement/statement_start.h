@@ -64,6 +64,8 @@ class StatementStart {
   virtual Result<PastVersions::View> past();
   // What a read runs on: the view that it was planned with, or another one of the same graph.
   virtual PastVersions::View view_for_read(PastVersions::View planned) { return planned; }
+  // Sets result_ if the statement has run before under its idempotency key.
+  virtual Status repeat_answer() { return {}; }
   // Called last, with result_ of a read, or call_, or neither for a write.
   virtual Status run_in_transaction() { return {}; }
 
@@ -98,6 +100,7 @@ class StatementStart {
   graph::DatabaseNo planned_in_ = 0;
   std::vector<graph::SchemaTask> awaited_indexes_;
   bool waited_for_indexes_ = false;
+  bool admitted_ = false;  // in the last attempt
 };
 
 }  // namespace graft::server

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "graph/write/database_changes.h"
+#include "graph/write/expiry.h"
 #include "graph/write/graph_copy.h"
 #include "server/statement/admission.h"
 #include "server/transaction/autocommit_statement.h"
@@ -35,8 +36,7 @@ class CopyStep final : public replication::ClientWrite {
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     std::shared_ptr<const graph::AccessRights> rights;
-    if (setting_.rights != nullptr)
-      rights = setting_.services->rights->of(setting_.user, transaction.view().unrecorded(), copy_->source_name);
+    if (setting_.rights != nullptr) rights = setting_.rights_in(copy_->source_name, transaction.view().unrecorded());
     GRAFT_TRY(check_may_copy(rights.get()));
     if (is_last()) {
       GRAFT_TRY(open(transaction, rights.get()));
@@ -55,6 +55,7 @@ class CopyStep final : public replication::ClientWrite {
     if (!unfinished) return graph::dropped_database();
     graph::DatabaseRecord opened = *unfinished;
     opened.copying = false;
+    graph::pause_expiry(*copy_->source, &opened.options);
     if (!opened.name.ends_with(graph::kCopyingSuffix)) {
       graph::put_database(transaction, opened);
       return {};

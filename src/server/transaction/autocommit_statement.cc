@@ -128,17 +128,26 @@ replication::CommitCallback AutocommitStatement::on_commit(replication::CommitCa
 void AutocommitStatement::write() {
   // The lane shares the setting and the statement: neither changes before the commit.
   const std::shared_ptr<AutocommitStatement> self = shared_from_this();
-  auto work =
-      std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
-                                      std::shared_ptr<const Statement>(self, &statement_), prepared_, catalog_version_);
+  auto work = std::make_shared<LaneStatement>(std::shared_ptr<const StatementSetting>(self, &setting_),
+                                              std::shared_ptr<const Statement>(self, &statement_), prepared_,
+                                              catalog_version_, extra_.idempotency_key);
   auto then = [self, work](const Result<replication::CommitOutcome>& outcome) {
     self->prepared_ = work->prepared();
+    if (const std::optional<FirstAnswer>& first = work->first_answer(); outcome.ok() && first)
+      return self->repeat(*first, *outcome);
     const cypher::DatabaseCopy* copy = self->statement_.copy.get();
     if (outcome.ok() && copy != nullptr && copy->target) return self->fill_copy(*copy->target, {}, outcome->counters);
     if (outcome.ok() && self->prepared_->waits_for_members()) return self->written(*outcome);
     self->committed(outcome, work->take_rows(), work->take_profile());
   };
   services_.replica.autocommit(work, on_commit(std::move(then)));
+}
+
+void AutocommitStatement::repeat(const FirstAnswer& first, const replication::CommitOutcome& outcome) {
+  result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_.canceller);
+  position_ = outcome.position;
+  is_committed_ = true;
+  finish(result_->repeat(first));
 }
 
 // Ends a command that has no rows of its own.

@@ -65,6 +65,7 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   // For each commit of the statement. `then` follows on the io role, unless the client has left.
   replication::CommitCallback on_commit(replication::CommitCallback then);
   void write();
+  void repeat(const FirstAnswer& first, const replication::CommitOutcome& outcome);
   void written(const replication::CommitOutcome& outcome);
   void await_members(const replication::CommitOutcome& outcome, env::Duration time);
   void committed(const Result<replication::CommitOutcome>& outcome, RecordBuffer rows = RecordBuffer(),

@@ -100,7 +100,10 @@ void ClientTransaction::begun(std::shared_ptr<Graph> graph, replication::Positio
 void ClientTransaction::bind(const StatementSetting& setting) {
   setting_ = setting;
   graph_->past = nullptr;
+  keyed_.reset();
   if (graph_->writer != nullptr) {
+    if (!extra_.idempotency_key.empty() && !database().system && !database().is_past())
+      keyed_.emplace(setting_, extra_.idempotency_key);
     graph_->writer->use(database().number());
     history_ = std::make_shared<TransactionHistory>(setting_);
     commit_canceller_ = nullptr;
@@ -179,6 +182,15 @@ std::function<void(Result<replication::Position>)> ClientTransaction::recorded(
   };
 }
 
+// Also if it has only read: it may have decided not to write, and a repetition must come to the same end.
+Status ClientTransaction::add_receipt() {
+  GRAFT_TRY_ASSIGN(std::optional<graph::Receipt> receipt, keyed_->receipt());
+  graph::GraphTransaction& graph = graph_->writer->graph();
+  if (!receipt || (database().record.read_only && !graph.has_changes())) return {};
+  history_->end_with(*receipt);
+  return graph.add_receipt(*std::move(receipt));
+}
+
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
   if (graph_->writer == nullptr) return done(position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
@@ -186,8 +198,9 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   done = recorded(std::move(done));
   graph_->writer->author = author_of(setting_, {.entry = entry_});
   // The checks read the graph; ending the results frees what they hold.
-  auto check = [self = shared_from_this()] {
+  auto check = [self = shared_from_this()]() -> Status {
     self->results_.clear();
+    if (self->keyed_) GRAFT_TRY(self->add_receipt());
     return self->graph_->writer->graph().check_constraints();
   };
   flow_.on_worker(nullptr, std::move(check), [self = shared_from_this(), done = std::move(done)](const Status& status) {

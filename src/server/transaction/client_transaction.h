@@ -13,6 +13,7 @@
 
 #include "server/audit/transaction_entries.h"
 #include "server/bolt/messages.h"
+#include "server/statement/keyed_transaction.h"
 #include "server/statement/statement_start.h"
 #include "server/transaction/transaction_history.h"
 #include "server/transaction/unrecorded_reads.h"
@@ -81,6 +82,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void begin_without_leader(const Error& reason);
   void begun(std::shared_ptr<Graph> graph, replication::Position position);
   void set_idle(bool idle);
+  Status add_receipt();
   void begin_again(StatementStart::Done done);
   std::function<void(Result<replication::Position>)> recorded(std::function<void(Result<replication::Position>)> done);
 
@@ -101,6 +103,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool used_ = false;                            // USE has chosen the database
   cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
+  std::optional<KeyedTransaction> keyed_;        // with a writer and an idempotency key
   std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester
   bool awaits_renewal_ = false;
   std::optional<Error> over_;

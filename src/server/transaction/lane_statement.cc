@@ -40,15 +40,33 @@ Result<replication::ClientWrite::Outcome> over_budget_or(Error error, env::Durat
 }  // namespace
 
 LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
-                             std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version)
+                             std::shared_ptr<const Statement> statement, Prepared prepared, uint64_t catalog_version,
+                             std::string idempotency_key)
     : setting_(std::move(setting)),
       statement_(std::move(statement)),
       prepared_(std::move(prepared)),
       catalog_version_(catalog_version),
+      idempotency_key_(std::move(idempotency_key)),
       rows_(setting_->memory_pool()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
-  return with_memory_errors([&] { return run_now(transaction, budget); });
+  return with_memory_errors(
+      [&] { return idempotency_key_.empty() ? run_now(transaction, budget) : run_once(transaction, budget); });
+}
+
+Result<replication::ClientWrite::Outcome> LaneStatement::run_once(graph::GraphTransaction& transaction, Budget budget) {
+  KeyedTransaction keyed(*setting_, idempotency_key_);
+  GRAFT_TRY_ASSIGN(first_answer_, keyed.first_answer(transaction, *statement_));
+  if (first_answer_) return Outcome::kDone;
+  const graph::WriteCounters before = transaction.counters();
+  GRAFT_TRY_ASSIGN(const Outcome outcome, run_now(transaction, budget));
+  if (outcome != Outcome::kDone) return outcome;
+  auto told = std::make_shared<Told>(Told{.rows = {.count = rows_.rows()}, .ended = true});
+  if (rows_.bytes() <= KeyedTransaction::kKeptBytes) told->kept = rows_.messages();
+  keyed.answered(std::move(told), transaction.counters() - before);
+  GRAFT_TRY_ASSIGN(std::optional<graph::Receipt> receipt, keyed.receipt());
+  if (receipt) GRAFT_TRY(transaction.add_receipt(*std::move(receipt)));
+  return outcome;
 }
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run_now(graph::GraphTransaction& transaction, Budget budget) {

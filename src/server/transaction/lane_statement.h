@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "server/statement/keyed_transaction.h"
 #include "server/statement/record_buffer.h"
 #include "server/statement/requester.h"
 #include "server/statement/statement.h"
@@ -13,9 +14,9 @@ namespace graft::server {
 // An autocommit write, to be run on the lane. run() never overlaps with reading the rows afterwards.
 class LaneStatement final : public replication::ClientWrite {
  public:
-  // catalog_version: of the catalog that the plan was made with.
+  // catalog_version: of the catalog that the plan was made with. idempotency_key: empty for none.
   LaneStatement(std::shared_ptr<const StatementSetting> setting, std::shared_ptr<const Statement> statement,
-                Prepared prepared, uint64_t catalog_version);
+                Prepared prepared, uint64_t catalog_version, std::string idempotency_key);
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
   bool cancelled() const override { return statement_->canceller->cancelled(); }
@@ -26,6 +27,7 @@ class LaneStatement final : public replication::ClientWrite {
   void post_run(env::TaskRunner&, env::Task run) override { setting_->tenant().post(std::move(run)); }
 
   const Prepared& prepared() const { return prepared_; }
+  const std::optional<FirstAnswer>& first_answer() const { return first_answer_; }  // set: it has not run again
   RecordBuffer take_rows() { return std::move(rows_); }
   std::optional<cypher::PlanDescription> take_profile() { return std::move(profile_); }
 
@@ -38,6 +40,7 @@ class LaneStatement final : public replication::ClientWrite {
   };
 
   Result<Outcome> run_now(graph::GraphTransaction& transaction, Budget budget);
+  Result<Outcome> run_once(graph::GraphTransaction& transaction, Budget budget);
   Result<Outcome> execute(graph::GraphTransaction& transaction, const Limits& limits);
   Result<Outcome> drain(cypher::Execution& execution, graph::GraphTransaction& transaction, size_t max_rows);
 
@@ -45,6 +48,8 @@ class LaneStatement final : public replication::ClientWrite {
   std::shared_ptr<const Statement> statement_;
   Prepared prepared_;
   uint64_t catalog_version_;
+  const std::string idempotency_key_;
+  std::optional<FirstAnswer> first_answer_;
   bool ran_on_worker_ = false;  // the last time
   RecordBuffer rows_;
   std::optional<cypher::PlanDescription> profile_;

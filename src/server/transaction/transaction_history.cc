@@ -39,6 +39,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
 
 Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTransaction& transaction, Budget budget) {
   if (entries_.empty()) return Outcome::kDone;
+  if (receipt_ && transaction.receipt(receipt_->id)) return graph::receipt_conflict();
   const bool with_budget = budget == Budget::kLane;  // else it has a limit of its own
   if (with_budget && !changes_records_ && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
   const env::Duration on_lane = changes_records_ ? replication::kLaneTimeOfRecords : replication::kLaneTime;
@@ -55,6 +56,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
     if (with_budget && status.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
     return told_otherwise();
   }
+  if (receipt_) GRAFT_TRY(transaction.add_receipt(*receipt_));
   return Outcome::kDone;
 }
 

@@ -21,6 +21,7 @@ class TransactionHistory final : public replication::ClientWrite {
 
   // A statement that is about to be answered. took: how long it has run so far.
   void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);
+  void end_with(graph::Receipt receipt) { receipt_ = std::move(receipt); }
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
   uint64_t memory_bytes() const { return share_.bytes(); }
@@ -41,6 +42,7 @@ class TransactionHistory final : public replication::ClientWrite {
 
   const StatementSetting setting_;
   std::vector<Entry> entries_;
+  std::optional<graph::Receipt> receipt_;
   cypher::MemoryShare share_;
   size_t bytes_ = 0;
   env::Duration took_{0};

@@ -134,9 +134,21 @@ PastVersions::View ClientTransaction::Step::view_for_read(PastVersions::View pla
   return visible_part(std::make_shared<graph::GraphView>(planned->version().in(planned->database())), setting_);
 }
 
+Status ClientTransaction::Step::repeat_answer() {
+  ClientTransaction& tx = *transaction_;
+  if (!is_keyed()) return {};
+  GRAFT_TRY_ASSIGN(const auto answer, tx.keyed_->first_answer(tx.graph_->writer->graph(), *statement_));
+  repeated_ = answer.has_value();
+  if (!answer) return {};
+  unrecorded_ = false;
+  tx.graph_->writer->withdraw();
+  result_ = std::make_shared<StatementResult>(setting_, prepared_, statement_->canceller);
+  return result_->repeat(*answer);
+}
+
 Status ClientTransaction::Step::run_in_transaction() {
   ClientTransaction& tx = *transaction_;
-  if (prepared_->mode() == cypher::QueryMode::kExplain) return {};
+  if (repeated_ || prepared_->mode() == cypher::QueryMode::kExplain) return {};
   if ((!call_ || call_->bulk_change != nullptr) && reserve_as_remembered()) {
     result_ = nullptr;
     call_.reset();
@@ -205,8 +217,12 @@ void ClientTransaction::Step::opened() {
   const int64_t number = tx.next_result_++;
   result_->keep_charge(std::move(statement_->memory));
   record({});
-  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_)
+  if (tx.history_ != nullptr && prepared_->mode() != cypher::QueryMode::kExplain && !call_ && !repeated_)
     tx.history_->add(statement_, *result_, took_);
+  if (is_keyed()) {
+    if (tx.keyed_->wants_rows()) result_->keep_told_rows(KeyedTransaction::kKeptBytes);
+    tx.keyed_->answered(result_->told(), result_->counters());
+  }
   if (unrecorded_) tx.graph_->unrecorded.add(setting_, statement_, *result_);
   tx.results_[number] = std::move(result_);
   tx.set_idle(true);

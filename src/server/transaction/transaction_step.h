@@ -23,12 +23,14 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   PastVersions::View present() const override;
   Result<PastVersions::View> past() override;
   PastVersions::View view_for_read(PastVersions::View planned) override;
+  Status repeat_answer() override;
   Status run_in_transaction() override;
   std::shared_ptr<StatementStart> keep_alive() override { return shared_from_this(); }
   void renew_version(Freshness needed, Done done) override;
   void started(Status status) override;
 
   bool is_first() const { return transaction_->next_result_ == 0; }
+  bool is_keyed() const { return transaction_->keyed_ && KeyedTransaction::covers(*prepared_); }
   void take_time_and_sources();
   Status run_write();
   void run_handler();
@@ -48,6 +50,7 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   replication::Claim claim_ = replication::Claim::kFirm;  // kStale without a result: it has yet to run
   int reruns_ = 0;
   bool unrecorded_ = false;  // result_ is one of the UnrecordedReads
+  bool repeated_ = false;    // result_ is from a receipt
 };
 
 }  // namespace graft::server

@@ -8,11 +8,13 @@
 #include <fmt/ranges.h>
 
 #include "backup/create.h"
+#include "backup/encrypted_store.h"
 #include "backup/history_check.h"
 #include "backup/lease.h"
 #include "backup/maintenance.h"
 #include "env/duration_text.h"
 #include "env/posix/temporary.h"
+#include "graph/write/expiry.h"
 #include "replication/disk/disk_room.h"
 #include "tools/backup/database_restore.h"
 #include "tools/backup/listing.h"
@@ -131,10 +133,31 @@ std::string cluster_choices(backup::Repository& repository, const std::vector<ba
   return lines;
 }
 
+void print_paused_expiry(const std::string& database) {
+  fmt::print(
+      "Expiry is paused in {0}, so that its old data stays. To resume it: ALTER DATABASE `{0}` SET OPTION expiry "
+      "'ON'\n",
+      database);
+}
+
 }  // namespace
 
 Status BackupCommands::open() {
-  GRAFT_TRY_ASSIGN(store_, backup::open_object_store(location_, fs_, random_, {.on_delay = backup_warning}));
+  GRAFT_TRY_ASSIGN(std::optional<backup::Passphrase> passphrase, backup::read_passphrase(fs_, key_file_));
+  GRAFT_TRY_ASSIGN(auto files, backup::open_object_store(location_, fs_, random_, {.on_delay = backup_warning}));
+  store_ = with_encryption(std::move(files), std::move(passphrase), random_);
+  repository_ = std::make_unique<backup::Repository>(*store_);
+  return {};
+}
+
+Status BackupCommands::open_pipe() {
+  GRAFT_TRY_ASSIGN(const std::optional<backup::Passphrase> passphrase, backup::read_passphrase(fs_, key_file_));
+  store_ = std::make_unique<PipeStore>(stdout);
+  if (passphrase) {
+    backup::RepositoryKey key = backup::RepositoryKey::generate(random_);
+    GRAFT_TRY(add_key(*store_, key, *passphrase, random_));
+    store_ = with_encryption(std::move(store_), std::move(key), random_);
+  }
   repository_ = std::make_unique<backup::Repository>(*store_);
   return {};
 }
@@ -179,8 +202,9 @@ Result<backup::ClusterFiles> BackupCommands::open_cluster(const std::optional<re
                            cluster_choices(*repository_, clusters))};
 }
 
-Result<backup::Manifest> BackupCommands::read_pipe(const backup::PageVisitor& visit) const {
-  GRAFT_TRY_ASSIGN(backup::Manifest manifest, PipeStore(stdin).read_backup(visit));
+Result<backup::Manifest> BackupCommands::read_pipe(const backup::PageVisitor& visit) {
+  GRAFT_TRY_ASSIGN(const std::optional<backup::Passphrase> passphrase, backup::read_passphrase(fs_, key_file_));
+  GRAFT_TRY_ASSIGN(backup::Manifest manifest, PipeStore(stdin).read_backup(passphrase, visit));
   if (manifest.moment.position.cluster.starts_with(cluster_)) return manifest;
   return Error{ErrorCode::kNotFound, fmt::format("the input is a backup of cluster {}, not of {}",
                                                  manifest.moment.position.cluster, cluster_)};
@@ -199,8 +223,7 @@ Status BackupCommands::create(const CreateOptions& options) {
                    "a pipe takes one full backup: --archive and --keep need a directory or S3"};
     if (isatty(STDOUT_FILENO) != 0)
       return Error{ErrorCode::kInvalidArgument, "standard output is a terminal: redirect it"};
-    store_ = std::make_unique<PipeStore>(stdout);
-    repository_ = std::make_unique<backup::Repository>(*store_);
+    GRAFT_TRY(open_pipe());
   } else {
     GRAFT_TRY(open());
   }
@@ -366,6 +389,7 @@ Status BackupCommands::restore_directory(const RestoreOptions& options) {
   GRAFT_TRY_ASSIGN(const Restored restored, restore_into(builder, options));
   if (!options.target.database.empty())
     GRAFT_TRY(database_in_backup(restored.base, builder.seed().store().applied(), options.target.database));
+  GRAFT_TRY_ASSIGN(const std::vector<std::string> paused, builder.pause_expiry());
   GRAFT_TRY(builder.finish(false));
   fmt::print("Restored {}\n{}, {} in {}\n", restored_moment(restored.content), counted(restored.content.nodes, "node"),
              counted(restored.content.relationships, "relationship"), options.directory);
@@ -373,6 +397,7 @@ Status BackupCommands::restore_directory(const RestoreOptions& options) {
     fmt::print("The database {} is its \"default\". The first start creates the user admin.\n",
                restored.base.databases.front().name);
   }
+  for (const std::string& name : paused) print_paused_expiry(name);
   fmt::print("Start a server on this directory. For a cluster, first give each founder a copy of it.\n");
   return {};
 }
@@ -398,6 +423,8 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   GRAFT_TRY_ASSIGN(const std::string name, restore.finish(source));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
+  if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())
+    print_paused_expiry(name);
   if (restore.replaced().empty() && (source.read_only || source.stopped))
     fmt::print("As in the backup, it is {}.\n", !source.stopped    ? "read-only"
                                                 : source.read_only ? "stopped and read-only"

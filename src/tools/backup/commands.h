@@ -35,8 +35,9 @@ class BackupCommands {
   };
 
   // cluster: the id of the only cluster to read, or its beginning; empty: none is named.
-  BackupCommands(std::string location, std::string cluster)
-      : location_(std::move(location)), cluster_(std::move(cluster)) {}
+  // key_file: empty for a plain repository.
+  BackupCommands(std::string location, std::string cluster, std::string key_file)
+      : location_(std::move(location)), cluster_(std::move(cluster)), key_file_(std::move(key_file)) {}
 
   Status create(const CreateOptions& options);
   Status list(const std::string& database, bool as_json);
@@ -47,12 +48,13 @@ class BackupCommands {
  private:
   bool is_pipe() const { return location_ == "-"; }
   Status open();
+  Status open_pipe();  // for writing
   // The named cluster, or all. The last one has a backup.
   Result<std::vector<backup::ClusterFiles>> open_clusters();
   // Refuses to choose among several. bookmark: names the cluster too. database: the one that is wanted, or empty.
   Result<backup::ClusterFiles> open_cluster(const std::optional<replication::Position>& bookmark,
                                             const std::string& database);
-  Result<backup::Manifest> read_pipe(const backup::PageVisitor& visit) const;
+  Result<backup::Manifest> read_pipe(const backup::PageVisitor& visit);
   struct Restored {
     backup::Manifest base;  // the backup that it began with
     SeedContent content;
@@ -65,7 +67,7 @@ class BackupCommands {
   Status archive(const backup::Source& source, raft::LogIndex end);
   Status prune(const std::string& cluster, size_t keep);
 
-  const std::string location_, cluster_;
+  const std::string location_, cluster_, key_file_;
   env::PosixFileSystem fs_;
   env::PosixClock clock_;
   env::KernelRandom random_;

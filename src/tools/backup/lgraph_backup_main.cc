@@ -7,6 +7,7 @@
 #include "base/user_text.h"
 #include "base/version.h"
 #include "tools/backup/commands.h"
+#include "tools/backup/key_commands.h"
 #include "tools/backup/recover.h"
 #include "tools/client/tugraph_usage.h"
 
@@ -24,6 +25,7 @@ constexpr const char* kExamples = R"(Examples:
   lgraph_backup restore /backups/graft --to /var/lib/lgraph/data --at 2026-01-31T12:00:00Z
   lgraph_backup restore - --to /var/lib/lgraph/data < graft.backup
   lgraph_backup restore /backups/graft --database sales --as sales_old --uri neo4j://192.0.2.1
+  lgraph_backup key add /backups/secret --new-key-file backup.key
   lgraph_backup recover /var/lib/lgraph/data
 
 S3 takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT_URL from the environment,
@@ -31,7 +33,8 @@ or a profile (AWS_PROFILE) from ~/.aws/credentials and ~/.aws/config.
 Servers take backups on a schedule if lgraph.json has backup_to.)";
 
 struct Arguments {
-  std::string location, directory, database, cluster;
+  std::string location, directory, database, cluster, key_file;
+  KeyCommand key;
   BackupCommands::CreateOptions create;
   BackupCommands::RestoreOptions restore;
   CommitQuery commits;
@@ -90,6 +93,39 @@ BackupCommands::CreateOptions with_database_option(BackupCommands::CreateOptions
   return options;
 }
 
+void add_key_file(CLI::App& command, Arguments& given) {
+  command.add_option("--key-file", given.key_file, "The passphrase of an encrypted repository or pipe")
+      ->type_name("FILE")
+      ->envname("GRAFT_BACKUP_KEY_FILE")
+      ->check(refuse_empty);
+}
+
+void add_key(CLI::App& app, Arguments& given) {
+  using Kind = KeyCommand::Kind;
+  CLI::App* key = app.add_subcommand("key", "Encrypt a new repository, and manage its passphrases");
+  key->require_subcommand(1);
+  const auto add = [&](const char* name, const char* help, Kind kind) {
+    CLI::App* command = key->add_subcommand(name, help);
+    command->add_option("repository", given.key.location, "A directory or s3://BUCKET/PREFIX")
+        ->required()
+        ->check(refuse_unexpanded);
+    command->callback([&given, kind] {
+      given.key.kind = kind;
+      given.key.key_file = given.key_file;
+    });
+    add_key_file(*command, given);
+    return command;
+  };
+  add("add", "Add a passphrase; the first one makes a new repository an encrypted one", Kind::kAdd)
+      ->add_option("--new-key-file", given.key.new_key_file, "The new passphrase")
+      ->type_name("FILE")
+      ->check(refuse_empty);
+  add("list", "Show the ids of the keys, and which one --key-file opens", Kind::kList);
+  add("remove", "Remove a passphrase", Kind::kRemove)
+      ->add_option("id", given.key.id, "As `key list` shows it")
+      ->required();
+}
+
 void add_subcommands(CLI::App& app, Arguments& given) {
   CLI::App* create = app.add_subcommand("create", "Back up a running member; after the first time, only what changed");
   create->add_option("--to", given.location, "A directory, s3://BUCKET/PREFIX, or - for standard output")
@@ -122,12 +158,15 @@ void add_subcommands(CLI::App& app, Arguments& given) {
         ->check(refuse_empty);
   }
 
+  for (CLI::App* command : {create, list, commits, verify, restore}) add_key_file(*command, given);
+  add_key(app, given);
   CLI::App* recover = app.add_subcommand("recover", "Make the last survivor of a cluster a new cluster of one");
   recover->add_option("directory", given.directory, "The data directory of the stopped survivor")->required();
 }
 
 Status run(const CLI::App& app, const Arguments& given) {
-  BackupCommands commands(given.location, given.cluster);
+  if (app.got_subcommand("key")) return run_key_command(given.key);
+  BackupCommands commands(given.location, given.cluster, given.key_file);
   if (app.got_subcommand("create")) return commands.create(with_database_option(given.create));
   if (app.got_subcommand("list")) return commands.list(given.database, given.json);
   if (app.got_subcommand("commits")) return commands.commits(given.commits);

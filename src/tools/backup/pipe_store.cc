@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "env/printable.h"
 #include "tools/client/progress.h"
 
 namespace graft::tools {
@@ -48,16 +49,46 @@ Result<std::string> PipeStore::read_bytes(uint64_t count) {
   return bytes;
 }
 
-Result<std::string> PipeStore::read_file() {
+Result<std::pair<std::string, std::string>> PipeStore::read_frame() {
   GRAFT_TRY_ASSIGN(const std::string header, read_bytes(kPipeHeaderBytes));
   ByteReader in(header);
   if (in.raw(kPipeMagic.size()) != kPipeMagic) return damaged_pipe();
-  GRAFT_TRY_ASSIGN(const std::string name, read_bytes(in.u8()));
-  GRAFT_TRY_ASSIGN(received_[name], read_bytes(in.u32()));
+  GRAFT_TRY_ASSIGN(std::string name, read_bytes(in.u8()));
+  GRAFT_TRY_ASSIGN(std::string content, read_bytes(in.u32()));
+  return std::pair(std::move(name), std::move(content));
+}
+
+Status PipeStore::read_key(const backup::Passphrase& passphrase) {
+  GRAFT_TRY_ASSIGN(const auto frame, read_frame());
+  if (!frame.first.starts_with("keys/"))
+    return Error{ErrorCode::kInvalidArgument, "the input is not encrypted: leave out the key file"};
+  Result<std::optional<backup::RepositoryKey>> key = backup::RepositoryKey::unwrap(frame.second, passphrase);
+  if (!key.ok())
+    return Error{key.error().code, "the key in the input is damaged or cannot be used: " + key.error().message};
+  key_ = std::move(key).value();
+  if (key_) return {};
+  return Error{ErrorCode::kInvalidArgument,
+               "wrong key: the passphrase in " + passphrase.file + " does not open the input"};
+}
+
+Result<std::string> PipeStore::read_file() {
+  GRAFT_TRY_ASSIGN(auto frame, read_frame());
+  auto& [name, content] = frame;
+  if (key_) {
+    const std::optional<std::string> plain_name = key_->name_of(name);
+    std::optional<std::string> opened = plain_name ? key_->open(*plain_name, content) : std::nullopt;
+    if (!opened) return backup::changed_file("the input's part " + env::printable(name));
+    frame = {*plain_name, *std::move(opened)};
+  } else if (name.starts_with("keys/")) {
+    return Error{ErrorCode::kInvalidArgument, "the input is encrypted: give --key-file"};
+  }
+  received_[name] = std::move(content);
   return name.substr(name.find('/') + 1);
 }
 
-Result<backup::Manifest> PipeStore::read_backup(const backup::PageVisitor& visit) {
+Result<backup::Manifest> PipeStore::read_backup(const std::optional<backup::Passphrase>& passphrase,
+                                                const backup::PageVisitor& visit) {
+  if (passphrase) GRAFT_TRY(read_key(*passphrase));
   backup::Repository repository(*this);
   Progress progress("reading", Progress::Unit::kBytes, 0);
   std::vector<std::string> lists;

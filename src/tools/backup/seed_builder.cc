@@ -7,6 +7,8 @@
 #include "backup/log_entry.h"
 #include "base/newer_format.h"
 #include "graph/access/database_records.h"
+#include "graph/write/database_changes.h"
+#include "graph/write/expiry.h"
 #include "replication/members/member_records.h"
 
 namespace graft::tools {
@@ -78,6 +80,19 @@ Result<SeedContent> SeedBuilder::settle() {
   GRAFT_TRY(commit());
   const graph::EntityCounts counts = graph::count_all_databases(seed_->store().applied());
   return SeedContent{moment_, counts.nodes, counts.relationships, has_time_};
+}
+
+Result<std::vector<std::string>> SeedBuilder::pause_expiry() {
+  GRAFT_TRY(commit());
+  std::vector<std::string> paused;
+  const storage::VersionRef version = seed_->store().applied();
+  for (graph::DatabaseRecord& database : graph::all_databases(graph::GraphView(version))) {
+    if (!graph::pause_expiry(graph::GraphView(version.in(database.number)), &database.options)) continue;
+    if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+    graph::put_database(changes_->in(0), database);
+    paused.push_back(database.name);
+  }
+  return paused;
 }
 
 Result<SeedContent> SeedBuilder::finish(bool alone) {

@@ -30,6 +30,8 @@ class SeedBuilder {
   // Makes all that was added the seed's applied version.
   Result<SeedContent> settle();
   replication::SeedWriter& seed() { return *seed_; }
+  // See graph::pause_expiry. Returns the names of those databases.
+  Result<std::vector<std::string>> pause_expiry();
   Result<SeedContent> finish(bool alone);
 
  private:

@@ -41,16 +41,16 @@ Status BoltConnection::shake_hands() {
   return {};
 }
 
-Status BoltConnection::log_in(const std::string& user, const std::string& password) {
+Status BoltConnection::log_in(const std::string& user, const std::string& password, const std::string& token) {
   using graph::Value;
   const std::string agent = "graft/" + std::string(kVersion);
   user_ = user.empty() ? "neo4j" : user;
   std::string hello = server::bolt_request::hello(agent);
   if (!version_.has_logon()) {
     graph::Map fields{{"user_agent", Value::string(agent)},
-                      {"scheme", Value::string("basic")},
+                      {"scheme", Value::string(token.empty() ? "basic" : "bearer")},
                       {"principal", Value::string(user_)},
-                      {"credentials", Value::string(password)}};
+                      {"credentials", Value::string(token.empty() ? password : token)}};
     if (version_.major == 4) fields.emplace_back("patch_bolt", Value::list({Value::string("utc")}));
     hello = server::encode_request("HELLO", {Value::map(std::move(fields))});
   }
@@ -60,7 +60,8 @@ Status BoltConnection::log_in(const std::string& user, const std::string& passwo
   if (!is_graft_) silences_ = kSilencesOfNeo4j;
   if (!version_.has_logon()) return {};
   if (user.empty() && is_graft_) user_ = "admin";
-  GRAFT_TRY(ask(server::bolt_request::logon(user_, password)));
+  GRAFT_TRY(
+      ask(token.empty() ? server::bolt_request::logon(user_, password) : server::bolt_request::logon_by_token(token)));
   return {};
 }
 

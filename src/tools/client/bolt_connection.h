@@ -20,7 +20,8 @@ class BoltConnection {
   static Result<std::unique_ptr<BoltConnection>> open(const env::Address& address, env::ClientTls tls,
                                                       const env::ClientCertificate& own);
 
-  Status log_in(const std::string& user, const std::string& password);  // no user: the server's first, admin or neo4j
+  // No user: the server's first, admin or neo4j. A token, unless it is empty, takes the place of both.
+  Status log_in(const std::string& user, const std::string& password, const std::string& token = {});
   const std::string& user() const { return user_; }
   bool is_graft() const { return is_graft_; }
   // Early releases of Neo4j 4.4 send a date-time in a named zone without its offset.

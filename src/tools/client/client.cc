@@ -36,7 +36,8 @@ Result<Client> Client::connect(const Target& target, Mode mode) {
     return Error{ErrorCode::kInvalidArgument, "--client-cert needs TLS: add +s or +ssc to the scheme of --uri"};
   const char* given = std::getenv(target.password_variable);
   const std::string prompt = target.user.empty() ? "Password at " + target.uri : "Password of " + target.user;
-  std::string password = given != nullptr ? given : env::ask_password(prompt + ": ").value_or("");
+  GRAFT_TRY_ASSIGN(const std::string token, target.token());
+  std::string password = !token.empty() ? "" : given != nullptr ? given : env::ask_password(prompt + ": ").value_or("");
   Client client(target, std::move(uri), std::move(password), mode);
   GRAFT_TRY(client.reconnect());
   return client;
@@ -69,7 +70,11 @@ Status Client::reconnect() {
 
 Status Client::log_in(const env::Address& address) {
   GRAFT_TRY_ASSIGN(auto connection, BoltConnection::open(address, uri_.tls, target_.certificate));
-  const Status in = connection->log_in(target_.user, password_);
+  GRAFT_TRY_ASSIGN(const std::string token, target_.token());
+  const Status in = connection->log_in(target_.user, password_, token);
+  if (!token.empty() && !in.ok() &&
+      (in.error().code == ErrorCode::kUnauthorized || in.error().code == ErrorCode::kTokenExpired))
+    return Error{ErrorCode::kInvalidArgument, in.error().message};  // no other member would take it
   if (in.ok() || in.error().code == ErrorCode::kUnauthorized) target_.user = connection->user();
   GRAFT_TRY(in);
   if (mode_ == Mode::kWrite && !connection->is_graft())
@@ -142,7 +147,13 @@ Status Client::ask(std::string_view request, const RecordHandler& on_record) {
     if (in_transaction_) return Error{ErrorCode::kTransactionTerminated, "an earlier error has ended the transaction"};
     GRAFT_TRY(reconnect());
   }
-  const Result<server::BoltReply> answer = connection_->ask(request, on_record);
+  Result<server::BoltReply> answer = connection_->ask(request, on_record);
+  if (!answer.ok() &&
+      answer.error().code == ErrorCode::kTokenExpired) {  // nothing has begun; the file may have a new one
+    connection_ = nullptr;
+    GRAFT_TRY(reconnect());
+    answer = connection_->ask(request, on_record);
+  }
   if (!answer.ok()) {
     const bool in_doubt = request == bolt_request::commit() && mode_ == Mode::kWrite && connection_->is_lost();
     connection_ = nullptr;

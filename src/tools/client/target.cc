@@ -1,9 +1,12 @@
 #include "tools/client/target.h"
 
 #include <charconv>
+#include <cstdlib>
 #include <ranges>
 
+#include "base/user_text.h"
 #include "env/host.h"
+#include "env/posix/file_system.h"
 
 namespace graft::tools {
 namespace {
@@ -47,6 +50,22 @@ Result<Uri> parse_uri(std::string_view text) {
     uri.addresses.push_back(std::move(address));
   }
   return uri;
+}
+
+Result<std::string> Target::token() const {
+  const char* const given = token_variable == nullptr ? nullptr : std::getenv(token_variable);
+  std::string text = given == nullptr ? "" : given;
+  if (!token_file.empty()) {
+    Result<std::string> read = env::PosixFileSystem().read_file(token_file);
+    if (!read.ok()) return Error{ErrorCode::kInvalidArgument, "--token-file: " + read.error().message};
+    text = std::move(read).value();
+    if (is_utf16(text)) return Error{ErrorCode::kInvalidArgument, token_file + " is in UTF-16: save it as UTF-8"};
+  }
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
+  if (text.empty() && !token_file.empty())
+    return Error{ErrorCode::kInvalidArgument, token_file + " is empty: put the identity provider's token there"};
+  return text;
 }
 
 }  // namespace graft::tools

@@ -30,6 +30,12 @@ struct Target {
   std::string database;        // empty: the user's home database
   env::ClientCertificate certificate;
   const char* password_variable = "GRAFT_PASSWORD";
+  // A token takes the place of user and password. Only a target with the options below gets one, so that a copy does
+  // not show it to its source.
+  std::string token_file;
+  const char* token_variable = nullptr;
+  // Read anew each time, since another program may renew it. Empty: there is none.
+  Result<std::string> token() const;
 
   // app: a CLI::App. A template, so that only programs compile CLI11.
   template <class App>
@@ -40,6 +46,11 @@ struct Target {
     app.add_option("--user", user, "The password is read from GRAFT_PASSWORD or asked for")
         ->envname("GRAFT_USER")
         ->capture_default_str();
+    token_variable = "GRAFT_TOKEN";
+    app.add_option("--token-file", token_file, "Log in by the token in this file, or in GRAFT_TOKEN")
+        ->type_name("FILE")
+        ->envname("GRAFT_TOKEN_FILE")
+        ->check(refuse_empty);
     app.add_option("--database", database, database_help)->type_name("NAME")->check(refuse_empty);
     app.add_option("--client-cert", certificate.chain, "A PEM certificate, for a server with client_ca")
         ->type_name("FILE")

@@ -6,8 +6,10 @@
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/procedures/database_options.h"
 #include "cypher/procedures/schema_text.h"
 #include "graph/search/search_options.h"
+#include "graph/write/expiry.h"
 
 namespace graft::cypher {
 
@@ -33,6 +35,28 @@ bool same_schema(const IndexDefinition& a, const IndexDefinition& b) {
 bool is_search(IndexKind kind) { return kind == IndexKind::kFulltext || kind == IndexKind::kVector; }
 bool has_index(const ConstraintDefinition& c) {
   return c.kind == ConstraintKind::kUnique || c.kind == ConstraintKind::kKey;
+}
+
+bool is_expiry_option(std::string_view key) { return to_lower(key) == to_lower(graph::kExpireAfterOption); }
+
+// Takes expireAfter out of the options, and returns it as it is stored; null if it is not among them.
+Value take_expiry(const IndexDefinition& index, Value* options) {
+  constexpr uint64_t kLongestMs = uint64_t{1000} * 366 * 86'400'000;
+  if (options->is_null()) return {};
+  graph::Map others = options->as_map();
+  const auto given = std::ranges::find_if(others, is_expiry_option, &graph::Map::value_type::first);
+  if (given == others.end()) return {};
+  if (index.kind != IndexKind::kRange || index.keys.size() != 1)
+    throw_error(ErrorCode::kInvalidOptions, "The option expireAfter needs a range index on one property.");
+  const std::optional<uint64_t> ms = duration_option_ms(given->second);
+  if (!ms || *ms > kLongestMs) {
+    throw_error(ErrorCode::kInvalidOptions,
+                "The option expireAfter must be a duration of at most 1,000 years, such as '90s', '1h', '30d' or "
+                "'PT1H', or 0 if the property is the time of expiry itself.");
+  }
+  others.erase(given);
+  *options = Value::map(std::move(others));
+  return duration_of_ms(*ms);
 }
 
 class SchemaCommand final : public Operator {
@@ -84,18 +108,23 @@ class SchemaCommand final : public Operator {
     return keys;
   }
 
-  // {indexProvider: ..., indexConfig: {...}}: has no effect here, but is checked as Neo4j checks it.
-  Value options_of(const Expr* options, IndexKind kind, const std::string& what) {
+  Value options_of(const Expr* options) {
     if (options == nullptr) return {};
     Value map = compile_expression(options)->eval(argument_frame());
     if (map.type() != graph::ValueType::kMap) throw_type("Map", map);
-    if (is_search(kind)) return map;  // checked where they are used
+    return map;
+  }
+
+  // {indexProvider: ..., indexConfig: {...}}: has no effect here, but is checked as Neo4j checks it.
+  static void check_options(const Value& map, IndexKind kind, const std::string& what) {
+    if (map.is_null()) return;
     for (const auto& [key, value] : map.as_map()) {
       if (to_lower(key) == "indexconfig" && value.type() == graph::ValueType::kMap) continue;
       if (to_lower(key) != "indexprovider") {
         throw_error(ErrorCode::kSyntax,
                     "Failed to create " + what +
-                        ": Invalid option provided, valid options are `indexProvider` and `indexConfig`.");
+                        ": Invalid option provided, valid options are `indexProvider` and `indexConfig`." +
+                        (what.starts_with("range") ? " `" + key + "` is neither, nor is it `expireAfter`." : ""));
       }
       std::string provider(index_provider_name(kind));
       if (value.type() == graph::ValueType::kString && value.as_string() == provider) continue;
@@ -105,7 +134,6 @@ class SchemaCommand final : public Operator {
               (value.type() == graph::ValueType::kString ? std::string(value.as_string()) : graph::to_text(value)) +
               "'.\nThe available index providers for the given type: ['" + provider + "'].");
     }
-    return map;
   }
 
   void require_name_free(const std::string& name) const {
@@ -138,13 +166,22 @@ class SchemaCommand final : public Operator {
         definition.kind == IndexKind::kLookup
             ? "token lookup index"
             : kind + (definition.entity == EntityKind::kNode ? " node" : " relationship") + " property index";
-    Value options = options_of(command.options, definition.kind, what);
+    Value options = options_of(command.options);
+    const Value expiry = take_expiry(definition, &options);
     if (is_search(definition.kind)) options = unwrap(graph::complete_options(definition.kind, options));
+    else check_options(options, definition.kind, what);
+    if (!expiry.is_null()) options = Value::map({{std::string(graph::kExpireAfterOption), expiry}});
     if (!options.is_null()) graph::set_options(options, &definition);
 
     const IndexDefinition* same = nullptr;
     for (const IndexDefinition& other : catalog().indexes())
       if (other.kind == definition.kind && same_schema(other, definition)) same = &other;
+    // Also with IF NOT EXISTS: whoever asks for expiry relies on it.
+    if (same != nullptr && !expiry.is_null() && graph::expire_after_ms(*same) != graph::expire_after_ms(definition)) {
+      throw_error(ErrorCode::kIndexAlreadyExists, "The index '" + same->name +
+                                                      "' has this property already, but not this expireAfter: drop it "
+                                                      "first, or its constraint.");
+    }
     if (command.if_not_exists && (same != nullptr || named(catalog().indexes(), definition.name) != nullptr)) return;
     std::string schema = schema_text(catalog(), definition.entity, definition.labels_or_types, definition.keys);
     if (same != nullptr && same->name == definition.name && owner_of(*same) == nullptr) {
@@ -189,7 +226,7 @@ class SchemaCommand final : public Operator {
       throw_error(ErrorCode::kSyntax,
                   "Failed to create " + what + ": `OPTIONS` can only be given where the constraint has an index.");
     }
-    options_of(command.options, IndexKind::kRange, what);
+    check_options(options_of(command.options), IndexKind::kRange, what);
     const ConstraintDefinition* same = nullptr;   // of the same kind
     const ConstraintDefinition* alike = nullptr;  // key and uniqueness constraints exclude each other
     for (const ConstraintDefinition& other : catalog().constraints()) {

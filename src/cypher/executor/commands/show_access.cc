@@ -5,6 +5,7 @@
 
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/commands/show_rows.h"
+#include "graph/access/access_rights.h"
 
 namespace graft::cypher {
 
@@ -38,10 +39,20 @@ std::vector<Map> show_users(const QueryContext& context) {
   return rows;
 }
 
+// A caller from an identity provider has no record, only roles.
+std::optional<UserRecord> user_named(const QueryContext& context, const std::string& name) {
+  const graph::AccessRights* rights = context.options().procedure_context.rights;
+  if (rights == nullptr || !rights->is_external() || name != rights->user())
+    return graph::find_user(context.view(), name);
+  UserRecord user{.roles = rights->roles()};
+  std::erase(user.roles, graph::kPublicRole);
+  return user;
+}
+
 // Without authentication there may be no such user.
 std::vector<Map> show_current_user(const QueryContext& context) {
   const std::string& name = context.options().procedure_context.user;
-  if (const std::optional<UserRecord> user = graph::find_user(context.view(), name)) return {user_row(name, *user)};
+  if (const std::optional<UserRecord> user = user_named(context, name)) return {user_row(name, *user)};
   return {{{"user", text_value(name)}}};
 }
 
@@ -106,7 +117,7 @@ Holders holders(const QueryContext& context, const ShowCommand& command, const s
       require_privilege(context, PrivilegeAction::kShowPrivilege, "SHOW PRIVILEGE and/or SHOW USER");
       require_privilege(context, PrivilegeAction::kShowUser, "SHOW PRIVILEGE and/or SHOW USER");
     }
-    const std::optional<UserRecord> user = graph::find_user(view, name);
+    const std::optional<UserRecord> user = user_named(context, name);
     if (!user) continue;
     WorkMeter::steps(1 + user->roles.size());
     out.emplace_back(graph::kPublicRole, name);

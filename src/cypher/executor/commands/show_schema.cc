@@ -1,12 +1,14 @@
 #include <algorithm>
 
 #include "cypher/executor/commands/show_rows.h"
+#include "cypher/procedures/database_options.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/schema_text.h"
 #include "cypher/search/vector_index.h"
 #include "graph/read/pair_unique.h"
 #include "graph/search/search_options.h"
 #include "graph/value/cypher_text.h"
+#include "graph/write/expiry.h"
 
 namespace graft::cypher {
 
@@ -113,15 +115,20 @@ std::string create_index_text(const graph::Catalog& catalog, const IndexDefiniti
   }
   text += " ON " + properties;
   if (index.kind == IndexKind::kFulltext || index.kind == IndexKind::kVector) text += " OPTIONS " + options_text(index);
+  if (const std::optional<uint64_t> ms = graph::expire_after_ms(index))
+    text +=
+        " OPTIONS {expireAfter: '" + (*ms % 1000 == 0 ? std::to_string(*ms / 1000) : std::to_string(*ms) + "m") + "s'}";
   return text;
 }
 
 Value shown_options(const IndexDefinition& index) {
   Value options = graph::options_of(index);
   bool search = index.kind == IndexKind::kFulltext || index.kind == IndexKind::kVector;
-  return search && !options.is_null() ? options
-                                      : Value::map({{"indexConfig", Value::map({})},
-                                                    {"indexProvider", row_text(index_provider_name(index.kind))}});
+  if (search && !options.is_null()) return options;
+  Map shown = {{"indexConfig", Value::map({})}, {"indexProvider", row_text(index_provider_name(index.kind))}};
+  if (const std::optional<uint64_t> ms = graph::expire_after_ms(index))
+    shown.emplace_back(graph::kExpireAfterOption, duration_of_ms(*ms));
+  return Value::map(std::move(shown));
 }
 
 std::string_view shown_type(const ConstraintDefinition& c, LanguageVersion language) {
@@ -138,6 +145,11 @@ double population_percent(QueryContext& context, const IndexDefinition& index) {
   return context.view().index_populated_percent(index);
 }
 
+Value instant_of(env::Duration wall) {
+  const int64_t ms = wall / std::chrono::milliseconds(1);
+  return Value::date_time({ms / 1000, static_cast<int32_t>(ms % 1000) * 1'000'000, 0, {}});
+}
+
 void sort_by_name(std::vector<Map>* rows) {
   auto name = [](const Map& row) { return row[1].second.as_string(); };
   std::sort(rows->begin(), rows->end(), [&](const Map& a, const Map& b) { return name(a) < name(b); });
@@ -150,6 +162,10 @@ std::vector<Map> show_indexes(QueryContext& context) {
   std::vector<Map> rows;
   for (const IndexDefinition& index : catalog.indexes()) {
     bool lookup = index.kind == IndexKind::kLookup;
+    ServerInformation::IndexUse use;
+    if (ServerInformation* server = context.options().server; server != nullptr && !lookup)
+      use = server->index_use(context.view().database(), index.id).value_or(use);
+    const bool tracked = use.tracked_since != env::Duration(0);
     rows.push_back({
         {"id", Value::integer(index.id)},
         {"name", row_text(index.name)},
@@ -161,9 +177,9 @@ std::vector<Map> show_indexes(QueryContext& context) {
         {"properties", lookup ? Value() : Value::list(key_names(catalog, index.keys))},
         {"indexProvider", row_text(index_provider_name(index.kind))},
         {"owningConstraint", owning_constraint(catalog, index.id)},
-        {"lastRead", Value()},
-        {"readCount", Value()},
-        {"trackedSince", Value()},
+        {"lastRead", use.statements != 0 ? instant_of(use.last) : Value()},
+        {"readCount", tracked ? Value::integer(static_cast<int64_t>(use.statements)) : Value()},
+        {"trackedSince", tracked ? instant_of(use.tracked_since) : Value()},
         {"options", shown_options(index)},
         {"failureMessage", row_text(index.failure)},
         {"createStatement", row_text(create_index_text(catalog, index))},

@@ -1,10 +1,12 @@
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.neo4j.driver.AuthTokens;
 import org.neo4j.driver.GraphDatabase;
 import org.neo4j.driver.SessionConfig;
+import org.neo4j.driver.TransactionConfig;
 
-/** Writes a few people and reads whom Ada knows. */
+/** Counts a meeting of Ada with her friends, exactly once, and reads whom she knows. */
 public class Friends {
   private static String setting(String name, String otherwise) {
     return System.getenv().getOrDefault(name, otherwise);
@@ -14,13 +16,17 @@ public class Friends {
     var auth = AuthTokens.basic(setting("GRAFT_USER", "admin"), setting("GRAFT_PASSWORD", "73@TuGraph"));
     try (var driver = GraphDatabase.driver(setting("GRAFT_URI", "neo4j://127.0.0.2:7687"), auth);
         var session = driver.session(SessionConfig.forDatabase("default"))) {
+      var once = TransactionConfig.builder()
+          .withMetadata(Map.of("graft.idempotencyKey", UUID.randomUUID().toString())).build();
+      // The driver repeats this even if the answer to its commit is lost. The key makes that safe.
       session.executeWriteWithoutResult(tx -> tx.run(
           """
           MERGE (p:Person {name: $name})
           WITH p UNWIND $friends AS friend
-          MERGE (f:Person {name: friend}) MERGE (p)-[:KNOWS]->(f)
+          MERGE (f:Person {name: friend}) MERGE (p)-[k:KNOWS]->(f)
+          SET k.meetings = coalesce(k.meetings, 0) + 1
           """,
-          Map.of("name", "Ada", "friends", List.of("Grace", "Edsger"))).consume());
+          Map.of("name", "Ada", "friends", List.of("Grace", "Edsger"))).consume(), once);
 
       List<String> friends = session.executeRead(tx -> tx.run(
           "MATCH (:Person {name: $name})-[:KNOWS]->(f) RETURN f.name AS friend ORDER BY friend DESC",

@@ -1,0 +1,56 @@
+#pragma once
+
+// The random key of an encrypted repository, and the files of keys/, each of which holds it under one passphrase
+// (docs/file-formats.md).
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "base/secret.h"
+#include "env/file.h"
+#include "env/random.h"
+
+namespace graft::backup {
+
+struct Passphrase {
+  std::string file;  // for messages
+  Secret text;
+};
+
+// All of the file, without a byte order mark and white space at its end. An empty path gives nullopt.
+Result<std::optional<Passphrase>> read_passphrase(env::FileSystem& fs, const std::string& file);
+
+// Any thread.
+class RepositoryKey {
+ public:
+  static RepositoryKey generate(env::Random& random);
+
+  // The content of a file in keys/. kInvalidArgument: the passphrase is too short.
+  Result<std::string> wrap(const Passphrase& passphrase, env::Random& random) const;
+  // nullopt: it is for another passphrase. kCorruption; kUnsupported.
+  static Result<std::optional<RepositoryKey>> unwrap(std::string_view file, const Passphrase& passphrase);
+
+  // name: "folder/file" as the repository knows it. The result opens under that name only.
+  std::string seal(std::string_view name, std::string_view content, env::Random& random) const;
+  std::optional<std::string> open(std::string_view name, std::string_view sealed) const;
+
+  // Encrypted files have folders of their own, in which older programs do not look. The name of a blob is the hash of
+  // its content, so it is enciphered too.
+  std::string stored_name(std::string_view name) const;
+  std::optional<std::string> name_of(std::string_view stored) const;  // nullopt: it is in no such folder
+
+ private:
+  explicit RepositoryKey(Secret bytes) : bytes_(std::move(bytes)) {}
+  std::string with_blob_name(std::string name, bool encipher) const;
+
+  Secret bytes_;
+};
+
+inline constexpr std::string_view kEncryptedFolderPrefix = "encrypted-";
+
+// For a file that RepositoryKey::open refuses. where: its whole path.
+Error changed_file(const std::string& where);
+
+}  // namespace graft::backup

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+#include "graph/value/ids.h"
+
+namespace graft::cypher {
+
+// What the runs of one statement have used, for the server's statistics. Thread-safe.
+class RunReport {
+ public:
+  void note_memory(uint64_t bytes) {
+    if (bytes > memory_bytes()) memory_bytes_.store(bytes, std::memory_order_relaxed);
+  }
+  uint64_t memory_bytes() const { return memory_bytes_.load(std::memory_order_relaxed); }  // the most
+
+  void note_index(graph::IndexId index) {
+    for (std::atomic<uint32_t>& place : indexes_) {
+      uint32_t found = place.load(std::memory_order_relaxed);
+      if (found == 0 && place.compare_exchange_strong(found, index + 1, std::memory_order_relaxed)) return;
+      if (found == index + 1) return;
+    }
+  }
+  // Each once; of a statement that reads very many, only the first.
+  template <class Visit>
+  void each_index(Visit visit) const {
+    for (const std::atomic<uint32_t>& place : indexes_) {
+      const uint32_t found = place.load(std::memory_order_relaxed);
+      if (found == 0) return;
+      visit(found - 1);
+    }
+  }
+
+ private:
+  std::atomic<uint64_t> memory_bytes_{0};
+  std::array<std::atomic<uint32_t>, 16> indexes_{};  // one more than their ids; 0: unused
+};
+
+}  // namespace graft::cypher

@@ -1,0 +1,52 @@
+#pragma once
+
+// What a database remembers of the transactions that had an idempotency key (ADR 0027). Two B+trees without values:
+//
+//   kReceiptIds   id, time
+//   kReceipts     time, id, number of the piece (1 byte), piece of the content
+//
+// Times are big-endian, so new receipts join the second tree at its end and old ones leave at its front. Its header has
+// the state sum.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/checksum.h"
+#include "graph/pages/layout.h"
+#include "storage/store.h"
+
+namespace graft::graph {
+
+using ReceiptId = std::array<char, 16>;  // a digest of the user and the key
+
+inline constexpr size_t kMaxReceiptBytes = 32 << 10;
+
+struct Receipt {
+  ReceiptId id{};
+  uint64_t time_ms = 0;  // since 1970
+  std::string content;   // the server's; never empty, and at most kMaxReceiptBytes
+
+  Sum128 item() const;  // for the state sums
+};
+
+class ReceiptReader {
+ public:
+  ReceiptReader(const storage::PageReader& pages, const Meta& meta) : pages_(pages), generation_(meta.generation) {}
+
+  std::optional<Receipt> find(const ReceiptId& id) const;
+  // The oldest one, or the one that follows `after`.
+  std::optional<Receipt> next(const Receipt* after = nullptr) const;
+  Sum128 sum() const;
+
+ private:
+  const storage::PageReader pages_;
+  const uint32_t generation_;
+};
+
+void insert_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);  // its id must be new
+void erase_receipt(storage::Fork& fork, const Meta& meta, const Receipt& receipt);   // as it was read
+
+}  // namespace graft::graph

@@ -1,0 +1,128 @@
+#include "server/admin/index_advice.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/work_meter.h"
+#include "graph/value/cypher_text.h"
+
+namespace graft::server {
+namespace {
+
+using cypher::IndexCandidate;
+using graph::IndexKind;
+
+constexpr size_t kAdviceSample = 256;
+constexpr uint64_t kFewestAdvisedEntities = 50;
+// An index leads to its entities in random order, which costs about this many rows of a scan for each.
+constexpr uint64_t kScannedForEachKept = 4;
+constexpr size_t kFewestDistinctValues = 8;
+
+class EntitySample {
+ public:
+  EntitySample(const graph::GraphView& view, graph::EntityKind entity, uint32_t label_or_type)
+      : view_(view), entity_(entity), ids_(view.sample(entity, label_or_type, kAdviceSample)) {}
+
+  size_t size() const { return ids_.size(); }
+
+  size_t distinct(const std::vector<std::string>& keys) const {
+    std::set<uint64_t> hashes;
+    std::string bytes;
+    for (const uint64_t id : ids_) {
+      bytes.clear();
+      for (const std::string& name : keys) {
+        const std::optional<graph::PropertyKeyId> key = view_.catalog().property_key(name);
+        if (!key) continue;
+        const bool node = entity_ == graph::EntityKind::kNode;
+        graph::encode_value(node ? view_.node_property(id, *key) : view_.relationship_property(id, *key), &bytes);
+      }
+      WorkMeter::steps(bytes.size());
+      hashes.insert(checksum64(bytes));
+    }
+    return hashes.size();
+  }
+
+ private:
+  const graph::GraphView& view_;
+  const graph::EntityKind entity_;
+  const std::vector<uint64_t> ids_;
+};
+
+// Empty: no index is likely to help.
+std::vector<std::string> advised_keys(const IndexCandidate& candidate, const EntitySample& sample) {
+  // A key that nearly identifies an entity serves more statements alone than together with others.
+  std::pair<size_t, std::string> best;
+  for (const std::string& key : candidate.equal_keys) best = std::max(best, {sample.distinct({key}), key});
+  if (best.first > sample.size() * 9 / 10) return {best.second};
+  std::vector<std::string> keys = candidate.equal_keys;
+  if (!candidate.last_key.empty()) keys.push_back(candidate.last_key);
+  // The other conditions may have done the work.
+  if (candidate.other_conditions && sample.distinct(keys) < kFewestDistinctValues) return {};
+  return keys;
+}
+
+// One that the planner could use, now or once it is built.
+bool is_indexed(const graph::Catalog& catalog, const IndexCandidate& candidate) {
+  return std::ranges::any_of(
+      graph::indexes_on(catalog, candidate.entity, {candidate.label_or_type}),
+      [&](const graph::IndexDefinition* index) {
+        return index->kind == candidate.kind && std::ranges::all_of(index->keys, [&](graph::PropertyKeyId key) {
+                 const std::string& name = catalog.property_key_name(key);
+                 return name == candidate.last_key || std::ranges::count(candidate.equal_keys, name) > 0;
+               });
+      });
+}
+
+std::string create_statement(const IndexCandidate& candidate, std::vector<std::string> keys) {
+  const bool nodes = candidate.entity == graph::EntityKind::kNode;
+  const std::string name = graph::cypher_name(candidate.label_or_type);
+  for (std::string& key : keys) key = (nodes ? "n." : "r.") + graph::cypher_name(key);
+  const char* kind = candidate.kind == IndexKind::kText ? "TEXT " : candidate.kind == IndexKind::kPoint ? "POINT " : "";
+  return fmt::format("CREATE {}INDEX IF NOT EXISTS FOR {} ON ({})", kind,
+                     nodes ? "(n:" + name + ")" : "()-[r:" + name + "]-()", fmt::join(keys, ", "));
+}
+
+// Empty: there is no advice.
+std::string advice_for(const graph::GraphView& view, const IndexCandidate& candidate) {
+  const graph::Catalog& catalog = view.catalog();
+  const bool nodes = candidate.entity == graph::EntityKind::kNode;
+  const auto token = nodes ? catalog.label(candidate.label_or_type) : catalog.type(candidate.label_or_type);
+  if (!token || is_indexed(catalog, candidate)) return {};
+  if ((nodes ? view.node_count(*token) : view.relationship_count(*token)) < kFewestAdvisedEntities) return {};
+  std::vector<std::string> keys = advised_keys(candidate, EntitySample(view, candidate.entity, *token));
+  return keys.empty() ? std::string() : create_statement(candidate, std::move(keys));
+}
+
+}  // namespace
+
+std::vector<AdvisedIndex> advise_indexes(const graph::GraphView& view,
+                                         const std::vector<cypher::ScanTallies::Tally>& tallies) {
+  std::map<IndexCandidate, AdvisedIndex> by_candidate;
+  for (const cypher::ScanTallies::Tally& tally : tallies) {
+    AdvisedIndex& sum = by_candidate[tally.candidate];
+    sum.scanned += tally.scanned;
+    sum.kept += tally.kept;
+    for (const auto& [user, shape] : tally.statements) sum.queries.insert(shape);
+  }
+  std::map<std::string, AdvisedIndex> by_statement;
+  for (auto& [candidate, sum] : by_candidate) {
+    if (sum.scanned / kScannedForEachKept <= sum.kept) continue;
+    const std::string statement = advice_for(view, candidate);
+    if (statement.empty()) continue;
+    AdvisedIndex& index = by_statement[statement];
+    index.create_statement = statement;
+    index.scanned += sum.scanned;
+    index.kept += sum.kept;
+    index.queries.merge(sum.queries);
+  }
+  std::vector<AdvisedIndex> advice;
+  advice.reserve(by_statement.size());
+  for (auto& [statement, index] : by_statement) advice.push_back(std::move(index));
+  std::ranges::stable_sort(advice, std::greater(), [](const AdvisedIndex& i) { return i.scanned - i.kept; });
+  return advice;
+}
+
+}  // namespace graft::server

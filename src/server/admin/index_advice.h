@@ -1,0 +1,21 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cypher/query.h"
+
+namespace graft::server {
+
+struct AdvisedIndex {
+  std::string create_statement;
+  std::set<std::string> queries;
+  uint64_t scanned = 0, kept = 0;
+};
+
+// The indexes that would have spared most of these rows and do not exist, the most useful first. view: unrestricted.
+std::vector<AdvisedIndex> advise_indexes(const graph::GraphView& view,
+                                         const std::vector<cypher::ScanTallies::Tally>& tallies);
+
+}  // namespace graft::server

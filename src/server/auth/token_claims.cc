@@ -1,0 +1,98 @@
+#include "server/auth/token_claims.h"
+
+#include <algorithm>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "base/check.h"
+#include "base/user_text.h"
+
+namespace graft::server {
+namespace {
+
+constexpr env::Duration kClockLeeway = std::chrono::seconds(60);  // for a provider whose clock is ahead
+constexpr size_t kLongestUsername = 255;
+
+// By its whole name, which may be a URL; else by a path of dots, such as realm_access.roles. Null: absent.
+const nlohmann::json* find_claim(const nlohmann::json& claims, const std::string& name) {
+  if (const auto found = claims.find(name); found != claims.end()) return &*found;
+  const size_t dot = name.find('.');
+  const auto outer = dot == std::string::npos ? claims.end() : claims.find(name.substr(0, dot));
+  return outer == claims.end() ? nullptr : find_claim(*outer, name.substr(dot + 1));
+}
+
+// Of a claim that is a text or a list.
+std::vector<std::string> claim_texts(const nlohmann::json& claims, const std::string& name) {
+  std::vector<std::string> texts;
+  const nlohmann::json* claim = find_claim(claims, name);
+  if (claim == nullptr || claim->is_object()) return texts;
+  for (const nlohmann::json& item : *claim)  // a text is its own one item
+    if (item.is_string()) texts.push_back(item.get<std::string>());
+  return texts;
+}
+
+std::string claim_text(const nlohmann::json& claims, const std::string& name) {
+  const nlohmann::json* claim = find_claim(claims, name);
+  return claim != nullptr && claim->is_string() ? claim->get<std::string>() : std::string();
+}
+
+std::optional<env::Duration> claim_time(const nlohmann::json& claims, const std::string& name) {
+  constexpr double kLatestSeconds = 9e9;  // still fits as nanoseconds
+  const nlohmann::json* claim = find_claim(claims, name);
+  if (claim == nullptr || !claim->is_number()) return std::nullopt;
+  const std::chrono::duration<double> seconds(std::clamp(claim->get<double>(), 0.0, kLatestSeconds));
+  return std::chrono::duration_cast<env::Duration>(seconds);
+}
+
+bool has_audience(const nlohmann::json& claims, const OidcProvider& provider) {
+  const std::vector<std::string> given = claim_texts(claims, "aud");
+  return std::ranges::find_first_of(given, provider.audiences) != given.end();
+}
+
+std::vector<std::string> mapped_roles(const nlohmann::json& claims, const OidcProvider& provider) {
+  std::set<std::string> roles;
+  for (const std::string& group : claim_texts(claims, provider.groups_claim)) {
+    if (const auto mapped = provider.roles_of_group.find(group); mapped != provider.roles_of_group.end())
+      roles.insert(mapped->second.begin(), mapped->second.end());
+  }
+  return {roles.begin(), roles.end()};
+}
+
+}  // namespace
+
+std::optional<size_t> provider_of(std::string_view text, std::span<const OidcProvider> providers) {
+  const nlohmann::json claims = nlohmann::json::parse(text, nullptr, false);
+  std::optional<size_t> found;
+  for (size_t i = 0; i < providers.size(); ++i) {
+    if (claim_text(claims, "iss") != providers[i].issuer) continue;
+    if (has_audience(claims, providers[i])) return i;
+    found = i;
+  }
+  return found;
+}
+
+Result<User> user_of_claims(std::string_view text, const OidcProvider& provider, env::Duration now) {
+  const auto refused = [](std::string why) { return Error{ErrorCode::kUnauthorized, std::move(why)}; };
+  const nlohmann::json claims = nlohmann::json::parse(text, nullptr, false);
+  GRAFT_CHECK(claim_text(claims, "iss") == provider.issuer);
+  if (!has_audience(claims, provider)) return refused("its audience (aud) is not the configured one");
+  const std::optional<env::Duration> expiry = claim_time(claims, "exp");
+  if (!expiry) return refused("it has no time of expiry (exp)");
+  if (claims.contains("nbf") && claim_time(claims, "nbf").value_or(env::Duration::max()) > now + kClockLeeway)
+    return refused("it is not valid yet (nbf): compare the clocks");
+  const std::string name = claim_text(claims, provider.username_claim);
+  if (name.empty() || name.size() > kLongestUsername || escape_controls(name) != name)
+    return refused("its claim " + provider.username_claim + " is no user name of 1 to 255 printable bytes");
+  if (*expiry <= now) return token_expired_error();
+  // No local user has a colon in the name.
+  return User{provider.name + ":" + name, false,
+              std::make_shared<const ExternalLogin>(ExternalLogin{mapped_roles(claims, provider), *expiry})};
+}
+
+Error token_expired_error() {
+  return {ErrorCode::kTokenExpired,
+          "The token has expired: get a new one from the identity provider, and log in again."};
+}
+
+}  // namespace graft::server

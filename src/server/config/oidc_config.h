@@ -1,0 +1,35 @@
+#pragma once
+
+// The key `oidc` of lgraph.json: the identity providers whose tokens are accepted (docs/single-sign-on.md).
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace graft::server {
+
+struct OidcProvider {
+  std::string name;  // stands before the names of its users
+  std::string issuer;
+  std::vector<std::string> audiences;
+  std::string discovery_uri;
+  std::string jwks_uri;  // empty: the discovery document has it
+  std::string username_claim = "sub", groups_claim = "groups";
+  std::map<std::string, std::vector<std::string>> roles_of_group;
+
+  // For the browser page.
+  std::string client_id;  // empty: it does not offer this provider
+  std::string display_name, scope = "openid", token_type = "access_token", token_endpoint;
+};
+
+// json: a list. kInvalidArgument names the field and the remedy.
+Result<std::vector<OidcProvider>> parse_oidc_providers(std::string_view json);
+
+// "https://host[:port]" of a URL that nobody on the network can answer in the provider's place: https, or http on
+// loopback. Empty for any other text.
+std::string secure_origin(std::string_view url);
+
+}  // namespace graft::server

@@ -1,0 +1,189 @@
+#include "server/statement/keyed_transaction.h"
+
+#include <openssl/sha.h>
+
+#include "base/codec.h"
+#include "graph/read/stored_format.h"
+#include "replication/members/member_records.h"
+
+namespace graft::server {
+namespace {
+
+using graph::WriteCounters;
+
+// A receipt's content is stored: these two only grow at their ends.
+constexpr uint8_t kReceiptForm = 1;
+constexpr uint64_t WriteCounters::* kReceiptCounters[] = {
+    &WriteCounters::nodes_created,         &WriteCounters::nodes_deleted,  &WriteCounters::relationships_created,
+    &WriteCounters::relationships_deleted, &WriteCounters::properties_set, &WriteCounters::labels_added,
+    &WriteCounters::labels_removed};
+constexpr size_t kLeastAnswerBytes = 17;  // digest, counters, end and no rows
+
+// Not a fast hash: nobody may find a key that stands for another user's.
+graph::ReceiptId receipt_id(std::string_view user, std::string_view key) {
+  std::string text;
+  ByteWriter out(&text);
+  out.bytes(user);
+  out.bytes(key);
+  unsigned char sum[SHA256_DIGEST_LENGTH];
+  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum);
+  graph::ReceiptId id;
+  std::memcpy(id.data(), sum, id.size());
+  return id;
+}
+
+uint8_t format_bits(const ValueFormat& format) {
+  uint8_t bits = 0;
+  for (const bool has : {format.element_ids, format.utc_date_times, format.vectors, format.uuids, format.java_zones})
+    bits = static_cast<uint8_t>(bits << 1 | (has ? 1 : 0));
+  return bits;
+}
+
+uint64_t digest_of_word(uint64_t word, uint64_t seed) {
+  return checksum64({reinterpret_cast<const char*>(&word), sizeof(word)}, seed);
+}
+
+uint64_t digest_of_value(const graph::Value& value, uint64_t seed, std::string* buffer);
+
+// In any order: Go's driver sends the entries of a map in a new one each time.
+uint64_t digest_of_entries(const graph::Map& entries, uint64_t seed, std::string* buffer) {
+  uint64_t sum = 0;
+  for (const auto& [name, value] : entries) sum += digest_of_value(value, checksum64(name), buffer);
+  return digest_of_word(sum, seed);
+}
+
+uint64_t digest_of_value(const graph::Value& value, uint64_t seed, std::string* buffer) {
+  if (value.type() == graph::ValueType::kMap) return digest_of_entries(value.as_map(), seed, buffer);
+  if (value.type() == graph::ValueType::kList) {
+    seed = digest_of_word(value.items().size(), ~seed);
+    for (const graph::Value& item : value.items()) seed = digest_of_value(item, seed, buffer);
+    return seed;
+  }
+  buffer->clear();
+  graph::encode_value(value, buffer);
+  return checksum64(*buffer, seed);
+}
+
+Error key_used_otherwise() {
+  return {ErrorCode::kAlreadyCommitted,
+          "A transaction with this idempotency key has been committed, but with other statements or parameters, so "
+          "this one has had no effect. Give other work another key, and compute parameters before the first try."};
+}
+
+// A new cluster raises its format within moments.
+Status check_receipt_format(const graph::GraphView& view) {
+  if (graph::may_write_format(view, graph::kFormatWithReceipts)) return {};
+  return Error{replication::format_held(view) ? ErrorCode::kUnsupported : ErrorCode::kUnavailable,
+               "An idempotency key needs format 4: upgrade and start all members, and call db.bolt.releaseFormat() if "
+               "it is held"};
+}
+
+}  // namespace
+
+Status admit_with_key(const cypher::PreparedQuery& query, bool alone) {
+  const cypher::Effects effects = query.effects();
+  if (query.mode() == cypher::QueryMode::kExplain) return {};
+  if (effects.changes_records() || effects.has(cypher::Effect::kChangesSchema)) {
+    return Error{ErrorCode::kUnsupported,
+                 "A change of the schema, of users or of databases cannot have an idempotency key: leave the key out, "
+                 "and use IF NOT EXISTS or IF EXISTS."};
+  }
+  if (alone && (query.commits_in_batches() || (query.is_server_call() && query.type() != cypher::QueryType::kRead))) {
+    return Error{ErrorCode::kUnsupported,
+                 "A statement that commits in batches cannot have an idempotency key: send each batch as a transaction "
+                 "with a key of its own."};
+  }
+  return {};
+}
+
+Error retryable_with_key(const Error& unknown_outcome) {
+  return {ErrorCode::kUnavailable,
+          "It is not known whether the transaction has been committed. Run it again with the same idempotency key. The "
+          "cause: " +
+              unknown_outcome.message};
+}
+
+KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_view key)
+    : services_(*setting.services), id_(receipt_id(setting.user, key)), value_format_(format_bits(setting.format)) {}
+
+bool KeyedTransaction::covers(const cypher::PreparedQuery& query) {
+  return query.effects().needs_graph() && query.mode() != cypher::QueryMode::kExplain &&
+         (!query.is_server_call() || query.type() != cypher::QueryType::kRead);
+}
+
+// What cannot be read counts as not kept.
+KeyedTransaction::First KeyedTransaction::decode(std::string_view content) {
+  ByteReader in(content);
+  if (in.u8() != kReceiptForm) in.fail();
+  First first{in.u8(), in.varint(), {}};
+  while (in.ok() && !in.done()) {
+    Kept kept{in.u64(), {}};
+    for (const auto counter : kReceiptCounters) kept.answer.counters.*counter = in.varint();
+    kept.answer.whole = in.u8() != 0;
+    kept.answer.rows = in.bytes();
+    if (in.ok()) first.kept.push_back(std::move(kept));
+  }
+  return first;
+}
+
+Result<std::optional<FirstAnswer>> KeyedTransaction::first_answer(const graph::GraphTransaction& transaction,
+                                                                  const Statement& statement) {
+  std::string buffer;
+  if (!statement.digest)
+    statement.digest = digest_of_entries(statement.parameters, checksum64(statement.text), &buffer);
+  digest_ = *statement.digest;
+  if (!first_) {
+    if (statements_ == 0) GRAFT_TRY(check_receipt_format(transaction.view().everything().unrecorded()));
+    const std::optional<graph::Receipt> receipt = transaction.receipt(id_);
+    if (!receipt) return std::optional<FirstAnswer>();
+    if (statements_ != 0) return graph::receipt_conflict();
+    first_ = decode(receipt->content);
+  }
+  if (statements_ >= first_->statements) return key_used_otherwise();
+  if (statements_ >= first_->kept.size()) return answer_not_kept();
+  const Kept& kept = first_->kept[statements_];
+  if (kept.digest != digest_) return key_used_otherwise();
+  if (first_->value_format == value_format_ || kept.answer.rows.empty()) return std::optional(kept.answer);
+  return Error{ErrorCode::kAlreadyCommitted,
+               "The transaction with this idempotency key has been committed. Its answer was kept for another kind of "
+               "client, and cannot be given to this one."};
+}
+
+bool KeyedTransaction::wants_rows() const {
+  if (first_ || answered_.size() >= kKeptBytes / kLeastAnswerBytes) return false;
+  size_t bytes = 0;
+  for (const Answered& earlier : answered_) bytes += earlier.told->kept ? earlier.told->kept->size() : 0;
+  return bytes < kKeptBytes;
+}
+
+void KeyedTransaction::answered(std::shared_ptr<const Told> told, const WriteCounters& counters) {
+  ++statements_;
+  if (!first_ && answered_.size() < kKeptBytes / kLeastAnswerBytes)
+    answered_.push_back({digest_, std::move(told), counters});
+}
+
+Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
+  if (first_ && statements_ != first_->statements) return key_used_otherwise();
+  if (first_ || statements_ == 0) return std::optional<graph::Receipt>();
+  // A leader whose clock is behind must not shorten the window.
+  const env::Duration now =
+      std::max(services_.clock.wall(), services_.replica.cluster_time().value_or(env::Duration(0)));
+  graph::Receipt receipt{id_, static_cast<uint64_t>(now / std::chrono::milliseconds(1)), {}};
+  ByteWriter out(&receipt.content);
+  out.u8(kReceiptForm);
+  out.u8(value_format_);
+  out.varint(statements_);
+  for (const Answered& answer : answered_) {
+    if (receipt.content.size() >= kKeptBytes) break;
+    const Told& told = *answer.told;
+    const bool fits = told.kept && receipt.content.size() + told.kept->size() <= kKeptBytes;
+    const bool ended = told.ended || (told.all_produced && told.rows_produced == told.rows.count);
+    out.u64(answer.digest);
+    for (const auto counter : kReceiptCounters) out.varint(answer.counters.*counter);
+    out.u8(ended && (fits || told.rows.count == 0) ? 1 : 0);
+    out.bytes(fits ? std::string_view(*told.kept) : std::string_view());
+  }
+  return std::optional(std::move(receipt));
+}
+
+}  // namespace graft::server
