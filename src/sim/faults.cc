@@ -48,6 +48,11 @@ FaultInjector::FaultInjector(SimCluster& cluster, uint64_t seed) : cluster_(clus
   interval_ = milliseconds(random_.between(100, 2000));
 }
 
+void FaultInjector::add_clock_jumps() {
+  kinds_.insert(kinds_.end(), kinds_.size() / 2, Kind::kClockJump);
+  interval_ = interval_ * 2 / 3;
+}
+
 void FaultInjector::start() {
   running_ = true;
   next();

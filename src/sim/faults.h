@@ -10,6 +10,7 @@ class FaultInjector {
  public:
   FaultInjector(SimCluster& cluster, uint64_t seed);
 
+  void add_clock_jumps();  // before start(): beside the seed's faults, half as many jumps
   void start();
   // Ends all faults: heals the network, repairs the disks and restarts member machines.
   void stop();

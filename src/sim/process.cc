@@ -20,12 +20,34 @@ Duration task_delay(SimRandom& random) {
 
 }  // namespace
 
-Duration SimClock::monotonic() const {
-  const Duration now = scheduler_.now();
-  return now + Duration(now.count() / 1'000'000 * drift_ppm_);
+Duration SimClock::monotonic_at(Duration moment) const {
+  return moment + Duration(moment.count() / 1'000'000 * drift_ppm_);
 }
 
+Duration SimClock::monotonic() const { return monotonic_at(scheduler_.now()); }
+
 Duration SimClock::wall() const { return kWallStart + monotonic() + wall_offset_; }
+
+void SimClock::jump(Duration by) {
+  jumps_.push_back({scheduler_.now(), wall_offset_});
+  wall_offset_ += by;
+}
+
+Duration SimClock::latest_wall(Duration lag) const {
+  Duration latest = wall();
+  for (const Jump& jump : jumps_)
+    latest =
+        std::max(latest, kWallStart + monotonic_at(std::min(jump.at + lag, scheduler_.now())) + jump.offset_before);
+  return latest;
+}
+
+Duration SimClock::earliest_wall_since(Duration moment) const {
+  Duration offset = wall_offset_;
+  for (const Jump& jump : jumps_) {
+    if (jump.at >= moment) offset = std::min(offset, jump.offset_before);
+  }
+  return kWallStart + monotonic_at(moment) + offset;
+}
 
 Duration ProcessClock::monotonic() const {
   SimTaskRunner* const role = process_.running_;

@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "env/clock.h"
 #include "env/task_runner.h"
@@ -20,12 +21,23 @@ class SimClock final : public env::Clock {
   Duration monotonic() const override;
   Duration wall() const override;
   void set_drift(int64_t parts_per_million) { drift_ppm_ = parts_per_million; }
-  void jump(Duration by) { wall_offset_ += by; }
+  void jump(Duration by);
+
+  // The latest that it has shown, had it run on for `lag` before each jump took effect.
+  Duration latest_wall(Duration lag) const;
+  // It has shown nothing earlier since that moment of the scheduler.
+  Duration earliest_wall_since(Duration moment) const;
 
  private:
+  struct Jump {
+    Duration at, offset_before;
+  };
+  Duration monotonic_at(Duration moment) const;
+
   const SimScheduler& scheduler_;
   int64_t drift_ppm_ = 0;
   Duration wall_offset_{0};
+  std::vector<Jump> jumps_;
 };
 
 // What a process reads from its machine's clock. Work takes no simulated time, except that a role which runs statements

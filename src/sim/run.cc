@@ -123,6 +123,7 @@ class Run {
 
   void work() {
     workload_->start();
+    if (workload_->depends_on_clocks()) faults_.add_clock_jumps();
     if (options_.faults) faults_.start();
     run_until(milliseconds(random_.between(5000, 12000)), [this] {
       deposed_leaders_.sample();

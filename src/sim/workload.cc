@@ -6,7 +6,9 @@
 #include "sim/workloads/bulk.h"
 #include "sim/workloads/busy.h"
 #include "sim/workloads/databases.h"
+#include "sim/workloads/expiry.h"
 #include "sim/workloads/history.h"
+#include "sim/workloads/keys.h"
 #include "sim/workloads/schema.h"
 #include "sim/workloads/unique.h"
 
@@ -71,8 +73,8 @@ std::vector<std::string> Workload::member_hosts() {
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank", "append",    "unique",  "schema",
-                                                  "bulk", "databases", "history", "busy"};
+  static const std::vector<std::string> kNames = {"bank",      "append",  "unique", "schema", "bulk",
+                                                  "databases", "history", "busy",   "keys",   "expiry"};
   return kNames;
 }
 
@@ -85,6 +87,8 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "databases") return std::make_unique<DatabasesWorkload>(cluster, seed);
   if (name == "history") return std::make_unique<HistoryWorkload>(cluster, seed);
   if (name == "busy") return std::make_unique<BusyWorkload>(cluster, seed);
+  if (name == "keys") return std::make_unique<KeysWorkload>(cluster, seed);
+  if (name == "expiry") return std::make_unique<ExpiryWorkload>(cluster, seed);
   return nullptr;
 }
 

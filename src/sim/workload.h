@@ -23,6 +23,8 @@ class Workload {
   virtual std::vector<std::string> set_up() const = 0;
   // True: the set-up changes too much to be committed in the simulator's tiny parts.
   virtual bool has_large_set_up() const { return false; }
+  // True: clocks jump in every seed, and often.
+  virtual bool depends_on_clocks() const { return false; }
   // Must hold in every version of every replica.
   virtual void inspect(const graph::GraphView& view, const std::string& where) = 0;
   // Statements that read the result, once the members agree. They count as open operations.

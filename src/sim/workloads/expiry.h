@@ -1,0 +1,42 @@
+#pragma once
+
+#include <optional>
+
+#include "sim/checkers/clocks.h"
+#include "sim/workload.h"
+
+namespace graft::sim {
+
+// Clients create and refresh nodes (sessions) and relationships (leases) that expire, while clocks jump. Each belongs
+// to an owner, a node that stays and that the same statements tell when it is due. One session is a hub, which takes
+// several commits to delete. Invariants: nothing goes before the clocks of a majority of the voters have passed its
+// time, no acknowledged refresh is lost, and in the end all that is due is gone.
+class ExpiryWorkload final : public Workload {
+ public:
+  static constexpr const char *kExpired = "sessions and leases expired", *kHubExpired = "hubs expired";  // counts
+
+  ExpiryWorkload(SimCluster& cluster, uint64_t seed);
+
+  std::vector<std::string> set_up() const override;
+  bool has_large_set_up() const override { return true; }
+  bool depends_on_clocks() const override { return true; }
+  void inspect(const graph::GraphView& view, const std::string& where) override;
+  void start_audit() override;
+  void check_end(const graph::GraphView& view) override;
+
+ private:
+  struct Owner {
+    bool has_lease = false;         // else a session
+    std::optional<int64_t> due_ms;  // the latest that was acknowledged
+  };
+
+  void operate(int client) override;
+  graph::Map choose_time(bool for_lease, bool may_last);
+  void await_expiry(int64_t now_ms, Duration deadline);
+
+  ClockWitness clocks_;
+  const int64_t hub_due_ms_;
+  std::vector<Owner> owners_;  // by number; the first has the hub
+};
+
+}  // namespace graft::sim
