@@ -53,6 +53,13 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::take(const std::strin
   return found->second;
 }
 
+void HttpTransactions::renew_token(const std::string& id, const std::string& user, std::string login) {
+  GRAFT_CHECK(io_.is_current());
+  const auto found = open_.find(id);
+  if (found != open_.end() && found->second->by_token && found->second->user == user)
+    found->second->login = std::move(login);
+}
+
 void HttpTransactions::put_back(const std::shared_ptr<HttpTransaction>& transaction) {
   GRAFT_CHECK(io_.is_current());
   transaction->client->set_listener(nullptr);

@@ -18,6 +18,7 @@ struct HttpTransaction {
   std::string id;
   std::string user;
   std::string login;  // a digest of the client's credentials
+  bool by_token = false;
   std::string database;
   std::unique_ptr<LocalBoltClient> client;
   env::Duration used{0};  // when its last request ended
@@ -40,6 +41,8 @@ class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
   // Marks it busy. kTransactionNotFound: unknown, or owned by another client. kRequestInvalid: already busy.
   Result<std::shared_ptr<HttpTransaction>> take(const std::string& id, const std::string& login,
                                                 const std::string& database);
+  // Tokens are renewed while a transaction is open. `user` has logged in with another one, whose digest is `login`.
+  void renew_token(const std::string& id, const std::string& user, std::string login);
   void put_back(const std::shared_ptr<HttpTransaction>& transaction);
   void remove(const std::string& id) { open_.erase(id); }  // rolls it back unless it was committed
 

@@ -1,5 +1,6 @@
 #include "server/http/query_exchange.h"
 
+#include <absl/strings/match.h>
 #include <openssl/sha.h>
 
 #include <utility>
@@ -60,8 +61,7 @@ QueryExchange::~QueryExchange() {
 
 void QueryExchange::start() {
   GRAFT_CHECK(services_.io.is_current());
-  if (head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kBegin) return log_in();
-  take_transaction();
+  head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kBegin ? log_in() : take_transaction();
 }
 
 void QueryExchange::log_in() {
@@ -82,7 +82,11 @@ void QueryExchange::log_in() {
 void QueryExchange::take_transaction() {
   const QueryRoute& route = head_.route;
   auto taken = services_.transactions->take(route.transaction, login_, route.database);
-  if (!taken.ok()) return fail(taken.error());
+  if (!taken.ok()) {
+    const bool may_be_renewed = taken.error().code == ErrorCode::kTransactionNotFound && client_ == nullptr &&
+                                absl::StartsWithIgnoreCase(head_.authorization, "bearer ");
+    return may_be_renewed ? log_in() : fail(taken.error());
+  }
   transaction_ = std::move(*taken);
   user_ = transaction_->user;
   listen();
@@ -245,7 +249,10 @@ bool QueryExchange::take_answer(const BoltReply& answer) {
     case Step::kRun: return true;
     case Step::kLogon:
       if (by_token_) user_ = answer.text(kLoggedInUser);
-      return admit();
+      if (head_.route.kind == Kind::kQuery || head_.route.kind == Kind::kBegin) return admit();
+      services_.transactions->renew_token(head_.route.transaction, user_, login_);
+      take_transaction();
+      return false;
     case Step::kBegin: {
       auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_));
       if (!made.ok()) {
@@ -253,6 +260,7 @@ bool QueryExchange::take_answer(const BoltReply& answer) {
         return false;
       }
       transaction_ = std::move(*made);
+      transaction_->by_token = by_token_;
       break;
     }
     case Step::kPull:
