@@ -58,8 +58,20 @@ def let_a_round_pass(server):
 
 def test_datetimes_and_epoch_milliseconds_expire_and_nothing_else(server, session):
     session.run(SESSIONS).consume()
-    due = [OLD, f"datetime({{datetime: {OLD}, timezone: '+14:00'}})", "timestamp() - 3660000", "timestamp() - 3.7e6", "-5"]
-    stay = ["datetime() - duration('PT59M')", "datetime({timezone: '-12:00'})", "timestamp() - 3540000", "null", "'2001'"]
+    due = [
+        OLD,
+        f"datetime({{datetime: {OLD}, timezone: '+14:00'}})",
+        "timestamp() - 3660000",
+        "timestamp() - 3.7e6",
+        "-5",
+    ]
+    stay = [
+        "datetime() - duration('PT59M')",
+        "datetime({timezone: '-12:00'})",
+        "timestamp() - 3540000",
+        "null",
+        "'2001'",
+    ]
     stay += ["date('2001-01-01')", "localdatetime('2001-01-01T00:00')", "[1]", "true", "0.0 / 0.0", "1.0 / 0.0"]
     for name, seen in [*(("due", seen) for seen in due), *(("stays", seen) for seen in stay)]:
         session.run(f"CREATE (:Session {{name: '{name}', seen: {seen}}})-[:OF]->(:User {{seen: 0}})").consume()

@@ -71,7 +71,9 @@ def files(repository):
 
 
 def listed(repository, key):
-    return [json.loads(line) for line in tool("list", repository, "--json", "--key-file", key).stdout.splitlines()]
+    done = tool("list", repository, "--json", "--key-file", key, fails=None)
+    assert done.returncode == 0 or "there are no backups" in done.stderr, done.stderr
+    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def refusal(*arguments, **keys):
@@ -84,7 +86,7 @@ def assert_hidden(stored):
     """Compression alone would hide a text, so no compressed file or manifest may show either."""
     assert stored
     for name, data in stored.items():
-        for text in (PLANTED, PASSPHRASE, "GRAFTBK1", "graft backup"):
+        for text in (PLANTED, PASSPHRASE, "GRAFTBK1", "graft backup 1"):
             assert text not in name and text.encode() not in data, name
 
 

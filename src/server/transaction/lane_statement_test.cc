@@ -22,7 +22,7 @@ class LaneStatementTest : public SessionTest {
     given->text = text;
     if (large) given->memory = std::make_shared<cypher::MemoryShare>(nullptr);
     const graph::GraphView view = graph_.view();
-    return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version());
+    return LaneStatement(setting, given, prepare(*setting, *given, view).value(), view.catalog().version(), "");
   }
 
   graph::TestGraph graph_;
