@@ -10,6 +10,7 @@ import './styles/query.css';
 import './styles/cluster.css';
 import './styles/database.css';
 import './styles/history.css';
+import './styles/performance.css';
 import './styles/access.css';
 import './styles/import.css';
 import './styles/narrow.css';

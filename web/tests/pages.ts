@@ -57,7 +57,7 @@ export const signIn = async (page: Page, password = '73@TuGraph', user = 'admin'
   await page.getByLabel('User').fill(user);
   await page.getByLabel('Password').fill(password);
   await page.getByRole('button', { name: 'Sign in' }).click();
-  await page.getByRole('navigation', { name: 'Pages' }).or(page.getByRole('alert')).waitFor();
+  await page.getByRole('navigation', { name: 'Pages' }).or(page.getByRole('alert')).first().waitFor();
 };
 
 export const type = async (page: Page, statement: string) => {

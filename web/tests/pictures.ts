@@ -58,6 +58,19 @@ try {
   await page.getByRole('button', { name: 'sellers' }).click();
   await save('access');
 
+  const inSales = (statement: string) => servers.query(home, statement, 'sales');
+  await inSales("UNWIND range(1, 20000) AS i CREATE (:Customer {email: 'c' + i})-[:PLACED]->(:Order {total: i % 90})");
+  for (let i = 0; i < 120; i++)
+    await inSales(`MATCH (c:Customer {email: 'c${i}'})-[:PLACED]->(o:Order) RETURN sum(o.total) AS spent`);
+  const { page: second } = await visit(browser, site, { width: 1280, height: 900 });
+  await signIn(second);
+  await run(second, ':use sales');
+  await second.getByRole('banner').getByText('sales').waitFor();
+  await second.getByRole('link', { name: 'Performance' }).click();
+  await second.getByRole('button', { name: 'MATCH (c:Customer' }).click();
+  await second.screenshot({ path: `${folder}/performance.png` });
+  await second.close();
+
   await page.setViewportSize({ width: 1280, height: 1000 });
   await servers.query(home, `CALL db.bolt.transferRaftLeader(${third})`);
   await go('Cluster');

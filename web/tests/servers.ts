@@ -41,8 +41,9 @@ export class Servers {
     return Array.from({ length: count }, (_, i) => i + 1);
   }
 
-  async start(): Promise<this> {
-    this.ids(this.count).forEach((id) => this.launch(id));
+  // own: further settings of single members, by id.
+  async start(own: Record<number, object> = {}): Promise<this> {
+    this.ids(this.count).forEach((id) => this.launch(id, own[id]));
     for (const id of this.ids(this.count))
       await until(`node ${id} is ready`, async () => (await fetch(`${this.site(id).url}health/ready`)).ok);
     return this;
@@ -58,8 +59,8 @@ export class Servers {
   }
 
   // A statement of the administrator, over the Query API. Gives the answer's text.
-  async query(id: number, statement: string): Promise<string> {
-    const answer = await fetch(`${this.site(id).url}db/default/query/v2`, {
+  async query(id: number, statement: string, database = 'default'): Promise<string> {
+    const answer = await fetch(`${this.site(id).url}db/${database}/query/v2`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json', Authorization: `Basic ${btoa('admin:73@TuGraph')}` },
       body: JSON.stringify({ statement }),
@@ -67,7 +68,7 @@ export class Servers {
     return answer.text();
   }
 
-  launch(id: number) {
+  launch(id: number, own: object = {}) {
     const folder = path.join(this.folder, String(id));
     fs.mkdirSync(folder, { recursive: true });
     const peers = this.ids(Math.max(this.count, id)).map((peer) => ({
@@ -87,6 +88,7 @@ export class Servers {
       bolt_raft_node_id: id,
       bolt_raft_init_peers: this.count > 1 ? peers : [],
       ...this.settings,
+      ...own,
     };
     fs.writeFileSync(file, JSON.stringify(config));
     this.processes[id] = spawn(program, ['-c', file, '-d', 'run'], { stdio: 'ignore' });

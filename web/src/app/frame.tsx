@@ -8,6 +8,7 @@ import { Banner } from '../database/banner';
 import { ChooserButton } from '../database/chooser';
 import { HistoryPage } from '../history/page';
 import { DropZone } from '../import/open';
+import { PerformancePage } from '../performance/page';
 import { QueryPage } from '../query/page';
 import { SchemaPage } from '../schema/page';
 import { Icon } from '../ui/icons';
@@ -17,7 +18,7 @@ import { number } from '../ui/text';
 import { openPalette } from './palette';
 import { openPassword } from './password';
 import { pages, route, type Page } from './routes';
-import { authDisabled, session, signOut } from './session';
+import { authDisabled, hasPassword, session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
 import { switchTheme } from './theme';
 
@@ -25,10 +26,18 @@ const titles: Record<Page, string> = {
   query: 'Query',
   schema: 'Schema',
   history: 'History',
+  performance: 'Performance',
   access: 'Access',
   cluster: 'Cluster',
 };
-const bodies = { query: QueryPage, schema: SchemaPage, history: HistoryPage, access: AccessPage, cluster: ClusterPage };
+const bodies = {
+  query: QueryPage,
+  schema: SchemaPage,
+  history: HistoryPage,
+  performance: PerformancePage,
+  access: AccessPage,
+  cluster: ClusterPage,
+};
 
 const Navigation = () => {
   const tone = lost.value ? 'bad' : cluster.value ? shortVerdict(cluster.value).tone : 'ok';
@@ -53,7 +62,7 @@ const openAccount = (event: Event) => {
   const shortcuts = { text: 'Keyboard shortcuts', note: '?', run: openShortcuts };
   if (authDisabled.value) return openMenu(event, [shortcuts]);
   openMenu(event, [
-    { text: 'Change password…', run: openPassword },
+    hasPassword() && { text: 'Change password…', run: openPassword },
     shortcuts,
     '-',
     { text: 'Sign out', run: signOut },

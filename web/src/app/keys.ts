@@ -10,7 +10,14 @@ import { session } from './session';
 import { openShortcuts, singleKeys } from './shortcuts';
 import { switchTheme } from './theme';
 
-const pagesByKey: Record<string, Page> = { q: 'query', s: 'schema', h: 'history', a: 'access', c: 'cluster' };
+const pagesByKey: Record<string, Page> = {
+  q: 'query',
+  s: 'schema',
+  h: 'history',
+  p: 'performance',
+  a: 'access',
+  c: 'cluster',
+};
 const views: View[] = ['graph', 'table', 'json', 'plan'];
 const chord = 900; // ms in which the second key has to follow G
 let leading = 0;

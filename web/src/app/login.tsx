@@ -1,7 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
-import { discover } from '../bolt/discovery';
+import { discover, type Provider } from '../bolt/discovery';
 import { readFailure } from '../bolt/errors';
 import { Mark } from '../cluster/sign';
+import { Button } from '../ui/controls';
+import { endedBefore, tokenEnded } from './expiry';
+import { backFromProvider, goToProvider } from './oidc';
 import { NewPassword } from './password';
 import { authDisabled, signIn } from './session';
 
@@ -38,6 +41,22 @@ const reasonOf = (error: unknown, address: string): string => {
   return failure.message;
 };
 
+// Gives the reason if it fails.
+const finishSingleSignOn = async (): Promise<string | undefined> => {
+  let address = '';
+  try {
+    const login = await backFromProvider(() => (tokenEnded.value = true));
+    address = login?.address ?? '';
+    if (login) await signIn(login);
+  } catch (error) {
+    tokenEnded.value = false;
+    const { code, message } = readFailure(error);
+    return /\.Security\./.test(code)
+      ? `Graft does not accept the provider’s token. ${message}`
+      : reasonOf(error, address);
+  }
+};
+
 export const LoginPage = () => {
   const [address, setAddress] = useState('');
   const [problem, setProblem] = useState('');
@@ -45,6 +64,8 @@ export const LoginPage = () => {
   const [expired, setExpired] = useState(false);
   useEffect(() => document.querySelector<HTMLInputElement>('[name=next]')?.focus(), [expired]);
   const [shown, setShown] = useState(false);
+  const [providers, setProviders] = useState<Provider[]>([]);
+  const [notice, setNotice] = useState(endedBefore ? 'Your sign-in has expired. Sign in again to go on.' : '');
   useEffect(() => {
     void discover().then(async (found) => {
       authDisabled.value = found.authDisabled;
@@ -52,6 +73,9 @@ export const LoginPage = () => {
         await signIn({ address: found.address, user: 'admin', password: '' }).catch((error) =>
           setProblem(reasonOf(error, found.address)),
         );
+      const refusal = await finishSingleSignOn();
+      if (refusal) setNotice(refusal);
+      setProviders(found.providers);
       setAddress(found.address);
       setShown(true);
     });
@@ -74,6 +98,10 @@ export const LoginPage = () => {
       (form.elements.namedItem('password') as HTMLInputElement).select();
     }
   };
+  const leaveFor = (provider: Provider) => {
+    setNotice('');
+    goToProvider(provider, address).catch((error) => setNotice(readFailure(error).message));
+  };
   if (!shown) return null;
   return (
     <main class="login" id="main">
@@ -81,6 +109,17 @@ export const LoginPage = () => {
         <Mark />
         <form onSubmit={submit}>
           <h1>Sign in to Graft</h1>
+          {notice && (
+            <p class="form-error" role="alert">
+              {notice}
+            </p>
+          )}
+          {providers.map((provider) => (
+            <Button key={provider.id} class="primary wide" onClick={() => leaveFor(provider)}>
+              Continue with {provider.name}
+            </Button>
+          ))}
+          {providers.length > 0 && <p class="or">or as a user of the database</p>}
           <label class="field">
             User
             <input
@@ -110,7 +149,7 @@ export const LoginPage = () => {
           <p class="form-error" id="problem" role="alert" hidden={!problem}>
             {problem}
           </p>
-          <button type="submit" class="btn primary wide" disabled={busy || !address}>
+          <button type="submit" class={`btn wide ${providers.length ? '' : 'primary'}`} disabled={busy || !address}>
             {busy ? 'Signing in' : expired ? 'Change it and sign in' : 'Sign in'}
           </button>
           <details>

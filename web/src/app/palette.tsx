@@ -13,7 +13,7 @@ import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { Picker } from '../ui/picker';
 import { openPassword } from './password';
 import { go } from './routes';
-import { authDisabled, session, signOut } from './session';
+import { authDisabled, hasPassword, session, signOut } from './session';
 import { openShortcuts } from './shortcuts';
 import { switchTheme } from './theme';
 
@@ -43,6 +43,7 @@ const commands = (): Command[] => [
   { group: 'Go to', text: 'Query', keys: 'G Q', run: () => go('query') },
   { group: 'Go to', text: 'Schema', keys: 'G S', run: () => go('schema') },
   { group: 'Go to', text: 'History: undo a commit', keys: 'G H', run: () => go('history') },
+  { group: 'Go to', text: 'Performance: slow statements, index advice', keys: 'G P', run: () => go('performance') },
   { group: 'Go to', text: 'Access: users and roles', keys: 'G A', run: () => go('access') },
   { group: 'Go to', text: 'Cluster', keys: 'G C', run: () => go('cluster') },
   { group: 'Go to', text: 'Another database…', keys: 'D', run: openChooser },
@@ -67,12 +68,8 @@ const commands = (): Command[] => [
   ...clusterCommands(),
   { group: 'View', text: 'Switch between light and dark', keys: 'T', run: switchTheme },
   { group: 'View', text: 'Keyboard shortcuts', keys: '?', run: openShortcuts },
-  ...(authDisabled.value
-    ? []
-    : [
-        { group: 'View', text: 'Change the password…', run: openPassword },
-        { group: 'View', text: 'Sign out', run: signOut },
-      ]),
+  ...(hasPassword() ? [{ group: 'View', text: 'Change the password…', run: openPassword }] : []),
+  ...(authDisabled.value ? [] : [{ group: 'View', text: 'Sign out', run: signOut }]),
 ];
 
 const Palette = () => {

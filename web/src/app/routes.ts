@@ -1,7 +1,7 @@
 // Addresses are #/query, #/schema and so on; #/query?text=... opens a statement without running it.
 import { effect, signal } from '@preact/signals';
 
-export const pages = ['query', 'schema', 'history', 'access', 'cluster'] as const;
+export const pages = ['query', 'schema', 'history', 'performance', 'access', 'cluster'] as const;
 export type Page = (typeof pages)[number];
 
 const parse = (hash: string) => {

@@ -20,9 +20,11 @@ const firstPassword = '73@TuGraph';
 // newPassword: replaces one that has expired.
 export const signIn = async (login: Login, newPassword?: string) => {
   const connections = new Connections(login);
+  const password = 'password' in login ? login.password : '';
   try {
-    if (newPassword) await connections.changePassword(login.password, newPassword);
+    if (newPassword) await connections.changePassword(password, newPassword);
     await connections.ask(system, 'CALL db.ping()');
+    if (connections.byToken) await connections.learnUser();
     await openFirstDatabase(connections);
   } catch (error) {
     void connections.close();
@@ -34,12 +36,14 @@ export const signIn = async (login: Login, newPassword?: string) => {
   );
   session.value = {
     connections,
-    user: login.user,
+    user: connections.user,
     admin,
-    usesFirstPassword: (newPassword ?? login.password) === firstPassword,
+    usesFirstPassword: (newPassword ?? password) === firstPassword,
   };
   void readCallables(connections).catch(() => {});
 };
+
+export const hasPassword = () => !authDisabled.value && !session.value?.connections.byToken;
 
 // Reloads the page, so that the next user sees none of this user's results.
 export const signOut = () => location.reload();

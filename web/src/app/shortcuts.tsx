@@ -13,6 +13,7 @@ const keymap: [string, [string, string][]][] = [
       ['G Q', 'Query'],
       ['G S', 'Schema'],
       ['G H', 'History'],
+      ['G P', 'Performance'],
       ['G A', 'Access'],
       ['G C', 'Cluster'],
       ['D', 'Databases'],

@@ -15,3 +15,22 @@ export const store = (key: string, value: unknown) => {
     // Full, or a private window: the page works without.
   }
 };
+
+// For the next page that this tab loads, which takes it once. Never a token.
+export const putAside = (key: string, value: unknown) => {
+  try {
+    sessionStorage.setItem(`graft.${key}`, JSON.stringify(value));
+  } catch {
+    // As above.
+  }
+};
+
+export const takeBack = <T>(key: string): T | null => {
+  try {
+    const text = sessionStorage.getItem(`graft.${key}`);
+    sessionStorage.removeItem(`graft.${key}`);
+    return JSON.parse(text ?? 'null') as T | null;
+  } catch {
+    return null;
+  }
+};

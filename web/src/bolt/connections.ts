@@ -1,13 +1,19 @@
 // The connections of one signed-in user: a driver for each member that the page has to talk to. Passwords live here
 // only.
-import neo4j, { type Driver, type Record as Row, type ResultSummary, type Session } from 'neo4j-driver-lite';
+import neo4j, {
+  type AuthTokenManager,
+  type Driver,
+  type Record as Row,
+  type ResultSummary,
+  type Session,
+} from 'neo4j-driver-lite';
 import { leaderIn, MovedError } from './errors';
 
-export interface Login {
-  address: string;
-  user: string;
-  password: string;
+export interface TokenSource {
+  current: () => Promise<string>;
+  expired: (token: string) => void; // a member says so
 }
+export type Login = { address: string } & ({ user: string; password: string } | { tokens: TokenSource });
 export type Mode = 'READ' | 'WRITE';
 export type Parameters = Record<string, unknown>;
 
@@ -34,10 +40,20 @@ export interface Statement {
 // Holds no graph, and answers every user about users, databases and the cluster, whatever state other databases are in.
 export const system = 'system';
 
+// The driver asks before each use of a connection, and logs in again if the token is a new one.
+const bearerOf = (tokens: TokenSource): AuthTokenManager => ({
+  getToken: async () => neo4j.auth.bearer(await tokens.current()),
+  handleSecurityException: ({ credentials }, code) => {
+    if (code.endsWith('TokenExpired')) tokens.expired(credentials);
+    return false;
+  },
+});
+
 export class Connections {
   private drivers = new Map<string, Driver>();
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
+  private tokenUser = '';
 
   constructor(login: Login) {
     this.login = login;
@@ -47,14 +63,21 @@ export class Connections {
     return this.login.address;
   }
   get user(): string {
-    return this.login.user;
+    return 'user' in this.login ? this.login.user : this.tokenUser;
+  }
+  get byToken(): boolean {
+    return 'tokens' in this.login;
+  }
+  // The server makes the user's name of the token's claims.
+  async learnUser() {
+    this.tokenUser = String((await this.ask(system, 'SHOW CURRENT USER YIELD user'))[0].user);
   }
   moveTo(address: string) {
     this.login = { ...this.login, address };
   }
   async changePassword(current: string, next: string) {
     await this.write(system, 'CALL dbms.security.changePassword($current, $next)', { current, next });
-    this.login = { ...this.login, password: next };
+    this.login = { address: this.home, user: this.user, password: next };
     await this.close();
     // A follower may not have applied it yet; it delays each refusal.
     const ping = () => this.ask(system, 'CALL db.ping()');
@@ -64,7 +87,9 @@ export class Connections {
   private driver(address: string): Driver {
     let driver = this.drivers.get(address);
     if (!driver) {
-      driver = neo4j.driver(`bolt://${address}`, neo4j.auth.basic(this.login.user, this.login.password), {
+      const { login } = this;
+      const auth = 'tokens' in login ? bearerOf(login.tokens) : neo4j.auth.basic(login.user, login.password);
+      driver = neo4j.driver(`bolt://${address}`, auth, {
         userAgent: 'graft-browser/0.1',
         useBigInt: true,
         fetchSize: 10_000, // rows per request: a million rows take a hundred requests

@@ -74,6 +74,7 @@ const titles: [RegExp, string][] = [
   [/ParameterMissing/, 'A parameter has no value'],
   [/Forbidden/, 'This needs more rights'],
   [/Unauthorized|AuthenticationRateLimit/, 'Sign-in was refused'],
+  [/TokenExpired/, 'The sign-in has expired'],
   [/Terminated/, 'The statement was ended'],
   [/TimedOut/, 'The time was up'],
   [/MemoryError|OutOfMemory/, 'The statement needs more memory than it may have'],

@@ -39,8 +39,9 @@ effect(() => {
         refusals = 0;
         if (!ended) take(now);
       } catch (error) {
-        if (!ended) lost.value = true;
-        if (/Unauthorized|CredentialsExpired/.test(readFailure(error).code) && ++refusals === mostRefusals) signOut();
+        const { code } = readFailure(error);
+        if (!ended && !/TokenExpired/.test(code)) lost.value = true;
+        if (/Unauthorized|CredentialsExpired/.test(code) && ++refusals === mostRefusals) signOut();
       }
     }
     if (!ended) timer = window.setTimeout(look, interval);

@@ -49,6 +49,17 @@ const Row = ({ step, total }: { step: Step; total: number }) => (
   </li>
 );
 
+export const Steps = ({ steps }: { steps: Step[] }) => {
+  const total = steps.reduce((sum, step) => sum + (step.ms ?? 0), 0) || 1;
+  return (
+    <ol>
+      {steps.map((step, i) => (
+        <Row key={i} step={step} total={total} />
+      ))}
+    </ol>
+  );
+};
+
 const bare = (text: string) => text.replace(/^\s*(EXPLAIN|PROFILE)\s+/i, '');
 
 export const Plan = ({ result }: { result: Result }) => {
@@ -76,7 +87,6 @@ export const Plan = ({ result }: { result: Result }) => {
     );
   const steps = stepsOf(plan);
   const measured = steps.some((step) => step.ms !== undefined);
-  const total = steps.reduce((sum, step) => sum + (step.ms ?? 0), 0) || 1;
   return (
     <div class="plan scroll" tabIndex={0} role="region" aria-label="Plan">
       <div class="plan-head">
@@ -91,11 +101,7 @@ export const Plan = ({ result }: { result: Result }) => {
           </Button>
         )}
       </div>
-      <ol>
-        {steps.map((step, i) => (
-          <Row key={i} step={step} total={total} />
-        ))}
-      </ol>
+      <Steps steps={steps} />
     </div>
   );
 };
