@@ -3,10 +3,22 @@
 //
 // The client `tests` gets access tokens by its credentials. Further fields of that request choose what a provider's
 // administrator would: `claims` (JSON), `seconds` of validity, and the `alg` and `kid` of the signature.
+//
+// With `page`, the address of Graft's page, there are two public clients for it, at which Ann of the group `admins`
+// signs in by a link: `page`, and `brief-page`, whose tokens last 4 s and come with refresh tokens.
 import { readFileSync } from 'node:fs';
 import { Provider } from 'oidc-provider';
 
-const { port, keys } = JSON.parse(readFileSync(process.argv[2], 'utf8'));
+const { port, keys, page } = JSON.parse(readFileSync(process.argv[2], 'utf8'));
+
+const pageClients = (page ? ['page', 'brief-page'] : []).map((id) => ({
+  client_id: id,
+  token_endpoint_auth_method: 'none',
+  grant_types: ['authorization_code', 'refresh_token'],
+  redirect_uris: [page],
+}));
+const isBrief = (client) => client.clientId === 'brief-page';
+const pageSeconds = (_context, _token, client) => (isBrief(client) ? 4 : 600);
 
 const provider = new Provider(`http://127.0.0.1:${port}`, {
   jwks: { keys },
@@ -18,13 +30,19 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
       redirect_uris: [],
       response_types: [],
     },
+    ...pageClients,
   ],
+  claims: { openid: ['sub', 'groups'] },
+  findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, groups: ['admins'] }) }),
+  issueRefreshToken: (_, client) => isBrief(client),
+  clientBasedCORS: (_, origin) => `${origin}/` === page,
   features: {
     devInteractions: { enabled: false },
     clientCredentials: { enabled: true },
     resourceIndicators: {
       defaultResource: () => 'urn:graft',
-      getResourceServerInfo: ({ oidc: { body } }) => ({
+      useGrantedResource: () => true,
+      getResourceServerInfo: ({ oidc: { body = {} } }) => ({
         scope: '',
         audience: 'graft',
         accessTokenFormat: 'jwt',
@@ -32,15 +50,37 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
       }),
     },
   },
-  ttl: { ClientCredentials: (context) => Number(context.oidc.body.seconds) },
+  ttl: {
+    ClientCredentials: (context) => Number(context.oidc.body.seconds),
+    AccessToken: pageSeconds,
+    IdToken: pageSeconds,
+  },
   formats: {
-    customizers: { jwt: (context, _, jwt) => Object.assign(jwt.payload, JSON.parse(context.oidc.body.claims)) },
+    customizers: {
+      jwt: (context, _, jwt) =>
+        Object.assign(jwt.payload, JSON.parse(context.oidc.body.claims ?? '{"groups": ["admins"]}')),
+    },
   },
 });
 
 provider.use((context, next) => {
   console.log(context.path);
   return next();
+});
+provider.use(async (context, next) => {
+  if (!context.path.startsWith('/interaction/')) return next();
+  const { params } = await provider.interactionDetails(context.req, context.res);
+  if (!context.query.answer) {
+    context.body = '<a href="?answer=yes">I am Ann</a> <a href="?answer=no">Cancel</a>';
+    return;
+  }
+  const grant = new provider.Grant({ accountId: 'ann', clientId: params.client_id });
+  grant.addOIDCScope('openid');
+  const result =
+    context.query.answer === 'yes'
+      ? { login: { accountId: 'ann' }, consent: { grantId: await grant.save() } }
+      : { error: 'access_denied', error_description: 'Ann has cancelled.' };
+  context.redirect(await provider.interactionResult(context.req, context.res, result));
 });
 provider.on('server_error', (_, error) => console.error(error));
 provider.listen(port, '127.0.0.1');
