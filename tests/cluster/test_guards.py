@@ -144,6 +144,8 @@ def test_nothing_passes_a_guard(tmp_path, name):
             *guard.commands,
         ]:
             server.write(text)
+        if "@" in guard.database:  # an administrator may see today's statements, with the index's name
+            server.write("CALL db.stats.clear('QUERIES')")
         before, changes, answered = graph_sums(server), {}, 0
         with Bolt(server.address, (5, 8), ("ann", PASSWORD)) as bolt:
             both = [(text, explicit) for explicit in (False, True) for text in statements(server, guard)]

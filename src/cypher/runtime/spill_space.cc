@@ -38,7 +38,9 @@ uint64_t SpillSpace::take(const std::string& database, uint64_t bytes) {
 void SpillSpace::give_back(const std::string& database, uint64_t bytes) {
   used_.fetch_sub(bytes, std::memory_order_relaxed);
   const MutexLock lock(mutex_);
-  if ((used_by_[database] -= bytes) == 0) used_by_.erase(database);
+  uint64_t& used = used_by_[database];
+  used -= bytes;
+  if (used == 0) used_by_.erase(database);
 }
 
 bool SpillSpace::disk_has_room(uint64_t bytes, bool may_use_reserve) const {
