@@ -27,6 +27,11 @@ class File {
   // A read-only view of [0, reserve) at an address that does not move; bytes past the file's size must not be touched.
   // write_at is visible at once. Valid until the File is destroyed.
   virtual Result<const char*> map(uint64_t reserve) = 0;
+  // Memory for n bytes that the system may move to this range of the file, whose disk space is taken now. The file's
+  // content is undefined. Offset and n are multiples of 64 KiB. A file that is no real one gives plain memory.
+  virtual Result<std::shared_ptr<char>> map_scratch(uint64_t /*offset*/, uint64_t n) {
+    return std::shared_ptr<char>(new char[n], std::default_delete<char[]>());
+  }
   // Returns the range's disk space to the file system, where that can punch holes. Its content is undefined afterwards.
   virtual Status discard(uint64_t /*offset*/, uint64_t /*n*/) { return {}; }
   virtual uint64_t disk_bytes() { return 0; }  // the size of its file system; 0: unknown

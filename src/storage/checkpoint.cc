@@ -24,6 +24,7 @@ VersionCheckpoint::VersionCheckpoint(PageFile& file, PageHeap& heap, VersionSet&
       busy_(busy),
       version_(std::move(version)),
       others_(content.others),
+      families_(content.families.get()),
       checkpointed_(checkpointed),
       meta_(std::move(meta)) {
   changed_[0] = {};
@@ -55,7 +56,7 @@ Result<bool> VersionCheckpoint::run(uint64_t max_bytes) {
     GRAFT_TRY_ASSIGN(bool rebuilt, file_.rebuild_step(kRebuildNodesPerStep));
     if (!rebuilt) return false;
   }
-  bool walked = walk(max_bytes);
+  GRAFT_TRY_ASSIGN(const bool walked, walk(max_bytes));
   GRAFT_TRY(flush());
   GRAFT_TRY(file_.health());  // a page found damaged on the way must not be left out silently
   if (!walked) {
@@ -64,7 +65,7 @@ Result<bool> VersionCheckpoint::run(uint64_t max_bytes) {
   }
   for (auto& entry : changed_) entry.second.clear();  // a commit that found the disk full is tried again
   for (size_t i = 0; i < tables_.size(); ++i) changed_[root_of_[i]].push_back(tables_[i]);
-  GRAFT_TRY(file_.commit(changed_, version_.number(), meta_));
+  GRAFT_TRY(file_.commit(changed_, families_, version_.number(), meta_));
   checkpointed_ = others_;
   done_ = true;
   return true;
@@ -92,16 +93,23 @@ uint64_t VersionCheckpoint::enqueue_node(const Frame& f) {
   return pending_.back().slot;
 }
 
-bool VersionCheckpoint::walk(uint64_t max_bytes) {
+bool VersionCheckpoint::begins_related_root() const {
+  return families_ != nullptr && table_ != 0 && root_of_[table_] != root_of_[table_ - 1] &&
+         families_->floor_of(root_of_[table_]) != 0;
+}
+
+Result<bool> VersionCheckpoint::walk(uint64_t max_bytes) {
+  const uint64_t written_before = bytes_written_;
   auto open = [&](uint64_t slot, uint32_t depth, PageNo first) {
     path_.emplace_back();
     path_.back().node = PageHeader::of(slot);
     path_.back().depth = depth;
     path_.back().first = first;
   };
-  while (pending_bytes_ < max_bytes) {
+  while (bytes_written_ - written_before + pending_bytes_ < max_bytes) {
     if (path_.empty()) {
       if (table_ == tables_.size()) return true;
+      if (begins_related_root()) GRAFT_TRY(flush());  // or a page that it shares would get a second extent
       TableRoot& t = tables_[table_];
       uint64_t clean = clean_slot(t.slot);
       if (t.slot == 0 || clean != 0) t.slot = clean;

@@ -43,7 +43,8 @@ class VersionCheckpoint final : public Checkpoint {
 
   Result<bool> run(uint64_t max_bytes);
   // True when all of the version's pages have file slots.
-  bool walk(uint64_t max_bytes);
+  Result<bool> walk(uint64_t max_bytes);
+  bool begins_related_root() const;
   // The file slot for a slot that needs no writing; 0 if it does.
   static uint64_t clean_slot(uint64_t slot);
   uint64_t enqueue_page(uint64_t slot, PageNo no);
@@ -56,7 +57,8 @@ class VersionCheckpoint final : public Checkpoint {
   VersionSet& versions_;
   std::atomic<bool>& busy_;
   VersionRef version_;
-  const RootMap& others_;  // of version_
+  const RootMap& others_;           // of version_
+  const Families* const families_;  // the same; may be null
   RootMap& checkpointed_;
   RootTables changed_;           // filled at the end
   TableList tables_;             // of the changed roots; turned into the tables on disk, one by one

@@ -1,6 +1,7 @@
 #include "storage/compaction.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -28,38 +29,37 @@ Result<Store::Compacted> Compaction::step(const Version& version) {
 
 void Compaction::search(const Version& version) {
   work_bytes_ = 0;
-  const RootNo from = cursor_.value_or(Place{}).root;
-  bool at_end = from != 0 || search_root(0, version.root);
+  const RootNo from = cursor_.value_or(Found{}).root;
+  bool at_end = from != 0 || search_root(version, 0);
   if (at_end)
-    version.others.for_each(from, [&](RootNo number, const Root& root) { return at_end = search_root(number, root); });
+    version.others.for_each(from, [&](RootNo number, const Root&) { return at_end = search_root(version, number); });
   if (at_end) cursor_.reset();
 }
 
-bool Compaction::search_root(RootNo number, const Root& root) {
-  return std::ranges::all_of(root.list(), [&](const TableRoot& t) {
-    return search_tree(t.slot, {.root = number, .table = t.id, .level = t.depth});
+bool Compaction::search_root(const Version& version, RootNo number) {
+  return std::ranges::all_of(version.root_of(number).list(), [&](const TableRoot& t) {
+    return search_tree(version, number, t.slot, {t.id, 0, t.depth});
   });
 }
 
-bool Compaction::search_tree(uint64_t slot, const Place& place) {
+bool Compaction::search_tree(const Version& version, RootNo root, uint64_t slot, const Place& place) {
   if (slot == 0) return true;
-  const PageNo last = place.first + ((PageNo{1} << (place.level * kFanoutBits)) - 1);
-  if (cursor_ && std::tie(place.root, place.table, last) < std::tie(cursor_->root, cursor_->table, cursor_->first))
+  if (cursor_ && std::tuple(root, place.table, last_page_of(place)) <
+                     std::tuple(cursor_->root, cursor_->place.table, cursor_->place.first))
     return true;
   if (work_bytes_ >= kSliceBytes) {
-    cursor_ = place;
+    cursor_ = {root, place};
     return false;
   }
-  work_bytes_ += kBytesOfALook;
+  const uint64_t relatives = version.family_of(root).size();
+  work_bytes_ += kBytesOfALook + relatives;
+  if (other_holder(file_, version, root, place, slot, root)) return true;  // it has been searched there
   if (must_move(slot)) {
-    work_bytes_ += file_.view(slot).size() + kNodeBytes;
-    found_.push_back(place);
+    work_bytes_ += file_.view(slot).size() + kNodeBytes + relatives * relatives * kBytesOfALook / 16;
+    found_.push_back({root, place});
   }
   for (uint64_t i = 0; place.level != 0 && i < stored_slots(slot); ++i) {
-    const uint32_t level = place.level - 1;
-    if (!search_tree(file_.child(slot, i),
-                     {place.root, place.table, place.first + (i << (level * kFanoutBits)), level}))
-      return false;
+    if (!search_tree(version, root, file_.child(slot, i), child_of(place, i))) return false;
   }
   return true;
 }
@@ -69,15 +69,39 @@ bool Compaction::must_move(uint64_t slot) const {
   return extent != 0 && file_.is_vacated(extent);
 }
 
+// Takes the moved page from a lower-numbered root that had it too, with as much around it as the two have shared.
+bool Compaction::follow_relative(Fork& fork, const Place& place) {
+  const Version& before = *fork.base_.version_;
+  const Root& root = before.root_of(fork.root());
+  for (uint32_t level = root.find(place.table)->depth + 1; level-- > place.level;) {
+    const Place range = above(place, level);
+    const uint64_t slot = slot_at(*fork.file_, root, range);
+    if (const auto holder = other_holder(*fork.file_, before, fork.root(), range, slot, fork.root())) {
+      fork.link(*holder, range);
+      return true;
+    }
+  }
+  return false;
+}
+
 // The head may differ from the version that was searched, so each place is looked up again.
 bool Compaction::move(Fork& fork) {
+  std::map<RootNo, std::vector<Place>> places;
+  for (const Found& found : std::exchange(found_, {})) {
+    const auto family = fork.version_->family_of(found.root);
+    if (family.empty()) places[found.root].push_back(found.place);
+    for (const Families::Member& member : family) places[member.root].push_back(found.place);
+  }
   bool moved = false;
-  for (const Place& place : std::exchange(found_, {})) {
-    if (!must_move(fork.slot_of(fork.version_->root_of(place.root), place.table, place.first, place.level))) continue;
-    fork.select(place.root);
-    if (place.level == 0) fork.edit(place.table, place.first);
-    else fork.own_node(fork.slot_for_write(place.table, place.first, place.level));
-    moved = true;
+  for (const auto& [root, own] : places) {
+    for (const Place& place : own) {
+      if (!must_move(slot_at(file_, fork.version_->root_of(root), place))) continue;
+      moved = true;
+      fork.select(root);
+      if (follow_relative(fork, place)) continue;
+      if (place.level == 0) fork.edit(place.table, place.first);
+      else fork.own_node(fork.slot_for_write(place.table, place.first, place.level), place);
+    }
   }
   return moved;
 }

@@ -6,7 +6,7 @@
 //   2. Segments that are mostly free are chosen to be vacated (ExtentAllocator).
 //   3. The page maps are searched for the extents in these. A version without a logical change copies their pages to
 //      memory, like any writer. So the next checkpoint writes them elsewhere, and the old extents are freed by the
-//      usual rules (F1, V7).
+//      usual rules (F1, V7). Roots that shared a page share its copy.
 
 #include <optional>
 #include <vector>
@@ -26,21 +26,21 @@ class Compaction {
   bool move(Fork& fork);  // false: the fork is unchanged
 
  private:
-  struct Place {
+  struct Found {
     RootNo root = 0;
-    TableId table = 0;
-    PageNo first = 0;
-    uint32_t level = 0;  // of nodes below it; 0: a page
+    Place place;
   };
+
   void search(const Version& version);
   // These return false when the slice is full; the cursor then says where to go on.
-  bool search_root(RootNo number, const Root& root);
-  bool search_tree(uint64_t slot, const Place& place);
+  bool search_root(const Version& version, RootNo number);
+  bool search_tree(const Version& version, RootNo root, uint64_t slot, const Place& place);
+  static bool follow_relative(Fork& fork, const Place& place);
   bool must_move(uint64_t slot) const;
 
   PageFile& file_;
-  std::optional<Place> cursor_;  // while a search is under way
-  std::vector<Place> found_;
+  std::optional<Found> cursor_;  // while a search is under way
+  std::vector<Found> found_;
   uint64_t work_bytes_ = 0;  // of this slice
 };
 

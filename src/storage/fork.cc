@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstring>
+#include <new>
 
 #include "base/check.h"
+#include "env/scratch_memory.h"
 #include "storage/page_file.h"
 #include "storage/page_file_format.h"
 #include "storage/store.h"
@@ -58,6 +60,7 @@ Fork::Fork(VersionRef base, VersionSet& set, PageHeap& heap)
   version_->number = set_.next_number();
   *root_ = base_.version_->root;
   version_->others = base_.version_->others;
+  version_->families = base_.version_->families;
   bytes_copied_ += root_->chunks() * 16;
   select(base_.root());
 }
@@ -65,13 +68,24 @@ Fork::Fork(VersionRef base, VersionSet& set, PageHeap& heap)
 void Fork::select(RootNo root) {
   selected_ = root;
   root_ = root == 0 ? &version_->root : &version_->others.for_write(root, version_->number);
+  floor_ = version_->families == nullptr ? 0 : version_->families->floor_of(root);
 }
 
 PageReader Fork::reader_of(RootNo root) const { return PageReader(&version_->root_of(root), file_); }
 
 std::unique_ptr<Version> Fork::seal() {
+  GRAFT_CHECK(scratch_ == nullptr);
+  if (!version_->given_up.empty()) version_->families_of_given_up = version_->families;
+  bool relative_gone = false;
   for (const RootNo root : version_->others.differences(base_.version_->others)) {
-    if (version_->root_of(root).empty()) version_->others.erase(root, version_->number);
+    if (!version_->root_of(root).empty()) continue;
+    version_->others.erase(root, version_->number);
+    relative_gone = relative_gone || !version_->family_of(root).empty();
+  }
+  if (relative_gone) {
+    std::vector<Families::Member> left = version_->families->members();
+    std::erase_if(left, [&](const auto& member) { return member.root != 0 && version_->root_of(member.root).empty(); });
+    version_->families = left.empty() ? nullptr : std::make_shared<const Families>(std::move(left));
   }
   return std::move(version_);
 }
@@ -84,36 +98,56 @@ Fork::~Fork() {
 VersionNo Fork::number() const { return version_->number; }
 
 PageHeader* Fork::make(uint64_t length, uint64_t capacity) {
-  PageHeader* page = heap_.allocate(version_->number, length, capacity);
-  page->made_index = static_cast<uint32_t>(version_->made.size());
-  version_->made.push_back(page);
+  PageHeader* page = nullptr;
+  if (scratch_ == nullptr) [[likely]] {
+    page = heap_.allocate(version_->number, length, capacity);
+    page->made_index = static_cast<uint32_t>(version_->made.size());
+    version_->made.push_back(page);
+  } else {  // it goes with the scratch memory, so no list has to grow
+    page =
+        new (scratch_->allocate(sizeof(PageHeader) + capacity)) PageHeader{.born = version_->number,
+                                                                           .used = static_cast<uint32_t>(length),
+                                                                           .capacity = static_cast<uint32_t>(capacity),
+                                                                           .in_scratch = true};
+    page->made_index = static_cast<uint32_t>(frozen_);
+  }
   bytes_made_ += sizeof(PageHeader) + page->capacity;
   return page;
 }
 
 bool Fork::owns(uint64_t slot) const {
-  return slot != 0 && !slot_in_file(slot) && PageHeader::of(slot)->born == version_->number;
+  return slot != 0 && !slot_in_file(slot) && PageHeader::of(slot)->born == version_->number &&
+         PageHeader::of(slot)->made_index >= frozen_;
 }
 
 void Fork::free_own(PageHeader* page) {
+  bytes_made_ -= sizeof(PageHeader) + page->capacity;
+  if (page->in_scratch) return scratch_->free({reinterpret_cast<char*>(page), sizeof(PageHeader) + page->capacity});
   auto& made = version_->made;
   uint32_t i = page->made_index;
   made[i] = made.back();
   made[i]->made_index = i;
   made.pop_back();
-  bytes_made_ -= sizeof(PageHeader) + page->capacity;
   heap_.free(page);
 }
 
-void Fork::retire(uint64_t slot, bool keep_extent) {
+void Fork::retire(uint64_t slot, const Place& place, bool keep_extent) {
   if (slot == 0) return;
   if (owns(slot)) return free_own(PageHeader::of(slot));
+  if (scratch_ != nullptr) return;  // it will never be sealed, so it replaces nothing for others
   VersionNo born = slot_in_file(slot) ? extent_born(*file_, slot) : PageHeader::of(slot)->born;
-  version_->retired.push_back({slot, born, keep_extent});
+  if (floor_ != 0 && born <= floor_) version_->given_up.push_back({selected_, place, slot, born});
+  else version_->retired.push_back({slot, born, keep_extent});
+}
+
+void Fork::retire_tree(uint64_t slot, const Place& place) {
+  if (slot == 0) return;
+  if (floor_ != 0) version_->given_up.push_back({.root = selected_, .place = place, .slot = slot, .with_tree = true});
+  else version_->retired_tables.push_back({slot, place.level});
 }
 
 // The node that *slot names, copied first unless this fork owns it.
-uint64_t* Fork::own_node(uint64_t* slot) {
+uint64_t* Fork::own_node(uint64_t* slot, const Place& place) {
   if (owns(*slot)) return reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes());
   PageHeader* node = make(kNodeBytes, kNodeBytes);
   const char* old = file_->resolve(*slot);
@@ -121,7 +155,7 @@ uint64_t* Fork::own_node(uint64_t* slot) {
   if (old != nullptr) std::memcpy(node->bytes(), old, stored);
   std::memset(node->bytes() + stored, 0, kNodeBytes - stored);
   bytes_copied_ += stored;
-  retire(*slot);
+  retire(*slot, place);
   *slot = heap_slot(node, kNodeBytes);
   return reinterpret_cast<uint64_t*>(node->bytes());
 }
@@ -130,37 +164,24 @@ uint64_t* Fork::own_node(uint64_t* slot) {
 uint64_t* Fork::slot_for_write(TableId id, PageNo no, uint32_t level) {
   GRAFT_CHECK(no <= kMaxPageNo);
   TableRoot& t = root_->for_write(id, version_->number, &bytes_copied_);
-  while (no >> (t.depth * kFanoutBits)) {
+  while (t.depth < level || no >> (t.depth * kFanoutBits)) {
     if (t.slot != 0) {
       uint64_t below = t.slot;
       t.slot = 0;
-      own_node(&t.slot)[0] = below;
+      own_node(&t.slot, {})[0] = below;
     }
     ++t.depth;
   }
   uint64_t* slot = &t.slot;
   for (uint32_t shift = t.depth * kFanoutBits; shift != level * kFanoutBits;) {
-    uint64_t* node = own_node(slot);
+    uint64_t* node = own_node(slot, above({id, no}, shift / kFanoutBits));
     shift -= kFanoutBits;
     slot = &node[(no >> shift) & (kFanout - 1)];
   }
   return slot;
 }
 
-uint64_t Fork::slot_of(const Root& root, TableId id, PageNo no, uint32_t level) const {
-  const TableRoot* t = root.find(id);
-  if (!t || no > kMaxPageNo || level > t->depth) return 0;
-  uint32_t shift = t->depth * kFanoutBits;
-  if (no >> shift) return 0;
-  uint64_t slot = t->slot;
-  while (shift != level * kFanoutBits) {
-    shift -= kFanoutBits;
-    slot = file_->child(slot, (no >> shift) & (kFanout - 1));
-  }
-  return slot;
-}
-
-char* Fork::put_in(uint64_t* slot, size_t n) {
+char* Fork::put_in(uint64_t* slot, const Place& place, size_t n) {
   GRAFT_CHECK(n <= kMaxPageBytes);
   bool own = owns(*slot);
   if (own) {
@@ -173,12 +194,12 @@ char* Fork::put_in(uint64_t* slot, size_t n) {
   }
   // Leave space: a page that grows while its fork is open will grow again.
   PageHeader* page = make(n, own ? std::min(n + n / 8 + 64, kMaxPageBytes) : n);
-  retire(*slot);
+  retire(*slot, place);
   *slot = heap_slot(page, n);
   return page->bytes();
 }
 
-char* Fork::put(TableId table, PageNo no, size_t n) { return put_in(slot_for_write(table, no), n); }
+char* Fork::put(TableId table, PageNo no, size_t n) { return put_in(slot_for_write(table, no), {table, no}, n); }
 
 void Fork::put(TableId table, PageNo no, std::string_view content) {
   uint64_t* slot = slot_for_write(table, no);
@@ -187,7 +208,7 @@ void Fork::put(TableId table, PageNo no, std::string_view content) {
     PageHeader* page = PageHeader::of(*slot);
     if (content.data() >= page->bytes() && content.data() < page->bytes() + page->capacity) content = kept = content;
   }
-  char* to = put_in(slot, content.size());
+  char* to = put_in(slot, {table, no}, content.size());
   if (!content.empty()) std::memcpy(to, content.data(), content.size());
 }
 
@@ -203,12 +224,12 @@ char* Fork::edit(TableId table, PageNo no) {
   if (old.data()) std::memcpy(page->bytes(), old.data(), n);
   else std::memset(page->bytes(), 0, n);
   bytes_copied_ += n;
-  retire(*slot);
+  retire(*slot, {table, no});
   *slot = heap_slot(page, n);
   return page->bytes();
 }
 
-char* Fork::copy_grown(uint64_t* slot, std::string_view old, std::string_view more) {
+char* Fork::copy_grown(uint64_t* slot, const Place& place, std::string_view old, std::string_view more) {
   uint64_t n = old.size() + more.size();
   GRAFT_CHECK(n <= kMaxPageBytes);
   uint64_t capacity = old.empty() ? n : std::min(std::max<uint64_t>(n + n / 2, 256), kMaxPageBytes);
@@ -216,7 +237,7 @@ char* Fork::copy_grown(uint64_t* slot, std::string_view old, std::string_view mo
   if (!old.empty()) std::memcpy(page->bytes(), old.data(), old.size());
   if (!more.empty()) std::memcpy(page->bytes() + old.size(), more.data(), more.size());
   bytes_copied_ += old.size();
-  retire(*slot);
+  retire(*slot, place);
   *slot = heap_slot(page, n);
   return page->bytes() + old.size();
 }
@@ -225,15 +246,16 @@ char* Fork::append(TableId table, PageNo no, std::string_view bytes) {
   uint64_t* slot = slot_for_write(table, no);
   PageView old = file_->view(*slot);
   uint64_t n = old.size() + bytes.size();
-  if (*slot == 0 || slot_in_file(*slot) || n > PageHeader::of(*slot)->capacity) return copy_grown(slot, old, bytes);
+  if (*slot == 0 || slot_in_file(*slot) || n > PageHeader::of(*slot)->capacity)
+    return copy_grown(slot, {table, no}, old, bytes);
   PageHeader* page = PageHeader::of(*slot);
   if (!owns(*slot)) {
-    // Shared with older versions: append only behind the end that our version knows (V6), and only up to lengths that
-    // fit a slot.
+    // Shared with older versions: append only behind the end that our version knows (V6), only up to lengths that
+    // fit a slot, and not if another root may have it (S3).
     uint32_t end = static_cast<uint32_t>(old.size());
-    if (n >= kLongLength ||
+    if (n >= kLongLength || page->born <= floor_ ||
         !page->used.compare_exchange_strong(end, static_cast<uint32_t>(n), std::memory_order_relaxed))
-      return copy_grown(slot, old, bytes);
+      return copy_grown(slot, {table, no}, old, bytes);
     heap_.note_append(page, old.size());
   } else {
     page->used.store(static_cast<uint32_t>(n), std::memory_order_relaxed);
@@ -245,12 +267,12 @@ char* Fork::append(TableId table, PageNo no, std::string_view bytes) {
 }
 
 void Fork::erase(TableId table, PageNo no) {
-  if (slot_of(*root_, table, no) == 0) return;
+  if (no > kMaxPageNo || slot_at(*file_, *root_, {table, no}) == 0) return;
   // Nodes that become empty go too, or a table whose page numbers keep rising would grow for ever. The top one stays.
   const uint32_t depth = root_->find(table)->depth;
   for (uint32_t level = 0;; ++level) {
     uint64_t* slot = slot_for_write(table, no, level);
-    retire(*slot);
+    retire(*slot, above({table, no}, level));
     *slot = 0;
     if (level + 1 >= depth) return;
     uint64_t* node = slot - ((no >> (level * kFanoutBits)) & (kFanout - 1));
@@ -262,7 +284,7 @@ void Fork::erase(TableId table, PageNo no) {
 void Fork::drop_table(TableId table) {
   const TableRoot* t = root_->find(table);
   if (t == nullptr) return;
-  if (t->slot != 0) version_->retired_tables.push_back({t->slot, t->depth});
+  retire_tree(t->slot, {table, 0, t->depth});
   root_->erase(table, version_->number, &bytes_copied_);
 }
 

@@ -78,8 +78,8 @@ Status PageFile::load() {
   for (uint64_t i = 0; i < 2; ++i) {
     Superblock s;
     GRAFT_TRY(file_->read_at(i * kSuperblockBytes, reinterpret_cast<char*>(&s), sizeof(s)));
-    if (s.checksum == superblock_checksum(s) && page_file_format(s) > kPageFileWithRoots)
-      return newer_format(path_, page_file_format(s), kPageFileWithRoots);
+    if (s.checksum == superblock_checksum(s) && page_file_format(s) > kPageFileWithFamilies)
+      return newer_format(path_, page_file_format(s), kPageFileWithFamilies);
     if (!valid(s)) {
       other_damaged |= s.magic[0] != 0 || s.sequence != 0;
     } else if (!found || s.sequence > best.sequence) {
@@ -159,6 +159,11 @@ RootTables PageFile::durable_roots() const {
   for (const auto& [number, root] : durable_.others) roots[number] = root.tables;
   return roots;
 }
+std::vector<Families::Member> PageFile::durable_families() const {
+  std::lock_guard lock(mutex_);
+  return durable_.families;
+}
+
 std::set<RootNo> PageFile::take_written_roots() {
   std::lock_guard lock(mutex_);
   return std::exchange(written_roots_, {});
@@ -277,10 +282,11 @@ Status PageFile::write(uint64_t offset, std::string_view bytes) {
 Status PageFile::write_back() { return file_->write_back(); }
 Status PageFile::sync() { return file_->sync(); }
 
-Status PageFile::commit(const RootTables& changed, VersionNo version, const CheckpointMeta& meta) {
+Status PageFile::commit(const RootTables& changed, const Families* families, VersionNo version,
+                        const CheckpointMeta& meta) {
   StoredRoots stored;
   std::vector<uint64_t> records;
-  Result<Superblock> next = write_roots(changed, version, meta, &stored, &records);
+  Result<Superblock> next = write_roots(changed, families, version, meta, &stored, &records);
   Status written = next.ok() ? sync() : Status(next.error());
   if (written.ok()) written = write(next->sequence % 2 == 1 ? 0 : kSuperblockBytes, superblock_bytes(*next));
   if (!written.ok()) {
@@ -308,7 +314,8 @@ Status PageFile::commit(const RootTables& changed, VersionNo version, const Chec
   return {};
 }
 
-Status PageFile::mark(uint64_t slot) {
+// False: it has been marked for another root of the family.
+Result<bool> PageFile::mark(uint64_t slot, bool may_be_shared) {
   uint64_t offset = slot_address(slot);
   uint64_t n = slot_length_field(slot);
   if (n == kLongLength) {
@@ -316,10 +323,23 @@ Status PageFile::mark(uint64_t slot) {
     n = extent_header(base_ + offset)->length;
   }
   std::lock_guard lock(mutex_);
-  if (offset % kGranuleBytes != sizeof(ExtentHeader) ||
-      !allocator_.mark(offset - sizeof(ExtentHeader), sizeof(ExtentHeader) + n))
-    return damaged(offset, "two pages overlap, or one lies outside the file");
-  return {};
+  if (offset % kGranuleBytes == sizeof(ExtentHeader)) {
+    if (may_be_shared && allocator_.in_use(offset - sizeof(ExtentHeader), sizeof(ExtentHeader) + n)) return false;
+    if (allocator_.mark(offset - sizeof(ExtentHeader), sizeof(ExtentHeader) + n)) return true;
+  }
+  return damaged(offset, "two pages overlap, or one lies outside the file");
+}
+
+// Those of families are marked first, so any overlap with another root's is found.
+void PageFile::list_tables_to_mark() {
+  const Families families(durable_families());
+  for (const bool related : {false, true}) {
+    rebuild_unshared_ = rebuild_tables_.size();
+    for (const auto& [number, tables] : durable_roots()) {
+      if ((families.floor_of(number) != 0) == related)
+        rebuild_tables_.insert(rebuild_tables_.end(), tables.begin(), tables.end());
+    }
+  }
 }
 
 // Marks the extents that the durable checkpoint reaches (F6); reads map nodes, and only the slots of pages.
@@ -334,7 +354,7 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
     }
     if (durable_.superblock.root_slot != 0) GRAFT_TRY(mark(durable_.superblock.root_slot));
     for (const auto& [number, root] : durable_.others) GRAFT_TRY(mark(root.slot));
-    rebuild_tables_ = durable_tables();
+    list_tables_to_mark();
   }
   for (size_t nodes = 0; nodes < max_nodes;) {
     if (rebuild_path_.empty()) {
@@ -347,8 +367,8 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
       const TableRoot t = rebuild_tables_.back();
       rebuild_tables_.pop_back();
       if (t.slot == 0) continue;
-      GRAFT_TRY(mark(t.slot));
-      if (t.depth != 0) rebuild_path_.push_back({t.slot, t.depth, 0});
+      GRAFT_TRY_ASSIGN(const bool first, mark(t.slot, rebuild_tables_.size() >= rebuild_unshared_));
+      if (first && t.depth != 0) rebuild_path_.push_back({t.slot, t.depth, 0});
       continue;
     }
     RebuildFrame& f = rebuild_path_.back();
@@ -361,8 +381,8 @@ Result<bool> PageFile::rebuild_step(size_t max_nodes) {
       ++nodes;
       continue;
     }
-    GRAFT_TRY(mark(child));
-    if (f.depth > 1) rebuild_path_.push_back({child, f.depth - 1, 0});
+    GRAFT_TRY_ASSIGN(const bool first, mark(child, rebuild_tables_.size() >= rebuild_unshared_));
+    if (first && f.depth > 1) rebuild_path_.push_back({child, f.depth - 1, 0});
   }
   return false;
 }

@@ -32,6 +32,7 @@
 #include "base/result.h"
 #include "env/file.h"
 #include "storage/extent_allocator.h"
+#include "storage/families.h"
 #include "storage/page_file_format.h"
 #include "storage/page_map.h"
 #include "storage/store.h"
@@ -51,6 +52,7 @@ class PageFile final : public FileMap, public ExtentSink {
   VersionNo durable_version() const;
   CheckpointMeta durable_meta() const;
   RootTables durable_roots() const;
+  std::vector<Families::Member> durable_families() const;  // when it is opened
   // The roots other than 0 that checkpoints have written since the last call.
   std::set<RootNo> take_written_roots();
   const std::string& path() const { return path_; }
@@ -82,7 +84,7 @@ class PageFile final : public FileMap, public ExtentSink {
   Status sync();
   // Root records and superblock; durable when it returns. changed: root 0, and the others that may differ from the
   // durable ones; without tables if they are gone.
-  Status commit(const RootTables& changed, VersionNo version, const CheckpointMeta& meta);
+  Status commit(const RootTables& changed, const Families* families, VersionNo version, const CheckpointMeta& meta);
 
   // For compaction.h. Checkpoint thread, between checkpoints.
   Result<bool> punch_holes();  // a few; true: call again
@@ -114,6 +116,7 @@ class PageFile final : public FileMap, public ExtentSink {
     CheckpointMeta meta;
     TableList tables;  // of root 0
     StoredRoots others;
+    std::vector<Families::Member> families;  // as they were when the file was opened
   };
   struct RebuildFrame {
     uint64_t slot = 0;
@@ -130,8 +133,8 @@ class PageFile final : public FileMap, public ExtentSink {
   TableList durable_tables() const;  // of all roots
   Result<uint64_t> write_record(RootNo root, VersionNo version, std::string_view record,
                                 std::vector<uint64_t>* written);
-  Result<Superblock> write_roots(const RootTables& changed, VersionNo version, const CheckpointMeta& meta,
-                                 StoredRoots* stored, std::vector<uint64_t>* written);
+  Result<Superblock> write_roots(const RootTables& changed, const Families* families, VersionNo version,
+                                 const CheckpointMeta& meta, StoredRoots* stored, std::vector<uint64_t>* written);
   Status check_not_overwritten() const;
   Status check_same(uint64_t slot, uint32_t depth, TableId table, PageNo first) const;
   Error damaged(uint64_t offset, const std::string& what) const;
@@ -140,7 +143,8 @@ class PageFile final : public FileMap, public ExtentSink {
   };
   Range extent_range(uint64_t slot) const;
   void ask_disk_for(uint64_t slot) const;
-  Status mark(uint64_t slot);
+  Result<bool> mark(uint64_t slot, bool may_be_shared = false);
+  void list_tables_to_mark();
   void forget_verified(uint64_t offset);
   uint64_t gain_of(uint64_t file_slot) const;
   void free_after_commit(VersionNo durable, std::vector<uint64_t> slots);
@@ -168,7 +172,8 @@ class PageFile final : public FileMap, public ExtentSink {
   // Checkpoint thread.
   bool rebuilt_ = false;
   bool rebuilding_ = false;
-  TableList rebuild_tables_;  // still to mark
+  TableList rebuild_tables_;     // still to mark
+  size_t rebuild_unshared_ = 0;  // so many at its start are of roots without a family
   std::vector<RebuildFrame> rebuild_path_;
 };
 

@@ -13,8 +13,9 @@ inline constexpr uint64_t kSuperblockBytes = 4096;  // one at 0, one at 4096
 inline constexpr uint64_t kSegmentBytes = 1 << 20;  // segment 0 holds the superblocks only
 inline constexpr uint64_t kGranuleBytes = uint64_t{1} << FileMap::kGranuleShift;
 inline constexpr TableId kRootTable = ~TableId{0};  // ExtentHeader::table of a root record
-// The last character of a superblock's magic: 2 if the file has, or has had, roots other than 0.
-inline constexpr uint64_t kPageFileWithRoots = 2;
+// The last character of a superblock's magic: 2 if the file has, or has had, roots other than 0; 3 if roots have shared
+// extents.
+inline constexpr uint64_t kPageFileWithRoots = 2, kPageFileWithFamilies = 3;
 
 // Directly before an extent's bytes, at a multiple of 256. Little-endian, like everything in the file.
 struct ExtentHeader {

@@ -1,7 +1,10 @@
 // The root records of the page file.
 //
 //   root 0:      tables | the caller's meta | for each other root: number, file slot of its record
+//                | if roots share extents: 0, and for each of them: number, family
 //   the others:  tables
+
+#include <algorithm>
 
 #include "base/codec.h"
 #include "storage/page_file.h"
@@ -17,6 +20,18 @@ std::string encode_tables(const TableList& tables) {
     w.u32(t.id);
     w.u8(static_cast<uint8_t>(t.depth));
     w.u64(t.slot);
+  }
+  return out;
+}
+
+std::string encode_families(const Families* families) {
+  std::string out;
+  if (families == nullptr) return out;
+  ByteWriter w(&out);
+  for (const Families::Member& member : families->members()) {
+    if (families->family_of(member.root).size() == 1) continue;
+    w.u32(member.root);
+    w.u32(member.family);
   }
   return out;
 }
@@ -55,9 +70,10 @@ Status PageFile::load_root(const Superblock& superblock) {
   durable_.meta.extra = in.bytes();
   while (in.ok() && !in.done()) {
     const RootNo number = in.u32();
+    if (number == 0) break;
     durable_.others[number].slot = in.u64();
-    if (number == 0) in.fail();
   }
+  while (in.ok() && !in.done()) durable_.families.push_back({in.u32(), in.u32(), superblock.version});
   if (!in.ok()) return damaged(slot_address(superblock.root_slot), "the root record is malformed");
   for (auto& [number, root] : durable_.others) {
     GRAFT_TRY_ASSIGN(const std::string_view bytes, read_record(root.slot, number));
@@ -84,8 +100,9 @@ Result<uint64_t> PageFile::write_record(RootNo root, VersionNo version, std::str
 
 // Returns the superblock that would make them count. *stored: the roots that differ from the durable ones. Only this
 // thread changes durable_, so it reads that without the mutex.
-Result<Superblock> PageFile::write_roots(const RootTables& changed, VersionNo version, const CheckpointMeta& meta,
-                                         StoredRoots* stored, std::vector<uint64_t>* written) {
+Result<Superblock> PageFile::write_roots(const RootTables& changed, const Families* families, VersionNo version,
+                                         const CheckpointMeta& meta, StoredRoots* stored,
+                                         std::vector<uint64_t>* written) {
   for (const auto& [number, tables] : changed) {
     const auto before = durable_.others.find(number);
     if (number == 0 || (before != durable_.others.end() && before->second.tables == tables)) continue;
@@ -113,7 +130,16 @@ Result<Superblock> PageFile::write_roots(const RootTables& changed, VersionNo ve
   for (const auto& [number, root] : *stored) list(number, root);
 
   Superblock next = durable_.superblock;
-  if (!written->empty()) next.magic[sizeof(next.magic) - 1] = static_cast<char>('0' + kPageFileWithRoots);
+  const auto need_format = [&next](uint64_t format) {
+    char& stored_format = next.magic[sizeof(next.magic) - 1];
+    stored_format = std::max(stored_format, static_cast<char>('0' + format));
+  };
+  if (!written->empty()) need_format(kPageFileWithRoots);
+  if (const std::string related = encode_families(families); !related.empty()) {
+    need_format(kPageFileWithFamilies);
+    out.u32(0);
+    out.raw(related);
+  }
   ++next.sequence;
   next.version = version;
   GRAFT_TRY_ASSIGN(next.root_slot, write_record(0, version, record, written));

@@ -13,6 +13,7 @@ VersionRef PrivateVersion::seal(std::unique_ptr<Fork> fork) {
   std::unique_ptr<Version> version = fork->seal();
   version->retired = {};  // nothing is replaced for anybody else
   version->retired_tables = {};
+  version->given_up = {};
   version->set = &fork->set_;
   version->private_base = std::exchange(fork->base_.version_, nullptr);
   VersionRef sealed(version.release(), fork->file_);

@@ -6,7 +6,9 @@
 
 #include <array>
 #include <cstring>
+#include <utility>
 
+#include "base/check.h"
 #include "storage/store_impl.h"
 
 namespace graft::storage {
@@ -17,23 +19,26 @@ class StoreImpl::Rebase {
 
   void run() {
     Version& version = *fork_.version_;
+    GRAFT_CHECK(version.families == fork_.base_.version_->families);  // it has linked nothing
     version.number = fork_.set_.next_number();
     for (PageHeader* page : version.made) page->born = version.number;
     version.retired.clear();
     for (const RetiredTable& table : version.retired_tables) free_own_tree(table.slot, table.depth);
     version.retired_tables.clear();
+    for (const GivenUp& tree : std::exchange(version.given_up, {})) {
+      if (tree.with_tree) free_own_tree(tree.slot, tree.place.level);
+    }
     take_other_roots();
     const Root& theirs = head_.version_->root_of(fork_.root());
     for (const TableRoot& table : fork_.root_->list()) merge_table(table, theirs.find(table.id));
     for (const TableRoot& table : theirs.list()) {
-      if (fork_.root_->find(table.id) == nullptr && table.slot != 0)
-        version.retired_tables.push_back({table.slot, table.depth});
+      if (fork_.root_->find(table.id) == nullptr) fork_.retire_tree(table.slot, {table.id, 0, table.depth});
     }
     fork_.base_ = std::move(head_);
   }
 
  private:
-  struct Place {  // a slot of the head, and the levels of nodes below it
+  struct Tree {  // a slot of the head, and the levels of nodes below it
     uint64_t slot = 0;
     uint32_t depth = 0;
   };
@@ -49,19 +54,20 @@ class StoreImpl::Rebase {
     Root selected = *fork_.root_;
     version.root = head_.version_->root;
     version.others = head_.version_->others;
+    version.families = head_.version_->families;
     fork_.select(fork_.root());
     *fork_.root_ = std::move(selected);
   }
 
   void merge_table(TableRoot ours, const TableRoot* theirs) {
-    Place place = theirs != nullptr ? Place{theirs->slot, theirs->depth} : Place{0, ours.depth};
+    const Tree tree = theirs != nullptr ? Tree{theirs->slot, theirs->depth} : Tree{0, ours.depth};
     uint64_t slot = ours.slot;
-    for (; ours.depth < place.depth; ++ours.depth) {
+    for (; ours.depth < tree.depth; ++ours.depth) {
       if (slot == 0) continue;
       std::array<uint64_t, kFanout> children{slot};
       slot = make_node(children);
     }
-    slot = merge(slot, ours.depth, place);
+    slot = merge(slot, {ours.id, 0, ours.depth}, tree);
     const TableRoot* now = fork_.root_->find(ours.id);
     if (now->slot == slot && now->depth == ours.depth) return;
     TableRoot& root = fork_.root_->for_write(ours.id, fork_.version_->number, &fork_.bytes_copied_);
@@ -70,47 +76,47 @@ class StoreImpl::Rebase {
   }
 
   // The fork's new slot where it had `ours` and the head has `theirs`, which is at most as deep.
-  uint64_t merge(uint64_t ours, uint32_t depth, Place theirs) {
-    if (depth == theirs.depth && (ours == theirs.slot || (theirs.slot != 0 && extent_of(ours) == theirs.slot)))
+  uint64_t merge(uint64_t ours, const Place& place, Tree theirs) {
+    if (place.level == theirs.depth && (ours == theirs.slot || (theirs.slot != 0 && extent_of(ours) == theirs.slot)))
       return theirs.slot;
     if (ours == 0) {
-      retire_all(theirs);
+      retire_all(theirs.slot, {place.table, place.first, theirs.depth});
       return 0;
     }
-    return depth == 0 ? merge_page(ours, theirs.slot) : merge_node(ours, depth, theirs);
+    return place.level == 0 ? merge_page(ours, place, theirs.slot) : merge_node(ours, place, theirs);
   }
 
-  uint64_t merge_page(uint64_t ours, uint64_t theirs) {
+  uint64_t merge_page(uint64_t ours, const Place& place, uint64_t theirs) {
     if (!fork_.owns(ours)) {
-      // Both may name one buffer, with different lengths: then it belongs to the head's page too.
-      bool one_buffer =
-          theirs != 0 && !slot_in_file(theirs) && !slot_in_file(ours) && PageHeader::of(theirs) == PageHeader::of(ours);
-      if (one_buffer) return ours;
+      // Both may name one buffer, with different lengths: then it belongs to the head's page too. But another root may
+      // have got it since the fork has appended (S3).
+      const bool one_buffer = !slot_in_file(ours) && slot_identity(theirs) == slot_identity(ours);
+      if (one_buffer && PageHeader::of(ours)->born > fork_.floor_) return ours;
       PageView old = fork_.file_->view(ours);
       PageHeader* page = fork_.make(old.size(), old.size());
       if (!old.empty()) std::memcpy(page->bytes(), old.data(), old.size());
       fork_.bytes_copied_ += old.size();
       ours = heap_slot(page, old.size());
     }
-    fork_.retire(theirs);
+    fork_.retire(theirs, place);
     return ours;
   }
 
-  uint64_t merge_node(uint64_t ours, uint32_t depth, Place theirs) {
+  uint64_t merge_node(uint64_t ours, const Place& place, Tree theirs) {
     bool own = fork_.owns(ours);
-    bool level = depth == theirs.depth;
+    bool level = place.level == theirs.depth;
     const FileMap& file = *fork_.file_;
     std::array<uint64_t, kFanout> merged{};
     bool as_theirs = level && file.resolve(theirs.slot) != nullptr;
     for (uint32_t i = 0; i < kFanout; ++i) {
-      Place place{0, depth - 1};
-      if (level) place.slot = file.child(theirs.slot, i);
-      if (!level && i == 0) place = theirs;
-      merged[i] = merge(file.child(ours, i), depth - 1, place);
-      as_theirs = as_theirs && merged[i] == place.slot;
+      Tree below{0, place.level - 1};
+      if (level) below.slot = file.child(theirs.slot, i);
+      if (!level && i == 0) below = theirs;
+      merged[i] = merge(file.child(ours, i), child_of(place, i), below);
+      as_theirs = as_theirs && merged[i] == below.slot;
     }
     if (!own && as_theirs) return theirs.slot;
-    if (level) fork_.retire(theirs.slot);
+    if (level) fork_.retire(theirs.slot, place);
     if (!own) return make_node(merged);
     std::memcpy(PageHeader::of(ours)->bytes(), merged.data(), kNodeBytes);
     return ours;
@@ -130,11 +136,11 @@ class StoreImpl::Rebase {
     fork_.free_own(PageHeader::of(slot));
   }
 
-  void retire_all(Place theirs) {
-    if (theirs.slot == 0) return;
-    for (uint32_t i = 0; theirs.depth != 0 && i < stored_slots(theirs.slot); ++i)
-      retire_all({fork_.file_->child(theirs.slot, i), theirs.depth - 1});
-    fork_.retire(theirs.slot);
+  void retire_all(uint64_t theirs, const Place& place) {
+    if (theirs == 0) return;
+    for (uint32_t i = 0; place.level != 0 && i < stored_slots(theirs); ++i)
+      retire_all(fork_.file_->child(theirs, i), child_of(place, i));
+    fork_.retire(theirs, place);
   }
 
   Fork& fork_;

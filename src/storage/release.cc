@@ -34,24 +34,24 @@ void CleanPageReleaser::find(TableId table, uint64_t slot, uint32_t depth, PageN
   leaves_.push_back({table, first, depth});
 }
 
-void CleanPageReleaser::switch_leaf(const Leaf& leaf) {
-  uint64_t* slot = fork_.slot_for_write(leaf.table, leaf.first, leaf.depth);
+void CleanPageReleaser::switch_leaf(const Place& leaf) {
+  uint64_t* slot = fork_.slot_for_write(leaf.table, leaf.first, leaf.level);
   uint64_t whole = extent_of(*slot);
-  if (leaf.depth == 1) {
+  if (leaf.level == 1) {
     uint64_t* children =
-        whole != 0 ? reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes()) : fork_.own_node(slot);
+        whole != 0 ? reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes()) : fork_.own_node(slot, leaf);
     for (uint32_t i = 0; i < kFanout; ++i) {
       uint64_t extent = extent_of(children[i]);
       if (extent == 0) {
         GRAFT_CHECK(whole == 0 || children[i] == 0 || slot_in_file(children[i]));  // F3
         continue;
       }
-      fork_.retire(children[i], true);
+      fork_.retire(children[i], child_of(leaf, i), true);
       if (whole == 0) children[i] = extent;
     }
   }
   if (whole != 0) {
-    fork_.retire(*slot, true);
+    fork_.retire(*slot, leaf, true);
     *slot = whole;
   }
 }
@@ -62,7 +62,7 @@ void CleanPageReleaser::release_root(size_t max_pages) {
     if (full_) break;
   }
   if (!leaves_.empty()) fork_.select(cursor_.root);
-  for (const Leaf& leaf : leaves_) switch_leaf(leaf);
+  for (const Place& leaf : leaves_) switch_leaf(leaf);
   leaves_.clear();
 }
 

@@ -30,19 +30,14 @@ class CleanPageReleaser {
  private:
   static constexpr size_t kLookFactor = 8;
 
-  struct Leaf {
-    TableId table = 0;
-    PageNo first = 0;
-    uint32_t depth = 0;  // of the target: 0 page, 1 node over pages
-  };
   void release_root(size_t max_pages);
   void find(TableId table, uint64_t slot, uint32_t depth, PageNo first, size_t max_pages);
   static size_t clean_children(const uint64_t* children);
-  void switch_leaf(const Leaf& leaf);
+  void switch_leaf(const Place& leaf);
 
   Fork& fork_;
   ReleaseCursor& cursor_;
-  std::vector<Leaf> leaves_;
+  std::vector<Place> leaves_;  // pages, or nodes over pages
   size_t found_ = 0;
   size_t looked_ = 0;
   bool full_ = false;

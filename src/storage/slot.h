@@ -30,6 +30,8 @@ inline constexpr uint64_t kMaxFileBytes = uint64_t{1} << 47;
 inline uint64_t slot_address(uint64_t slot) { return (slot << 21) >> 17; }
 inline bool slot_in_file(uint64_t slot) { return (slot & kSlotFileBit) != 0; }
 inline uint64_t slot_length_field(uint64_t slot) { return slot >> kSlotLengthShift; }
+// The same for all slots that name one buffer or extent.
+inline uint64_t slot_identity(uint64_t slot) { return slot & ((uint64_t{1} << kSlotLengthShift) - 1); }
 
 // Stored directly before the bytes of a page or map node in memory.
 struct alignas(16) PageHeader {
@@ -39,6 +41,7 @@ struct alignas(16) PageHeader {
   uint32_t capacity = 0;
   uint32_t made_index = 0;     // its place in the `made` list of the fork or unapplied version that made it
   bool short_on_disk = false;  // a node whose extent lacks the empty slots at its end; set before `disk`
+  bool in_scratch = false;     // see Fork::spill_to
 
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
   static PageHeader* of(uint64_t slot) { return reinterpret_cast<PageHeader*>(slot_address(slot)) - 1; }

@@ -2,7 +2,8 @@
 //
 //   chunk:  checksum64 of the rest (8 bytes) | page...      page: table (4) | number (8) | length (4) | bytes
 //
-// A chunk begins in root 0. An empty page of kRootTable switches to the root of its number.
+// A chunk begins in root 0. An empty page of kRootTable switches to the root of its number. A length of
+// kLinkLength is followed by a root (4) and a level (1): the range that begins at this page is as in that root.
 
 #include <algorithm>
 
@@ -13,6 +14,9 @@
 namespace graft::storage {
 
 namespace {
+
+constexpr uint32_t kLinkLength = ~uint32_t{0};
+static_assert(kLinkLength > kMaxPageBytes);
 
 std::string encode_key(RootNo root, TableId table, PageNo no) {
   std::string key;
@@ -50,19 +54,29 @@ Result<std::string> StoreImpl::read_snapshot_chunk(const VersionRef& version, st
   std::optional<RootNo> root = from_table == kRootTable ? std::nullopt : std::optional(from_root);
   for (; root && !full; root = version.root_after(*root)) {
     const RootNo number = *root;
-    const PageReader reader = version.reader_of(number);
-    for (TableId table : reader.tables()) {
+    const VersionRef bound = version.in(number);
+    for (TableId table : bound.reader().tables()) {
       if (table < from_table || full) continue;
-      reader.for_each_page(table, table == from_table ? from : 0, [&](PageNo no, PageView page) {
-        if (chunk.size() > 8 && chunk.size() + page.size() > max_bytes) {
-          *resume_key = encode_key(number, table, no);
-          full = true;
-          return false;
-        }
-        if (std::exchange(written_root, number) != number) add(kRootTable, number, "");
-        add(table, no, page);
+      const auto make_room = [&](PageNo no, size_t bytes) {
+        full = chunk.size() > 8 && chunk.size() + bytes > max_bytes;
+        if (full) *resume_key = encode_key(number, table, no);
+        else if (std::exchange(written_root, number) != number) add(kRootTable, number, "");
+        return !full;
+      };
+      const auto page = [&](PageNo no, PageView bytes) {
+        if (make_room(no, bytes.size())) add(table, no, bytes);
+        return !full;
+      };
+      const auto link = [&](PageNo first, const Link& to) {
+        if (!make_room(first, 0)) return false;
+        w.u32(table);
+        w.u64(first);
+        w.u32(kLinkLength);
+        w.u32(to.source);
+        w.u8(static_cast<uint8_t>(to.level));
         return true;
-      });
+      };
+      bound.for_each_part(table, table == from_table ? from : 0, page, link);
     }
     from_table = 0;
     from = 0;
@@ -83,14 +97,19 @@ Status Store::apply_snapshot_chunk(Fork& fork, std::string_view chunk) {
     return Error{ErrorCode::kCorruption, "snapshot: a chunk's checksum does not match"};
   for (int pass = 0; pass < 2; ++pass) {  // check everything first, then apply
     ByteReader r(chunk.substr(8));
-    while (r.ok() && !r.done()) {
+    for (RootNo root = 0; r.ok() && !r.done();) {
       TableId table = r.u32();
       PageNo no = r.u64();
-      std::string_view bytes = r.raw(r.u32());
-      if (!r.ok() || no > (table == kRootTable ? ~RootNo{0} : kMaxPageNo))
-        return Error{ErrorCode::kCorruption, "snapshot: a chunk is malformed"};
+      const uint32_t length = r.u32();
+      const std::optional<Link> link = length == kLinkLength ? std::optional(Link{r.u32(), r.u8()}) : std::nullopt;
+      std::string_view bytes = r.raw(link ? 0 : length);
+      const bool fits = link ? table != kRootTable && link->source < root && is_valid({table, no, link->level})
+                             : no <= (table == kRootTable ? ~RootNo{0} : kMaxPageNo);
+      if (!r.ok() || !fits) return Error{ErrorCode::kCorruption, "snapshot: a chunk is malformed"};
+      if (table == kRootTable) root = static_cast<RootNo>(no);
       if (pass == 0) continue;
-      if (table == kRootTable) fork.select(static_cast<RootNo>(no));
+      if (table == kRootTable) fork.select(root);
+      else if (link) fork.link(link->source, {table, no, link->level});
       else fork.put(table, no, bytes);
     }
     fork.select(0);

@@ -27,7 +27,9 @@ StoreImpl::StoreImpl(std::unique_ptr<PageFile> file, const StoreOptions& options
   Root first;
   for (const auto& [number, tables] : file_->durable_roots())
     (number == 0 ? first : checkpointed_.for_write(number, 0)) = Root(tables);
-  versions_.start(file_->durable_version(), std::move(first), checkpointed_);
+  std::vector<Families::Member> related = file_->durable_families();
+  versions_.start(file_->durable_version(), std::move(first), checkpointed_,
+                  related.empty() ? nullptr : std::make_shared<const Families>(std::move(related)));
 }
 
 VersionRef StoreImpl::applied() const { return VersionRef(versions_.pin_applied(), file_.get()); }

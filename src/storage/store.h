@@ -10,6 +10,7 @@
 //
 // A version has any number of roots, each with tables of its own (ADR 0021). A VersionRef or Fork is bound to one of
 // them, at first to root 0, and its pages are that root's. A root without tables does not exist, and reads as empty.
+// Roots can share pages (families.h), which readers do not notice.
 
 #include <cstdint>
 #include <functional>
@@ -23,7 +24,12 @@
 #include "env/file.h"
 #include "storage/page_map.h"
 #include "storage/root_map.h"
+#include "storage/slot.h"
 #include "storage/types.h"
+
+namespace graft::env {
+class ScratchMemory;
+}
 
 namespace graft::storage {
 
@@ -57,12 +63,22 @@ class VersionRef {
   std::vector<RootNo> changed_roots(RootMap* seen) const;
   // See RootMap::sum. Leaves root 0 out.
   Sum128 sum_over_roots(const std::function<Sum128(RootNo, PageReader)>& term) const;
+  // The roots that may share pages with this one, and itself, ascending. Empty: it has never shared any.
+  std::vector<RootNo> family() const;
+  // The lengths of the pages that no other root has, added up. Reads map nodes, not the pages.
+  uint64_t exclusive_bytes() const;
+  // A table's pages from `from` on, ascending, until a visitor returns false. Ranges that a lower-numbered root has too
+  // go to `link` instead, so Fork::link can give them to a receiver that has been sent those roots.
+  void for_each_part(TableId table, PageNo from, const std::function<bool(PageNo, PageView)>& page,
+                     const std::function<bool(PageNo, const Link&)>& link) const;
+
   explicit operator bool() const { return version_ != nullptr; }
   // Set when the store cancelled this pin because it retained too much (retained-bytes budget): stop and report it.
   bool cancelled() const;
 
  private:
   friend class StoreImpl;
+  friend class Compaction;
   friend class Fork;
   friend class PrivateVersion;
   VersionRef(Version* pinned, const FileMap* file) : version_(pinned), file_(file) {}  // takes over a pin
@@ -103,6 +119,14 @@ class Fork {
   // Drops a whole table at once (O(1) now; its pages are freed later in slices).
   void drop_table(TableId table);
 
+  // Makes a range of pages the same as in another root, in constant time: the two share them until one changes them.
+  void link(RootNo source, const Place& range);
+  void link_table(RootNo source, TableId table) { link(source, {table, 0, kMaxDepth}); }
+  void exchange_table(RootNo other, TableId table);
+
+  // New pages lie there from now on, and the fork can never be sealed. `scratch` outlives it.
+  void spill_to(env::ScratchMemory* scratch) { scratch_ = scratch; }
+
   uint64_t bytes_copied() const { return bytes_copied_; }  // since the fork was made: pages and page-map nodes
   uint64_t bytes_made() const { return bytes_made_; }      // memory this fork alone holds
 
@@ -114,15 +138,16 @@ class Fork {
   Fork(VersionRef base, VersionSet& set, PageHeap& heap);
 
   std::unique_ptr<Version> seal();
-  char* put_in(uint64_t* slot, size_t n);
+  char* put_in(uint64_t* slot, const Place& place, size_t n);
   uint64_t* slot_for_write(TableId table, PageNo no, uint32_t level = 0);
-  uint64_t* own_node(uint64_t* slot);
-  uint64_t slot_of(const Root& root, TableId table, PageNo no, uint32_t level = 0) const;
+  uint64_t* own_node(uint64_t* slot, const Place& place);
   PageHeader* make(uint64_t length, uint64_t capacity);
   bool owns(uint64_t slot) const;
-  void retire(uint64_t slot, bool keep_extent = false);
+  void retire(uint64_t slot, const Place& place, bool keep_extent = false);
+  void retire_tree(uint64_t slot, const Place& place);
+  void join(RootNo other);
   void free_own(PageHeader* page);
-  char* copy_grown(uint64_t* slot, std::string_view old, std::string_view more);
+  char* copy_grown(uint64_t* slot, const Place& place, std::string_view old, std::string_view more);
 
   VersionRef base_;
   VersionSet& set_;
@@ -131,6 +156,9 @@ class Fork {
   std::unique_ptr<Version> version_;  // under construction
   Root* root_;                        // version_'s selected one
   RootNo selected_ = 0;
+  VersionNo floor_ = 0;  // of the selected root
+  size_t frozen_ = 0;    // the first pages that it has made: some are shared, so none is its own any more
+  env::ScratchMemory* scratch_ = nullptr;
   uint64_t bytes_copied_ = 0;
   uint64_t bytes_made_ = 0;
 };

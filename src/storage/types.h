@@ -13,4 +13,17 @@ using VersionNo = uint64_t;  // increases, never reused; also the stamp of the p
 // A page's bytes. data() is 8-byte aligned. Absent pages are empty views with data() == nullptr.
 using PageView = std::string_view;
 
+// Where a page lies in a root, or a map node with the range of pages below it.
+struct Place {
+  TableId table = 0;
+  PageNo first = 0;
+  uint32_t level = 0;  // of nodes below it; 0: a page
+};
+
+// A range of pages that is the same as in another root.
+struct Link {
+  RootNo source = 0;
+  uint32_t level = 0;  // as in Place
+};
+
 }  // namespace graft::storage

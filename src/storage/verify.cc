@@ -1,3 +1,5 @@
+#include <unordered_set>
+
 #include "storage/store_impl.h"
 
 namespace graft::storage {
@@ -5,8 +7,9 @@ namespace graft::storage {
 namespace {
 
 // Checks every extent that a tree names, or that one of its heap copies claims to be stored in.
-Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth) {
-  if (slot == 0) return {};
+// nodes: those that have been checked, since roots share them.
+Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth, std::unordered_set<uint64_t>* nodes) {
+  if (slot == 0 || (depth != 0 && !nodes->insert(slot).second)) return {};
   const char* bytes;
   if (slot_in_file(slot)) {
     GRAFT_TRY(file.check(slot));
@@ -25,7 +28,7 @@ Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth) {
   }
   if (depth == 0) return {};
   for (uint32_t i = 0; i < stored_slots(slot); ++i)
-    GRAFT_TRY(verify_tree(file, reinterpret_cast<const uint64_t*>(bytes)[i], depth - 1));
+    GRAFT_TRY(verify_tree(file, reinterpret_cast<const uint64_t*>(bytes)[i], depth - 1, nodes));
   return {};
 }
 
@@ -34,8 +37,9 @@ Status verify_tree(const PageFile& file, uint64_t slot, uint32_t depth) {
 Status StoreImpl::verify() {
   GRAFT_TRY(health());
   VersionRef version = applied();
+  std::unordered_set<uint64_t> nodes;
   for (const TableRoot& t : version.version_->all_tables()) {
-    Status s = verify_tree(*file_, t.slot, t.depth);
+    Status s = verify_tree(*file_, t.slot, t.depth, &nodes);
     if (!s.ok()) {
       file_->fail(s.error());
       return s;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "storage/deadlist.h"
 
 namespace graft::storage {
 
@@ -30,27 +31,31 @@ VersionSet::~VersionSet() {
   while (!collect(~size_t{0})) {
   }
   GRAFT_CHECK(existing_ == 1 && newest_ == applied_ && applied_->pins.load() == 1);
-  for (const Retired& r : applied_->attached) free_tree(r.slot, 0);
-  for (const TableRoot& t : applied_->all_tables()) free_tree(t.slot, t.depth);
+  std::unordered_set<uint64_t> freed;
+  for (const Retired& r : applied_->attached) free_tree(r.slot, 0, nullptr);
+  for (const TableRoot& t : applied_->all_tables())
+    free_tree(t.slot, t.depth, applied_->families != nullptr ? &freed : nullptr);
   delete applied_;
 }
 
-void VersionSet::free_tree(uint64_t slot, uint32_t depth) {
-  if (slot == 0 || slot_in_file(slot)) return;
+// freed: null if no page is met twice.
+void VersionSet::free_tree(uint64_t slot, uint32_t depth, std::unordered_set<uint64_t>* freed) {
+  if (slot == 0 || slot_in_file(slot) || (freed != nullptr && !freed->insert(slot_identity(slot)).second)) return;
   PageHeader* page = PageHeader::of(slot);
   if (depth != 0) {
     const auto* children = reinterpret_cast<const uint64_t*>(page->bytes());
-    for (uint32_t i = 0; i < kFanout; ++i) free_tree(children[i], depth - 1);
+    for (uint32_t i = 0; i < kFanout; ++i) free_tree(children[i], depth - 1, freed);
   }
   heap_.free(page);
 }
 
-void VersionSet::start(VersionNo number, Root root, RootMap others) {
+void VersionSet::start(VersionNo number, Root root, RootMap others, std::shared_ptr<const Families> families) {
   GRAFT_CHECK(applied_ == nullptr);
   auto* v = new Version;
   v->number = number;
   v->root = std::move(root);
   v->others = std::move(others);
+  v->families = std::move(families);
   v->set = this;
   link(v);
   applied_ = v;
@@ -156,6 +161,7 @@ void VersionSet::advance() {
   std::vector<std::unique_ptr<Version>> dead;
   std::vector<PageHeader*> made;
   std::vector<Retired> retired;
+  Version* giver = nullptr;
   {
     std::lock_guard lock(mutex_);
     GRAFT_CHECK(!chain_.empty());
@@ -170,9 +176,51 @@ void VersionSet::advance() {
     for (const Retired& r : retired) attach_or_free(v->older, r, &free);
     for (const RetiredTable& t : v->retired_tables) dropped_.push_back({v->number, {{t.slot, t.depth, 0}}});
     v->retired_tables.clear();
+    if (!v->given_up.empty()) pin(giver = v);
     if (retained_ > budget_) enforce_budget();
   }
   release_all(free);
+  if (giver == nullptr) return;
+
+  // As much as the version itself has replaced, so that the work cannot pile up. Whole trees are left to collect().
+  size_t budget = giver->given_up.size();
+  auto deadlist = std::make_unique<Deadlist>(file_, *giver);
+  if (work_off(*deadlist, &budget)) return;
+  std::lock_guard lock(mutex_);
+  deadlists_.push_back(std::move(deadlist));
+}
+
+// True: it is done, and its version is unpinned.
+bool VersionSet::work_off(Deadlist& deadlist, size_t* budget) {
+  std::vector<Retired> unheld, free;
+  const bool done = deadlist.step(budget, &unheld);
+  if (!unheld.empty()) {
+    std::lock_guard lock(mutex_);
+    for (const Retired& r : unheld) attach_or_free(deadlist.version().older, r, &free);
+  }
+  release_all(free);
+  if (done) unpin(&deadlist.version());
+  return done;
+}
+
+// True: none is left.
+bool VersionSet::collect_deadlists(size_t* budget) {
+  constexpr size_t kSlice = 4096;
+  for (;;) {
+    std::unique_lock lock(mutex_);
+    if (deadlists_.empty() || *budget == 0) return deadlists_.empty();
+    Deadlist& oldest = *deadlists_.front();
+    lock.unlock();
+    size_t slice = std::min(*budget, kSlice);
+    *budget -= slice;
+    const bool done = work_off(oldest, &slice);
+    *budget += slice;
+    if (!done) continue;
+    lock.lock();
+    const std::unique_ptr<Deadlist> ended = std::move(deadlists_.front());
+    deadlists_.pop_front();
+    lock.unlock();
+  }
 }
 
 // Removes a page that the dropped chain both made and retired from its maker's `made` list, since its interval decides.
@@ -210,6 +258,7 @@ void VersionSet::drop_chain() {
       v->made.clear();
       v->retired.clear();
       v->retired_tables.clear();
+      v->given_up.clear();
     }
   }
   release_all(free);
@@ -255,6 +304,7 @@ bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retir
 
 bool VersionSet::collect(size_t max_pages) {
   std::lock_guard one(collect_mutex_);
+  if (!collect_deadlists(&max_pages)) return false;
   constexpr size_t kSlice = 256;  // pages walked under the mutex at a time
   for (;;) {
     std::vector<Retired> free;
@@ -275,7 +325,7 @@ bool VersionSet::collect(size_t max_pages) {
 
 bool VersionSet::garbage_left() const {
   std::lock_guard lock(mutex_);
-  return !dropped_.empty();
+  return !dropped_.empty() || !deadlists_.empty();
 }
 
 void VersionSet::retire_extent(uint64_t slot, VersionNo born, VersionNo died) {

@@ -18,6 +18,8 @@
 //  V7  An extent of the page file follows the same intervals; from there it goes to the page file's waiting list,
 //      tagged with the current applied version, and is reused when a checkpoint of that version or a later one is
 //      durable.
+//  V8  What a root may share (families.h) is not retired but given up. The version's Deadlist retires what is left
+//      without a holder, and from there on V3 to V7 apply.
 
 #include <atomic>
 #include <cstdint>
@@ -26,14 +28,17 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
+#include "storage/families.h"
 #include "storage/page_heap.h"
 #include "storage/page_map.h"
 #include "storage/root_map.h"
 
 namespace graft::storage {
 
+class Deadlist;
 class VersionSet;
 
 // A page, node or extent that a version no longer has.
@@ -49,10 +54,20 @@ struct RetiredTable {
   uint32_t depth = 0;
 };
 
+// A page or node that a root no longer has, and that others of its family may have.
+struct GivenUp {
+  RootNo root = 0;
+  Place place;
+  uint64_t slot = 0;
+  VersionNo born = 0;      // of an extent; 0: unknown
+  bool with_tree = false;  // all below it too
+};
+
 struct Version {
   VersionNo number = 0;
   Root root;  // number 0
   RootMap others;
+  std::shared_ptr<const Families> families;  // null: no root shares pages
   std::atomic<uint64_t> pins = 1;
   std::atomic<bool> cancelled = false;
   VersionSet* set = nullptr;
@@ -65,9 +80,14 @@ struct Version {
   std::vector<PageHeader*> made;
   std::vector<Retired> retired;
   std::vector<RetiredTable> retired_tables;
+  std::vector<GivenUp> given_up;
+  std::shared_ptr<const Families> families_of_given_up;
 
   const Root& root_of(RootNo root_number) const;  // an empty one if it does not exist
-  TableList all_tables() const;                   // of all roots
+  std::span<const Families::Member> family_of(RootNo root_number) const {
+    return families == nullptr ? std::span<const Families::Member>() : families->family_of(root_number);
+  }
+  TableList all_tables() const;  // of all roots
 };
 
 // Receives the extents that no version sees any more.
@@ -85,7 +105,7 @@ class VersionSet {
   VersionSet& operator=(const VersionSet&) = delete;
 
   // Must be called first: sets the first version.
-  void start(VersionNo number, Root root, RootMap others);
+  void start(VersionNo number, Root root, RootMap others, std::shared_ptr<const Families> families);
 
   PageHeap& heap() const { return heap_; }
   VersionNo next_number() { return counter_.fetch_add(1, std::memory_order_relaxed) + 1; }
@@ -136,7 +156,9 @@ class VersionSet {
   void enforce_budget();
   void release_all(const std::vector<Retired>& list);
   static void forget_made(std::deque<Version*>& chain, const Retired& r);
-  void free_tree(uint64_t slot, uint32_t depth);
+  void free_tree(uint64_t slot, uint32_t depth, std::unordered_set<uint64_t>* freed);
+  bool work_off(Deadlist& deadlist, size_t* budget);
+  bool collect_deadlists(size_t* budget);
   bool walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retired>* free);
 
   PageHeap& heap_;
@@ -155,6 +177,7 @@ class VersionSet {
   uint64_t retained_cancelled_ = 0;
   uint64_t existing_ = 0;
   std::deque<DroppedTable> dropped_;
+  std::deque<std::unique_ptr<Deadlist>> deadlists_;  // each pins its version
 
   std::mutex collect_mutex_;  // one collector at a time
 };

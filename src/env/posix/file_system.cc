@@ -132,6 +132,17 @@ class PosixFile final : public File {
     return static_cast<const char*>(map_);
   }
 
+  Result<std::shared_ptr<char>> map_scratch(uint64_t offset, uint64_t n) override {
+    int error;
+    do {  // a store into a hole on a full disk would end the process
+      error = ::posix_fallocate(fd_, static_cast<off_t>(offset), static_cast<off_t>(n));
+    } while (error == EINTR);
+    if (error != 0) return write_error(path_, "fallocate", error);
+    void* address = ::mmap(nullptr, n, PROT_READ | PROT_WRITE, MAP_SHARED, fd_, static_cast<off_t>(offset));
+    if (address == MAP_FAILED) return io_error(path_, "mmap", errno);
+    return std::shared_ptr<char>(static_cast<char*>(address), [n](char* mapped) { ::munmap(mapped, n); });
+  }
+
   Status discard(uint64_t offset, uint64_t n) override {
     const int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
     int r;

@@ -1,0 +1,57 @@
+#include "storage/deadlist.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "base/check.h"
+
+namespace graft::storage {
+
+Deadlist::Deadlist(const FileMap& file, Version& version)
+    : file_(file),
+      version_(version),
+      families_(std::move(version.families_of_given_up)),
+      stack_(std::exchange(version.given_up, {})) {
+  GRAFT_CHECK(families_ != nullptr);
+  std::ranges::partition(stack_, &GivenUp::with_tree);
+}
+
+bool Deadlist::step(size_t* budget, std::vector<Retired>* unheld) {
+  for (; !stack_.empty() && *budget != 0; --*budget) {
+    const GivenUp item = stack_.back();
+    stack_.pop_back();
+    judge(item, unheld);
+  }
+  return stack_.empty();
+}
+
+// Also in the root that gave it up, which may have switched from the heap copy to its extent.
+Deadlist::Held Deadlist::find_holders(const GivenUp& item, uint64_t extent) const {
+  Held held;
+  for (const Families::Member& member : std::views::reverse(families_->family_of(item.root))) {
+    const uint64_t theirs = slot_at(file_, version_.root_of(member.root), item.place);
+    if (theirs == 0) continue;
+    if (slot_identity(theirs) == slot_identity(item.slot) || any_extent_of(theirs) == item.slot) return {true, true};
+    held.extent = held.extent || theirs == extent;
+  }
+  return held;
+}
+
+void Deadlist::judge(const GivenUp& item, std::vector<Retired>* unheld) {
+  if (retired_.contains(slot_identity(item.slot))) return;  // first: it may have been freed
+  const bool in_file = slot_in_file(item.slot);
+  const uint64_t extent = in_file ? 0 : any_extent_of(item.slot);
+  const Held held = find_holders(item, extent);
+  if (held.itself) return;
+
+  for (uint64_t i = 0; item.with_tree && item.place.level != 0 && i < stored_slots(item.slot); ++i) {
+    if (const uint64_t child = file_.child(item.slot, i); child != 0)
+      stack_.push_back({.root = item.root, .place = child_of(item.place, i), .slot = child, .with_tree = true});
+  }
+  retired_.insert(slot_identity(item.slot));
+  const bool keep_extent = held.extent || (extent != 0 && !retired_.insert(slot_identity(extent)).second);
+  unheld->push_back({item.slot, in_file ? item.born : PageHeader::of(item.slot)->born, keep_extent});
+}
+
+}  // namespace graft::storage
