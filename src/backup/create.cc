@@ -99,13 +99,13 @@ class BackupWriter {
     for (const ListedPage& page : old_pages) packed.insert(page.hash);
     std::vector<ListedPage> missing;
     for (const ListedPage& page : pages) {
-      if (packed.insert(page.hash).second) missing.push_back(page);
+      if (!page.link && packed.insert(page.hash).second) missing.push_back(page);
     }
     slice.bytes = bytes_of(pages);
     slice.packed_bytes += bytes_of(missing);
     if (slice.packs.size() >= kMaxPacks || slice.packed_bytes > kMaxPackedFactor * slice.bytes)
       return store({.first = slice.first}, "", list);
-    if (!missing.empty()) {
+    if (!missing.empty() || slice.packs.empty()) {  // in a pipe, each list follows one pack
       GRAFT_TRY_ASSIGN(const std::string pack, source_.pack(missing));
       GRAFT_TRY_ASSIGN(slice.packs.emplace_back(), add_blob(pack));
     }

@@ -59,7 +59,7 @@ Status verify_pages(Repository& repository, const std::vector<Moment>& backups, 
     }
   }
   for (const auto& [key, shared] : slices) {
-    const Status read = repository.read_pages(shared.slice, [](const PageKey&, storage::PageView) { return Status(); });
+    const Status read = repository.read_pages(shared.slice, [](const PageKey&, const PageOrLink&) { return Status(); });
     if (!read.ok())
       problems->push_back(
           fmt::format("{}; affected backups: {}", read.error().message, fmt::join(shared.backups, ", ")));

@@ -3,6 +3,7 @@
 #include <absl/strings/escaping.h>
 #include <openssl/evp.h>
 
+#include "storage/families.h"
 #include "storage/page_map.h"
 
 namespace graft::backup {
@@ -48,10 +49,24 @@ void append_to_list(const PageKey& key, storage::PageView page, std::string* lis
   out.raw(content_hash(page));
 }
 
+// In place of a length, and beyond all of them.
+void append_to_list(const PageKey& key, const storage::Link& link, std::string* list) {
+  ByteWriter out(list);
+  write_key(key, &out);
+  out.varint(uint64_t{link.level + 1} << 32 | link.source);
+}
+
 Result<std::vector<ListedPage>> decode_page_list(std::string_view list) {
   std::vector<ListedPage> pages;
   for (ByteReader in(list); !in.done();) {
-    pages.push_back({read_key(&in), in.varint(), in.raw(kContentHashBytes)});
+    ListedPage& page = pages.emplace_back(ListedPage{.key = read_key(&in), .bytes = in.varint()});
+    if (page.bytes >> 32 == 0) {
+      page.hash = in.raw(kContentHashBytes);
+    } else {
+      const storage::Link link{static_cast<storage::RootNo>(page.bytes), static_cast<uint32_t>((page.bytes >> 32) - 1)};
+      if (link.source >= page.key.root || !storage::is_valid({page.key.table, page.key.number, link.level})) in.fail();
+      page = {.key = page.key, .link = link};
+    }
     if (!in.ok() || pages.back().key.number > storage::kMaxPageNo)
       return Error{ErrorCode::kCorruption, "malformed page list"};
   }

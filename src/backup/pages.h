@@ -3,9 +3,11 @@
 // How pages are named and listed, between a member and a backup and in the repository. docs/file-formats.md
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <variant>
 #include <vector>
 
 #include "base/codec.h"
@@ -40,15 +42,18 @@ std::string blob_name(std::string_view content);  // its content hash, in hexade
 struct ListedPage {
   PageKey key;
   uint64_t bytes = 0;
-  std::string_view hash;  // points into the list
+  std::string_view hash;              // points into the list
+  std::optional<storage::Link> link;  // set: no page, but a range that an earlier root has too
 };
 void append_to_list(const PageKey& key, storage::PageView page, std::string* list);
+void append_to_list(const PageKey& key, const storage::Link& link, std::string* list);
 Result<std::vector<ListedPage>> decode_page_list(std::string_view list);
 
 // A pack is a run of pages' contents, each with its length.
 Result<std::vector<storage::PageView>> decode_pack(std::string_view pack);
 
-using PageVisitor = std::function<Status(const PageKey&, storage::PageView)>;
+using PageOrLink = std::variant<storage::PageView, storage::Link>;
+using PageVisitor = std::function<Status(const PageKey&, const PageOrLink&)>;
 
 // Long operations call this after each step with the bytes of that step and an estimate of the total (0: unknown). An
 // error aborts the operation.

@@ -162,6 +162,10 @@ Status Repository::read_pages(const Slice& slice, const PageVisitor& visit) {
   GRAFT_TRY_ASSIGN(const std::string list, blob(slice.list));
   GRAFT_TRY_ASSIGN(const std::vector<ListedPage> listed, decode_page_list(list));
   for (const ListedPage& page : listed) {
+    if (page.link) {
+      GRAFT_TRY(visit(page.key, *page.link));
+      continue;
+    }
     const auto found = by_hash.find(std::string(page.hash));
     if (found == by_hash.end())
       return in_file(blob_file(slice.list), {ErrorCode::kCorruption, "it lists a page that no pack has"});

@@ -7,13 +7,14 @@
 #include "backup/log_entry.h"
 #include "backup/repository.h"
 #include "graph/access/database_records.h"
+#include "graph/read/stored_format.h"
 #include "replication/members/member_records.h"
 
 namespace graft::backup {
 namespace {
 
 constexpr uint8_t kProtocolVersion = 1;
-enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4, kOneDatabase = 5 };
+enum class RequestKind : uint8_t { kHeader = 1, kList = 2, kPack = 3, kLog = 4, kOneDatabase = 5, kListWithLinks = 6 };
 
 constexpr uint64_t kSliceBytes = 4 << 20;
 constexpr uint64_t kSlicePages = 4096;
@@ -38,9 +39,9 @@ class PinnedVersion::Selection {
   }
 
   const graph::DatabaseRecord* only() const { return only_; }  // null: all
-  storage::PageReader reader(storage::RootNo root) const {
-    return version_.reader_of(only_ != nullptr ? only_->number : root);
-  }
+  storage::RootNo stored_root(storage::RootNo root) const { return only_ != nullptr ? only_->number : root; }
+  storage::PageReader reader(storage::RootNo root) const { return version_.reader_of(stored_root(root)); }
+  storage::VersionRef version(storage::RootNo root) const { return version_.in(stored_root(root)); }
   std::optional<storage::RootNo> root_after(storage::RootNo root) const {
     return only_ != nullptr ? std::nullopt : version_.root_after(root);
   }
@@ -102,7 +103,8 @@ Result<std::string> PinnedVersion::dispatch(ByteReader* in, const Selection& sel
   if (in->u8() == kProtocolVersion) {
     switch (static_cast<RequestKind>(in->u8())) {
       case RequestKind::kHeader: return header(selection);
-      case RequestKind::kList: return list(in, selection);
+      case RequestKind::kList: return list(in, selection, false);
+      case RequestKind::kListWithLinks: return list(in, selection, selection.only() == nullptr);
       case RequestKind::kPack: return pack(in, selection);
       case RequestKind::kLog: return selection.only() == nullptr ? log(in) : std::string();
       case RequestKind::kOneDatabase: {
@@ -138,7 +140,7 @@ std::string PinnedVersion::header(const Selection& selection) const {
   return encode_manifest(header);
 }
 
-std::string PinnedVersion::list(ByteReader* in, const Selection& selection) {
+std::string PinnedVersion::list(ByteReader* in, const Selection& selection, bool with_links) {
   const PageKey from = read_key(in);
   PageKey end = read_key(in);
   const std::string_view known = in->bytes();
@@ -150,17 +152,24 @@ std::string PinnedVersion::list(ByteReader* in, const Selection& selection) {
     for (const storage::TableId table : reader.tables()) {
       const bool first = root == from.root && table == from.table;
       if (!first && PageKey{table, 0, root} < from) continue;
-      reader.for_each_page(table, first ? from.number : 0, [&](storage::PageNo no, storage::PageView stored) {
-        const PageKey key{table, no, root};
-        if (!selection.includes(key)) return false;
-        const storage::PageView page = selection.content(key, stored);
+      const auto add = [&](const PageKey& key, const auto& content, uint64_t size) {
         if (pages >= scale * kSlicePages || bytes >= scale * kSliceBytes) end = std::min(end, key);
         if (key >= end) return false;
-        append_to_list(key, page, &list);
+        append_to_list(key, content, &list);
         ++pages;
-        bytes += page.size();
+        bytes += size;
         return true;
-      });
+      };
+      const auto add_page = [&](storage::PageNo no, storage::PageView stored) {
+        const PageKey key{table, no, root};
+        const storage::PageView page = selection.content(key, stored);
+        return selection.includes(key) && add(key, page, page.size());
+      };
+      const auto add_link = [&](storage::PageNo no, const storage::Link& link) {
+        return add({table, no, root}, link, 0);
+      };
+      if (with_links) selection.version(root).for_each_part(table, first ? from.number : 0, add_page, add_link);
+      else reader.for_each_page(table, first ? from.number : 0, add_page);
     }
   };
   for (std::optional root = from.root; root && *root <= end.root; root = selection.root_after(*root)) list_root(*root);
@@ -225,7 +234,8 @@ Result<Source> Source::open(Ask carry, bool confirmed, std::string_view database
 }
 
 Result<Source::Listing> Source::list(const PageKey& from, const PageKey& until, const std::string& known) const {
-  std::string request = begin_request(RequestKind::kList);
+  std::string request =
+      begin_request(header_.format >= graph::kFormatWithKeptGraphs ? RequestKind::kListWithLinks : RequestKind::kList);
   ByteWriter out(&request);
   write_key(from, &out);
   write_key(until, &out);

@@ -29,7 +29,7 @@ class PinnedVersion {
   class Selection;
   Result<std::string> dispatch(ByteReader* in, const Selection& selection) const;
   std::string header(const Selection& selection) const;
-  static std::string list(ByteReader* in, const Selection& selection);
+  static std::string list(ByteReader* in, const Selection& selection, bool with_links);
   static std::string pack(ByteReader* in, const Selection& selection);
   Result<std::string> log(ByteReader* in) const;
 

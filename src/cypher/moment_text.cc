@@ -16,7 +16,7 @@ Error no_moment(std::string_view text) {
   constexpr size_t kShown = 80;  // bytes
   return {ErrorCode::kArgument,
           fmt::format("'{}' is no moment: give a txId from db.history(), a datetime with its zone such as "
-                      "2026-01-31T12:00Z, or a negative duration such as -PT10M.",
+                      "2026-01-31T12:00Z, a negative duration such as -PT10M, or a name from db.snapshot.list().",
                       abbreviated(text, kShown))};
 }
 

@@ -39,6 +39,7 @@ struct ReplicaOptions {
   uint64_t max_transaction_bytes = 64 << 20;
   uint64_t max_record_bytes = 1 << 30;  // of a commit with enrichment: see database_guard.h
   uint64_t large_bytes = 2 << 20;       // larger change sets are committed in parts: see large_commit.h
+  uint64_t huge_bytes = 64 << 20;  // and from this size on, or for lack of memory, through a shadow: shadow_commit.h
   env::Duration reservation_timeout = std::chrono::seconds(2);  // of a silent client; 0: reservations hold up nobody
   uint64_t checkpoint_log_bytes = 64 << 20;
   uint64_t log_segment_bytes = 16 << 20;

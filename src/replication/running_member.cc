@@ -59,6 +59,7 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
             context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
       expiry_watch_(chain_, lane_, context.board, context.clock, context.background),
+      purge_watch_(chain_, lane_, context.board, context.room, context.background),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics, memory_},
@@ -88,7 +89,8 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
           [this](const Error& error) { return host_.heal_state(error); }, context.raft),
       heal_offers_(driver_, chain_, waiters_, context.board, context.directory, context.snapshots, context.clock,
                    context.raft),
-      clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes},
+      clients_({context.options.max_transaction_bytes, context.options.max_record_bytes, context.options.large_bytes,
+                std::min(context.options.huge_bytes, context.options.max_transaction_bytes - 1)},
                context.board, context.room, chain_, lane_, waiters_, schema_builder_, driver_, flow_,
                context.files.log(), context.clock, context.worker, context.options.metrics->registry) {}
 
@@ -100,6 +102,7 @@ std::function<void(Error)> RunningMember::failure_callback() {
 
 void RunningMember::start() {
   expiry_watch_.start();
+  purge_watch_.start();
   context_.board.begin_catching_up();
   const AppliedPoint point = chain_.applied();
   publish_applied(point);

@@ -12,6 +12,7 @@
 
 #include "replication/commit/client_work.h"
 #include "replication/commit/expiry_watch.h"
+#include "replication/commit/purge_watch.h"
 #include "replication/consensus/analysis_watch.h"
 #include "replication/consensus/cluster_watch.h"
 #include "replication/consensus/format_upgrade.h"
@@ -140,6 +141,7 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   Lane lane_;
   SchemaBuilder schema_builder_;
   ExpiryWatch expiry_watch_;
+  PurgeWatch purge_watch_;
   Checkpointer checkpointer_;
   Scrubber scrubber_;
   FlowControl flow_;

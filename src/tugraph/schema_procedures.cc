@@ -1,6 +1,7 @@
 // TuGraph's procedures that create and change labels and indexes.
 #include <algorithm>
 
+#include "cypher/access/database_editor.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
@@ -181,13 +182,15 @@ std::unique_ptr<ProcedureRows> delete_index(const ProcedureCall& call) {
 
 std::unique_ptr<ProcedureRows> drop_db(const ProcedureCall& call) {
   require_unrestricted(writer_of(call).view());
-  unwrap(writer_of(call).drop_all());
+  const graph::Dropping dropping = dropping_now(call.query);
+  unwrap(writer_of(call).drop_all(&dropping));
   return nothing();
 }
 
 std::unique_ptr<ProcedureRows> drop_all_vertex(const ProcedureCall& call) {
   require_unrestricted(writer_of(call).view());
-  unwrap(writer_of(call).drop_entities());
+  const graph::Dropping dropping = dropping_now(call.query);
+  unwrap(writer_of(call).drop_entities(&dropping));
   return nothing();
 }
 

@@ -8,7 +8,9 @@
 
 #include "base/utf8.h"
 #include "graph/read/stored_format.h"
+#include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"
+#include "graph/write/expiry.h"
 
 namespace graft::cypher {
 
@@ -31,6 +33,15 @@ void require_complete(const DatabaseRecord& database) {
     throw_error(complete.error().code, complete.error().message);
 }
 
+[[noreturn]] void refuse_unknown_dropped(std::string_view name, const std::optional<std::string>& id) {
+  constexpr size_t kShown = 80;  // bytes
+  throw_error(
+      ErrorCode::kDatabaseNotFound,
+      fmt::format("There is no dropped database '{}'{}. SHOW DROPPED DATABASES lists those that have not been "
+                  "purged; a backup may have it.",
+                  abbreviated(name, kShown), id ? " with the id " + std::string(abbreviated(*id, kShown)) : ""));
+}
+
 bool is_ascii_alphanumeric(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)); }
 
 }  // namespace
@@ -43,11 +54,17 @@ void require_format(const QueryContext& context, uint8_t format, std::string_vie
 }
 
 void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options) {
+  if (options.max_snapshots) require_format(context, graph::kFormatWithKeptGraphs, "Setting maxSnapshots");
   if (options.expiry != graph::ExpiryOptions())
     require_format(context, graph::kFormatWithExpiry, "Setting expiry or idempotencyWindow");
   if (options.limits == graph::TenantLimits()) return;
   require_format(context, graph::kFormatWithTenantLimits,
                  "Setting maxConcurrentTransactions, queryThreads, totalQueryMemory or transactionTimeout");
+}
+
+graph::Dropping dropping_now(const QueryContext& context) {
+  return {context.options().procedure_context.user,
+          static_cast<uint64_t>(context.now() / std::chrono::milliseconds(1))};
 }
 
 std::string checked_database_name(std::string_view name) {
@@ -143,15 +160,80 @@ void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
   if (before) require_complete(*before);
+  if (copy->root)
+    return copy_at_once(*copy->root, {.name = before ? before->name : name, .options = std::move(options)},
+                        before.has_value());
   copy->target =
       create_unfinished(before ? before->name + std::string(graph::kCopyingSuffix) : name, std::move(options));
 }
 
-void DatabaseEditor::erase(const DatabaseRecord& database) {
-  graph::erase_database(writer(), database, [this] { context_.check(); });
+void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy, bool replaces) {
+  const std::optional<graph::KeptGraph> kept = graph::kept_graph(view(), source);
+  if (kept ? kept->kind != graph::KeptGraph::Kind::kSnapshot : !graph::database_by_number(view(), source))
+    throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
+  unwrap(graph::check_family_size(view(), source));
+  const graph::GraphView committed(view().version().in(source));
+  if (copy.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
+  if (copy.options.max_bytes &&
+      graph::graph_bytes(committed.reader()) + graph::catalog_bytes(committed.reader()) > *copy.options.max_bytes) {
+    throw_error(ErrorCode::kDatabaseFull,
+                "The copy has failed, and has changed nothing. It is larger than the maxSize in its OPTIONS.");
+  }
+  graph::pause_expiry(committed, &copy.options);
+  if (!replaces) return unwrap(writer().copy_graph(source, add(std::move(copy))));
+
+  // It takes over the privileges and aliases of the one that it replaces, like a copy that is filled.
+  const graph::DatabaseNo number = create_unfinished(copy.name + std::string(graph::kCopyingSuffix), copy.options);
+  unwrap(writer().copy_graph(source, number));
+  const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
+  copy.created_ms = copy.started_ms = unfinished.created_ms;
+  graph::swap_in(writer(), unfinished, std::move(copy), dropping_now(context_));
 }
 
-void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_aliases) {
+void DatabaseEditor::erase(const DatabaseRecord& database, bool destroy) {
+  const graph::Dropping dropping = dropping_now(context_);
+  graph::erase_database(writer(), database, destroy ? nullptr : &dropping, [this] { context_.check(); });
+}
+
+std::optional<graph::KeptGraph> DatabaseEditor::find_dropped(const std::string& name,
+                                                             const std::optional<std::string>& id) const {
+  constexpr size_t kLongestName = 128;
+  std::optional<graph::KeptGraph> found;
+  if (name.size() > kLongestName) return found;
+  for (graph::KeptGraph& dropped : graph::dropped_databases(view(), name))
+    if (!id || *id == std::to_string(dropped.number)) found = std::move(dropped);
+  return found;
+}
+
+// The denials that protected it went with its name, so nobody but an administrator decides who sees it again.
+void DatabaseEditor::undrop(const std::string& name, const std::optional<std::string>& id,
+                            const std::string& new_name) {
+  require_privilege(context_, PrivilegeAction::kCreateDatabase, "UNDROP DATABASE");
+  const graph::AccessRights* rights = context_.options().procedure_context.rights;
+  if (rights != nullptr && !rights->may_read_everything())
+    throw_error(ErrorCode::kForbidden, "UNDROP DATABASE needs an administrator who is denied no reading.");
+  require_format(context_, graph::kFormatWithKeptGraphs, "UNDROP DATABASE");
+  const std::optional<graph::KeptGraph> dropped = find_dropped(name, id);
+  if (!dropped) refuse_unknown_dropped(name, id);
+  const std::string& wanted = new_name.empty() ? dropped->name : new_name;
+  if (graph::find_database(view(), wanted)) {
+    throw_error(ErrorCode::kDatabaseExists,
+                fmt::format("A database or alias with the name '{}' already exists. Give the dropped one another: "
+                            "UNDROP DATABASE `{}` AS name.",
+                            wanted, dropped->name));
+  }
+  graph::undrop_database(writer(), *dropped, wanted);
+}
+
+void DatabaseEditor::purge(const std::string& name, const std::optional<std::string>& id, bool if_exists) {
+  require_privilege(context_, PrivilegeAction::kDropDatabase, "PURGE DATABASE");
+  require_format(context_, graph::kFormatWithKeptGraphs, "PURGE DATABASE");
+  const std::optional<graph::KeptGraph> dropped = find_dropped(name, id);
+  if (dropped) graph::KeptChanges(writer()).purge(*dropped);
+  else if (!if_exists) refuse_unknown_dropped(name, id);
+}
+
+void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy) {
   require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
   const std::optional<DatabaseRecord> database = find(name, if_exists);
   if (!database) return;
@@ -165,7 +247,7 @@ void DatabaseEditor::drop(const std::string& name, bool if_exists, bool with_ali
     require_privilege(context_, PrivilegeAction::kDropAlias, "DROP ALIAS");
     graph::erase_alias(writer(), alias);
   }
-  erase(*database);
+  erase(*database, destroy);
 }
 
 void DatabaseEditor::set_stopped(const std::string& name, bool stopped) {

@@ -11,12 +11,15 @@
 #include "cypher/access/access_editor.h"
 #include "graph/access/database_records.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/kept_changes.h"
 
 namespace graft::cypher {
 
 // kUnsupported, with the remedy, while the cluster's format is older.
 void require_format(const QueryContext& context, uint8_t format, std::string_view what);
 void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options);  // likewise
+graph::Dropping dropping_now(const QueryContext& context);                                    // by the statement's user
+
 // A new name as it is stored: by Neo4j's rules, which fold it to lower case, or by TuGraph's, which do not.
 std::string checked_database_name(std::string_view name);
 std::string checked_graph_name(std::string_view name);
@@ -33,7 +36,10 @@ class DatabaseEditor {
   void create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there);
   // An empty database that refuses clients (graph/write/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
-  void drop(const std::string& name, bool if_exists, bool with_aliases);
+  void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
+  // id: nullopt for the newest of that name. new_name: a checked one; empty for the old one.
+  void undrop(const std::string& name, const std::optional<std::string>& id, const std::string& new_name);
+  void purge(const std::string& name, const std::optional<std::string>& id, bool if_exists);
   void set_stopped(const std::string& name, bool stopped);
   // change_options: null if they stay.
   void alter(const std::string& name, bool if_exists, std::optional<bool> read_only,
@@ -52,7 +58,9 @@ class DatabaseEditor {
   graph::GraphTransaction& writer();
   bool may_create(const std::optional<graph::DatabaseRecord>& before, const std::string& name, IfThere if_there) const;
   graph::DatabaseNo add(graph::DatabaseRecord database);
-  void erase(const graph::DatabaseRecord& database);
+  void erase(const graph::DatabaseRecord& database, bool destroy = false);
+  void copy_at_once(graph::DatabaseNo source, graph::DatabaseRecord copy, bool replaces);
+  std::optional<graph::KeptGraph> find_dropped(const std::string& name, const std::optional<std::string>& id) const;
 
   QueryContext& context_;
 };

@@ -577,6 +577,7 @@ enum class ShowKind : uint8_t {
   kPrivilegeCommands,      // ... AS COMMANDS
   kTerminateTransactions,  // TERMINATE TRANSACTIONS: the outcome for each
   kAliases,
+  kDroppedDatabases,
 };
 struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or SHOW ... WHERE
   ShowCommand() : Command(CommandKind::kShow) {}

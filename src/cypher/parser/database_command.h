@@ -1,6 +1,6 @@
 #pragma once
 
-// Commands that change databases and aliases, as Neo4j 5 has them.
+// Commands that change databases and aliases, as Neo4j 5 has them, and UNDROP and PURGE.
 
 #include <cstdint>
 #include <optional>
@@ -12,17 +12,30 @@
 
 namespace graft::cypher {
 
-enum class DatabaseVerb : uint8_t { kCreate, kDrop, kStart, kStop, kAlter, kCreateAlias, kAlterAlias, kDropAlias };
+enum class DatabaseVerb : uint8_t {
+  kCreate,
+  kDrop,
+  kStart,
+  kStop,
+  kAlter,
+  kUndrop,
+  kPurge,
+  kCreateAlias,
+  kAlterAlias,
+  kDropAlias
+};
 
 struct DatabaseCommand : Command {
   DatabaseCommand() : Command(CommandKind::kDatabase) {}
   DatabaseVerb verb = DatabaseVerb::kCreate;
   // Names are literals or parameters.
   Expr* name = nullptr;
-  Expr* target = nullptr;  // of an alias
+  Expr* target = nullptr;  // of an alias; the new name of UNDROP
+  Expr* id = nullptr;      // of UNDROP and PURGE
   bool replace = false;    // CREATE OR REPLACE
   bool tolerant = false;   // IF EXISTS, IF NOT EXISTS
   bool cascade = false;    // CASCADE ALIASES
+  bool destroy = false;    // DESTROY DATA
   Expr* options = nullptr;
   std::optional<UsedDatabase> source;                          // AS COPY OF
   std::optional<bool> read_only;                               // SET ACCESS

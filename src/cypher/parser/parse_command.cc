@@ -313,6 +313,11 @@ void Parser::show_kind(ShowCommand* out) {
       noun(ShowKind::kDatabases);
       return;
     }
+    if (is_word("DROPPED") && (is_word("DATABASE", 1) || is_word("DATABASES", 1))) {
+      ++next_;
+      noun(ShowKind::kDroppedDatabases);
+      return;
+    }
     if (is_word("TRANSACTION") || is_word("TRANSACTIONS")) {
       noun(ShowKind::kTransactions);
       return;
@@ -371,7 +376,7 @@ ShowCommand* Parser::show_command() {
     out->filter += "EXECUTABLE";
   }
   const bool rest = is_word("YIELD") || is_word("WHERE") || is_symbol(";") || token().kind == TokenKind::kEnd;
-  if (!rest && out->show == ShowKind::kDatabases) {
+  if (!rest && (out->show == ShowKind::kDatabases || out->show == ShowKind::kDroppedDatabases)) {
     out->names.push_back(database_name());
   } else if (!rest && (out->show == ShowKind::kTransactions || out->show == ShowKind::kSettings)) {
     out->names = expression_list();

@@ -1,4 +1,4 @@
-// CREATE, DROP, ALTER, START and STOP DATABASE, the commands for aliases, and USE.
+// CREATE, DROP, ALTER, START, STOP, UNDROP and PURGE DATABASE, the commands for aliases, and USE.
 
 #include "cypher/parser/parser_impl.h"
 
@@ -16,6 +16,8 @@ Command* Parser::database_command() {
   else if (is_word("ALTER")) verb = alias ? DatabaseVerb::kAlterAlias : DatabaseVerb::kAlter;
   else if (is_word("START") && !alias) verb = DatabaseVerb::kStart;
   else if (is_word("STOP") && !alias) verb = DatabaseVerb::kStop;
+  else if (is_word("UNDROP") && !alias) verb = DatabaseVerb::kUndrop;
+  else if (is_word("PURGE") && !alias) verb = DatabaseVerb::kPurge;
   else return nullptr;
   DatabaseCommand* out = arena_->make<DatabaseCommand>();
   out->verb = verb;
@@ -23,7 +25,7 @@ Command* Parser::database_command() {
   const bool creates = is_word("CREATE");
   next_ += 2 + replace;
   out->name = database_name();
-  if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop)
+  if (verb != DatabaseVerb::kStart && verb != DatabaseVerb::kStop && verb != DatabaseVerb::kUndrop)
     out->tolerant = creates ? if_not_exists() : if_exists();
   if (out->replace && out->tolerant) fail("OR REPLACE and IF NOT EXISTS exclude each other", here());
   alias ? alias_clauses(out) : database_clauses(out);
@@ -80,7 +82,14 @@ void Parser::database_clauses(DatabaseCommand* out) {
     out->cascade = !word("RESTRICT") && word("CASCADE");
     if (out->cascade && !word("ALIAS")) expect_word("ALIASES");
     if (is_word("DUMP")) fail("DUMP DATA is not supported: make a backup before dropping the database", here());
-    if (word("DESTROY")) expect_word("DATA");
+    out->destroy = word("DESTROY");
+    if (out->destroy) expect_word("DATA");
+  } else if (out->verb == DatabaseVerb::kUndrop || out->verb == DatabaseVerb::kPurge) {
+    if (word("ID")) {
+      const bool is_atom = token().kind == TokenKind::kParameter || token().kind == TokenKind::kString;
+      out->id = is_atom ? atom() : text_literal(std::to_string(expect_unsigned("an id from SHOW DROPPED DATABASES")));
+    }
+    if (out->verb == DatabaseVerb::kUndrop && word("AS")) out->target = database_name();
   }
   if (word("NOWAIT") || !word("WAIT")) return;
   constexpr uint64_t kDefaultWaitSeconds = 300;

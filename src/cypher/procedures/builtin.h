@@ -16,6 +16,7 @@ void add_overview_procedures(ProcedureRegistry& registry);    // db.schema.*
 void add_statistics_procedures(ProcedureRegistry& registry);  // db.stats.retrieve, db.clearQueryCaches
 void add_cdc_procedures(ProcedureRegistry& registry);         // db.cdc.*
 void add_history_procedures(ProcedureRegistry& registry);     // db.history, db.undo
+void add_snapshot_procedures(ProcedureRegistry& registry);    // db.snapshot.*
 // db.index.fulltext.*, db.index.vector.* ... indexes: speeds up vector search; null: every vector is compared.
 void add_search_procedures(ProcedureRegistry& registry, std::shared_ptr<VectorIndexes> indexes);
 // dbms.procedures, dbms.functions, dbms.components, db.ping. They read the registry, which must outlive their calls.

@@ -29,6 +29,7 @@ constexpr OptionUnit kOptionSizeUnits[] = {
 constexpr std::string_view kEnrichmentNames[] = {"OFF", "DIFF", "FULL"};
 constexpr size_t kLongestDatabaseDescription = 512;
 constexpr uint64_t kLeastQueryMemory = 1 << 20;
+constexpr int64_t kMostSnapshots = 1000;
 
 [[noreturn]] void refuse_option_value(std::string_view key, std::string_view wanted) {
   throw_error(ErrorCode::kArgument, fmt::format("The option {} must be {}.", key, wanted));
@@ -178,6 +179,11 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->limits.timeout_ms = option_timeout_ms(key, value);
   } else if (lower == "querythreads") {
     options->limits.threads = option_count(key, value);
+  } else if (lower == "maxsnapshots") {
+    const bool fits =
+        value.type() == ValueType::kInteger && value.as_integer() >= 0 && value.as_integer() <= kMostSnapshots;
+    if (!fits && !value.is_null()) refuse_option_value(key, fmt::format("an integer from 0 to {}", kMostSnapshots));
+    options->max_snapshots = fits ? std::optional<uint64_t>(value.as_integer()) : std::nullopt;
   } else if (lower == "idempotencywindow") {
     options->expiry.idempotency_window_ms = option_window_ms(key, value);
   } else if (lower == "expiry") {
@@ -192,11 +198,12 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
   } else if (lower == "history") {
     options->history = option_history(value);
   } else {
-    throw_error(ErrorCode::kArgument, fmt::format("There is no option '{}': use description, expiry, history, "
-                                                  "idempotencyWindow, "
-                                                  "maxConcurrentTransactions, maxSize, queryMemory, queryThreads, "
-                                                  "totalQueryMemory, transactionTimeout or txLogEnrichment.",
-                                                  key));
+    throw_error(ErrorCode::kArgument,
+                fmt::format("There is no option '{}': use description, expiry, history, "
+                            "idempotencyWindow, "
+                            "maxConcurrentTransactions, maxSize, maxSnapshots, queryMemory, queryThreads, "
+                            "totalQueryMemory, transactionTimeout or txLogEnrichment.",
+                            key));
   }
 }
 
@@ -209,6 +216,7 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
   if (!history.empty()) shown.emplace_back("history", Value::map(std::move(history)));
   if (!options.description.empty()) shown.emplace_back("description", Value::string(options.description));
   if (options.max_bytes) shown.emplace_back("maxSize", integer(*options.max_bytes));
+  if (options.max_snapshots) shown.emplace_back("maxSnapshots", integer(*options.max_snapshots));
   if (options.query_memory_bytes) shown.emplace_back("queryMemory", integer(*options.query_memory_bytes));
   const graph::TenantLimits& limits = options.limits;
   if (limits.memory_bytes) shown.emplace_back("totalQueryMemory", integer(*limits.memory_bytes));

@@ -103,7 +103,7 @@ graph::EventCounts apply_undo(const ProcedureCall& call) {
   try {
     return unwrap(undo_plan(call, whole_graph(call)).apply(writer_of(call), call.query.options().change_bytes));
   } catch (const QueryError& error) {
-    if (error.code != ErrorCode::kQueryMemory) throw;
+    if (error.code != ErrorCode::kQueryMemory || writer_of(call).is_huge()) throw;
     throw_error(error.code,
                 fmt::format("Undoing commit {} needs more memory than the {} MiB of a query (query_memory_mb, or the "
                             "database's queryMemory). Undo one commit in each transaction; if that is too much, raise "

@@ -66,7 +66,7 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
   require_format_for(call.query, database.options);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
-  graph::swap_in(call.query.writer(), *unfinished, database);
+  graph::swap_in(call.query.writer(), *unfinished, database, dropping_now(call.query));
   return {{graph::Value::string(database.name)}};
 }
 

@@ -133,7 +133,9 @@ struct ChangeWait {
 
 // Connects CREATE DATABASE ... AS COPY OF with the server, which fills the new database.
 struct DatabaseCopy {
-  std::optional<graph::DatabaseNo> target;  // set by the command, unless it creates nothing
+  // Set by the server if the source is a root of its own, which the command then copies at once.
+  std::optional<graph::DatabaseNo> root;
+  std::optional<graph::DatabaseNo> target;  // otherwise set by the command, unless it creates nothing
 };
 
 // What a statement may take.

@@ -6,6 +6,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "base/mutex.h"
+#include "cypher/runtime/spill_space.h"
 #include "env/heap.h"
 #include "env/memory_shortage.h"
 #include "graph/read/lost_pin.h"
@@ -63,6 +64,19 @@ QueryContext::QueryContext(const graph::GraphView* view, graph::GraphTransaction
     deadline_ = options_.clock->monotonic() + options_.timeout;
   }
   enter_thread();
+  offer_scratch();
+}
+
+// A transaction's own count leaves out the allocator's overhead, and the statement's rows need memory too.
+void QueryContext::offer_scratch() {
+  constexpr uint64_t kTransactionShare = 3;
+  if (transaction_ == nullptr || options_.spill == nullptr || !transaction_->wants_scratch()) return;
+  auto source = [space = options_.spill, database = options_.database,
+                 file = std::shared_ptr<SpillSpace::File>()](uint64_t bytes) mutable {
+    if (file == nullptr) file = std::make_shared<SpillSpace::File>(*space, database);
+    return file->append_scratch(bytes);
+  };
+  transaction_->provide_scratch(options_.memory_budget_bytes / kTransactionShare, std::move(source));
 }
 
 QueryContext::QueryContext(QueryContext& statement, const graph::GraphView* view)
@@ -89,6 +103,7 @@ void QueryContext::set_ground(const Ground& ground) {
   transaction_ = ground.transaction;
   options_.procedure_context.view = ground.view;
   options_.procedure_context.transaction = ground.transaction;
+  offer_scratch();
 }
 
 void QueryContext::forget_deleted() { deleted_ = nullptr; }
@@ -132,7 +147,10 @@ void QueryContext::tick() { WorkMeter::steps(kStepsPerTick); }
 void QueryContext::check() {
   share_heap_growth();
   if (const size_t held = heap_held(); held > reserved()) reserve(held);
-  if (transaction_ != nullptr && options_.change_bytes > 0 && transaction_->change_bytes() > options_.change_bytes) {
+  if (transaction_ != nullptr && transaction_->is_huge()) {
+    unwrap(transaction_->scratch_status());
+  } else if (transaction_ != nullptr && options_.change_bytes > 0 &&
+             transaction_->change_bytes() > options_.change_bytes) {
     throw_error(ErrorCode::kTransactionTooLarge,
                 "The transaction changes more than " + std::to_string(options_.change_bytes >> 20) +
                     " MiB, which is the limit; split it, for instance with CALL { ... } IN TRANSACTIONS");
@@ -191,7 +209,7 @@ void QueryContext::run_stoppable(const std::function<void()>& call, std::functio
 void QueryContext::reserve(size_t needed) {
   if (needed > options_.memory_budget_bytes) {
     const char* remedy =
-        transaction_ != nullptr && transaction_->has_changes()
+        transaction_ != nullptr && transaction_->has_changes() && !transaction_->is_huge()
             ? "commit its changes in smaller batches, with CALL { ... } IN TRANSACTIONS outside an "
               "explicit transaction; for a node with very many relationships, delete those first"
         : options_.spill != nullptr

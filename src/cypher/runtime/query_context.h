@@ -166,6 +166,7 @@ class QueryContext {
   struct Deleted;
   struct Stoppable;
   void enter_thread();
+  void offer_scratch();
   void leave_thread();
   void read_long(size_t bytes);
   [[noreturn]] void throw_timeout() const;

@@ -1,6 +1,8 @@
 #include "cypher/runtime/spill_space.h"
 
+#include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 
 #include "env/memory_pool.h"
 
@@ -12,11 +14,6 @@ constexpr const char* kSpillFilePrefix = "graft-spill-";
 constexpr uint64_t kBytesBetweenDiskLooks = uint64_t{1} << 20;
 // Or a tenth of the disk, if that is less: more than a member needs to go on accepting writes.
 constexpr uint64_t kDiskLeftFree = uint64_t{2} << 30;
-
-Error spill_refusal(const std::string& cause, const std::string& remedy) {
-  return {ErrorCode::kQueryMemory, "The query's rows do not fit into its memory (query_memory_mb), and " + cause +
-                                       "; sort, group or join fewer rows, or " + remedy};
-}
 
 }  // namespace
 
@@ -72,29 +69,45 @@ Status SpillSpace::File::create() {
   }
 }
 
-Status SpillSpace::File::write(std::string_view bytes, bool may_use_reserve) {
-  const uint64_t offset = size_ - bytes.size();
-  const bool looks = file_ == nullptr || offset / kBytesBetweenDiskLooks != size_ / kBytesBetweenDiskLooks;
-  if (file_ == nullptr) GRAFT_TRY(create());
-  if (looks && !space_.disk_has_room(bytes.size(), may_use_reserve)) return Error{env::kNoRoom, {}};
-  return file_->write_at(offset, bytes);
-}
-
-Status SpillSpace::File::append(std::string_view bytes) {
-  size_ += bytes.size();
-  const uint64_t own = space_.take(database_, bytes.size()), used = space_.used_bytes();
+Status SpillSpace::File::grow(uint64_t bytes, std::string_view what, std::string_view remedy,
+                              absl::FunctionRef<Status(uint64_t)> fill) {
+  const auto refusal = [&](const std::string& cause, std::string_view other_remedy) {
+    return Error{ErrorCode::kQueryMemory,
+                 fmt::format("{} do not fit into its memory (query_memory_mb), and {}; {}, or {}", what, cause, remedy,
+                             other_remedy)};
+  };
+  const uint64_t offset = std::exchange(size_, size_ + bytes);
+  const uint64_t own = space_.take(database_, bytes), used = space_.used_bytes();
   const uint64_t limit = space_.options_.limit_bytes;
   const bool may_use_reserve = own <= used / env::MemoryPool::kSmallHolderParts;
   if (used > limit && (!may_use_reserve || used - limit > limit / env::MemoryPool::kReserveParts)) {
-    return spill_refusal("the temporary files of all queries have reached their limit of " +
-                             std::to_string(limit >> 20) + " MiB (temp_limit_mb)",
-                         "raise one of the limits");
+    return refusal(fmt::format("the temporary files of all queries have reached their limit of {} MiB (temp_limit_mb)",
+                               limit >> 20),
+                   "raise one of the limits");
   }
-  Status status = write(bytes, may_use_reserve);
+  const bool looks = file_ == nullptr || offset / kBytesBetweenDiskLooks != size_ / kBytesBetweenDiskLooks;
+  Status status = file_ == nullptr ? create() : Status();
+  if (status.ok())
+    status = looks && !space_.disk_has_room(bytes, may_use_reserve) ? Error{env::kNoRoom, {}} : fill(offset);
   if (env::lacks_room(status))
-    return spill_refusal("the disk for temporary files (temp_directory) is nearly full", "make room on that disk");
-  if (status.ok()) space_.written_.fetch_add(bytes.size(), std::memory_order_relaxed);
+    return refusal("the disk for temporary files (temp_directory) is nearly full", "make room on that disk");
+  if (status.ok()) space_.written_.fetch_add(bytes, std::memory_order_relaxed);
   return status;
+}
+
+Status SpillSpace::File::append(std::string_view bytes) {
+  return grow(bytes.size(), "The query's rows", "sort, group or join fewer rows",
+              [&](uint64_t offset) { return file_->write_at(offset, bytes); });
+}
+
+Result<std::shared_ptr<char>> SpillSpace::File::append_scratch(uint64_t bytes) {
+  std::shared_ptr<char> memory;
+  GRAFT_TRY(grow(bytes, "The transaction's changes", "commit them in batches with CALL { ... } IN TRANSACTIONS",
+                 [&](uint64_t offset) -> Status {
+                   GRAFT_TRY_ASSIGN(memory, file_->map_scratch(offset, bytes));
+                   return {};
+                 }));
+  return memory;
 }
 
 }  // namespace graft::cypher

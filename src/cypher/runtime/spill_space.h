@@ -2,6 +2,7 @@
 
 // The directory in which statements keep the rows that do not fit into their memory, and the limits on it.
 
+#include <absl/functional/function_ref.h>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -47,11 +48,14 @@ class SpillSpace {
     uint64_t size() const { return size_; }
     // kQueryMemory at the limit, and where the disk is nearly full. After an error only destruction is allowed.
     Status append(std::string_view bytes);
+    Result<std::shared_ptr<char>> append_scratch(uint64_t bytes);  // see env::File::map_scratch; errors as above
     Status read_at(uint64_t offset, char* out, size_t n) const { return file_->read_at(offset, out, n); }
 
    private:
     Status create();
-    Status write(std::string_view bytes, bool may_use_reserve);
+    // fill: gets the offset of the new bytes. what: has not fitted into memory. remedy: beside more room.
+    Status grow(uint64_t bytes, std::string_view what, std::string_view remedy,
+                absl::FunctionRef<Status(uint64_t)> fill);
 
     SpillSpace& space_;
     const std::string database_;

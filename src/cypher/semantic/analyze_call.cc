@@ -210,7 +210,7 @@ void Analyzer::command(Command* c) {
     }
     case CommandKind::kDatabase: {
       const auto* database = static_cast<DatabaseCommand*>(c);
-      for (Expr* e : {database->name, database->target, database->options}) check(e);
+      for (Expr* e : {database->name, database->target, database->id, database->options}) check(e);
       for (const auto& [key, value] : database->changed_options) check(value);
       return;
     }

@@ -146,7 +146,11 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   static const std::vector<ShowColumn> kAliases = {{"name", true},     {"composite", true},  {"database", true},
                                                    {"location", true}, {"url", true},        {"user", true},
                                                    {"driver", false},  {"properties", false}};
+  static const std::vector<ShowColumn> kDropped = {{"name", true},          {"id", true},        {"droppedAt", true},
+                                                   {"droppedBy", true},     {"expiresAt", true}, {"nodes", true},
+                                                   {"relationships", true}, {"bytes", true}};
   switch (kind) {
+    case ShowKind::kDroppedDatabases: return kDropped;
     case ShowKind::kAliases: return kAliases;
     case ShowKind::kRoles: return kRoles;
     case ShowKind::kRoleMembers: return kRoleMembers;
@@ -171,6 +175,7 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
 void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole role) {
   const ShowCommand& c = *static_cast<const ShowClause*>(part.clauses[at])->command;
   const bool administrative = c.show == ShowKind::kDatabases || c.show == ShowKind::kAliases ||
+                              c.show == ShowKind::kDroppedDatabases ||
                               (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);
   const bool alone = role == QueryRole::kStatement && part.clauses.size() == 2 && result_of(part.clauses) != nullptr;
   if (administrative && !alone) fail("This SHOW can only be combined with a RETURN behind its YIELD", c.position);

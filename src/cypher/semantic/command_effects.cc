@@ -17,6 +17,7 @@ Effects effects_of_show(ShowKind kind) {
     case ShowKind::kSettings: return {Effect::kAsksMember};
     case ShowKind::kDatabases:
     case ShowKind::kAliases:
+    case ShowKind::kDroppedDatabases:
     case ShowKind::kUsers:
     case ShowKind::kCurrentUser:
     case ShowKind::kRoles:

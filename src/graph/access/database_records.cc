@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/utf8.h"
+#include "graph/access/kept_graphs.h"
 
 namespace graft::graph {
 namespace {
@@ -15,7 +16,8 @@ namespace {
 constexpr std::string_view kDatabasePrefix = "database/", kNumberPrefix = "database-number/",
                            kAliasPrefix = "database-alias/";
 // Each form adds fields at the end, and is written only if one of them is set.
-constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2, kDatabaseFormWithExpiry = 3;
+constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2, kDatabaseFormWithExpiry = 3,
+                  kDatabaseFormWithKeptGraphs = 4;
 constexpr size_t kLongestShownName = 80;  // bytes
 
 std::string folded_name(std::string_view name) { return absl::AsciiStrToLower(std::string(name)); }
@@ -25,34 +27,6 @@ void write_optional(const std::optional<uint64_t>& number, ByteWriter* out) { ou
 std::optional<uint64_t> read_optional(ByteReader* in) {
   const uint64_t number = in->varint();
   return number == 0 ? std::nullopt : std::optional(number - 1);
-}
-
-std::optional<DatabaseRecord> decode_database(std::string_view record) {
-  ByteReader in(record);
-  const uint8_t form = in.u8();
-  DatabaseRecord database;
-  database.name = in.bytes();
-  database.number = in.u32();
-  database.stopped = in.u8() != 0;
-  database.read_only = in.u8() != 0;
-  database.copying = in.u8() != 0;
-  for (uint64_t* time : {&database.created_ms, &database.started_ms, &database.stopped_ms}) *time = in.varint();
-  DatabaseOptions& options = database.options;
-  for (auto* number :
-       {&options.max_bytes, &options.query_memory_bytes, &options.history.seconds, &options.history.bytes})
-    *number = read_optional(&in);
-  const uint8_t enrichment = in.u8();
-  if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
-  options.description = in.bytes();
-  if (form < kDatabaseForm || form > kDatabaseFormWithExpiry) return std::nullopt;
-  if (form >= kDatabaseFormWithLimits) {
-    TenantLimits& limits = options.limits;
-    for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
-      *number = read_optional(&in);
-  }
-  if (form >= kDatabaseFormWithExpiry) options.expiry = {read_optional(&in), in.u8() != 0};
-  if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
-  return database;
 }
 
 // Not by an alias.
@@ -75,11 +49,12 @@ std::optional<DatabaseRecord> find_database(const GraphView& view, std::string_v
 }
 
 std::optional<DatabaseRecord> database_by_number(const GraphView& view, DatabaseNo number) {
-  const std::string name =
-      number == 0 ? std::string(kDefaultDatabase) : view.system_record(database_number_key(number));
-  std::optional<DatabaseRecord> database = database_named(view, name);
-  if (!database || database->number != number) return std::nullopt;
-  return database;
+  const auto named = [&](std::string_view name) {
+    std::optional<DatabaseRecord> database = database_named(view, name);
+    return database && database->number == number ? database : std::nullopt;
+  };
+  std::optional<DatabaseRecord> first = number == 0 ? named(kDefaultDatabase) : std::nullopt;
+  return first ? first : named(view.system_record(database_number_key(number)));
 }
 
 std::optional<DatabaseRecord> database_of(const GraphView& view) {
@@ -118,8 +93,10 @@ DatabaseCounts database_counts(const GraphView& view) {
 }
 
 EntityCounts count_all_databases(const storage::VersionRef& version) {
+  const GraphView records(version);
   EntityCounts counts;
   for (std::optional<DatabaseNo> database = 0; database; database = version.root_after(*database)) {
+    if (is_kept(records, *database)) continue;
     const Meta meta = read_meta(version.reader_of(*database));
     counts.nodes += meta.node_count;
     counts.relationships += meta.relationship_count;
@@ -170,13 +147,46 @@ std::optional<DatabaseNo> number_in_database_key(std::string_view key) {
   return error == std::errc() ? std::optional(number) : std::nullopt;
 }
 
+std::optional<DatabaseRecord> decode_database(std::string_view record) {
+  ByteReader in(record);
+  const uint8_t form = in.u8();
+  DatabaseRecord database;
+  database.name = in.bytes();
+  database.number = in.u32();
+  database.stopped = in.u8() != 0;
+  database.read_only = in.u8() != 0;
+  database.copying = in.u8() != 0;
+  for (uint64_t* time : {&database.created_ms, &database.started_ms, &database.stopped_ms}) *time = in.varint();
+  DatabaseOptions& options = database.options;
+  for (auto* number :
+       {&options.max_bytes, &options.query_memory_bytes, &options.history.seconds, &options.history.bytes})
+    *number = read_optional(&in);
+  const uint8_t enrichment = in.u8();
+  if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
+  options.description = in.bytes();
+  if (form < kDatabaseForm || form > kDatabaseFormWithKeptGraphs) return std::nullopt;
+  if (form >= kDatabaseFormWithLimits) {
+    TenantLimits& limits = options.limits;
+    for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
+      *number = read_optional(&in);
+  }
+  if (form >= kDatabaseFormWithExpiry) options.expiry = {read_optional(&in), in.u8() != 0};
+  if (form >= kDatabaseFormWithKeptGraphs) {
+    options.max_snapshots = read_optional(&in);
+    database.undrops = in.varint();
+  }
+  if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
+  return database;
+}
+
 std::string encode_database(const DatabaseRecord& database) {
   std::string record;
   ByteWriter out(&record);
   const TenantLimits& limits = database.options.limits;
-  const uint8_t form = database.options.expiry != ExpiryOptions() ? kDatabaseFormWithExpiry
-                       : limits != TenantLimits()                 ? kDatabaseFormWithLimits
-                                                                  : kDatabaseForm;
+  const uint8_t form = database.options.max_snapshots || database.undrops != 0 ? kDatabaseFormWithKeptGraphs
+                       : database.options.expiry != ExpiryOptions()            ? kDatabaseFormWithExpiry
+                       : limits != TenantLimits()                              ? kDatabaseFormWithLimits
+                                                                               : kDatabaseForm;
   out.u8(form);
   out.bytes(database.name);
   out.u32(database.number);
@@ -196,6 +206,9 @@ std::string encode_database(const DatabaseRecord& database) {
   if (form < kDatabaseFormWithExpiry) return record;
   write_optional(options.expiry.idempotency_window_ms, &out);
   out.u8(options.expiry.paused ? 1 : 0);
+  if (form < kDatabaseFormWithKeptGraphs) return record;
+  write_optional(options.max_snapshots, &out);
+  out.varint(database.undrops);
   return record;
 }
 

@@ -7,6 +7,8 @@
 //   database-alias/A   the name of the database for which A stands
 //   database-counts    DatabaseCounts
 //
+// kept_graphs.h has more.
+//
 // Database 0, `default`, and its alias `neo4j` exist without records. Once dropped, they have kDroppedRecord as theirs.
 
 #include <cstdint>
@@ -60,6 +62,7 @@ struct DatabaseOptions {
   HistoryWindow history;
   TenantLimits limits;
   ExpiryOptions expiry;
+  std::optional<uint64_t> max_snapshots;  // maxSnapshots; from kFormatWithKeptGraphs on
   bool operator==(const DatabaseOptions&) const = default;
 };
 
@@ -70,6 +73,7 @@ struct DatabaseRecord {
   bool copying = false;                                     // CREATE DATABASE ... AS COPY OF has not finished
   uint64_t created_ms = 0, started_ms = 0, stopped_ms = 0;  // since 1970; 0: never, or not known
   DatabaseOptions options;
+  uint64_t undrops = 0;  // a transaction does not outlive a drop, though the number comes back
   bool operator==(const DatabaseRecord&) const = default;
 };
 
@@ -111,6 +115,7 @@ inline constexpr std::string_view kDroppedRecord = "-";
 std::string database_key(std::string_view name);
 std::string database_number_key(DatabaseNo number);
 std::optional<DatabaseNo> number_in_database_key(std::string_view key);  // nullopt: it is no database_number_key
+std::optional<DatabaseRecord> decode_database(std::string_view record);
 std::string alias_key(std::string_view alias);
 std::string encode_database(const DatabaseRecord& database);
 std::string encode_database_counts(const DatabaseCounts& counts);

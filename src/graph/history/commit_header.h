@@ -18,6 +18,7 @@ struct HistoryOptions {
   Enrichment capture = Enrichment::kOff;  // what records hold for change streams, beyond what an undo needs
   uint64_t keep_seconds = 0;
   uint64_t keep_bytes = 0;
+  bool operator==(const HistoryOptions&) const = default;
   bool keeps_records() const { return keep_seconds != 0 && keep_bytes != 0; }
 };
 // With the defaults for those that are not set.

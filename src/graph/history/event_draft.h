@@ -34,6 +34,9 @@ class EventDraft {
   // Forgets all events, but keeps small buffers for the next commit.
   void reset(Enrichment mode);
   Enrichment mode() const { return mode_; }
+  void spill_to(env::ScratchMemory* scratch) {
+    for (ChunkedBytes& events : events_) events.spill_to(scratch);
+  }
 
   // Makes the entity's event, if it has changed. Entities come in ascending order. after: without a restriction or a
   // read set.

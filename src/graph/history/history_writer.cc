@@ -53,35 +53,78 @@ void write_history_state(storage::Fork& fork, const HistoryState& state) {
   std::memcpy(fork.put(kMetaTable, kHistoryStatePage, size), &state, size);
 }
 
+constexpr size_t kUsualRecordBytes = 240;
+
+void for_each_fragment(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events,
+                       absl::FunctionRef<void(uint64_t first_seq, std::string_view content)> visit) {
+  std::string content;
+  content.reserve(kUsualRecordBytes);
+  ByteWriter w(&content);
+  w.u8(static_cast<uint8_t>(header.options.capture));
+  for (const uint64_t count : events.counts()) w.varint(count);
+  w.bytes(header.origin);
+  w.bytes(effects.schema_changes);
+  uint64_t first_seq = 0, seq = 0;
+  events.for_each_event([&](std::string_view event) {
+    if (seq != first_seq && content.size() >= kHistoryPageBytes) {
+      visit(std::exchange(first_seq, seq), content);
+      content.clear();
+    }
+    content += event;
+    ++seq;
+  });
+  visit(first_seq, content);
+}
+
 class HistoryWriter {
  public:
   explicit HistoryWriter(storage::Fork& fork) : state(read_history_state(fork.reader())), fork_(fork) {}
 
-  void append(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events) {
-    std::string content;
-    content.reserve(kUsualRecordBytes);
-    ByteWriter w(&content);
-    w.u8(static_cast<uint8_t>(header.options.capture));
-    for (const uint64_t count : events.counts()) w.varint(count);
-    w.bytes(header.origin);
-    w.bytes(effects.schema_changes);
-    uint64_t first_seq = 0, seq = 0;
-    events.for_each_event([&](std::string_view event) {
-      if (seq != first_seq && content.size() >= kHistoryPageBytes) {
-        append_fragment(std::exchange(first_seq, seq), content);
-        content.clear();
-      }
-      content += event;
-      ++seq;
-    });
-    append_fragment(first_seq, content);
+  // Returns the commit's time. was_empty: the database had no node before it, and the commit gets a record.
+  uint64_t begin_commit(uint64_t time_us, const HistoryOptions& options, absl::FunctionRef<bool()> was_empty) {
+    const uint64_t now_us = std::max(time_us, state.last_time_us);  // the last leader's clock may be ahead
+    if (state.since_us == kUnknownTime)
+      state.since_us = state.last_tx == 0 && was_empty() ? 0 : now_us - std::min<uint64_t>(now_us, 1);
+    const bool capturing = options.capture != Enrichment::kOff;
+    if (state.capturing != 0 && !capturing) ++state.stream_generation;
+    state.capturing = capturing ? 1 : 0;
+    if (is_expired(state.last_time_us, options, now_us)) clear();
+    return now_us;
   }
 
-  void spare_if_large(const HistoryOptions& options, const GraphView& records) {
-    if (appended_ / (kSparedFactor - 1) <= options.keep_bytes || !may_write_format(records, kFormatWithSparedRecords))
-      return;
-    state.spared_tx = state.last_tx;
-    state.spared_bytes = appended_;
+  void take_tx_id(uint64_t now_us) {
+    ++state.last_tx;
+    state.last_time_us = now_us;
+    if (state.capturing == 0) state.uncaptured_tx = state.last_tx;
+  }
+
+  void append_fragment(uint64_t first_seq, std::string_view content) {
+    fragment_.clear();
+    fragment_.reserve(std::max(content.size() + 40, kUsualRecordBytes));
+    ByteWriter w(&fragment_);
+    w.varint(state.last_tx);
+    w.u64(state.last_time_us);
+    w.varint(first_seq);
+    w.bytes(content);
+    const storage::PageView tail = fork_.reader().page(kMetaTable, kHistoryTailPage);
+    if (!tail.empty() && tail.size() + fragment_.size() > kHistoryPageBytes) {
+      close_page(tail);
+      fork_.erase(kMetaTable, kHistoryTailPage);
+    }
+    if (fragment_.size() >= kHistoryPageBytes) close_page(fragment_);
+    else fork_.append(kMetaTable, kHistoryTailPage, fragment_);
+    state.bytes += fragment_.size();
+    state.fragments += hash128(fragment_);
+    appended_ += fragment_.size();
+  }
+
+  uint64_t appended_bytes() const { return appended_; }
+
+  // What has been appended is of the last record, which has this size in all.
+  void spare(uint64_t record_bytes, const HistoryOptions& options, absl::FunctionRef<bool()> may_spare) {
+    if (record_bytes / (kSparedFactor - 1) <= options.keep_bytes || !may_spare()) return;
+    if (std::exchange(state.spared_tx, state.last_tx) != state.last_tx) state.spared_bytes = 0;
+    state.spared_bytes += appended_;
   }
 
   void trim(const HistoryOptions& options, uint64_t now_us) {
@@ -113,28 +156,6 @@ class HistoryWriter {
   HistoryState state;
 
  private:
-  static constexpr size_t kUsualRecordBytes = 240;
-
-  void append_fragment(uint64_t first_seq, std::string_view content) {
-    fragment_.clear();
-    fragment_.reserve(std::max(content.size() + 40, kUsualRecordBytes));
-    ByteWriter w(&fragment_);
-    w.varint(state.last_tx);
-    w.u64(state.last_time_us);
-    w.varint(first_seq);
-    w.bytes(content);
-    const storage::PageView tail = fork_.reader().page(kMetaTable, kHistoryTailPage);
-    if (!tail.empty() && tail.size() + fragment_.size() > kHistoryPageBytes) {
-      close_page(tail);
-      fork_.erase(kMetaTable, kHistoryTailPage);
-    }
-    if (fragment_.size() >= kHistoryPageBytes) close_page(fragment_);
-    else fork_.append(kMetaTable, kHistoryTailPage, fragment_);
-    state.bytes += fragment_.size();
-    state.fragments += hash128(fragment_);
-    appended_ += fragment_.size();
-  }
-
   void close_page(std::string_view content) {
     fork_.put(history_table(state.tail_page), history_page_no(state.tail_page), content);
     ++state.tail_page;
@@ -168,31 +189,43 @@ bool was_empty_before(const EventDraft& events, const GraphView& after) {
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
                    const EventDraft& events, const GraphView& after, const GraphView& records) {
   HistoryWriter writer(fork);
-  HistoryState& state = writer.state;
   const HistoryOptions& options = header.options;
-  const uint64_t now_us = std::max(header.time_us, state.last_time_us);  // the last leader's clock may be ahead
   const bool recorded = effects.needs_events(options);
-  if (state.since_us == kUnknownTime) {
-    const bool always_empty = state.last_tx == 0 && recorded && was_empty_before(events, after);
-    state.since_us = always_empty ? 0 : now_us - std::min<uint64_t>(now_us, 1);
-  }
-  const bool capturing = options.capture != Enrichment::kOff;
-  if (state.capturing != 0 && !capturing) ++state.stream_generation;
-  state.capturing = capturing ? 1 : 0;
-  if (is_expired(state.last_time_us, options, now_us)) writer.clear();
-
+  const uint64_t now_us =
+      writer.begin_commit(header.time_us, options, [&] { return recorded && was_empty_before(events, after); });
   if (recorded ? !events.empty() || !effects.schema_changes.empty() : effects.changed || effects.irreversible) {
-    ++state.last_tx;
-    state.last_time_us = now_us;
-    if (!capturing) state.uncaptured_tx = state.last_tx;
+    writer.take_tx_id(now_us);
     if (recorded) {
-      writer.append(header, effects, events);
-      writer.spare_if_large(options, records);
+      for_each_fragment(header, effects, events, [&](uint64_t first_seq, std::string_view content) {
+        writer.append_fragment(first_seq, content);
+      });
+      writer.spare(writer.appended_bytes(), options,
+                   [&] { return may_write_format(records, kFormatWithSparedRecords); });
     }
   }
   if (recorded) writer.trim(options, now_us);
   else writer.clear();
-  write_history_state(fork, state);
+  write_history_state(fork, writer.state);
+}
+
+void for_each_record_part(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events,
+                          absl::FunctionRef<void(const RecordPart&)> visit) {
+  if (events.empty() && effects.schema_changes.empty()) return;
+  for_each_fragment(header, effects, events, [&](uint64_t first_seq, std::string_view content) {
+    visit({header.time_us, header.options, events.bytes(), first_seq, content});
+  });
+}
+
+Status append_record_part(storage::Fork& fork, const RecordPart& part) {
+  HistoryWriter writer(fork);
+  if (!part.options.keeps_records() || (part.first_seq != 0 && writer.state.bytes == 0))
+    return Error{ErrorCode::kCorruption, "change set: a part of a record that has not begun"};
+  if (part.first_seq == 0) writer.take_tx_id(writer.begin_commit(part.time_us, part.options, [] { return false; }));
+  writer.append_fragment(part.first_seq, part.content);
+  writer.spare(part.record_bytes, part.options, [] { return true; });
+  writer.trim(part.options, writer.state.last_time_us);  // at its own time, the record itself stays
+  write_history_state(fork, writer.state);
+  return {};
 }
 
 void record_gap(storage::Fork& fork) {

@@ -25,6 +25,18 @@ struct CommitEffects {
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
                    const EventDraft& events, const GraphView& after, const GraphView& records);
 
+// The record of a huge commit is made by the leader, and reaches the members a fragment at a time.
+struct RecordPart {
+  uint64_t time_us = 0;
+  HistoryOptions options;
+  uint64_t record_bytes = 0;  // of all parts
+  uint64_t first_seq = 0;     // 0: the first part
+  std::string_view content;
+};
+void for_each_record_part(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events,
+                          absl::FunctionRef<void(const RecordPart&)> visit);
+Status append_record_part(storage::Fork& fork, const RecordPart& part);  // kCorruption: it is out of order
+
 // For a change without a header, which has no record: nothing before it can be read any more.
 void record_gap(storage::Fork& fork);
 

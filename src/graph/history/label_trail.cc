@@ -1,5 +1,9 @@
 #include "graph/history/label_trail.h"
 
+#include <algorithm>
+
+#include "graph/catalog/catalog_data.h"
+
 namespace graft::graph {
 
 Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const GraphView& present,
@@ -30,6 +34,38 @@ Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const 
   GRAFT_TRY(check(trail.labels->bytes()));
   trail.through = last_tx;
   return trail;
+}
+
+Result<std::shared_ptr<const LaterLabels>> compare_labels(const GraphView& snapshot, const GraphView& present,
+                                                          absl::FunctionRef<Status(uint64_t)> check) {
+  const auto nodes_of = [](const GraphView& view) { return table_of(view.meta().generation, LocalTable::kNodes); };
+  bool same_sets = true;
+  for (LabelSetId set = 0; set < snapshot.label_sets().size(); ++set)
+    same_sets = same_sets && snapshot.label_sets().set(set) == present.label_sets().set(set);
+
+  auto later = std::make_shared<LaterLabels>();
+  const auto compare = [&](NodeId node) {
+    const std::vector<LabelId>* const now = present.label_set(node);
+    if (now == nullptr) return;
+    std::vector<LabelId> labels;  // a name that was dropped and used again has another number
+    for (const LabelId label : *now)
+      labels.push_back(snapshot.catalog_data().label(present.catalog_data().label_name(label)).value_or(label));
+    std::ranges::sort(labels);
+    if (labels != snapshot.labels(node)) later->put(node, labels);
+  };
+  Status status;
+  snapshot.reader().for_each_page(nodes_of(snapshot), 0, [&](storage::PageNo block, storage::PageView page) {
+    const storage::PageView now = present.reader().page(nodes_of(present), block);
+    if (now.empty() || (same_sets && now == page)) return true;
+    for_each_live(reinterpret_cast<const NodeBlock*>(page.data())->live, 0, [&](uint32_t slot) {
+      compare(block << kSlotBits | slot);
+      return true;
+    });
+    status = check(later->bytes());
+    return status.ok();
+  });
+  GRAFT_TRY(status);
+  return std::shared_ptr<const LaterLabels>(std::move(later));
 }
 
 }  // namespace graft::graph

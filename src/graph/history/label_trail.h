@@ -21,4 +21,9 @@ struct LabelTrail {
 Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const GraphView& present,
                                  absl::FunctionRef<Status(uint64_t bytes)> check);
 
+// The same for a snapshot, without a history: nodes that have been deleted since are not listed. Takes time in
+// proportion to the blocks of nodes.
+Result<std::shared_ptr<const LaterLabels>> compare_labels(const GraphView& snapshot, const GraphView& present,
+                                                          absl::FunctionRef<Status(uint64_t bytes)> check);
+
 }  // namespace graft::graph

@@ -212,6 +212,13 @@ void ReadSet::read_system_records() {
   read_whole(term(kSystemRecords, 0));
 }
 
+void ReadSet::read_whole_graph() {
+  whole_graph_ = true;
+  terms_.add_everything();
+  outline_.add_everything();
+  ranges_.clear();
+}
+
 void ReadSet::read_rules() {
   if (!std::exchange(rules_read_, true)) read_whole(term(kRules, 0));
 }
@@ -318,6 +325,8 @@ bool WriteSet::may_have_written(IndexId index, std::string_view key) const {
 }
 
 bool conflicts(const ReadSet& read, const WriteSet& written) {
+  const bool only_records = written.system_records_written_ && written.size() == 1 && !written.has_written_everything();
+  if (read.whole_graph_ && only_records) return read.system_records_read_;
   if (read.terms_.meets(written.terms_)) return true;
   for (const IndexRangeRead& range : read.ranges_) {
     if (!written.wrote(term(kIndexWhole, range.index))) continue;

@@ -33,6 +33,7 @@ class TermSet {
   void add_word(uint64_t key, uint64_t bits);  // key: the terms without their last bits
   void add_everything();
   bool empty() const { return !everything_ && used_ == 0; }
+  bool is_everything() const { return everything_; }
   bool crowded() const { return used_ >= kCrowdedWords; }
   size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
@@ -97,6 +98,7 @@ class ReadSet {
   void read_rules();    // constraints and typed schemas
   void read_system_records();
   void read_receipt(std::string_view id);
+  void read_whole_graph();  // conflicts with any write but those of system records
   bool has_read_system_records() const { return system_records_read_; }
 
   size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
@@ -116,6 +118,7 @@ class ReadSet {
   IndexId last_index_ = kNoToken;  // of the last read_index()
   bool system_records_read_ = false;
   bool rules_read_ = false;
+  bool whole_graph_ = false;
 };
 
 // The terms that a change set wrote: old and new values.
@@ -140,6 +143,7 @@ class WriteSet {
   void write_receipt(std::string_view id);
   bool has_written_system_records() const { return system_records_written_; }
   void write_everything();
+  bool has_written_everything() const { return terms_.is_everything(); }
   bool empty() const { return terms_.empty(); }
   bool wrote(uint64_t term) const { return terms_.contains(term); }
   bool may_have_written(IndexId index, std::string_view key) const;  // an entry with these first values

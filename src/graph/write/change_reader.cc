@@ -92,6 +92,11 @@ Change ChangeReader::read(ChangeKind kind) {
     case ChangeKind::kStagePart:
     case ChangeKind::kApplyStaged:
     case ChangeKind::kDropStaged: return read_staged_change(kind);
+    case ChangeKind::kCopyGraph:
+    case ChangeKind::kExchangeGraph:
+    case ChangeKind::kKeepGraph:
+    case ChangeKind::kInShadow:
+    case ChangeKind::kRecordPart: return read_graph_change(kind);
     default: return read_entity_change(kind);
   }
 }
@@ -159,6 +164,22 @@ Change ChangeReader::read_staged_change(ChangeKind kind) {
   const change::DropStaged range{in_.varint(), below(kMaxStagedId + 1)};
   if (range.from > range.to) in_.fail();
   return range;
+}
+
+Change ChangeReader::read_graph_change(ChangeKind kind) {
+  const auto root = [this] { return static_cast<DatabaseNo>(below(~DatabaseNo{0})); };
+  switch (kind) {
+    case ChangeKind::kCopyGraph: return change::CopyGraph{root(), root(), below(2) == 1};
+    case ChangeKind::kExchangeGraph: return change::ExchangeGraph{root(), static_cast<GraphExchange>(below(3))};
+    case ChangeKind::kKeepGraph: return change::KeepGraph{in_.bytes(), in_.varint(), in_.varint()};
+    case ChangeKind::kInShadow: return change::InShadow{};
+    default:
+      return RecordPart{in_.varint(),
+                        {static_cast<Enrichment>(below(3)), in_.varint(), in_.varint()},
+                        in_.varint(),
+                        in_.varint(),
+                        in_.bytes()};
+  }
 }
 
 }  // namespace graft::graph

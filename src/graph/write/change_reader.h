@@ -12,8 +12,10 @@
 #include "base/codec.h"
 #include "graph/catalog/catalog.h"
 #include "graph/history/event.h"
+#include "graph/history/history_writer.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/search/analysis_version.h"
+#include "graph/write/graph_exchange.h"
 #include "graph/write/staged_changes.h"
 
 namespace graft::graph {
@@ -51,6 +53,11 @@ enum class ChangeKind : uint8_t {
   kStagePart = 32,
   kApplyStaged,
   kDropStaged,  // see staged_changes.h
+  kCopyGraph,   // from here on: from format 4 on (ADR 0028)
+  kExchangeGraph,
+  kKeepGraph,
+  kInShadow,
+  kRecordPart,
 };
 inline constexpr uint8_t kChangeSetFormat = 2;
 
@@ -85,6 +92,10 @@ struct DropReceipt { ReceiptId id; };
 struct StagePart { StagedId id; uint64_t part; std::string_view bytes; };
 struct ApplyStaged { StagedChanges staged; };
 struct DropStaged { StagedId from, to; };
+struct CopyGraph { DatabaseNo from, to; bool whole; };
+struct ExchangeGraph { DatabaseNo other; GraphExchange how; };
+struct KeepGraph { std::string_view user; uint64_t time_ms, expires_ms; };  // before a DropAll
+struct InShadow {};  // the changes that follow get no record: RecordParts bring it
 // clang-format on
 
 }  // namespace change
@@ -94,7 +105,8 @@ using Change =
                  change::SetProperty, change::SetLabel, change::CreateIndex, change::DropIndex, change::BuildIndexSlice,
                  change::RebuildIndex, change::CreateConstraint, change::DropConstraint, change::PutSchema,
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
-                 change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged, change::DropStaged>;
+                 change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged, change::DropStaged,
+                 change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow, RecordPart>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {
@@ -116,6 +128,7 @@ class ChangeReader {
   Change read_entity_change(ChangeKind kind);
   Change read_schema_change(ChangeKind kind);
   Change read_staged_change(ChangeKind kind);
+  Change read_graph_change(ChangeKind kind);
   uint64_t below(uint64_t limit);
   uint32_t token() { return static_cast<uint32_t>(below(uint64_t{kNoToken} + 1)); }
   uint64_t entity_id() { return below(kMaxEntityId + 1); }

@@ -79,6 +79,7 @@ std::optional<std::string> ChangeTargets::without_overwritten(std::string_view e
   std::string left(1, static_cast<char>(kChangeSetFormat));
   ChangeReader reader(earlier);
   for (Change change; reader.next(&change);) {
+    if (is_one_of<change::CopyGraph>(change)) continue;  // it concerns another root, which is taken from the head
     if (depends_on_order(change)) return std::nullopt;
     const std::optional<ChangeTarget> target = target_of(change);
     if (!target || !overwrites(*target)) left += reader.encoded();

@@ -1,15 +1,26 @@
 #include "graph/write/database_changes.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "base/check.h"
 #include "graph/access/access_records.h"
+#include "graph/catalog/catalog_data.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::graph {
 namespace {
 
-// Its pages go with the commit.
-void erase_database_number(GraphTransaction& transaction, DatabaseNo number) {
+// Its pages go with the commit, unless they are kept. Even an empty one is: a write may commit before this does.
+void erase_database_number(GraphTransaction& transaction, const DatabaseRecord& database, const Dropping* dropping) {
+  const GraphView& view = transaction.view().everything();
+  const DatabaseNo number = database.number;
+  if (may_write_format(view, kFormatWithKeptGraphs)) {
+    const auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
+    KeptChanges changes(transaction);
+    if (expires_ms) changes.put_dropped(number, database, *dropping, *expires_ms);
+    else changes.purge_snapshots(number);
+  }
   transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
   DatabaseCounts counts = database_counts(transaction.view());
   --counts.databases;
@@ -44,14 +55,33 @@ void erase_alias(GraphTransaction& transaction, std::string_view alias) {
   transaction.set_system_record(key, key == alias_key(kDefaultAlias) ? kDroppedRecord : "");
 }
 
-void erase_database(GraphTransaction& transaction, const DatabaseRecord& database, absl::FunctionRef<void()> check) {
+bool holds_anything(const GraphView& graph) {
+  const CatalogData& catalog = graph.catalog_data();
+  return graph.meta().node_count != 0 || !catalog.constraints().empty() || !catalog.schemas().empty() ||
+         std::ranges::any_of(catalog.indexes(), [](const auto& index) { return index.kind != IndexKind::kLookup; });
+}
+
+void erase_database(GraphTransaction& transaction, const DatabaseRecord& database, const Dropping* dropping,
+                    absl::FunctionRef<void()> check) {
   erase_database_name(transaction, database.name, check);
-  erase_database_number(transaction, database.number);
+  erase_database_number(transaction, database, dropping);
+}
+
+void undrop_database(GraphTransaction& transaction, const KeptGraph& dropped, const std::string& name) {
+  KeptChanges(transaction).forget(dropped);
+  DatabaseRecord database = dropped.database;
+  database.name = name;
+  ++database.undrops;
+  put_database(transaction, database);
+  transaction.set_system_record(database_number_key(database.number), name);
+  DatabaseCounts counts = database_counts(transaction.view());
+  ++counts.databases;
+  transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
 }
 
 void erase_unfinished_database(GraphTransaction& transaction, const DatabaseRecord& unfinished) {
   erase_unfinished_name(transaction, unfinished);
-  erase_database_number(transaction, unfinished.number);
+  erase_database_number(transaction, unfinished, nullptr);
 }
 
 // Numbers only grow, so a higher one is of a database that was created later.
@@ -65,15 +95,17 @@ Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view,
                            name)};
 }
 
-void swap_in(GraphTransaction& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened) {
+void swap_in(GraphTransaction& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
+             const Dropping& dropping) {
   GRAFT_CHECK(database_key(opened.name) != database_key(unfinished.name));
   if (const std::optional<DatabaseRecord> replaced = find_database(transaction.view(), opened.name)) {
     GRAFT_CHECK(replaced->name == opened.name);
-    erase_database_number(transaction, replaced->number);
+    erase_database_number(transaction, *replaced, &dropping);
   }
   erase_unfinished_name(transaction, unfinished);
   opened.number = unfinished.number;
   opened.copying = false;
+  opened.undrops = 0;
   put_database(transaction, opened);
   transaction.set_system_record(database_number_key(opened.number), opened.name);
 }

@@ -26,6 +26,7 @@ class IdRuns {
     if (id + 1 == runs_[at->run].end) *at = {at->run + 1, 0};
     return id;
   }
+  size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
   struct Run {
@@ -36,6 +37,7 @@ class IdRuns {
 
 struct GivenIds {
   IdRuns nodes, relationships;
+  size_t heap_bytes() const { return nodes.heap_bytes() + relationships.heap_bytes(); }
 };
 
 }  // namespace graft::graph

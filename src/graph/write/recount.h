@@ -5,6 +5,7 @@
 
 #include <deque>
 #include <functional>
+#include <optional>
 
 #include "graph/write/transaction.h"
 
@@ -15,7 +16,9 @@ class StateSumsRecount {
  public:
   using Part = std::function<bool(size_t items)>;  // counts about that many more; true: finished
 
-  explicit StateSumsRecount(GraphView view);
+  // turn: of roots that share pages, only the first and the one whose turn it is are read; the others count as they
+  // say.
+  explicit StateSumsRecount(GraphView view, std::optional<uint64_t> turn = std::nullopt);
   StateSumsRecount(const StateSumsRecount&) = delete;
 
   bool step(size_t items);  // true: finished, sums() is valid
@@ -26,6 +29,7 @@ class StateSumsRecount {
   void begin_other_after(DatabaseNo database);
 
   const GraphView view_;
+  const std::optional<uint64_t> turn_;
   StateSums sums_;
   std::deque<Part> parts_;
   std::unique_ptr<StateSumsRecount> other_;  // in database 0, after its own parts: each of the others in turn

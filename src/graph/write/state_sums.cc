@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/history_table.h"
 #include "graph/pages/adjacency.h"
@@ -201,7 +202,7 @@ StateSums state_sums(const GraphView& view) {
   return sums;
 }
 
-StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
+StateSumsRecount::StateSumsRecount(GraphView view, std::optional<uint64_t> turn) : view_(std::move(view)), turn_(turn) {
   view_.write_pending();
   parts_.push_back(nodes_part(view_, &sums_));
   parts_.push_back(relationships_part(view_, &sums_));
@@ -229,7 +230,19 @@ StateSumsRecount::StateSumsRecount(GraphView view) : view_(std::move(view)) {
 }
 
 void StateSumsRecount::begin_other_after(DatabaseNo database) {
-  const std::optional<DatabaseNo> next = view_.version().root_after(database);
+  std::optional<DatabaseNo> next = view_.version().root_after(database);
+  const auto is_read = [this](const storage::VersionRef& root) {
+    // Halfway through a commit, a shadow may have relationships without their nodes.
+    const std::optional<KeptGraph> kept = kept_graph(view_, root.root());
+    if (kept && kept->kind == KeptGraph::Kind::kShadow) return false;
+    const std::vector<DatabaseNo> family = turn_ ? root.family() : std::vector<DatabaseNo>();
+    return family.empty() || root.root() == family.front() || root.root() == family[turn_.value_or(0) % family.size()];
+  };
+  for (; next; next = view_.version().root_after(*next)) {
+    const storage::VersionRef root = view_.version().in(*next);
+    if (is_read(root)) break;
+    sums_.databases += database_item(*next, sums_of(read_meta(root.reader()), root.reader()));
+  }
   other_ = next ? std::make_unique<StateSumsRecount>(GraphView(view_.version().in(*next))) : nullptr;
 }
 

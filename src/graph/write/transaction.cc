@@ -216,14 +216,21 @@ Status GraphTransaction::delete_relationship(RelationshipId id) {
 
 Status GraphTransaction::detach_delete_node(NodeId id) {
   if (!state_->writer.node_exists(id)) return state_->missing(EntityKind::kNode, id);
+  constexpr size_t kListedAtOnce = 1 << 16;
   std::vector<RelationshipId> relationships;
-  NeighbourCursor cursor;
-  NeighbourRun run;
-  state_->view.expand(id, Direction::kBoth, {}, &cursor);
-  while (cursor.next(&run))
-    for (uint32_t i = 0; i < run.count; ++i)
-      if (run.direction == Direction::kOutgoing || run.neighbour(i) != id) relationships.push_back(run.relationship(i));
-  for (RelationshipId r : relationships) GRAFT_TRY(delete_relationship(r));
+  do {
+    relationships.clear();
+    NeighbourCursor cursor;
+    NeighbourRun run;
+    state_->view.expand(id, Direction::kBoth, {}, &cursor);
+    while (relationships.size() < kListedAtOnce && cursor.next(&run)) {
+      for (uint32_t i = 0; i < run.count; ++i)
+        if (run.direction == Direction::kOutgoing || run.neighbour(i) != id)
+          relationships.push_back(run.relationship(i));
+    }
+    for (RelationshipId r : relationships) GRAFT_TRY(delete_relationship(r));
+    GRAFT_TRY(scratch_status());
+  } while (relationships.size() >= kListedAtOnce);
   return delete_node(id);
 }
 
@@ -246,14 +253,14 @@ void GraphTransaction::rollback_to(Savepoint savepoint) {
 }
 
 const WriteCounters& GraphTransaction::counters() const { return state_->counters; }
-bool GraphTransaction::has_changes() const { return !state_->changes.empty(); }
+bool GraphTransaction::has_changes() const { return state_->change_bytes() != 0; }
 ReplayCost GraphTransaction::replay_cost() const { return state_->writer.cost() + change_bytes() * kCostOfByte; }
 
 void GraphTransaction::limit_cost(std::optional<ReplayCost> more) {
   state_->max_cost = more ? state_->writer.cost() + *more : ReplayCost::max();
 }
 
-size_t GraphTransaction::change_bytes() const { return state_->changes.size(); }
+size_t GraphTransaction::change_bytes() const { return state_->change_bytes(); }
 
 const WriteSet& GraphTransaction::write_set() const { return state_->terms; }
 

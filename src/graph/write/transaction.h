@@ -16,10 +16,12 @@
 
 #include "base/checksum.h"
 #include "base/result.h"
+#include "env/scratch_memory.h"
 #include "graph/catalog/catalog.h"
 #include "graph/history/commit_header.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/read/view.h"
+#include "graph/write/graph_exchange.h"
 #include "graph/write/id_allocator.h"
 #include "graph/write/replay_cost.h"
 #include "storage/store.h"
@@ -32,6 +34,7 @@ class ReadAccess;
 class ReadSet;
 class WriteSet;
 struct GivenIds;
+struct Dropping;
 enum class NameKind : uint8_t;
 
 struct WriteCounters {  // the statistics in SUCCESS
@@ -135,8 +138,16 @@ class GraphTransaction {  // many methods: one for each kind of change
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
   // Replaces a schema (its primary field stays). New writes must comply; the caller takes care of existing data.
   Status alter_label_schema(LabelSchema schema);
-  Status drop_all();       // db.dropDB: all nodes, relationships, tokens and schema; system records stay
-  Status drop_entities();  // all nodes and relationships only
+  // With `dropping` the former graph stays as a dropped database, where format and options allow that.
+  Status drop_all(const Dropping* dropping = nullptr);       // nodes, relationships, tokens and schema
+  Status drop_entities(const Dropping* dropping = nullptr);  // nodes and relationships only
+
+  // Whole graphs, in constant time (ADR 0028); they need kFormatWithKeptGraphs, and a record for the other root.
+  // to: a new root. whole: with history and receipts.
+  Status copy_graph(DatabaseNo from, DatabaseNo to, bool whole = false);
+  Status exchange_graph(DatabaseNo other, GraphExchange how);  // only before any change of the graph
+  bool has_changed_graph() const;                              // rather than only system records and other roots
+  void read_whole_graph();                                     // any later write of others is a conflict
 
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
   // Makes the commit apply its options to the history, even if it changes nothing else. purge: it drops all records.
@@ -183,6 +194,21 @@ class GraphTransaction {  // many methods: one for each kind of change
   void hold_commit(Enrichment expected);
   bool add_earlier(std::string_view change_set, const ChangeTargets& targets);
   ChangeSetBytes take_held_commit(std::string_view change_set, const GraphView& head, const CommitHeader* header);
+
+  // A transaction that outgrows its memory, or a change set, becomes huge: what it holds goes to scratch memory, it
+  // conflicts with every write to its database, and it is committed through a shadow (ADR 0028). That takes both
+  // calls: the first by whoever can commit it so, the second by whoever knows its memory.
+  void allow_huge(uint64_t max_change_bytes);  // 0: no longer
+  bool wants_scratch() const;
+  void provide_scratch(uint64_t max_held_bytes, env::ScratchMemory::Source source);
+  bool is_huge() const;
+  Status scratch_status() const;  // after an error it has to be rolled back
+  const storage::Fork& fork() const;
+  struct HugeCommit {
+    std::vector<std::string_view> change_sets;  // valid as long as the transaction
+    GraphExchange exchange = GraphExchange::kRecordedShadow;
+  };
+  HugeCommit take_huge_commit(const CommitHeader& header);  // only destruction may follow
 
   // Terms that the taken change set wrote (old and new values), for validating others' read sets.
   WriteSet take_write_set();

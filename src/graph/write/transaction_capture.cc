@@ -32,6 +32,9 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
   for (UndoLog::Position at = 0; undo.next(&at, &r);) {
     effects.changed = effects.changed || r.changed_entity().has_value();
     effects.irreversible = effects.irreversible || r.kind == Kind::kDropAll;
+    if (r.kind == Kind::kExchangedGraph &&
+        undo.object_of<ExchangedGraph>(r)->change.how != GraphExchange::kRecordedShadow)
+      effects.irreversible = true;
     effects.trims = effects.trims || r.kind == Kind::kTrimHistory;
     effects.purges = effects.purges || (r.kind == Kind::kTrimHistory && r.token != 0);
     if (r.kind == Kind::kCatalog && before == nullptr) before = undo.object_of<CatalogData>(r);
@@ -50,18 +53,27 @@ class UndoIndex {
     auto operator<=>(const Run&) const = default;
   };
 
-  UndoIndex(const UndoLog& undo, const GraphView& after) : undo_(undo), after_(after) {
+  // scratch: null for the heap.
+  UndoIndex(const UndoLog& undo, const GraphView& after, env::ScratchMemory* scratch) : undo_(undo), after_(after) {
     constexpr UndoLog::Position kShortLog = 4096;
-    if (undo.end() > kShortLog) {  // a vector that doubles would take up to three times the memory
-      size_t count = 0;
-      for_each_run([&](const Run&) { ++count; });
-      runs_.reserve(count);
+    size_t count = 0;
+    // A vector that doubles would take up to three times the memory.
+    if (undo.end() > kShortLog) for_each_run([&](const Run&) { ++count; });
+    if (scratch != nullptr && count != 0) {
+      runs_ = {reinterpret_cast<Run*>(scratch->allocate(count * sizeof(Run))), count};
+      for_each_run([next = runs_.data()](const Run& run) mutable { std::construct_at(next++, run); });
+    } else {
+      own_runs_.reserve(count);
+      for_each_run([&](const Run& run) { own_runs_.push_back(run); });
+      runs_ = {own_runs_.data(), own_runs_.size()};
     }
-    for_each_run([&](const Run& run) { runs_.push_back(run); });
     if (!std::ranges::is_sorted(runs_)) std::ranges::sort(runs_);
   }
+  UndoIndex(const UndoIndex&) = delete;
+  UndoIndex& operator=(const UndoIndex&) = delete;
+  ~UndoIndex() = default;
 
-  std::span<const Run> runs() const { return {runs_.data(), runs_.size()}; }  // sorted
+  std::span<const Run> runs() const { return runs_; }  // sorted
 
   void operator()(EntityRef entity, OldEntity* old) const {
     using Kind = UndoRecord::Kind;
@@ -109,7 +121,8 @@ class UndoIndex {
 
   const UndoLog& undo_;
   const GraphView& after_;
-  absl::InlinedVector<Run, 8> runs_;
+  absl::InlinedVector<Run, 8> own_runs_;
+  std::span<Run> runs_;
 };
 
 template <class F>
@@ -148,11 +161,11 @@ bool GraphTransaction::State::draft_events(Enrichment mode, uint64_t max_bytes) 
   drafted.reset();
   events.reset(mode);
   const GraphView after(writer.graph(), nullptr);
-  const UndoIndex before(undo, after);
+  const UndoIndex before(undo, after, huge == nullptr ? nullptr : &huge->scratch);
   std::optional<EntityRef> last;
   for (const UndoIndex::Run& run : before.runs()) {
     if (std::exchange(last, run.entity) != run.entity) events.add(run.entity, before, after);
-    if (events.bytes() <= max_bytes) continue;
+    if (events.bytes() <= max_bytes && (huge == nullptr || huge->scratch.status().ok())) continue;
     events.reset(mode);
     return false;
   }
@@ -184,7 +197,7 @@ void GraphTransaction::State::forget_undo_log() {
 void GraphTransaction::State::forget_changes() {
   forget_undo_log();
   marks.clear();
-  pending.clear();
+  pending.truncate(0);
   counters = {};
   changes.clear();
 }
@@ -199,6 +212,7 @@ void GraphTransaction::trim_history(bool purge) {
 }
 
 ChangeSetBytes GraphTransaction::change_set() const {
+  GRAFT_CHECK(!is_huge());
   if (state_->changes.empty()) return {};
   return static_cast<char>(kChangeSetFormat) + state_->changes;
 }
@@ -220,6 +234,31 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
   }
   s.forget_changes();
   return out;
+}
+
+// The record follows the changes, as further changes of the shadow.
+GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHeader& header) {
+  State& s = *state_;
+  GRAFT_CHECK(is_huge());
+  const CommitEffects effects = effects_of(s.undo, s.writer);
+  const bool recorded = effects.needs_events(header.options);
+  if (recorded && s.draft_events(header.options.capture)) {
+    s.undo.clear();  // its space takes the parts
+    s.header_bytes.clear();
+    encode_header(header, &s.header_bytes);
+    for_each_record_part(decode_header(s.header_bytes).value(), effects, s.events, [&](const RecordPart& part) {
+      if (!s.huge->scratch.status().ok()) return;
+      s.record(ChangeKind::kRecordPart, [&](ByteWriter& w) {
+        for (const uint64_t number :
+             {part.time_us, static_cast<uint64_t>(part.options.capture), part.options.keep_seconds,
+              part.options.keep_bytes, part.record_bytes, part.first_seq})
+          w.varint(number);
+        w.bytes(part.content);
+      });
+    });
+  }
+  s.spill_changes();
+  return {s.huge->change_sets, recorded ? GraphExchange::kRecordedShadow : GraphExchange::kUnrecordedShadow};
 }
 
 // ---- a commit that others overtake

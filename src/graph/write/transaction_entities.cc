@@ -256,7 +256,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
   writer.erase_node(id);
   remember({.kind = UndoRecord::Kind::kDeletedNode, .token = set, .id = id});
   label_terms(id, set);
-  if (recording) pending.push_back({id, false, true});
+  if (recording) add_pending({id, false, true});
   record(ChangeKind::kDeleteNode, [&](ByteWriter& w) { w.varint(id); });
   ++counters.nodes_deleted;
   return {};

@@ -87,6 +87,18 @@ struct GraphTransaction::State::Replayer {
     s.drop_receipt(c.id);
     return {};
   }
+  Status operator()(const change::CopyGraph& c) const { return s.copy_graph(c); }
+  Status operator()(const change::ExchangeGraph& c) const { return s.exchange_graph(c); }
+  Status operator()(const change::KeepGraph& c) const { return s.keep_graph(c); }
+  Status operator()(const change::InShadow&) const {
+    if (s.recording) return Error{ErrorCode::kCorruption, "change set: a shadow's changes cannot be checked"};
+    s.capturing = false;
+    return {};
+  }
+  Status operator()(const RecordPart& c) const {
+    if (s.recording || s.capturing) return Error{ErrorCode::kCorruption, "change set: a record outside a shadow"};
+    return append_record_part(s.writer.fork(), c);
+  }
   Status operator()(const change::StagePart& c) const {
     s.stage_part(c);
     return {};

@@ -25,7 +25,7 @@ Status check_key_size(const IndexDefinition& index, const IndexKey& key) {
 
 void GraphTransaction::State::touch(EntityKind kind, uint64_t id) {
   if (!recording || !writer.catalog().lookup().checks_presence(kind)) return;
-  pending.push_back({id, kind == EntityKind::kRelationship, false});
+  add_pending({id, kind == EntityKind::kRelationship, false});
 }
 
 // twin: the other entity with the same values, when both exist.
@@ -234,7 +234,9 @@ Error GraphTransaction::State::still_connected(NodeId id) const {
 }
 
 Status GraphTransaction::State::check_pending() {
-  for (const Pending& p : pending) {
+  Pending p{};
+  for (ChunkedBytes::Position at = 0; pending.read(&at).copy(reinterpret_cast<char*>(&p), sizeof(p)) != 0;) {
+    at += sizeof(p);
     if (p.deleted) {
       if (!writer.node_exists(p.id) && writer.has_relationships(p.id)) return still_connected(p.id);
       continue;
@@ -242,7 +244,7 @@ Status GraphTransaction::State::check_pending() {
     bool exists = p.relationship ? writer.relationship_exists(p.id) : writer.node_exists(p.id);
     if (exists) GRAFT_TRY(check_present(p.relationship ? EntityKind::kRelationship : EntityKind::kNode, p.id));
   }
-  pending.clear();
+  pending.truncate(0);
   return {};
 }
 

@@ -252,12 +252,17 @@ void GraphTransaction::State::drop_entities() {
   record(ChangeKind::kDropEntities, [](ByteWriter&) {});
 }
 
-void GraphTransaction::State::set_system_record(std::string_view key, std::string_view value) {
+bool GraphTransaction::State::write_system_record(std::string_view key, std::string_view value) {
   std::string old = writer.system_record(key);
-  if (old == value) return;
+  if (old == value) return false;
   writer.set_system_record(key, value);
   if (recording) terms.write_system_records();
   remember(UndoRecord::Kind::kSystemRecord, std::make_shared<OldSystemRecord>(OldSystemRecord{std::string(key), old}));
+  return true;
+}
+
+void GraphTransaction::State::set_system_record(std::string_view key, std::string_view value) {
+  if (!write_system_record(key, value)) return;
   record(ChangeKind::kSystemRecord, [&](ByteWriter& w) {
     w.bytes(key);
     w.bytes(value);
@@ -435,14 +440,16 @@ Status GraphTransaction::alter_label_schema(LabelSchema schema) {
   return state_->apply_alter_schema(std::move(schema));
 }
 
-Status GraphTransaction::drop_all() {
+Status GraphTransaction::drop_all(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
+  GRAFT_TRY(state_->keep_before_drop(dropping));
   state_->drop_all();
   return {};
 }
 
-Status GraphTransaction::drop_entities() {
+Status GraphTransaction::drop_entities(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(false));
+  GRAFT_TRY(state_->keep_before_drop(dropping));
   state_->drop_entities();
   return {};
 }

@@ -36,6 +36,11 @@ struct DroppedGraph {
   GraphWriter::Dropped graph;
   std::string window;  // see end_window
 };
+struct ExchangedGraph {
+  change::ExchangeGraph change;
+  GraphWriter::Dropped before;
+  std::string window;
+};
 struct OldSystemRecord {
   std::string key, value;
 };
@@ -67,7 +72,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
     bool relationship : 1, deleted : 1;
   };
 
-  Mark here() const { return {undo.end(), changes.size(), pending.size(), counters}; }
+  Mark here() const { return {undo.end(), change_bytes(), pending.end(), counters}; }
   void back_to(const Mark& mark);
   void undo_one(const UndoRecord& record);
   void remember(const UndoRecord& record, const Value& old_value = {}) {
@@ -84,7 +89,11 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
     w.u8(static_cast<uint8_t>(kind));
     fill(w);
     if (adds_to_catalog(kind)) counters.catalog_bytes += changes.size() - begin;
+    if (changes.size() >= next_look) [[unlikely]]
+      look_at_size();
   }
+  size_t change_bytes() const { return changes.size() + (huge == nullptr ? 0 : huge->change_bytes); }
+  void add_pending(Pending entry) { pending.append({reinterpret_cast<const char*>(&entry), sizeof(entry)}); }
   ReadSet* reads() const { return read_set.get(); }
   const GraphView& seen() const { return restricted ? *restricted : view; }
 
@@ -185,6 +194,27 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   void drop_all();
   void drop_entities();
   void set_system_record(std::string_view key, std::string_view value);
+  bool write_system_record(std::string_view key, std::string_view value);  // not as a change. False: it has that value
+
+  // transaction_roots.cc
+  Status copy_graph(const change::CopyGraph& copy);
+  void make_copy(const change::CopyGraph& copy);
+  Status exchange_graph(const change::ExchangeGraph& exchange);
+  Status keep_graph(const change::KeepGraph& keep);
+  Status keep_before_drop(const Dropping* dropping);
+  bool has_changed_graph() const;
+
+  // transaction_huge.cc
+  struct Huge {
+    explicit Huge(env::ScratchMemory::Source source) : scratch(std::move(source)) {}
+    env::ScratchMemory scratch;
+    std::vector<std::string_view> change_sets;  // of what came before `changes`
+    size_t change_bytes = 0;                    // of those, without their first bytes
+  };
+  void look_at_size();
+  void become_huge();
+  void spill_changes();
+  void truncate_changes(size_t bytes);
 
   // transaction_receipts.cc
   Status add_receipt(Receipt receipt);
@@ -223,6 +253,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   void forget_staged(StagedId id);
   void flush_staged();
 
+  std::unique_ptr<Huge> huge;  // first: the others have memory in it
+  env::ScratchMemory::Source scratch_source;
+  uint64_t max_change_bytes = 0, max_held_bytes = 0;  // beyond either it becomes huge; 0: not set
+  size_t next_look = SIZE_MAX;                        // the size of `changes` at which to compare again
   GraphWriter writer;
   IdAllocator& ids;
   std::shared_ptr<ReadSet> read_set;
@@ -233,7 +267,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
   WriteCounters counters;
   UndoLog undo;
   std::vector<Mark> marks;
-  std::vector<Pending> pending;
+  ChunkedBytes pending;             // of Pending
   std::shared_ptr<GivenIds> given;  // only with a read set
   std::shared_ptr<const GivenIds> repeated;
   IdRuns::Position next_node, next_relationship;  // in `repeated`

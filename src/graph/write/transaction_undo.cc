@@ -9,9 +9,8 @@ void GraphTransaction::State::back_to(const Mark& mark) {
   undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
   drafted.reset();
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
-  changes.resize(mark.changes);
-  if (pending.size() > mark.pending)
-    pending.erase(pending.begin() + static_cast<ptrdiff_t>(mark.pending), pending.end());
+  truncate_changes(mark.changes);
+  if (pending.end() > mark.pending) pending.truncate(mark.pending);
   counters = mark.counters;
 }
 
@@ -29,7 +28,8 @@ bool GraphTransaction::changes_since(size_t position, std::vector<EntityChange>*
       case Kind::kDeletedRelationship: out->push_back({kDeleted, EntityKind::kRelationship, r.id}); break;
       case Kind::kProperty: out->push_back({kProperty, r.entity, r.id, r.token}); break;
       case Kind::kLabels: out->push_back({kLabels, EntityKind::kNode, r.id}); break;
-      case Kind::kDropAll: return false;
+      case Kind::kDropAll:
+      case Kind::kExchangedGraph: return false;
       default: break;
     }
   }
@@ -71,6 +71,13 @@ void GraphTransaction::State::undo_one(const UndoRecord& r) {
       const auto dropped = undo.object_of<DroppedGraph>(r);
       writer.undo_drop_all(dropped->graph);
       reopen_window(writer.fork(), dropped->window);
+      break;
+    }
+    case Kind::kCopiedGraph: writer.erase_copy(static_cast<DatabaseNo>(r.id)); break;
+    case Kind::kExchangedGraph: {
+      const auto exchanged = undo.object_of<ExchangedGraph>(r);
+      reopen_window(writer.fork(), exchanged->window);
+      writer.exchange_graph(exchanged->change.other, exchanged->change.how != GraphExchange::kRestore);
       break;
     }
     case Kind::kSystemRecord: {

@@ -259,7 +259,7 @@ Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_
   const auto each = [&](EventType from, EventType to, Status (*step)(GraphTransaction&, const Event&)) {
     const auto limited = [&](const Event& event) -> Status {
       if (has_work(event)) GRAFT_TRY(step(transaction, event));
-      if (max_change_bytes == 0 || transaction.change_bytes() <= max_change_bytes) return {};
+      if (max_change_bytes == 0 || transaction.is_huge() || transaction.change_bytes() <= max_change_bytes) return {};
       return Error{
           ErrorCode::kTransactionTooLarge,
           fmt::format("Undoing commit {} takes more than the {} bytes that a transaction may change, since it "

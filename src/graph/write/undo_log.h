@@ -34,9 +34,11 @@ struct UndoRecord {
     kIndexProgress,
     kStagedPart,
     kForgottenParts,
+    kCopiedGraph,  // id: the copy
     kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
     kCatalog,      // from here on each has an object, whose number is `id`
     kDropAll,
+    kExchangedGraph,
     kAddedReceipt,
     kDroppedReceipt,
     kSystemRecord,
@@ -69,6 +71,9 @@ class UndoLog {
   // Removes the records from a position on, newest first. `visit` must not push any.
   void pop_to(Position position, absl::FunctionRef<void(const UndoRecord&)> visit);
   void clear();
+
+  void spill_to(env::ScratchMemory* scratch) { bytes_.spill_to(scratch); }
+  uint64_t heap_bytes() const { return bytes_.heap_bytes(); }
 
  private:
   ChunkedBytes bytes_;

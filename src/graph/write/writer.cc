@@ -36,8 +36,11 @@ std::string mixed_block(const NodeBlock& block, LabelSetId another, bool may_pac
 GraphWriter::GraphWriter(std::unique_ptr<storage::Fork> fork) {
   graph_.fork = std::move(fork);
   graph_.pending = &batch_;
-  storage::PageView page = reader().page(kMetaTable, kMetaPage);
-  if (page.data() != nullptr) std::memcpy(&graph_.meta, page.data(), sizeof(graph_.meta));
+  load_description();
+}
+
+void GraphWriter::load_description() {
+  graph_.meta = read_meta(reader());
   graph_.catalog = std::const_pointer_cast<CatalogData>(load_catalog(reader(), graph_.meta.sums.catalog));
   retired_.push_back(graph_.catalog);  // shared with the cache: the first change copies it
   graph_.label_sets = std::const_pointer_cast<LabelSets>(load_label_sets(reader(), graph_.meta.label_sets_hash));
@@ -292,9 +295,8 @@ void GraphWriter::undo_drop_all(const Dropped& before) {
   dropped_generations_.pop_back();
 }
 
-void GraphWriter::flush() {
-  batch_.write_all();
-  packer_.pack(fork(), graph_.meta.generation);
+// Meta, catalog and label sets.
+void GraphWriter::write_description() {
   if (catalog_changed_) {
     graph_.meta.sums.catalog = graph_.catalog->hash();
     if (graph_.catalog->empty()) graph_.fork->erase(kMetaTable, kCatalogPage);
@@ -309,7 +311,13 @@ void GraphWriter::flush() {
     remember_label_sets(graph_.meta.label_sets_hash, graph_.label_sets, bytes.size());
   }
   catalog_changed_ = label_sets_changed_ = false;
-  graph_.fork->put(kMetaTable, kMetaPage, as_bytes(graph_.meta));
+  put_meta(fork(), graph_.meta);
+}
+
+void GraphWriter::flush() {
+  batch_.write_all();
+  packer_.pack(fork(), graph_.meta.generation);
+  write_description();
   for (storage::TableId table : dropped_tables_) graph_.fork->drop_table(table);
   dropped_tables_.clear();
   for (uint32_t generation : dropped_generations_)

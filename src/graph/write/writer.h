@@ -118,6 +118,12 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   Dropped drop_all();
   void undo_drop_all(const Dropped& before);
 
+  // Whole graphs, in constant time (writer_roots.cc). whole: with the history, and for a copy also the receipts.
+  void copy_graph(DatabaseNo from, DatabaseNo to, bool whole);  // `to` is another's, and empty
+  void erase_copy(DatabaseNo copy);
+  // Flushes first. Returns what views may still point to.
+  Dropped exchange_graph(DatabaseNo other, bool whole);
+
   // Packs pages, writes meta, catalog and label sets to theirs, and releases dropped tables. Called at the end.
   void flush();
   std::unique_ptr<storage::Fork> release_fork();
@@ -128,6 +134,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   }
   storage::TableId id_of(LocalTable table) const { return table_of(graph_.meta.generation, table); }
   AdjacencySection section_of(NodeId id, Direction direction) const;
+  void load_description();
+  void write_description();
   void erase_dropped_databases();
   void set_block_bit(LocalTable table, uint32_t token, uint64_t block, bool on);
   bool block_has_label(uint64_t block, LabelId label) const;
@@ -165,6 +173,11 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   std::vector<uint32_t> dropped_generations_;
   std::vector<DatabaseNo> named_databases_;  // whose number has got or lost a name
 };
+
+// Of the root that the fork is bound to. Root 0 keeps its system records.
+void put_meta(storage::Fork& fork, const Meta& meta);
+void erase_graph(storage::Fork& fork);
+void link_graph(storage::Fork& fork, DatabaseNo from, bool whole);  // it has no graph; see GraphWriter::copy_graph
 
 // Hashes of items for the state sums.
 Sum128 node_item(NodeId id, std::span<const LabelId> labels);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "graph/read/stored_format.h"
 #include "replication/commit/commit_errors.h"
 
 namespace graft::replication {
@@ -115,8 +116,11 @@ Result<std::unique_ptr<ForkTransaction>> ClientWork::fork_transaction(graph::Dat
   if (!now.leadership) return board_.not_leader_error();
   if (reservation != nullptr && reservation->leadership() != now.leadership) return leadership_lost_in_transaction();
   now.applied.version = now.applied.version.in(database);
-  return std::make_unique<ForkTransaction>(std::move(now.store), std::move(now.leadership), now.applied,
-                                           position_at(now.applied.index), reservations_, std::move(reservation));
+  auto transaction =
+      std::make_unique<ForkTransaction>(std::move(now.store), std::move(now.leadership), now.applied,
+                                        position_at(now.applied.index), reservations_, std::move(reservation));
+  if (board_.format() >= graph::kFormatWithKeptGraphs) transaction->allow_huge(limits_.huge_bytes);
+  return transaction;
 }
 
 void ClientWork::begin(std::vector<std::string> bookmarks, TransactionCallback done) {

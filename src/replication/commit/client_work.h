@@ -26,6 +26,7 @@ class ClientWork {
     uint64_t max_transaction_bytes = 0;
     uint64_t max_record_bytes = 0;
     uint64_t large_bytes = 0;  // see large_commit.h
+    uint64_t huge_bytes = 0;   // see shadow_commit.h
   };
   using TransactionCallback = std::function<void(Result<std::unique_ptr<ExplicitTransaction>>)>;
 
@@ -44,7 +45,7 @@ class ClientWork {
   std::vector<WriteWait> write_waits() const { return reservations_->waits(); }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 
-  // Called on becoming leader: drops the parts of large transactions left unfinished in earlier terms.
+  // Called on becoming leader: drops the parts and shadows of transactions left unfinished in earlier terms.
   void drop_unfinished(const AppliedPoint& point, raft::Term term);
 
  private:

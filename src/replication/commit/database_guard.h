@@ -16,6 +16,7 @@ class DatabaseGuard {
   Status check_size(const graph::GraphView& records, const storage::Fork& fork);
   // Call for each job, before admit(): the database's pages have grown by at most this much.
   void note_growth(graph::DatabaseNo database, uint64_t bytes);
+  void forget_size(graph::DatabaseNo database) { bounds_.erase(database); }
 
  private:
   Status check_size(const graph::DatabaseRecord& database, const storage::Fork& fork, uint64_t new_catalog_bytes);

@@ -98,9 +98,9 @@ void Lane::abandon(const Error& error) {
   reservations_->fail_waiters(error);
 }
 
-std::shared_ptr<LaneJob> Lane::take(bool batch_is_empty) {
+std::shared_ptr<LaneJob> Lane::take(bool begins_batch) {
   MutexLock lock(mutex_);
-  if (queue_.size() == 0 || (!batch_is_empty && queue_.front()->stands_alone())) return nullptr;
+  if (queue_.size() == 0 || (!begins_batch && queue_.front()->stands_alone())) return nullptr;
   if (dispatched_ && !queue_.front()->is_short()) return nullptr;
   return queue_.pop();
 }
@@ -202,7 +202,11 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
   guard_.note_growth(job->database, ready->fork->bytes_made());
-  if (Status admitted = guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters); !admitted.ok()) {
+  if (std::ranges::any_of(ready->write_sets, &graph::WriteSet::has_written_everything))
+    guard_.forget_size(job->database);
+  Status admitted =
+      job->for_client ? guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters) : Status();
+  if (!admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
   }
@@ -228,7 +232,7 @@ void Lane::fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<L
     run_job(batch, writer, std::move(job), made);
     bool full = made->ran.size() >= kMaxBatchJobs || made->bytes >= kMaxBatchBytes;
     if (alone || full || made->spoilt || clock_.monotonic() >= end) return;
-    job = take(made->ran.empty());
+    job = take(false);
   }
 }
 
@@ -251,6 +255,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     transaction.view().write_pending();  // so that the guard sees all its pages
     guard_.note_growth(job->database, std::max(writer.fork().bytes_made(), made_before) - made_before +
                                           kCopiesOfAChange * transaction.change_bytes());
+    if (transaction.write_set().has_written_everything()) guard_.forget_size(job->database);
     if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
     else if (job->takes_space) done = guard_.check_size(transaction.view(), writer.fork());
     const auto& history = history_options_.of(transaction.view(), job->database);

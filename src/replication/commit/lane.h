@@ -106,7 +106,7 @@ class Lane {
   void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);
   void propose_sums(const Chain::Batch& batch);
-  std::shared_ptr<LaneJob> take(bool batch_is_empty);
+  std::shared_ptr<LaneJob> take(bool begins_batch);
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
   void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
   void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);

@@ -31,6 +31,12 @@ void ForkTransaction::use(graph::DatabaseNo database) {
   transaction_ = std::make_unique<graph::GraphTransaction>(store_->fork(base_.version),
                                                            leadership_->ids.of(base_.version), read_set_);
   reservation_ = nullptr;
+  allow_huge(max_change_bytes_);
+}
+
+void ForkTransaction::allow_huge(uint64_t max_change_bytes) {
+  max_change_bytes_ = max_change_bytes;
+  if (max_change_bytes != 0) transaction_->allow_huge(max_change_bytes);
 }
 
 const std::shared_ptr<Reservation>& ForkTransaction::reservation() {

@@ -45,6 +45,7 @@ class ForkTransaction final : public ExplicitTransaction {
   // Like claim(), but none is left out.
   Claim claim_for_commit();
 
+  void allow_huge(uint64_t max_change_bytes);  // see GraphTransaction
   // Runs a write as the whole transaction.
   Status run(ClientWrite& write);
 
@@ -53,6 +54,7 @@ class ForkTransaction final : public ExplicitTransaction {
   std::shared_ptr<Reservation> reservation_;
   std::shared_ptr<const Footprint> footprint_;  // of the last claim
   uint64_t claims_ = 0;
+  uint64_t max_change_bytes_ = 0;  // 0: it cannot become huge
   bool withdrawn_ = false;
   std::shared_ptr<storage::Store> store_;  // destroyed after everything that lives in it
   std::shared_ptr<Leadership> leadership_;

@@ -5,6 +5,7 @@
 #include "replication/commit/client_work.h"
 #include "replication/commit/commit_errors.h"
 #include "replication/commit/large_commit.h"
+#include "replication/commit/shadow_commit.h"
 #include "replication/commit/write_limits.h"
 
 namespace graft::replication {
@@ -17,6 +18,12 @@ Error kept_conflicting(const std::string& last_reason) {
   return Error{ErrorCode::kConflict,
                "the statement ran several times, and each time others changed data that it had read; try again (" +
                    last_reason + ")"};
+}
+
+Error huge_with_records() {
+  return {ErrorCode::kTransactionTooLarge,
+          "A transaction that has outgrown its memory cannot also change users, databases or snapshots, or call "
+          "db.dropDB: do that in a transaction of its own."};
 }
 
 // A transaction's work, to be done again in another one. Created entities get the same ids as before, since the client
@@ -81,6 +88,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.change_bytes = change_set->size();
     progress_.replay_cost = fork->graph().replay_cost();
     progress_.writes_records = fork->graph().write_set().has_written_system_records();
+    progress_.huge = fork->graph().is_huge();
     enter(*next());
     fork_ = std::move(fork);
     change_set_ = std::move(change_set).value();
@@ -120,6 +128,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
       return;
     }
+    if (progress_.route == WriteRoute::kShadow) return commit_through_shadow(std::move(fork));
     if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
     // The head holds the write that was in the way, so a run there need not wait until that is committed.
     auto on_conflict = [self = shared_from_this()](Error why) {
@@ -186,9 +195,15 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
                                         });
   }
 
+  // Empty for a huge transaction.
   Result<std::string> change_set_of(ForkTransaction& fork) const {
     if (fork.outlived_term()) return leadership_lost_in_transaction();
     GRAFT_TRY(fork.graph().check_constraints());
+    if (fork.graph().is_huge()) {
+      if (fork.graph().write_set().has_written_system_records()) return huge_with_records();
+      return std::string();
+    }
+    fork.graph().allow_huge(0);  // its route is chosen now, and others' commits may yet be added to its fork
     std::string change_set = fork.graph().change_set();
     if (change_set.size() > work_.limits_.max_transaction_bytes)
       return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
@@ -204,6 +219,12 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
                                            work_.worker_, work_.routes_, work_.limits_.large_bytes / kPartsAtThreshold};
     std::make_shared<LargeCommit>(std::move(dependencies), id, std::move(fork), std::move(change_set), on_end())
         ->start();
+  }
+
+  void commit_through_shadow(std::unique_ptr<ForkTransaction> fork) {
+    ShadowCommit::Dependencies dependencies{work_.lane_, work_.board_, work_.clock_, work_.worker_,
+                                            work_.limits_.large_bytes / kPartsAtThreshold};
+    std::make_shared<ShadowCommit>(std::move(dependencies), std::move(fork), on_end())->start();
   }
 
   JobCallback on_end() {
@@ -279,12 +300,14 @@ void ClientWork::commit(std::unique_ptr<ExplicitTransaction> transaction, std::s
   fork->set_idle(false);
   if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
   auto write = std::make_shared<RoutedWrite>(*this, fork->database(), std::move(again), std::move(done));
-  if (fork->graph().change_bytes() <= kInlineBytes && fork->read_set().size() <= kInlineReads)
+  if (fork->graph().change_bytes() <= kInlineBytes && !fork->graph().is_huge() &&
+      fork->read_set().size() <= kInlineReads)
     return write->commit(std::move(fork));
   worker_.post([write, fork = std::move(fork)]() mutable { write->commit(std::move(fork)); });
 }
 
 void ClientWork::drop_unfinished(const AppliedPoint& point, raft::Term term) {
+  ShadowCommit::drop_unfinished(lane_, point.version);
   graph::StagedId first = term << kLargeCountBits;
   auto drop = [first](graph::GraphTransaction& transaction) {
     return transaction.replay(graph::drop_staged(0, first), true);

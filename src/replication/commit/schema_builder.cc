@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "env/trace.h"
+#include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/analysis_version.h"
@@ -110,7 +111,7 @@ void SchemaBuilder::on_applied(const AppliedPoint& point) {
     for (const auto& [database, hash] : seen_catalogs_) databases.push_back(database);
   }
   bool changed = false;
-  for (const graph::DatabaseNo database : databases) changed |= look_at(point.version.in(database), all);
+  for (const graph::DatabaseNo database : databases) changed |= look_at(view, point.version.in(database), all);
   if (changed) settle(point.version);
   bool work_left = false;
   {
@@ -121,13 +122,14 @@ void SchemaBuilder::on_applied(const AppliedPoint& point) {
 }
 
 // Notes whether the database has work left. False: its catalog is as before, and nothing was done.
-bool SchemaBuilder::look_at(const storage::VersionRef& version, bool anyway) {
-  const Sum128 hash = graph::read_meta(version.reader()).sums.catalog;
+bool SchemaBuilder::look_at(const graph::GraphView& records, const storage::VersionRef& version, bool anyway) {
   const auto seen = seen_catalogs_.find(version.root());
+  const bool kept = graph::is_kept(records, version.root());  // nothing is built in it, until it comes back
+  const Sum128 hash = kept ? Sum128{} : graph::read_meta(version.reader()).sums.catalog;
   if (!anyway && hash == (seen == seen_catalogs_.end() ? Sum128{} : seen->second)) return false;
   if (hash == Sum128{}) seen_catalogs_.erase(version.root());
   else seen_catalogs_[version.root()] = hash;
-  const bool has_work = !tasks_left(graph::GraphView(version)).empty();
+  const bool has_work = !kept && !tasks_left(graph::GraphView(version)).empty();
   MutexLock lock(mutex_);
   if (has_work) with_work_.insert(version.root());
   else with_work_.erase(version.root());
@@ -236,6 +238,7 @@ std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& v
                                                     const std::vector<SchemaTask>& tasks) const {
   if (tasks.empty()) return Status();
   const graph::GraphView view(version.in(tasks[0].database));
+  if (graph::is_kept(view, tasks[0].database)) return Status(graph::dropped_database());
   const graph::Catalog& catalog = view.catalog();
   bool all_done = true;
   for (const SchemaTask& task : tasks) {

@@ -65,7 +65,7 @@ class SchemaBuilder {
     std::function<void(Status)> done;
   };
   void drop(const std::vector<graph::SchemaTask>& tasks);
-  bool look_at(const storage::VersionRef& version, bool anyway);
+  bool look_at(const graph::GraphView& records, const storage::VersionRef& version, bool anyway);
   std::optional<graph::DatabaseNo> next_database();
   void drive();
   void drive_check(const graph::SchemaTask& task, const std::shared_ptr<Leadership>& leadership);

@@ -63,6 +63,12 @@ inline constexpr int kMaxCatchUps = 20;
 // Where the order matters a worker replays the parts, this often; then the lane does.
 inline constexpr int kMaxReplaysOnWorker = 3;
 
+// ---- through a shadow (ADR 0028)
+
+// Writes to other databases wait for one piece, which the lane replays in slices until it has either.
+inline constexpr size_t kChangesOfPiece = 2048, kChangesOfSlice = 64;
+inline constexpr graph::ReplayCost kCostOfPiece = kLaneCost / 4;
+
 static_assert(kLaneCost < kMaxReplayCost, "what ran on the lane could also be replayed there");
 static_assert(kInlineBytes * graph::kCostOfByte < kLaneTime && kInlineBytes < kSealBytes);
 

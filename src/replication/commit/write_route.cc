@@ -12,10 +12,12 @@ std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_
   switch (write.route) {
     case WriteRoute::kLane: return WriteRoute::kWorker;
     case WriteRoute::kWorker:
+      if (write.huge) return WriteRoute::kShadow;
       return !has_parts || (fits_an_entry && write.replay_cost <= kMaxReplayCost) ? WriteRoute::kFork
                                                                                   : WriteRoute::kParts;
     case WriteRoute::kFork:
     case WriteRoute::kParts:
+    case WriteRoute::kShadow:
       if (!write.repeatable) return std::nullopt;
       if (write.worker_runs >= kMaxWorkerRuns) return std::nullopt;
       return write.route == WriteRoute::kFork && (write.worker_runs == 0 || write.writes_records) ? WriteRoute::kLane

@@ -7,7 +7,9 @@
 //         ▼            over its budget                   ▼            small
 //       kLane ─────────────────────────────────────► kWorker ──────────────────► kFork ──┐
 //         ▲                                            ▲ │            large              │ conflict
-//         │                                            │ └─────────────────────► kParts ─┤
+//         │                                            │ ├─────────────────────► kParts ─┤
+//         │                                            │ │            huge               │
+//         │                                            │ └────────────────────► kShadow ─┤
 //         │                                            └──── under a reservation ────────┤
 //         └──── a small transaction's first conflict, or one that writes system records ─┘
 //
@@ -32,6 +34,7 @@ enum class WriteRoute : uint8_t {
   kWorker,
   kFork,
   kParts,
+  kShadow,
   // What may happen within those states. These are only counted.
   kRenewed,                // kWorker: a transaction goes on in a newer version, under a reservation
   kSealed,                 // kFork: nobody has written since, so the fork becomes the next version without a replay
@@ -40,8 +43,9 @@ enum class WriteRoute : uint8_t {
 };
 
 // The values of the metric's label `route`.
-inline constexpr auto kWriteRouteNames = std::to_array<std::string_view>(
-    {"lane", "worker", "fork", "parts", "renewed", "sealed", "parts_replayed_on_worker", "parts_replayed_on_lane"});
+inline constexpr auto kWriteRouteNames =
+    std::to_array<std::string_view>({"lane", "worker", "fork", "parts", "shadow", "renewed", "sealed",
+                                     "parts_replayed_on_worker", "parts_replayed_on_lane"});
 static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsReplayedOnLane) + 1);
 
 struct WriteProgress {
@@ -52,6 +56,7 @@ struct WriteProgress {
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};
   bool writes_records = false;  // of the system, so it cannot reserve
+  bool huge = false;
 };
 
 // Where a write goes after its run on a worker, or when its present route has failed it. Null: the client gets the

@@ -39,7 +39,8 @@ void Scrubber::check() {
   last_at_ = clock_.monotonic();
   storage::VersionRef version = newest_();
   if (!version) return;
-  recount_ = std::make_unique<graph::StateSumsRecount>(graph::GraphView(std::move(version)));
+  const auto turn = static_cast<uint64_t>(clock_.wall() / std::max(interval_, kMinPause));  // goes on after a restart
+  recount_ = std::make_unique<graph::StateSumsRecount>(graph::GraphView(std::move(version)), turn);
   step();
 }
 

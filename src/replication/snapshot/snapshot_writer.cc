@@ -23,8 +23,7 @@ void SnapshotWriter::set_meta(storage::CheckpointMeta meta) {
 Status SnapshotWriter::write(std::string_view chunk) {
   GRAFT_CHECK(background_.is_current());
   GRAFT_TRY(storage::Store::apply_snapshot_chunk(*fork_, chunk));
-  unflushed_ += chunk.size();
-  if (unflushed_ < kFlushBytes) return {};
+  if (fork_->bytes_made() < kFlushBytes) return {};
   seal();
   GRAFT_TRY(storage::spill_pages(*store_));  // log index 0 marks it as incomplete until the end
   fork_ = store_->fork(store_->head());
@@ -34,7 +33,6 @@ Status SnapshotWriter::write(std::string_view chunk) {
 void SnapshotWriter::seal() {
   store_->append_head(std::exchange(fork_, nullptr));
   store_->advance_applied();
-  unflushed_ = 0;
 }
 
 Result<std::shared_ptr<storage::Store>> SnapshotWriter::finish() {

@@ -34,7 +34,6 @@ class SnapshotWriter {
   const storage::StoreOptions options_;
   std::shared_ptr<storage::Store> store_;
   std::unique_ptr<storage::Fork> fork_;
-  uint64_t unflushed_ = 0;
   Mutex mutex_;
   storage::CheckpointMeta meta_ ABSL_GUARDED_BY(mutex_);
 };

@@ -17,7 +17,7 @@ Status check_runs_in(const DatabaseChoice& database, const Statement& statement,
   if (writes && database.is_past()) {
     return Error{ErrorCode::kDatabaseReadOnly,
                  "No write operations are allowed: '" + database.full_name() +
-                     "' is the past. Use db.undo, or CREATE DATABASE ... AS COPY OF ... AT."};
+                     "' is the past. Use db.undo, db.snapshot.restore, or CREATE DATABASE ... AS COPY OF ... AT."};
   }
   // A write runs on the present, whatever it changes.
   if (database.is_past() && effects.changes_records()) {

@@ -1,5 +1,6 @@
 #include "server/statement/database_choice.h"
 
+#include "graph/access/kept_graphs.h"
 #include "server/auth/users.h"
 #include "server/statement/refusals.h"
 #include "server/statement/statement.h"
@@ -36,7 +37,8 @@ Status take_rights(const graph::GraphView& newest, const std::string& database, 
 Status renew_database(const graph::GraphView& newest, StatementSetting* setting) {
   if (setting->database->system) return {};
   std::optional<graph::DatabaseRecord> record = graph::database_by_number(newest, setting->database->number());
-  if (!record) return lost_database_error(newest, setting->database->record.name);
+  if (!record || record->undrops != setting->database->record.undrops)
+    return lost_database_error(newest, setting->database->record.name);
   if (*record == setting->database->record) return {};
   auto renewed = std::make_shared<DatabaseChoice>(*setting->database);
   renewed->record = std::move(*record);
@@ -82,7 +84,11 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   if (moment.empty()) return {};
   if (choice->system)
     return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
-  GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
+  if (graph::find_snapshot(newest, choice->number(), moment)) {
+    choice->moment = graph::Value::string(moment);
+  } else {
+    GRAFT_TRY_ASSIGN(choice->moment, cypher::parse_moment(moment));
+  }
   choice->moment_text = moment;
   return {};
 }
@@ -111,6 +117,11 @@ Status renew_setting(StatementSetting* setting) {
   const graph::GraphView view(newest.version);
   GRAFT_TRY(renew_database(view, setting));
   return renew_rights(view, setting);
+}
+
+Result<graph::DatabaseNo> snapshot_root(const graph::GraphView& view, const DatabaseChoice& choice) {
+  if (const auto snapshot = graph::find_snapshot(view, choice.number(), choice.moment_text)) return snapshot->number;
+  return Error{ErrorCode::kArgument, "The snapshot '" + choice.moment_text + "' has been dropped."};
 }
 
 Error lost_database_error(const graph::GraphView& newest, std::string_view name) {

@@ -21,13 +21,14 @@ struct DatabaseChoice {
   std::optional<Error> homeless;
   // Of a name with @, for the database's past; else empty and null.
   std::string moment_text;
-  graph::Value moment;
+  graph::Value moment;  // a string: the name of a snapshot
 
   graph::DatabaseNo number() const { return record.number; }
   // Where its graph is read. That of `system` is empty: no database has the highest number.
   graph::DatabaseNo graph_root() const { return system ? std::numeric_limits<graph::DatabaseNo>::max() : number(); }
   std::string_view name() const { return system ? graph::kSystemDatabase : record.name; }  // as reported to clients
   bool is_past() const { return !moment.is_null(); }
+  bool is_snapshot() const { return moment.type() == graph::ValueType::kString; }
   std::string full_name() const { return std::string(name()) + (is_past() ? "@" : "") + moment_text; }
   bool same_as(const DatabaseChoice& other) const {
     return number() == other.number() && system == other.system && moment_text == other.moment_text;
@@ -50,6 +51,8 @@ Status renew_rights(const graph::GraphView& newest, StatementSetting* setting);
 // Brings them, and the record of the chosen database, up to this member's newest version. Further errors: the database
 // has been dropped.
 Status renew_setting(StatementSetting* setting);
+// The root of the chosen snapshot. kArgument: it has been dropped.
+Result<graph::DatabaseNo> snapshot_root(const graph::GraphView& view, const DatabaseChoice& choice);
 // For a transaction whose database of this name is gone. Transient if another one has the name now.
 Error lost_database_error(const graph::GraphView& newest, std::string_view name);
 

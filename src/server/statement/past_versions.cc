@@ -9,6 +9,7 @@
 #include "graph/read/lost_pin.h"
 #include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
+#include "graph/write/snapshot_view.h"
 #include "server/statement/statement.h"
 #include "storage/private_version.h"
 
@@ -73,6 +74,13 @@ class PastVersion {
     return past;
   }
 
+  static std::shared_ptr<PastVersion> of_snapshot(const graph::GraphView& present, graph::DatabaseNo root,
+                                                  const PastBudget& budget) {
+    auto past = std::make_shared<PastVersion>(budget.pool(), 0);
+    past->view_.emplace(graph::view_of_snapshot(present, root));
+    return past;
+  }
+
   const graph::GraphView& view() const { return *view_; }
   // Whether its database's pool, or that of all statements, is half full.
   bool is_in_the_way() const {
@@ -102,12 +110,26 @@ class PastVersion {
     return trail.labels;
   }
 
+  // The same for a snapshot.
+  Result<std::shared_ptr<const graph::LaterLabels>> present_labels(const graph::GraphView& present,
+                                                                   const PastBudget& budget) {
+    if (MutexLock lock(mutex_); compared_nodes_ == present.meta().sums.nodes) return trail_.labels;
+    const auto charged = std::make_shared<ChargedLabels>(budget.pool());
+    const auto charge = [&](uint64_t bytes) { return budget.charge(bytes, &charged->memory); };
+    GRAFT_TRY_ASSIGN(charged->labels, graph::compare_labels(view(), present, charge));
+    if (present.pin_cancelled()) return graph::lost_pin(present);
+    MutexLock lock(mutex_);
+    compared_nodes_ = present.meta().sums.nodes;
+    return trail_.labels = {charged, charged->labels.get()};
+  }
+
  private:
   const cypher::MemoryPool& pool_;
   cypher::MemoryShare memory_;
   std::optional<graph::GraphView> view_;
   Mutex mutex_;
   graph::LabelTrail trail_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Sum128> compared_nodes_ ABSL_GUARDED_BY(mutex_);  // the sum of the nodes that trail_ leads to
 };
 
 Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, const Statement& statement,
@@ -120,17 +142,27 @@ Result<PastVersions::View> PastVersions::at(const StatementSetting& setting, con
                                                       graph::kFormatWithHistory)};
   }
   const auto now_us = static_cast<uint64_t>(clock.wall() / std::chrono::microseconds(1));
-  GRAFT_TRY_ASSIGN(const graph::TxId tx, graph::commit_at(*view, setting.database->moment, now_us));
-  if (tx == graph::read_history_state(view->reader()).last_tx) return View(view);
-  const Key key{view->database(), tx, view->system_sum(), view->catalog_data().label_tokens().by_name().size()};
+  const bool snapshot = setting.database->is_snapshot();
+  graph::TxId tx = 0;
+  if (snapshot) {
+    GRAFT_TRY_ASSIGN(tx, snapshot_root(*view, *setting.database));
+  } else {
+    GRAFT_TRY_ASSIGN(tx, graph::commit_at(*view, setting.database->moment, now_us));
+    if (tx == graph::read_history_state(view->reader()).last_tx) return View(view);
+  }
+
+  const size_t labels = view->catalog_data().label_tokens().by_name().size();
+  const Key key{view->database(), tx, snapshot, view->system_sum(), labels};
   const PastBudget budget(setting, statement, tx);
   std::shared_ptr<PastVersion> past = find(key, clock.monotonic());
   if (past == nullptr) {
     take_unused(clock.monotonic());
-    GRAFT_TRY_ASSIGN(past, PastVersion::make(*view, tx, budget));
+    GRAFT_TRY_ASSIGN(past, snapshot ? PastVersion::of_snapshot(*view, static_cast<graph::DatabaseNo>(tx), budget)
+                                    : PastVersion::make(*view, tx, budget));
     keep({key, past, clock.monotonic()});
   }
-  GRAFT_TRY_ASSIGN(auto later, past->later_labels(*view, budget));
+  if (snapshot && setting.read_access() == nullptr) return View(past, &past->view());  // comparing takes time
+  GRAFT_TRY_ASSIGN(auto later, snapshot ? past->present_labels(*view, budget) : past->later_labels(*view, budget));
   return View(&past->view(), PastOwner{past, std::move(later)});
 }
 

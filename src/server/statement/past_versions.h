@@ -34,7 +34,8 @@ class PastVersions {
 
   struct Key {
     graph::DatabaseNo database;
-    uint64_t tx;
+    uint64_t tx;  // of a snapshot: the number of its root
+    bool snapshot;
     Sum128 system;  // a version shows the users and databases of the one that it was made from
     size_t labels;  // and knows its labels, by which rules may hide nodes
     bool operator==(const Key&) const = default;

@@ -120,7 +120,9 @@ Status StatementResult::run_write(const Statement& statement, graph::GraphTransa
     return status;
   }
   const int64_t grown = env::thread_heap_bytes() - heap_before;
-  return keep_account(held->bytes() + static_cast<uint64_t>(std::max<int64_t>(grown, 0)), held);
+  // What a huge transaction frees has gone to disk.
+  const int64_t least = transaction.is_huge() ? -static_cast<int64_t>(held->bytes()) : 0;
+  return keep_account(static_cast<uint64_t>(static_cast<int64_t>(held->bytes()) + std::max(grown, least)), held);
 }
 
 // In steps: most transactions are small.

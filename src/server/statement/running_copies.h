@@ -24,6 +24,7 @@ struct SharedServices;
 // Counts as running for as long as it exists.
 struct RunningCopy {
   std::shared_ptr<const graph::GraphView> source;
+  std::optional<graph::DatabaseNo> root;  // in place of that: see cypher::DatabaseCopy
   std::string source_name;
   graph::DatabaseNo first_possible_target = 0;
   std::atomic<graph::DatabaseNo> target = 0;  // 0: not known yet

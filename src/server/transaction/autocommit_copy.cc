@@ -1,8 +1,10 @@
-// CREATE DATABASE ... AS COPY OF. The statement makes an unfinished database (graph/write/database_changes.h). Many
-// short commits then fill it from a pinned version of the source, and a last one opens it.
+// CREATE DATABASE ... AS COPY OF. The present and a snapshot are copied by the statement itself. For a moment of the
+// history, and before format 4, it makes an unfinished database (graph/write/database_changes.h). Many short commits
+// then fill that from a pinned version of the source, and a last one opens it.
 
 #include <fmt/format.h>
 
+#include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
 #include "graph/write/graph_copy.h"
@@ -67,7 +69,8 @@ class CopyStep final : public replication::ClientWrite {
       return Error{ErrorCode::kDatabaseNotFound,
                    fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
     }
-    graph::swap_in(transaction, *unfinished, std::move(opened));
+    const auto now_ms = static_cast<uint64_t>(setting_.services->clock.wall() / std::chrono::milliseconds(1));
+    graph::swap_in(transaction, *unfinished, std::move(opened), {setting_.user, now_ms});
     return {};
   }
 
@@ -87,8 +90,15 @@ Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const 
   GRAFT_TRY(check_may_copy(setting.rights.get()));
   GRAFT_TRY(graph::check_complete(source.record));
   auto copy = std::make_shared<RunningCopy>();
+  if (source.is_snapshot()) {
+    GRAFT_TRY_ASSIGN(copy->root, snapshot_root(graph::GraphView(version), source));
+    return copy;
+  }
   if (source.is_past()) {
     GRAFT_TRY_ASSIGN(copy->source, setting.services->past->at(setting, statement, setting.bound(version)));
+  } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
+    copy->root = source.number();
+    return copy;
   } else {
     copy->source = std::make_shared<const graph::GraphView>(setting.bound(version));
   }
@@ -118,7 +128,7 @@ void AutocommitStatement::run_copy(std::string source) {
   auto begun = [self = shared_from_this(), cleaned](Result<std::shared_ptr<RunningCopy>> copy) {
     if (!copy.ok()) return self->finish(copy.error());
     self->copied_ = std::move(copy).value();
-    self->statement_.copy = std::make_shared<cypher::DatabaseCopy>();
+    self->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.root = self->copied_->root});
     // An earlier attempt may have left its name taken.
     self->services_.replica.autocommit(self->services_.copies->cleanup(),
                                        self->flow_.callback<replication::CommitOutcome>(

@@ -42,6 +42,8 @@ uint64_t ChangeCounts::* count_for(const graph::Change& c) {
   if (is_one_of<change::CreateRelationship>(c)) return &ChangeCounts::relationships_created;
   if (is_one_of<change::SetProperty>(c)) return &ChangeCounts::properties_set;
   if (is_one_of<change::DropAll>(c)) return &ChangeCounts::graph_drops;
+  if (const auto* exchange = std::get_if<change::ExchangeGraph>(&c))
+    return exchange->how == graph::GraphExchange::kRestore ? &ChangeCounts::graph_drops : nullptr;
   if (const auto* deletion = std::get_if<change::Delete>(&c))
     return deletion->entity.is_node() ? &ChangeCounts::nodes_deleted : &ChangeCounts::relationships_deleted;
   if (const auto* label = std::get_if<change::SetLabel>(&c))
@@ -84,6 +86,8 @@ void ChangeCounter::add(std::string_view change_set, bool in_parts, ChangeCounts
       ++(counts->*count);
     } else if (const auto* record = std::get_if<change::SystemRecord>(&c)) {
       add_record(record->key, record->value, counts);
+    } else if (const auto* copy = std::get_if<change::CopyGraph>(&c)) {
+      if (copy->whole) databases_[copy->to] = databases_[copy->from];  // a huge transaction's changes go to its shadow
     } else if (in_parts) {
       continue;  // parts have no parts of their own
     } else if (const auto* part = std::get_if<change::StagePart>(&c)) {

@@ -319,7 +319,7 @@ Status BackupCommands::commits(const CommitQuery& query) {
 
 Status BackupCommands::verify() {
   if (is_pipe()) {
-    const auto ignore = [](const backup::PageKey&, storage::PageView) { return Status(); };
+    const auto ignore = [](const backup::PageKey&, const backup::PageOrLink&) { return Status(); };
     GRAFT_TRY_ASSIGN(const backup::Manifest manifest, read_pipe(ignore));
     fmt::print("No problems in the backup of {}\n", describe(manifest.moment));
     return {};

@@ -103,11 +103,12 @@ class Recovery {
       const storage::PageReader reader = version.reader_of(root);
       for (const storage::TableId table : reader.tables()) {
         Status added;
-        reader.for_each_page(table, 0, [&](storage::PageNo no, storage::PageView page) {
-          added = builder.add_page({table, no, root}, page);
-          progress.advance(page.size());
+        const auto add = [&](storage::PageNo no, const backup::PageOrLink& content) {
+          added = builder.add_page({table, no, root}, content);
+          if (const auto* page = std::get_if<storage::PageView>(&content)) progress.advance(page->size());
           return added.ok();
-        });
+        };
+        version.in(root).for_each_part(table, 0, add, add);
         GRAFT_TRY(added);
       }
     }

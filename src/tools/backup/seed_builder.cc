@@ -19,10 +19,12 @@ constexpr uint64_t kSeedChangeBatchBytes = 1 << 20;
 
 }  // namespace
 
-Status SeedBuilder::add_page(const backup::PageKey& key, storage::PageView page) {
+Status SeedBuilder::add_page(const backup::PageKey& key, const backup::PageOrLink& content) {
   if (!pages_) pages_ = seed_->fork();
   pages_->select(key.root);
-  pages_->put(key.table, key.number, page);
+  if (const auto* link = std::get_if<storage::Link>(&content))
+    pages_->link(link->source, {key.table, key.number, link->level});
+  else pages_->put(key.table, key.number, std::get<storage::PageView>(content));
   return pages_->bytes_made() < kSeedPageBatchBytes ? Status() : commit();
 }
 

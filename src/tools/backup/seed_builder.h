@@ -21,7 +21,7 @@ class SeedBuilder {
  public:
   explicit SeedBuilder(std::unique_ptr<replication::SeedWriter> seed) : seed_(std::move(seed)) {}
 
-  Status add_page(const backup::PageKey& key, storage::PageView page);
+  Status add_page(const backup::PageKey& key, const backup::PageOrLink& content);
   // Checks the pages against the manifest, whose slices are not used.
   Status end_pages(const backup::Manifest& manifest);
   // Applies the next entry as a member would. Verifies the state sums that entries carry.

@@ -33,6 +33,12 @@ class DatabaseCommandOperator final : public Operator {
     return std::string(value.as_string());
   }
 
+  std::optional<std::string> dropped_id() {
+    if (command_.id == nullptr) return std::nullopt;
+    const graph::Value id = value_of(command_.id);
+    return id.type() == graph::ValueType::kInteger ? std::to_string(id.as_integer()) : text(command_.id);
+  }
+
   graph::DatabaseOptions new_options() {
     graph::DatabaseOptions options;
     if (command_.options == nullptr) return options;
@@ -60,7 +66,11 @@ class DatabaseCommandOperator final : public Operator {
       case DatabaseVerb::kCreate:
         if (command_.source) return editor.create_copy(checked_database_name(name), new_options(), if_there);
         return editor.create(checked_database_name(name), new_options(), if_there);
-      case DatabaseVerb::kDrop: return editor.drop(name, command_.tolerant, command_.cascade);
+      case DatabaseVerb::kDrop: return editor.drop(name, command_.tolerant, command_.cascade, command_.destroy);
+      case DatabaseVerb::kUndrop:
+        return editor.undrop(name, dropped_id(),
+                             command_.target == nullptr ? "" : checked_database_name(text(command_.target)));
+      case DatabaseVerb::kPurge: return editor.purge(name, dropped_id(), command_.tolerant);
       case DatabaseVerb::kStart: return editor.set_stopped(name, false);
       case DatabaseVerb::kStop: return editor.set_stopped(name, true);
       case DatabaseVerb::kAlter: return alter(editor, name);

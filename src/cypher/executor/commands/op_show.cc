@@ -70,6 +70,9 @@ class Show final : public Operator {
       case ShowKind::kDatabases:
         rows_ = show_databases(context(), command, wanted_names(), yields("currentSize") || yields("sizeOnDisk"));
         return;
+      case ShowKind::kDroppedDatabases:
+        rows_ = show_dropped_databases(context(), wanted_names(), yields("bytes"));
+        return;
       case ShowKind::kAliases: rows_ = show_aliases(context(), wanted_names()); return;
       case ShowKind::kTransactions:
       case ShowKind::kTerminateTransactions:

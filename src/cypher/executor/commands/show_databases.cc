@@ -1,10 +1,12 @@
 // SHOW DATABASES and SHOW ALIASES.
 
 #include <algorithm>
+#include <ranges>
 
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/database_options.h"
+#include "graph/access/kept_graphs.h"
 #include "graph/history/history_table.h"
 #include "graph/read/stored_size.h"
 
@@ -103,6 +105,32 @@ std::vector<Map> show_databases(QueryContext& context, const ShowCommand& comman
     if (rights != nullptr && !system && !rights->may_know_of(database.name)) continue;
     rows.push_back(database_row(context.view(), database, aliases[database.name], database.name == home));
     if (!system) add_usage(context, database.number, with_sizes, &rows.back());
+  }
+  return rows;
+}
+
+// Newest first.
+std::vector<Map> show_dropped_databases(QueryContext& context, const std::vector<std::string>& names, bool with_bytes) {
+  context.refuse_briefly();
+  const graph::AccessRights* rights = context.options().procedure_context.rights;
+  if (rights != nullptr && !rights->is_administrator()) refuse_command("SHOW DROPPED DATABASES");
+  const graph::GraphView& view = context.view();
+  const std::vector<graph::KeptGraph> all = names.empty() ? graph::all_kept(view, graph::KeptGraph::Kind::kDropped)
+                                                          : graph::dropped_databases(view, names.front());
+  const auto number = [](uint64_t n) { return Value::integer(static_cast<int64_t>(n)); };
+  std::vector<Map> rows;
+  for (const graph::KeptGraph& dropped : std::views::reverse(all)) {
+    context.check();
+    const storage::VersionRef root = view.version().in(dropped.number);
+    const graph::Meta meta = graph::read_meta(root.reader());
+    rows.push_back({{"name", Value::string(dropped.name)},
+                    {"id", number(dropped.number)},
+                    {"droppedAt", database_time(dropped.made_ms)},
+                    {"droppedBy", Value::string(dropped.user)},
+                    {"expiresAt", database_time(dropped.expires_ms)},
+                    {"nodes", number(meta.node_count)},
+                    {"relationships", number(meta.relationship_count)},
+                    {"bytes", with_bytes ? number(root.exclusive_bytes()) : Value()}});
   }
   return rows;
 }

@@ -17,6 +17,8 @@ std::vector<graph::Map> show_functions(QueryContext& context);
 // names: the one that is asked for; empty: all. with_sizes: they take time in proportion to the data.
 std::vector<graph::Map> show_databases(QueryContext& context, const ShowCommand& command,
                                        std::vector<std::string> names, bool with_sizes);
+std::vector<graph::Map> show_dropped_databases(QueryContext& context, const std::vector<std::string>& names,
+                                               bool with_bytes);
 std::vector<graph::Map> show_aliases(QueryContext& context, const std::vector<std::string>& names);
 // Users, roles and privileges. names: of the roles or users that are asked for; empty: all.
 std::vector<graph::Map> show_access(const QueryContext& context, const ShowCommand& command,

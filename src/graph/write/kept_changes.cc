@@ -1,0 +1,102 @@
+#include "graph/write/kept_changes.h"
+
+#include <algorithm>
+#include <limits>
+
+#include <fmt/format.h>
+
+#include "graph/history/commit_header.h"
+#include "graph/write/database_changes.h"
+#include "graph/write/expiry.h"
+#include "graph/write/transaction.h"
+
+namespace graft::graph {
+
+std::optional<uint64_t> purge_time_ms(const DatabaseRecord& database, uint64_t now_ms) {
+  constexpr uint64_t kLongestSeconds = 100'000'000'000;  // the result stays a valid datetime
+  const HistoryOptions history = history_options(database.options);
+  if (database.copying || !history.keeps_records()) return std::nullopt;
+  return now_ms + std::min(history.keep_seconds, kLongestSeconds) * 1000;
+}
+
+Status check_family_size(const GraphView& view, DatabaseNo source) {
+  if (view.version().in(source).family().size() < kMaxFamily) return {};
+  return Error{
+      ErrorCode::kDatabaseFull,
+      fmt::format("This database shares its data with {} copies, snapshots and dropped databases, which is the "
+                  "limit. Drop some with DESTROY DATA, or PURGE those in SHOW DROPPED DATABASES.",
+                  kMaxFamily)};
+}
+
+KeptChanges::KeptChanges(GraphTransaction& transaction)
+    : KeptChanges(transaction.view().everything(), [&transaction](std::string_view key, std::string_view value) {
+        transaction.set_system_record(key, value);
+      }) {}
+
+Result<DatabaseNo> KeptChanges::new_number() {
+  DatabaseCounts counts = database_counts(records_);
+  if (counts.last_number == std::numeric_limits<DatabaseNo>::max() - 1)
+    return Error{ErrorCode::kDatabaseFull, "This cluster has used up its numbers for databases."};
+  ++counts.last_number;
+  set_(kDatabaseCountsKey, encode_database_counts(counts));
+  return counts.last_number;
+}
+
+void KeptChanges::put(const KeptGraph& kept) {
+  set_(kept_key(kept), encode_kept(kept));
+  set_(kept_number_key(kept.number), kept_key(kept));
+}
+
+void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const Dropping& dropping,
+                              uint64_t expires_ms) {
+  const std::vector<KeptGraph> earlier = dropped_databases(records_, database.name);
+  for (size_t i = 0; i + kDroppedPerName <= earlier.size(); ++i) purge(earlier[i]);
+  database.number = number;
+  // It is the newest also if the last one was dropped in the same millisecond, or by a leader whose clock was ahead.
+  const uint64_t made_ms = std::max(dropping.time_ms, earlier.empty() ? 0 : earlier.back().made_ms + 1);
+  put({.number = number,
+       .name = database.name,
+       .user = dropping.user,
+       .made_ms = made_ms,
+       .expires_ms = expires_ms,
+       .database = database});
+}
+
+void KeptChanges::forget(const KeptGraph& kept) {
+  set_(kept_key(kept), "");
+  set_(kept_number_key(kept.number), "");
+}
+
+void KeptChanges::purge(const KeptGraph& kept) {
+  forget(kept);
+  purge_snapshots(kept.number);
+}
+
+void KeptChanges::purge_snapshots(DatabaseNo owner) {
+  for (const KeptGraph& snapshot : snapshots_of(records_, owner)) forget(snapshot);
+}
+
+Status restore_snapshot(GraphTransaction& transaction, const KeptGraph& snapshot, const Dropping& dropping) {
+  const GraphView& view = transaction.view().everything();
+  const std::optional<DatabaseRecord> database = database_by_number(view, snapshot.owner);
+  if (!database) return dropped_database();
+  const std::optional<uint64_t> expires_ms =
+      holds_anything(view) ? purge_time_ms(*database, dropping.time_ms) : std::nullopt;
+  if (!expires_ms) transaction.read_whole_graph();  // what is written meanwhile would be lost for good
+
+  KeptChanges changes(transaction);
+  GRAFT_TRY_ASSIGN(const DatabaseNo replaced, changes.new_number());
+  GRAFT_TRY(transaction.copy_graph(snapshot.number, replaced));
+  GRAFT_TRY(transaction.exchange_graph(replaced, GraphExchange::kRestore));
+  if (expires_ms) {
+    changes.put_dropped(replaced, *database, dropping, *expires_ms);
+  } else {
+    const KeptGraph unwanted{.kind = KeptGraph::Kind::kShadow, .number = replaced};
+    changes.put(unwanted);
+    changes.forget(unwanted);
+  }
+  if (DatabaseRecord paused = *database; pause_expiry(view, &paused.options)) put_database(transaction, paused);
+  return {};
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,23 @@
+#include "graph/write/snapshot_view.h"
+
+#include "graph/read/read_set.h"
+#include "graph/write/transaction.h"
+#include "graph/write/writer.h"
+#include "storage/private_version.h"
+
+namespace graft::graph {
+
+GraphView view_of_snapshot(const GraphView& present, DatabaseNo snapshot) {
+  std::unique_ptr<storage::Fork> fork = storage::PrivateVersion::fork(present.version());
+  erase_graph(*fork);
+  link_graph(*fork, snapshot, false);
+  IdAllocator unused(present);
+  GraphTransaction transaction(std::move(fork), unused, nullptr);
+  // A database gives no number to two names, whatever it drops or restores.
+  for (const auto& [name, label] : present.catalog_data().label_tokens().by_name()) {
+    if (!transaction.view().catalog_data().label(name)) transaction.restore_name(NameKind::kLabel, label, name);
+  }
+  return GraphView(storage::PrivateVersion::seal(transaction.release_fork()));
+}
+
+}  // namespace graft::graph

@@ -1,0 +1,94 @@
+// Changes of whole graphs: copies, exchanges, and keeping one that is about to be dropped (ADR 0028).
+
+#include "graph/read/stored_format.h"
+#include "graph/write/database_changes.h"
+#include "graph/write/kept_changes.h"
+#include "graph/write/transaction_state.h"
+
+namespace graft::graph {
+
+void GraphTransaction::State::make_copy(const change::CopyGraph& copy) {
+  writer.copy_graph(copy.from, copy.to, copy.whole);
+  remember({.kind = UndoRecord::Kind::kCopiedGraph, .id = copy.to});
+}
+
+Status GraphTransaction::State::copy_graph(const change::CopyGraph& copy) {
+  const bool is_new = copy.to != 0 && copy.to != copy.from && copy.to != writer.fork().root() &&
+                      writer.fork().reader_of(copy.to).tables().empty();
+  if (!is_new) return Error{ErrorCode::kConflict, "the number of the copy is taken"};
+  make_copy(copy);
+  record(ChangeKind::kCopyGraph, [&](ByteWriter& w) {
+    w.varint(copy.from);
+    w.varint(copy.to);
+    w.varint(copy.whole ? 1 : 0);
+  });
+  return {};
+}
+
+bool GraphTransaction::State::has_changed_graph() const {
+  UndoRecord r;
+  for (UndoLog::Position at = 0; undo.next(&at, &r);)
+    if (r.kind != UndoRecord::Kind::kSystemRecord && r.kind != UndoRecord::Kind::kCopiedGraph) return true;
+  return false;
+}
+
+Status GraphTransaction::State::exchange_graph(const change::ExchangeGraph& exchange) {
+  if (exchange.other == 0 || exchange.other == writer.fork().root() || (recording && has_changed_graph()))
+    return Error{ErrorCode::kConflict, "the graph cannot be exchanged here"};
+  auto exchanged = std::make_shared<ExchangedGraph>();
+  exchanged->change = exchange;
+  exchanged->before = writer.exchange_graph(exchange.other, exchange.how != GraphExchange::kRestore);
+  if (exchange.how != GraphExchange::kRecordedShadow) exchanged->window = end_window(writer.fork());
+  remember(UndoRecord::Kind::kExchangedGraph, std::move(exchanged));
+  if (recording) terms.write_everything();
+  record(ChangeKind::kExchangeGraph, [&](ByteWriter& w) {
+    w.varint(exchange.other);
+    w.varint(static_cast<uint64_t>(exchange.how));
+  });
+  return {};
+}
+
+// The records are derived from the change on every member. So the lane numbers the root anew when it replays a
+// transaction, and drops in different databases do not conflict.
+Status GraphTransaction::State::keep_graph(const change::KeepGraph& keep) {
+  const GraphView records(writer.graph(), nullptr);
+  if (const std::optional<DatabaseRecord> database = database_of(records); database && holds_anything(records)) {
+    KeptChanges kept(records,
+                     [this](std::string_view key, std::string_view value) { write_system_record(key, value); });
+    GRAFT_TRY_ASSIGN(const DatabaseNo number, kept.new_number());
+    make_copy({database->number, number, false});
+    kept.put_dropped(number, *database, {std::string(keep.user), keep.time_ms}, keep.expires_ms);
+  }
+  record(ChangeKind::kKeepGraph, [&](ByteWriter& w) {
+    w.bytes(keep.user);
+    w.varint(keep.time_ms);
+    w.varint(keep.expires_ms);
+  });
+  return {};
+}
+
+Status GraphTransaction::State::keep_before_drop(const Dropping* dropping) {
+  if (dropping == nullptr || !writer.may_write(kFormatWithKeptGraphs)) return {};
+  const std::optional<DatabaseRecord> database = database_of(view);
+  const std::optional<uint64_t> expires_ms = database ? purge_time_ms(*database, dropping->time_ms) : std::nullopt;
+  // Halfway through a statement the graph may break its rules, and then cannot be a database.
+  if (!expires_ms || !check_pending().ok()) return {};
+  return keep_graph({dropping->user, dropping->time_ms, *expires_ms});
+}
+
+Status GraphTransaction::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
+  return state_->copy_graph({from, to, whole});
+}
+
+Status GraphTransaction::exchange_graph(DatabaseNo other, GraphExchange how) {
+  if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
+  return state_->exchange_graph({other, how});
+}
+
+bool GraphTransaction::has_changed_graph() const { return state_->has_changed_graph(); }
+
+void GraphTransaction::read_whole_graph() {
+  if (state_->reads() != nullptr) state_->reads()->read_whole_graph();
+}
+
+}  // namespace graft::graph
