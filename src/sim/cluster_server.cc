@@ -89,6 +89,7 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
   // In one of three runs most commits reach the log in parts, and in another the larger ones do.
   const uint64_t large_bytes[] = {o.large_bytes, 48, 160};
   if (tiny_parts_) o.large_bytes = large_bytes[seed_ % 3];
+  if (tiny_parts_ && seed_ % 6 >= 4) o.huge_bytes = o.large_bytes * 3 / 2;  // from five or ten changes on
   o.disk_reserve_bytes = 64 << 10;
   if (seed_ % 4 == 1) o.memory->apply_backlog.set_limit(2000);  // members that catch up read from their logs
   return o;

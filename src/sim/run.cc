@@ -9,10 +9,12 @@
 #include "replication/commit/write_route.h"
 #include "sim/checkers/deposed_leader.h"
 #include "sim/checkers/replicas.h"
+#include "sim/checkers/roots.h"
 #include "sim/checkers/routing.h"
 #include "sim/cluster.h"
 #include "sim/faults.h"
 #include "sim/workload.h"
+#include "sim/workloads/copies.h"
 
 namespace graft::sim {
 namespace {
@@ -58,6 +60,7 @@ class Run {
     env::trace_sink(
         [this](env::TraceLevel, std::string_view component, std::string_view text) {
           if (component == replication::kRouteComponent) result_.report.count(route_count_key(text));
+          if (text.starts_with("purging the dropped database")) result_.report.count(CopiesWorkload::kPurgedForRoom);
           if (!options_.verbose) return;
           std::fprintf(
               stderr, "%12.6f [%.*s] %.*s\n", std::chrono::duration<double>(cluster_.scheduler().now()).count(),
@@ -143,6 +146,8 @@ class Run {
                                                   workload_->describe_open_operations(), describe_servers()));
     }
     if (!await_agreement()) return;
+    if (!run_until(kHealTime, [&] { return shadows_are_gone(); }))
+      return result_.report.violation("the shadow of a huge transaction is left: " + describe_servers());
     workload_->start_audit();
     if (!run_until(kAnswerTime, [&] { return open_requests() == 0; }))
       return result_.report.violation("the audit did not end: " + describe_servers());
@@ -164,6 +169,10 @@ class Run {
     if (!run_until(kHealTime, [&] { return agreed(); }))
       result_.report.violation("the members do not agree in time after the faults ended: " + describe_servers());
     return result_.report.ok();
+  }
+
+  bool shadows_are_gone() {
+    return agreed() && !has_shadow(graph::GraphView(cluster_.machine(cluster_.leader()).replica->applied().version));
   }
 
   int open_requests() const { return workload_->open_operations() + (deposed_leaders_.is_busy() ? 1 : 0); }

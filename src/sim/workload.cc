@@ -5,6 +5,7 @@
 #include "sim/workloads/bank.h"
 #include "sim/workloads/bulk.h"
 #include "sim/workloads/busy.h"
+#include "sim/workloads/copies.h"
 #include "sim/workloads/databases.h"
 #include "sim/workloads/expiry.h"
 #include "sim/workloads/history.h"
@@ -73,8 +74,8 @@ std::vector<std::string> Workload::member_hosts() {
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",      "append",  "unique", "schema", "bulk",
-                                                  "databases", "history", "busy",   "keys",   "expiry"};
+  static const std::vector<std::string> kNames = {"bank",    "append", "unique", "schema", "bulk",  "databases",
+                                                  "history", "busy",   "keys",   "expiry", "copies"};
   return kNames;
 }
 
@@ -89,6 +90,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "busy") return std::make_unique<BusyWorkload>(cluster, seed);
   if (name == "keys") return std::make_unique<KeysWorkload>(cluster, seed);
   if (name == "expiry") return std::make_unique<ExpiryWorkload>(cluster, seed);
+  if (name == "copies") return std::make_unique<CopiesWorkload>(cluster, seed);
   return nullptr;
 }
 

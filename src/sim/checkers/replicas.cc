@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "graph/access/database_records.h"
+#include "sim/checkers/roots.h"
 #include "sim/graph_helpers.h"
 #include "storage/extent_check.h"
 
@@ -13,8 +13,8 @@ constexpr uint64_t kSamplesPerExtentCheck = 7;
 
 // The sums do not cover the labels' bitmaps. Unless their bit rot is found first, checkers take it for lost nodes.
 void read_label_bitmaps(const graph::GraphView& view) {
-  for (const graph::DatabaseRecord& database : graph::all_databases(view)) {
-    const graph::GraphView own(view.version().in(database.number));
+  for (const graph::DatabaseNo root : whole_roots(view)) {
+    const graph::GraphView own(view.version().in(root));
     for (const std::string& label : own.catalog().labels()) nodes_of(own, label);
   }
 }
@@ -32,6 +32,9 @@ void ReplicaChecker::compare(const std::string& host, const replication::Positio
 void ReplicaChecker::check_extents(const std::string& host, const storage::VersionRef& version) {
   if (const Status checked = storage::check_extents(version); !checked.ok())
     cluster_.report().violation(fmt::format("{}: {}", host, checked.error().message));
+  // A root that is forgotten keeps its extents reachable.
+  if (const auto stray = check_roots(graph::GraphView(version)); stray && !version.cancelled())
+    cluster_.report().violation(fmt::format("{}: {}", host, *stray));
 }
 
 void ReplicaChecker::sample(const Inspect& inspect) {
