@@ -195,6 +195,14 @@ describe.skipIf(!ready)('databases in the page', () => {
     await theirs.keyboard.press('Escape');
     await theirs.getByRole('link', { name: 'History' }).click();
     await theirs.getByText('You may not see this history').waitFor();
+    await theirs.getByRole('tab', { name: 'Snapshots' }).click();
+    await theirs.getByRole('button', { name: 'New snapshot…' }).click();
+    await theirs.getByLabel('Name', { exact: true }).fill('mine');
+    await theirs.keyboard.press('Enter');
+    await theirs.getByText('For this you need the privilege CREATE DATABASE').waitFor();
+    await theirs.keyboard.press('Escape');
+    await theirs.getByRole('tab', { name: 'Dropped databases' }).click();
+    await theirs.getByText('Only administrators can see dropped databases').waitFor();
     await theirs.getByRole('link', { name: 'Access' }).click();
     await theirs.getByText('You may not see the users').waitFor();
     await theirs.getByText('READ {phone} NODE *').waitFor();

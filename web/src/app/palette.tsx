@@ -42,7 +42,7 @@ const clusterCommands = (): Command[] => {
 const commands = (): Command[] => [
   { group: 'Go to', text: 'Query', keys: 'G Q', run: () => go('query') },
   { group: 'Go to', text: 'Schema', keys: 'G S', run: () => go('schema') },
-  { group: 'Go to', text: 'History: undo a commit', keys: 'G H', run: () => go('history') },
+  { group: 'Go to', text: 'History: undo a commit, snapshots, copies, undrop', keys: 'G H', run: () => go('history') },
   { group: 'Go to', text: 'Performance: slow statements, index advice', keys: 'G P', run: () => go('performance') },
   { group: 'Go to', text: 'Access: users and roles', keys: 'G A', run: () => go('access') },
   { group: 'Go to', text: 'Cluster', keys: 'G C', run: () => go('cluster') },

@@ -1,6 +1,6 @@
 // Above the pages that show a database: that it is the past, or why it cannot be used.
 import { useEffect } from 'preact/hooks';
-import { route } from '../app/routes';
+import { go, route } from '../app/routes';
 import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
 import { isForbidden, readFailure, type Failure } from '../bolt/errors';
@@ -9,10 +9,10 @@ import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { toast } from '../ui/overlay';
 import { openChooser } from './chooser';
-import { isPast, momentOf, presentOf } from './name';
+import { isPast, momentOf, presentOf, snapshotOf } from './name';
 import { checkDatabase, chooseDatabase, database, trouble } from './state';
 
-const tell = (error: unknown) => toast(readFailure(error).message);
+export const tell = (error: unknown) => toast(readFailure(error).message);
 export const toPresent = () => chooseDatabase(connections(), presentOf(database.value)).catch(tell);
 const start = () =>
   connections()
@@ -20,13 +20,21 @@ const start = () =>
     .then(checkDatabase, tell);
 
 const isStopped = (failure: Failure) => / is stopped/.test(failure.message);
+const isDropped = (failure: Failure) => /DatabaseNotFound/.test(failure.code);
 
 const reasonOf = (failure: Failure): string => {
   const name = presentOf(database.value);
   if (isStopped(failure)) return `The database “${name}” is stopped. Its data is kept.`;
-  if (/DatabaseNotFound/.test(failure.code)) return `The database “${name}” has been dropped.`;
+  if (isDropped(failure)) return `The database “${name}” has been dropped.`;
   if (isForbidden(failure)) return `You have no access to “${name}”, or it has been dropped.`;
+  if (snapshotOf(database.value) && /ArgumentError/.test(failure.code))
+    return `The snapshot “${momentOf(database.value)}” of “${name}” has been dropped.`;
   return failure.message;
+};
+
+const whenOf = (name: string) => {
+  if (snapshotOf(name)) return `in the snapshot “${momentOf(name)}”`;
+  return momentOf(name) === '0' ? 'before its first commit' : `after commit ${momentOf(name)}`;
 };
 
 const Content = () => {
@@ -38,6 +46,9 @@ const Content = () => {
       <div class="banner bad">
         <Icon name="alert" />
         <p>{reasonOf(failure)}</p>
+        {isDropped(failure) && session.value?.admin && route.value.page !== 'history' && (
+          <Button onClick={() => go('history')}>See dropped databases</Button>
+        )}
         {isStopped(failure) && session.value?.admin ? (
           <Button onClick={start}>Start it</Button>
         ) : (
@@ -50,8 +61,7 @@ const Content = () => {
     <div class="banner warn">
       <Icon name="history" />
       <p>
-        This is “{presentOf(name)}” as it was{' '}
-        {momentOf(name) === '0' ? 'before its first commit' : `after commit ${momentOf(name)}`}. The past is read-only.
+        This is “{presentOf(name)}” as it was {whenOf(name)}. The past is read-only.
       </p>
       {back}
     </div>

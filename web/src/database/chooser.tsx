@@ -10,7 +10,8 @@ import { useLoaded } from '../ui/load';
 import { closeDialog, dialogOpen, openDialog, say } from '../ui/overlay';
 import { Picker, type Option } from '../ui/picker';
 import { number } from '../ui/text';
-import { matching, readDatabases, type DatabaseInfo } from './list';
+import { openCopy } from './copy';
+import { isTaken, matching, readDatabases, type DatabaseInfo } from './list';
 import { isPast, presentOf } from './name';
 import { chooseDatabase, database, trouble } from './state';
 
@@ -64,17 +65,19 @@ const Chooser = () => {
     aside: <small class={info.currentStatus === 'online' ? '' : 'warn'}>{notesOn(info)}</small>,
     run: () => choose(info.name),
   }));
-  const taken =
-    found.length > 0 && [found[0].name, ...found[0].aliases].some((name) => name.toLowerCase() === text.toLowerCase());
   if (isPast(text)) options.push({ text, aside: <small>as it was then, read-only</small>, run: () => choose(text) });
   else if (text && !all) options.push({ text, run: () => choose(text) });
-  else if (text && !taken && session.value?.admin)
+  else if (text && !isTaken(found, text) && session.value?.admin) {
+    const source = database.value;
     options.push({ text: `Create the database “${text}”…`, run: () => create(text) });
+    if (source !== system && !trouble.value)
+      options.push({ text: `Create it as a copy of “${source}”…`, run: () => openCopy(source, text) });
+  }
   const note = () => {
     if (!all) return 'Reading the list';
     if (found.length > mostShown) return `${mostShown} of ${number(found.length)} are shown. Type more of the name.`;
     if (!found.length && !isPast(text)) return 'No database that you may use has this in its name.';
-    return 'For the past, add @ and a commit, a time or a duration: name@41, name@-PT10M.';
+    return 'For the past, add @ and a snapshot, a commit, a time or a duration: name@41, name@-PT10M.';
   };
   const refusal = problem || failure?.message;
   const placeholder = session.value?.admin ? 'Find or create a database' : 'Find a database';

@@ -16,6 +16,9 @@ export const readDatabases = async () =>
     'SHOW DATABASES YIELD name, aliases, access, currentStatus, home',
   )) as unknown as DatabaseInfo[];
 
+export const isTaken = (all: DatabaseInfo[], wanted: string) =>
+  all.some(({ name, aliases }) => [name, ...aliases].some((each) => each.toLowerCase() === wanted.toLowerCase()));
+
 // Those whose name or alias has the text: an exact match first, then those that begin with it. Without a text, the
 // current and the home database come first.
 export const matching = (all: DatabaseInfo[], typed: string, current = ''): DatabaseInfo[] => {

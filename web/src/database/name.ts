@@ -1,4 +1,10 @@
-// A database's name may end in a moment of its past: sales@41.
+// A database's name may end in a moment of its past, or in a snapshot: sales@41, sales@before-migration.
 export const isPast = (name: string) => name.includes('@');
 export const presentOf = (name: string) => name.split('@')[0];
 export const momentOf = (name: string): string | undefined => name.split('@')[1];
+// A snapshot's name begins with a letter, and not like a duration.
+export const snapshotOf = (name: string): string | undefined => /@((?!PT?(?![A-Za-z]))[A-Za-z][\w.-]*)/.exec(name)?.[1];
+
+// The snapshot that a USE clause names, after AT or @, itself or in a parameter.
+export const snapshotInUse = (use: string, parameters: Record<string, unknown>) =>
+  snapshotOf(use.replace(/\$(\w+)/g, (_, key) => `'${parameters[key]}'`).replace(/\sAT\s*['"]/i, '@'));

@@ -5,7 +5,7 @@ import { system, type Connections, type Parameters } from '../bolt/connections';
 import { readFailure, type Failure } from '../bolt/errors';
 import { forgetNames, refreshNames } from '../schema/names';
 import { toast } from '../ui/overlay';
-import { isPast, presentOf } from './name';
+import { isPast, presentOf, snapshotInUse, snapshotOf } from './name';
 
 export const database = signal(system);
 export const trouble = signal<Failure | null>(null); // stopped, dropped, forbidden, or a moment outside the window
@@ -17,13 +17,15 @@ const isUnavailable = (failure: Failure) => /DatabaseUnavailable/.test(failure.c
 const isAboutDatabase = (failure: Failure) => /Database|Forbidden|ArgumentError/.test(failure.code);
 
 // The database's own name in place of an alias, and a commit in place of a time: "ten minutes ago" would be another
-// state for each statement. `use` is a USE clause, which overrules the name.
+// state for each statement. A snapshot keeps its name, since it outlives its commit.
+// `use` is a USE clause, which overrules the name.
 export const resolve = async (connections: Connections, name: string, use = '', parameters: Parameters = {}) => {
   if (!use && name.toLowerCase() === system) return system;
   const past = use ? /\sAT\b|@/i.test([use, ...Object.values(parameters)].join(' ')) : isPast(name);
-  const question = past ? 'CALL db.history.window() YIELD lastTxId RETURN lastTxId' : 'RETURN 1';
+  const snapshot = use ? snapshotInUse(use, parameters) : snapshotOf(name);
+  const question = past && !snapshot ? 'CALL db.history.window() YIELD lastTxId RETURN lastTxId' : 'RETURN 1';
   const { rows, summary } = await connections.answer(name, `${use} ${question}`.trim(), parameters);
-  return `${summary.database.name ?? presentOf(name)}${past ? `@${rows[0].lastTxId}` : ''}`;
+  return `${summary.database.name ?? presentOf(name)}${past ? `@${snapshot ?? rows[0].lastTxId}` : ''}`;
 };
 
 // Finds out why the database refuses statements, or that it takes them again.

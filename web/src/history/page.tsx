@@ -1,18 +1,22 @@
-// The commits that the database keeps, newest first, each with a way to look before it and to undo it.
+// The commits that the database keeps, newest first, each with a way to look before it and to undo it. Beside
+// them, its snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
 import { isForbidden, type Failure } from '../bolt/errors';
 import { toText } from '../bolt/values';
 import { backticked } from '../cypher/tokens';
-import { NoGraphPage } from '../database/banner';
+import { NoGraph } from '../database/banner';
 import { momentOf, presentOf } from '../database/name';
 import { checkDatabase, database as chosen, trouble } from '../database/state';
-import { Button } from '../ui/controls';
+import { Button, Tabs } from '../ui/controls';
 import { useLoaded } from '../ui/load';
-import { clock, day, list, plural } from '../ui/text';
+import { list, plural } from '../ui/text';
 import { lookBefore } from './before';
+import { DroppedDatabases } from './dropped';
+import { Time, Who } from './rows';
 import { useSchemaChanges } from './schema-changes';
+import { Snapshots } from './snapshots';
 import { pageSize, readCommits, readUndos, readWindow, type Commit, type Window } from './source';
 import { openUndo } from './undo';
 import { undoneIn } from './undos';
@@ -61,13 +65,8 @@ const Row = ({ database, commit, schema, undoneBy, undone }: RowProps) => {
         <span class="sr">Commit </span>
         {txId}
       </b>
-      <time dateTime={new Date(at).toISOString()} title={new Date(at).toString()}>
-        {day(at) !== day(Date.now()) && `${day(at)}, `}
-        {clock(at, true)}
-      </time>
-      <span class="who" title={user === null ? 'To see other users, you need the privilege SHOW TRANSACTION' : user}>
-        {user || <span class="note">{user === null ? 'another user' : 'the cluster'}</span>}
-      </span>
+      <Time at={at} />
+      <Who user={user} />
       <div class="what">
         {undid !== undefined && <b>Undid commit {undid}</b>}
         <Counts commit={commit} schema={schema} />
@@ -122,12 +121,15 @@ const Empty = ({ database, window }: { database: string; window: Window }) => (
   <section>
     {window.last === 0 ? (
       <div class="row">
-        <p>Nothing has been written yet. Each commit will be listed here, and can be undone.</p>
-        <Button onClick={() => go('query')}>Write the first nodes</Button>
+        <p>Nothing has been committed here yet. Each commit will be listed here, and can be undone.</p>
+        <Button onClick={() => go('query')}>Write something</Button>
       </div>
     ) : (
       <>
-        <p>Its history is switched off, or has been purged. To keep the commits of an hour:</p>
+        <p>
+          Its history has been purged, or has begun anew with a restore or <code>db.dropDB</code>: look under “Dropped
+          databases” for what these replaced. If it is switched off, this keeps the commits of an hour:
+        </p>
         <pre class="call">ALTER DATABASE {backticked(database)} SET OPTION history '1h'</pre>
       </>
     )}
@@ -164,23 +166,20 @@ const Commits = ({ database }: { database: string }) => {
   const schemaChanges = useSchemaChanges(database, shown);
   const older = (value?.commits.length ?? 0) > pageSize;
   return (
-    <main class="page" id="main">
-      <header class="verdict">
-        <div>
-          <h1>History</h1>
-          {!failure && (
-            <p>
-              {!value
-                ? 'Reading the commits'
-                : kept
-                  ? `“${database}” keeps its last ${kept === 1 ? 'commit' : plural(kept, 'commit')}. ` +
-                    'See the graph as it was, or undo a mistake.'
-                  : `“${database}” has no commits to show.`}
-            </p>
-          )}
+    <>
+      {!failure && (
+        <div class="verdict">
+          <p>
+            {!value
+              ? 'Reading the commits'
+              : kept
+                ? `“${database}” keeps its last ${kept === 1 ? 'commit' : plural(kept, 'commit')}. ` +
+                  'See the graph as it was, or undo a mistake.'
+                : `“${database}” has no commits to show.`}
+          </p>
+          {newer > 0 && <Button onClick={toNewest}>Show {plural(newer, 'newer commit')}</Button>}
         </div>
-        {newer > 0 && <Button onClick={toNewest}>Show {plural(newer, 'newer commit')}</Button>}
-      </header>
+      )}
       {failure && <Refusal database={database} failure={failure} retry={toNewest} />}
       {value && !kept && <Empty database={database} window={value.window} />}
       {kept > 0 && (
@@ -230,12 +229,40 @@ const Commits = ({ database }: { database: string }) => {
           )}
         </section>
       )}
-    </main>
+    </>
   );
 };
 
+type Part = 'commits' | 'snapshots' | 'dropped';
+
 export const HistoryPage = () => {
   const database = presentOf(chosen.value);
-  if (database === system || trouble.value) return <NoGraphPage title="History" />;
-  return <Commits key={database} database={database} />;
+  const noGraph = database === system || !!trouble.value;
+  const [wanted, setPart] = useState<Part>('commits');
+  // A dropped database has nothing else to show, and this is where it comes back.
+  const part = noGraph ? 'dropped' : wanted;
+  const disabled = noGraph ? 'Needs a database with a graph that can be read' : undefined;
+  const tabs: { id: Part; text: string; disabled?: string }[] = [
+    { id: 'commits', text: 'Commits', disabled },
+    { id: 'snapshots', text: 'Snapshots', disabled },
+    { id: 'dropped', text: 'Dropped databases' },
+  ];
+  return (
+    <main class="page history" id="main">
+      <header class="verdict">
+        <h1>History</h1>
+        <Tabs label="Parts of the history" tabs={tabs} chosen={part} panel="part" choose={setPart} />
+      </header>
+      <div id="part" role="tabpanel" aria-label={tabs.find(({ id }) => id === part)?.text}>
+        {part === 'commits' && <Commits key={database} database={database} />}
+        {part === 'snapshots' && <Snapshots key={database} database={database} />}
+        {part === 'dropped' && <DroppedDatabases />}
+      </div>
+      {noGraph && (
+        <section class="no-graph">
+          <NoGraph />
+        </section>
+      )}
+    </main>
+  );
 };

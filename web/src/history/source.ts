@@ -46,6 +46,8 @@ const mostChanges = 50; // of nodes, and of relationships
 
 const counters = ['Deleted', 'Updated', 'Created'].flatMap((verb) => [`nodes${verb}`, `relationships${verb}`]);
 
+export const timeOf = (value: unknown) => (value as { toStandardDate: () => Date }).toStandardDate().getTime();
+
 export const readWindow = async (database: string): Promise<Window> => {
   const [row] = await connections().ask(database, 'CALL db.history.window()');
   return { earliest: Number(row.earliestTxId), last: Number(row.lastTxId) };
@@ -61,7 +63,7 @@ export const readCommits = async (database: string, before: number, onlyDeletion
   );
   return rows.map((row) => ({
     txId: Number(row.txId),
-    at: (row.time as { toStandardDate: () => Date }).toStandardDate().getTime(),
+    at: timeOf(row.time),
     user: row.user as string | null,
     metadata: (row.metadata ?? {}) as Parameters,
     counts: Object.fromEntries(counters.map((name) => [name, Number(row[name])])),

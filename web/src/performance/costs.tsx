@@ -4,15 +4,13 @@ import { Cypher } from '../cypher/highlight';
 import { Steps } from '../query/plan';
 import { stepsOf } from '../query/plan-steps';
 import { Icon } from '../ui/icons';
-import { duration, number, plural } from '../ui/text';
+import { duration, number, plural, size } from '../ui/text';
 import type { Cost, Figure } from './source';
 
 const mostShown = 100;
 
 // Most statements take less than a millisecond.
 const time = (ms: number) => (ms < 10 ? `${ms.toFixed(2)} ms` : duration(ms));
-const size = (bytes: number) =>
-  bytes < 2 ** 20 ? `${number(Math.ceil(bytes / 1024))} KiB` : `${number(Math.ceil(bytes / 2 ** 20))} MiB`;
 
 const columns: [Figure, string, (value: number) => string][] = [
   ['totalMs', 'Total', time],

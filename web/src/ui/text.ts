@@ -13,6 +13,9 @@ export const duration = (ms: number): string => {
   return `${Math.floor(seconds / 3600)} h${seconds % 3600 >= 60 ? ` ${Math.floor((seconds % 3600) / 60)} min` : ''}`;
 };
 
+export const size = (bytes: number) =>
+  bytes < 2 ** 20 ? `${number(Math.ceil(bytes / 1024))} KiB` : `${number(Math.ceil(bytes / 2 ** 20))} MiB`;
+
 export const clock = (at: number, seconds = false) =>
   new Date(at).toLocaleTimeString('en-GB', {
     hour: '2-digit',

@@ -1,0 +1,56 @@
+// What is kept beside the commits: a database's snapshots, and the databases that were dropped.
+import { connections } from '../app/session';
+import { system, type Parameters } from '../bolt/connections';
+import { isForbidden, readFailure } from '../bolt/errors';
+import { timeOf } from './source';
+
+export interface Kept {
+  name: string;
+  at: number; // ms since 1970
+  until?: number; // none: it stays until it is dropped
+  user: string | null; // null: hidden from this user
+  size?: { nodes: number; relationships: number; bytes: number }; // only for those who may read all of it
+}
+export type Snapshot = Kept & { txId: number };
+export type Dropped = Kept & { id: bigint };
+
+export const neededFormat = 4;
+
+// If the member does not tell, the statements are left to say what they need.
+export const hasNeededFormat = (): Promise<boolean> =>
+  connections()
+    .ask(system, 'CALL db.bolt.getRaftStatus()')
+    .then(([row]) => JSON.parse(String(row.status)).format >= neededFormat)
+    .catch(() => true);
+
+export const toCopy = 'the privilege CREATE DATABASE and the right to read the whole graph';
+export const toRestore = 'the rights of db.dropDB: to read and write the whole graph, and to drop its schema';
+
+// The server names only the first privilege that it misses.
+export const needs = (rights: string) => (error: unknown) => {
+  throw isForbidden(readFailure(error)) ? new Error(`For this you need ${rights}.`) : error;
+};
+
+const keptOf = ({ name, expiresAt, nodes, relationships, bytes }: Parameters, at: unknown, user: unknown): Kept => ({
+  name: String(name),
+  at: timeOf(at),
+  until: expiresAt ? timeOf(expiresAt) : undefined,
+  user: user as string | null,
+  size:
+    nodes === null ? undefined : { nodes: Number(nodes), relationships: Number(relationships), bytes: Number(bytes) },
+});
+
+// Both give the newest first, and null in a cluster whose format keeps neither.
+export const readSnapshots = async (database: string): Promise<Snapshot[] | null> => {
+  if (!(await hasNeededFormat())) return null;
+  const rows = await connections().ask(database, 'CALL db.snapshot.list()');
+  return rows.map((row) => ({ ...keptOf(row, row.createdAt, row.createdBy), txId: Number(row.txId) })).reverse();
+};
+
+export const readDropped = async (): Promise<Dropped[] | null> => {
+  if (!(await hasNeededFormat())) return null;
+  const rows = await connections().ask(system, 'SHOW DROPPED DATABASES YIELD *');
+  return rows
+    .map((row) => ({ ...keptOf(row, row.droppedAt, row.droppedBy), id: row.id as bigint }))
+    .sort((a, b) => b.at - a.at);
+};
