@@ -267,6 +267,29 @@ TEST_F(SharedStore, CompactionKeepsTheSharing) {
   EXPECT_EQ(read_roots(store_->applied()), before);
 }
 
+// The tables are too large to be judged at once, so later versions have given up the same pages by then.
+TEST_F(SharedStore, DeadlistsThatLagFreeEachPageOnce) {
+  const auto commit = [&](const auto& change) {
+    auto fork = store_->fork(store_->head());
+    change(*fork);
+    apply_fork(*store_, std::move(fork));
+  };
+  const auto overwrite = [&](RootNo root, PageNo step) {
+    commit([&](Fork& fork) {
+      fork.select(root);
+      for (PageNo no = 0; no < kPages; no += step) fork.put(1, no, "new");
+    });
+  };
+  for (RootNo root = 1; root <= kCopies; ++root) overwrite(root, 50);  // no node of their maps is shared any more
+  for (RootNo root = 1; root <= kCopies; ++root) commit([&](Fork& fork) { erase_root(fork, root); });
+  overwrite(0, 1);
+  while (store_->collect_garbage(1000)) {
+  }
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(checkpoint(*store_, 2).ok());
+  EXPECT_LT(used_bytes(*store_), kDataBytes / 2);
+  EXPECT_EQ(std::string_view(store_->applied().reader().page(1, kPages - 1)), "new");
+}
+
 TEST(Sharing, AForkThatSpillsTakesNoHeap) {
   MemoryFileSystem fs;
   const auto store = open_store(fs);

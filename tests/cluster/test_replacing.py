@@ -14,6 +14,7 @@ from test_changes import assert_equal_members, refusal, run, wait_for_format
 NUMBERS = itertools.count()
 ANN = ("ann", "a long password")
 LARGE = 120_000  # nodes, so that a copy takes more than a hundred commits
+SLOW = f"large AT {LARGE // 10_000}"  # a copy of the present would be there at once
 PEOPLE = "MATCH (p:Person) RETURN p.name AS name, p.salary AS salary ORDER BY name"
 COUNT = "MATCH (n) RETURN count(n) AS n"
 
@@ -115,7 +116,7 @@ def test_a_copy_that_is_too_large_changes_nothing(shared, driver, sales):
 
 
 def test_the_old_database_serves_until_the_copy_is_terminated(shared, driver, sales):
-    replace = f"CREATE OR REPLACE DATABASE {sales} AS COPY OF large"
+    replace = f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}"
     with under_way(driver, replace) as copy:
         assert run(driver, sales, COUNT) == [{"n": 1}]
         assert refusal(driver, "system", replace).code.endswith("DatabaseUnavailable")
@@ -128,7 +129,7 @@ def test_the_old_database_serves_until_the_copy_is_terminated(shared, driver, sa
 def test_the_copy_of_a_killed_client_is_dropped(shared, driver, sales):
     program = (
         f"import neo4j; neo4j.GraphDatabase.driver({shared.leader().bolt_uri!r}, auth={AUTH!r}).session()"
-        f".run('CREATE OR REPLACE DATABASE {sales} AS COPY OF large').consume()"
+        f".run('CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}').consume()"
     )
     with subprocess.Popen([sys.executable, "-c", program]) as client:
         wait_for(lambda: unfinished(driver), "the copy has begun", interval=0)
@@ -137,7 +138,7 @@ def test_the_copy_of_a_killed_client_is_dropped(shared, driver, sales):
 
 
 def test_a_change_of_leader_changes_nothing(shared, driver, sales):
-    with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF large") as copy:
+    with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}") as copy:
         move_leadership(shared)
         assert "copy again" in copy.exception().message
     assert_untouched(shared, driver, sales)
@@ -146,7 +147,7 @@ def test_a_change_of_leader_changes_nothing(shared, driver, sales):
 @pytest.mark.parametrize("words", ["", "IF NOT EXISTS"])
 def test_an_interrupted_copy_does_not_keep_its_name(shared, driver, words):
     name = f"fresh{next(NUMBERS)}"
-    with under_way(driver, f"CREATE DATABASE {name} AS COPY OF large") as copy:
+    with under_way(driver, f"CREATE DATABASE {name} AS COPY OF {SLOW}") as copy:
         assert refusal(driver, "system", f"CREATE DATABASE {name} IF NOT EXISTS").code.endswith("DatabaseUnavailable")
         leader = move_leadership(shared)
         assert copy.exception()
@@ -155,7 +156,7 @@ def test_an_interrupted_copy_does_not_keep_its_name(shared, driver, words):
 
 
 def test_a_name_that_has_gone_to_another_database_is_not_taken(driver, sales):
-    with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF large") as copy:
+    with under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}") as copy:
         run(driver, "system", f"CREATE OR REPLACE DATABASE {sales}")
         assert "another database" in copy.exception(120).message
     assert run(driver, sales, COUNT) == [{"n": 0}] and not unfinished(driver)
@@ -166,7 +167,7 @@ def test_a_copy_ends_with_its_users_rights(shared, driver, sales):
     run(driver, "system", "GRANT ROLE admin TO bob")
     with (
         neo4j.GraphDatabase.driver(shared.leader().bolt_uri, auth=("bob", ANN[1])) as bob,
-        under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF large", bob) as copy,
+        under_way(driver, f"CREATE OR REPLACE DATABASE {sales} AS COPY OF {SLOW}", bob) as copy,
     ):
         run(driver, "system", "REVOKE ROLE admin FROM bob")
         assert copy.exception().code.endswith("Forbidden")
