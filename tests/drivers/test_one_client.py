@@ -379,7 +379,7 @@ def test_a_machine_without_memory_ends_statements_and_not_the_server(tmp_path):
 
 def test_idle_transactions_give_memory_back_to_who_needs_it(tmp_path):
     with (
-        Server.standalone(tmp_path, query_memory_mb=48, total_query_memory_mb=64) as server,
+        Server.standalone(tmp_path, query_memory_mb=48, total_query_memory_mb=64, temp_limit_mb=0) as server,
         server.wait_serving().driver() as driver,
         driver.session() as session,
     ):

@@ -369,14 +369,6 @@ def test_a_transactions_writes_are_counted_together(server):
         assert bolt.run("MATCH (m:Many) RETURN count(*)")[0] == [[0]]
 
 
-def test_a_statement_that_changes_too_much_names_the_way_out(graph):
-    with Bolt(graph.address, (5, 8), AUTH) as bolt:
-        bolt.socket.settimeout(120)
-        with pytest.raises(Failure) as failure:
-            bolt.run(f"WITH left({TEXT}, 1000000) AS t UNWIND range(1, 1000) AS i CREATE (:Large {{t: t}})")
-        assert "IN TRANSACTIONS" in failure.value.metadata["message"], failure.value.metadata
-
-
 @pytest.mark.slow
 def test_rows_stream_in_constant_memory(server):
     with Bolt(server.address, (5, 8), AUTH) as bolt:

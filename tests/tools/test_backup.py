@@ -53,6 +53,7 @@ def test_later_backups_store_what_changed_and_outlive_the_first(source, reposito
     assert "removed: 3" in create(source, repository, "--keep", 4).stdout
     for backup, state in zip(backups[3:], states[3:]):
         assert restored(repository, "--at", backup["time"]) == state
+    source.write("PURGE DATABASE default")  # what db.dropDB has kept
     create(source, repository, "--keep", 1)
     assert sum(blob.stat().st_size for blob in (repository / "blobs").iterdir()) < 100_000
     tool("verify", repository)

@@ -114,6 +114,7 @@ def test_later_backups_are_small_and_old_ones_go(empty, key, tmp_path):
             sizes.append(sum(map(len, files(empty).values())))
         assert sizes[1] - sizes[0] < sizes[0] / 10
         server.write("CALL db.dropDB()")
+        server.write("PURGE DATABASE default")
         fill(server, 10)
         create(server, empty, "--keep", 1, environment={"GRAFT_BACKUP_KEY_FILE": str(key)})
         assert [backup["nodes"] for backup in listed(empty, key)] == [20]
