@@ -77,11 +77,15 @@ def test_errors_open_results_and_memory_are_counted(session):
 
 def test_a_conflict_counts_for_the_statement_that_wrote(server, database, session):
     write = "MATCH (u:User {id: $id}) SET u.age = $age"
-    with server.driver() as driver, driver.session(database=database) as other:
-        with pytest.raises(neo4j.exceptions.TransientError), session.begin_transaction() as tx:
-            age = tx.run("MATCH (u:User {id: 1}) RETURN u.age").single()[0]
-            other.run("MATCH (u:User {id: 1}) SET u.age = 99").consume()
-            tx.run(write, id=1, age=age + 1).consume()
+    with (
+        server.driver() as driver,
+        driver.session(database=database) as other,
+        pytest.raises(neo4j.exceptions.TransientError),
+        session.begin_transaction() as tx,
+    ):
+        age = tx.run("MATCH (u:User {id: 1}) RETURN u.age").single()[0]
+        other.run("MATCH (u:User {id: 1}) SET u.age = 99").consume()
+        tx.run(write, id=1, age=age + 1).consume()
     assert (by_query(session)[write]["conflicts"], by_query(session)[write]["errors"]) == (1, 0)
 
 

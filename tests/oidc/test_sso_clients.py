@@ -16,6 +16,7 @@ def program(server, name, *arguments, code=0, **variables):
         [BUILD / "bin" / name, *arguments, "--uri", server.bolt_uri],
         env={**os.environ, **variables},
         stdin=subprocess.DEVNULL,
+        check=False,
         capture_output=True,
         text=True,
         timeout=60,
