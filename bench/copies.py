@@ -117,7 +117,7 @@ def member_and_backup(cluster: Cluster, node: int) -> tuple[float, float]:
     subprocess.run(command, check=True, capture_output=True, env=os.environ | {"GRAFT_PASSWORD": AUTH[1]})
     new = cluster.add(node).start()
     leader.write(f"CALL db.bolt.addRaftNode({node}, $ip, $bolt_port, $bolt_raft_port)", cluster.peer(node))
-    wait_for(lambda: leader.raft_status()["progress"][str(node)].get("voter"), "the new member votes", 900, 0.2)
+    wait_for(lambda: leader.raft_status()["progress"].get(str(node), {}).get("voter"), "the new member votes", 900, 0.2)
     cluster.wait_applied()
     return bytes_in(new.directory / "data" / "store") / 1e6, bytes_in(repository) / 1e6
 

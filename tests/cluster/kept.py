@@ -187,7 +187,9 @@ def restart(cluster, end):
 def join(cluster, node):
     server = cluster.add(node).start()
     cluster.leader().write(f"CALL db.bolt.addRaftNode({node}, $ip, $bolt_port, $bolt_raft_port)", cluster.peer(node))
-    wait_for(lambda: cluster.leader().raft_status()["progress"][str(node)].get("voter"), f"node {node} votes", 60)
+    wait_for(
+        lambda: cluster.leader().raft_status()["progress"].get(str(node), {}).get("voter"), f"node {node} votes", 60
+    )
     cluster.wait_applied()
     return server
 
