@@ -1,7 +1,9 @@
 #include "server/statement/keyed_transaction.h"
 
+#include <openssl/evp.h>
 #include <openssl/sha.h>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "graph/read/stored_format.h"
 #include "replication/members/member_records.h"
@@ -26,7 +28,8 @@ graph::ReceiptId receipt_id(std::string_view user, std::string_view key) {
   out.bytes(user);
   out.bytes(key);
   unsigned char sum[SHA256_DIGEST_LENGTH];
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum);
+  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // slower than the hash itself
+  GRAFT_CHECK(EVP_Digest(text.data(), text.size(), sum, nullptr, kSha256, nullptr) == 1);
   graph::ReceiptId id;
   std::memcpy(id.data(), sum, id.size());
   return id;
