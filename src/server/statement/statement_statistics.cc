@@ -92,8 +92,9 @@ void StatementStatistics::Shard::record(const StatementRun& run, const std::stri
     for (const auto& [index, reads] : index_reads_) oldest = std::min(oldest, reads.last);
     absl::erase_if(index_reads_, [&](const auto& reads) { return reads.second.last <= oldest + (began - oldest) / 2; });
   }
-  run.report.each_index([&, &counted = index_reads_](graph::IndexId index) {
-    Reads& reads = counted[{run.database, index}];
+  auto* const counted = &index_reads_;  // the analysis of locks does not look into lambdas
+  run.report.each_index([&](graph::IndexId index) {
+    Reads& reads = (*counted)[{run.database, index}];
     reads = {reads.statements + 1, std::max(reads.last, began)};
   });
 }
