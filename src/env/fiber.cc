@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -40,9 +41,13 @@ thread_local const void* stack_top = nullptr;  // null: the thread's own stack, 
     size_t bytes = 0;
     pthread_attr_getstack(&attributes, &lowest, &bytes);
     pthread_attr_destroy(&attributes);
+#if defined(__SANITIZE_THREAD__)
+    bytes -= std::min<size_t>(bytes, 1 << 20);  // its thread-local state, which lies at the top
+#endif
     stack_top = static_cast<const char*>(lowest) + bytes;
   }
-  return reinterpret_cast<uintptr_t>(stack_top) - reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
+  const auto top = reinterpret_cast<uintptr_t>(stack_top);
+  return top - std::min(top, reinterpret_cast<uintptr_t>(__builtin_frame_address(0)));
 }
 
 struct Fiber::State {

@@ -130,7 +130,8 @@ TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
   ASSERT_TRUE(old.start().ok());
   for (auto& n : nodes_) {
     ASSERT_TRUE(eventually([&] {
-      return n->replica().applied().version && n->replica().applied().position.index >= made->position.index;
+      return n->replica().status().state == ReplicaState::kServing &&
+             n->replica().applied().position.index >= made->position.index;
     }));
     Awaited<Status> online;
     n->replica().await_schema(graph::schema_tasks(view(*n).catalog()), std::chrono::seconds(20), online.callback());
