@@ -1,6 +1,6 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
-.PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops
+.PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -82,7 +82,7 @@ test-full: test
 	GRAFT_PATH_GRAPHS=3000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomPathSearch.*'
 	GRAFT_SHAPE_SIZE=1000000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='*/Shapes.*'
 	GRAFT_RESPELLINGS=8 build/bin/cypher_test --gtest_brief=1 --gtest_filter='Respelling.*'
-	@for w in bank append unique schema bulk databases history busy keys expiry copies; do \
+	@for w in bank append unique schema bulk databases history busy keys expiry copies crossing; do \
 	  build/bin/graft_sim --workload $$w --seed 1000 --seeds 200 --quiet || exit 1; done
 	$(MAKE) test-upgrade
 	$(MAKE) test-packaging
@@ -105,6 +105,16 @@ unit: build
 # LAYERS="cypher server" chooses layers, and SANITIZER=asan or tsan one half.
 test-sanitizers: setup
 	@JOBS=$(JOBS) scripts/run-sanitizers $(SANITIZER) $(LAYERS)
+
+# Coverage-guided, for five minutes on each parser. FUZZ="60 bolt http" chooses seconds and targets.
+fuzz:
+	@scripts/setup --fuzz
+	@JOBS=$(JOBS) scripts/run-fuzzers $(FUZZ)
+
+# An hour of a service's life on three members, from the last release on: see test-upgrade. MINUTES=10 is shorter.
+endurance: programs
+	@scripts/setup --endurance
+	@JOBS=$(JOBS) .venv/bin/python tests/endurance/run.py --minutes $(or $(MINUTES),60)
 
 # Random queries on Graft and Neo4j: tests/differential/README.md
 differential: build
@@ -130,7 +140,7 @@ bench-loops: build
 	build/bin/bench_queries
 
 soak: build
-	@for w in bank append unique schema bulk databases history busy keys expiry copies; do \
+	@for w in bank append unique schema bulk databases history busy keys expiry copies crossing; do \
 	  build/bin/graft_sim --workload $$w --seed 1 --seeds 2000; done
 
 clean:

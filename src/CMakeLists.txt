@@ -56,7 +56,7 @@ configure_file(server/http/openapi.cc.in ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc 
 target_sources(graft_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi.cc)
 include(${CMAKE_SOURCE_DIR}/cmake/Parquet.cmake)
 graft_layer(tools DEPS server cypher replication graph raft storage env base LIBS graft_parquet z zstd re2 expat)
-graft_layer(sim DEPS server cypher replication graph raft storage env base)
+graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base)
 if(TARGET sim_test)
   target_compile_definitions(sim_test PRIVATE GRAFT_SIM_SEEDS="${CMAKE_SOURCE_DIR}/tests/sim_seeds.txt")
 endif()

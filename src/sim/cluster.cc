@@ -33,7 +33,7 @@ SimCluster::SimCluster(uint64_t seed, int founders, int spares, Report& report)
     m->founder = m->member = i < founders;
     m->for_copies = i == founders + spares;
     m->clock = std::make_unique<SimClock>(scheduler_);
-    m->clock->set_drift(static_cast<int64_t>(random_.below(400)) - 200);
+    m->clock->set_drift(static_cast<int64_t>(random_.below(2 * SimClock::kMostDriftPpm)) - SimClock::kMostDriftPpm);
     machines_.push_back(std::move(m));
   }
 }

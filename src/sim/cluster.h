@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "replication/members/memory_budget.h"
 #include "replication/replica.h"
 #include "sim/disk.h"
 #include "sim/file_system.h"
@@ -52,6 +53,7 @@ struct Machine {
   std::unique_ptr<SimFileSystem> files;
   std::unique_ptr<SimTransport> transport;
   std::shared_ptr<server::Server> server;
+  std::shared_ptr<const replication::MemoryBudget> memory;
   replication::Replica* replica = nullptr;  // the server's, once it has started
   bool stopping = false;
   std::map<uint64_t, std::function<void()>> calls;  // an operator's, in progress; called when the process dies

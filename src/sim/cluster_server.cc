@@ -1,9 +1,10 @@
 // A server on a machine's simulated doors, and its configuration.
-#include <argon2.h>
-
 #include <algorithm>
 
+#include "env/pause.h"
 #include "graph/access/access_records.h"
+#include "graph/access/password.h"
+#include "graph/access/password_cost.h"
 #include "server/server.h"
 #include "sim/cluster.h"
 
@@ -12,14 +13,10 @@ namespace {
 
 constexpr uint16_t kRaftPort = 9687;
 
-// A hash carries its own cost. This one has the lowest, so that a login takes microseconds.
-std::string cheap_user_record() {
-  constexpr std::string_view kSalt = "simulate";
-  char hash[128] = {};
-  const int result = argon2id_hash_encoded(1, 8, 1, kPassword.data(), kPassword.size(), kSalt.data(), kSalt.size(), 16,
-                                           hash, sizeof(hash));
-  GRAFT_CHECK(result == ARGON2_OK);
-  return graph::encode_user({.password_hash = hash, .roles = {std::string(graph::kAdminRole)}});
+std::string admin_record() {
+  SimRandom salt(1);
+  return graph::encode_user(
+      {.password_hash = graph::hash_password(kPassword, salt), .roles = {std::string(graph::kAdminRole)}});
 }
 
 server::ServerPlatform simulated_platform(SimProcess& process) {
@@ -70,7 +67,7 @@ server::Config SimCluster::config(const Machine& own) const {
 
 replication::ReplicaOptions SimCluster::options(const Machine& m, const server::Config& config) const {
   replication::ReplicaOptions o = server::replica_options(config);
-  o.default_password_record = cheap_user_record();
+  o.default_password_record = admin_record();
   // Small limits, so that a short run sees checkpoints, compaction and snapshots.
   o.checkpoint_log_bytes = (seed_ / 3 % 2 == 0 ? 64 : 8) * uint64_t{1024};
   o.checkpoint_dirty_bytes = 1 << 20;
@@ -96,6 +93,8 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
 }
 
 Status SimCluster::start_server(Machine& m) {
+  graph::use_cheapest_password_hashes();  // so that a login takes microseconds
+  env::workers_can_wait = false;
   SimProcess& p = *m.process;
   m.process_clock = std::make_unique<ProcessClock>(p, *m.clock);
   m.files = std::make_unique<SimFileSystem>(m.process, m.disk, m.faults);
@@ -114,7 +113,9 @@ Status SimCluster::start_server(Machine& m) {
                                   {&p.io, &p.second_io}};
   const server::Config configured = config(m);
   m.server = std::make_shared<server::Server>(configured, doors, roles, simulated_platform(p));
-  GRAFT_TRY(m.server->start(options(m, configured)));
+  replication::ReplicaOptions chosen = options(m, configured);
+  m.memory = chosen.memory;
+  GRAFT_TRY(m.server->start(std::move(chosen)));
   m.replica = &m.server->replica();
   return {};
 }

@@ -133,7 +133,9 @@ env::TimerId SimTaskRunner::post_after(Duration delay, env::Task task) {
   const env::TimerId id = next_timer_++;
   if (!process_.alive()) return id;
   timers_.emplace(id, std::move(task));
-  process_.scheduler().after(delay, [this, id, life = process_.shared_from_this()] {
+  // A timer never fires early by its machine's clock, even if that is slow.
+  const Duration drift = (delay / milliseconds(1) + 1) * Duration(SimClock::kMostDriftPpm);
+  process_.scheduler().after(delay + drift, [this, id, life = process_.shared_from_this()] {
     if (process_.alive() && timers_.count(id) > 0) enqueue(Entry{env::Task(), id});
   });
   return id;

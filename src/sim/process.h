@@ -17,6 +17,8 @@ class SimProcess;
 // A clock of one machine: drifts, and its wall time jumps.
 class SimClock final : public env::Clock {
  public:
+  static constexpr int64_t kMostDriftPpm = 200;
+
   explicit SimClock(const SimScheduler& scheduler) : scheduler_(scheduler) {}
   Duration monotonic() const override;
   Duration wall() const override;

@@ -26,6 +26,7 @@ constexpr int kSpares = 2;
 constexpr Duration kElectTime = seconds(20);         // from the start to the first commit
 constexpr Duration kHealTime = seconds(30);          // from the last fault to agreement
 constexpr Duration kAnswerTime = seconds(60);        // a request may wait 30 s for its bookmark
+constexpr Duration kAuditTime = seconds(120);        // caches keep memory for 30 s
 constexpr Duration kNoticeTime = milliseconds(200);  // for a member to see that it is damaged
 constexpr Duration kSampleInterval = milliseconds(20);
 
@@ -149,7 +150,7 @@ class Run {
     if (!run_until(kHealTime, [&] { return shadows_are_gone(); }))
       return result_.report.violation("the shadow of a huge transaction is left: " + describe_servers());
     workload_->start_audit();
-    if (!run_until(kAnswerTime, [&] { return open_requests() == 0; }))
+    if (!run_until(kAuditTime, [&] { return open_requests() == 0; }))
       return result_.report.violation("the audit did not end: " + describe_servers());
     // Reading all pages finds damage that had gone unnoticed. Those members heal, and then all are checked again.
     for (bool damaged = true; damaged;) {

@@ -6,6 +6,7 @@
 #include "sim/workloads/bulk.h"
 #include "sim/workloads/busy.h"
 #include "sim/workloads/copies.h"
+#include "sim/workloads/crossing.h"
 #include "sim/workloads/databases.h"
 #include "sim/workloads/expiry.h"
 #include "sim/workloads/history.h"
@@ -73,9 +74,17 @@ std::vector<std::string> Workload::member_hosts() {
   return hosts;
 }
 
+std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) {
+  const int leader = cluster_.leader();
+  if (leader < 0) return std::nullopt;
+  const replication::ReadVersion read = cluster_.machine(leader).replica->applied();
+  if (!read.version || read.position.index < at_least) return std::nullopt;
+  return graph::GraphView(read.version);
+}
+
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",    "append", "unique", "schema", "bulk",  "databases",
-                                                  "history", "busy",   "keys",   "expiry", "copies"};
+  static const std::vector<std::string> kNames = {"bank",    "append", "unique", "schema", "bulk",   "databases",
+                                                  "history", "busy",   "keys",   "expiry", "copies", "crossing"};
   return kNames;
 }
 
@@ -91,6 +100,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "keys") return std::make_unique<KeysWorkload>(cluster, seed);
   if (name == "expiry") return std::make_unique<ExpiryWorkload>(cluster, seed);
   if (name == "copies") return std::make_unique<CopiesWorkload>(cluster, seed);
+  if (name == "crossing") return std::make_unique<CrossingWorkload>(cluster, seed);
   return nullptr;
 }
 

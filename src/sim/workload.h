@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,7 +52,8 @@ class Workload {
   Driver& driver(int client) { return *drivers_[static_cast<size_t>(client)]; }
   void open_audit_step() { open_++; }
   void close_audit_step() { open_--; }
-  std::vector<std::string> member_hosts();  // as the leader knows them; empty without one
+  std::vector<std::string> member_hosts();                                // as the leader knows them; empty without one
+  std::optional<graph::GraphView> leaders_view(raft::LogIndex at_least);  // nullopt: no leader has applied so much
 
   SimRandom& random() { return random_; }
   SimCluster& cluster() { return cluster_; }

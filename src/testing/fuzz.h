@@ -1,6 +1,6 @@
 #pragma once
 
-// Seeded mutation for fuzz tests (gcc has no libFuzzer): input n is a pure function of n and the corpus, so a number
+// Seeded mutation for fuzz tests: input n is a pure function of n and the corpus, so a number
 // reproduces a finding. Each fuzz test runs a fixed number of inputs; GRAFT_FUZZ_SECONDS makes it run that long
 // instead, starting at GRAFT_FUZZ_SEED (default 1), and print how far it got. When a sanitizer stops the process, the
 // seed is printed.

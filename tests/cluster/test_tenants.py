@@ -245,6 +245,21 @@ def test_the_largest_running_statement_ends_when_small_ones_exceed_the_budget(tm
         wait_for(lambda: all(member.held_by(client) > 5_000_000 for client in small), "the small ones go on")
 
 
+def retried_for_memory(work):
+    """As drivers do: a process that is over its budget refuses work until a checkpoint has freed pages."""
+
+    def admitted():
+        try:
+            work()
+        except Failure as failure:
+            if "MemoryPoolOutOfMemoryError" not in str(failure):
+                raise
+            return False
+        return True
+
+    wait_for(admitted, "memory has become free")
+
+
 @counts_heap
 def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_path):
     text = os.urandom(25_000).hex()
@@ -254,15 +269,22 @@ def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_pa
         away.stop()
         writer = stack.enter_context(Bolt(leader.address, (5, 8), AUTH))
         readers = []
-        for i in range(60):
+
+        def write():
             writer.run("UNWIND range(1, 20) AS i CREATE ({text: $text + i})", {"text": text})
-            if i % 4 == 0:  # each keeps the pages that are in memory now
+
+        def begin_to_read():  # keeps the pages that are in memory now
+            readers[-1].ask(BEGIN, {"mode": "r"})
+            readers[-1].run("MATCH (n) RETURN count(n)")
+
+        for i in range(60):
+            retried_for_memory(write)
+            if i % 4 == 0:
                 readers.append(stack.enter_context(Bolt(leader.address, (5, 8), AUTH)))
-                readers[-1].ask(BEGIN, {"mode": "r"})
-                readers[-1].run("MATCH (n) RETURN count(n)")
+                retried_for_memory(begin_to_read)
 
         def old_versions_fit():
-            writer.run("CREATE ()")  # the store looks at its pins when it changes
+            retried_for_memory(lambda: writer.run("CREATE ()"))  # the store looks at its pins when it changes
             (pool,) = (row for row in leader.query("CALL dbms.listPools()") if row["pool"] == "old_versions")
             return 0 < int(pool["heapMemoryUsedBytes"]) <= int(pool["totalPoolMemoryBytes"])
 

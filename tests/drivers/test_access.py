@@ -228,3 +228,35 @@ def reads(driver):
             return session.run("RETURN 1 AS one").single()["one"] == 1
     except (Forbidden, neo4j.exceptions.AuthError):
         return False
+
+
+@pytest.mark.parametrize("size", [2, 3000], ids=["checked at once", "checked in the background"])
+def test_a_rule_that_hidden_data_breaks_does_not_quote_it(standalone, admin, bob, size):
+    admin("CREATE OR REPLACE ROLE blind")
+    admin("DENY READ {pin} ON GRAPH * ELEMENTS Card, PAYS TO blind")
+    admin("GRANT ROLE architect, blind TO bob")
+    standalone.write(
+        "CREATE (a {pin: 'public'})-[:OTHER {pin: 'public'}]->(a) WITH a UNWIND range(1, $size) AS id "
+        "CREATE (:Card {id: id, pin: 'Sesame'}), (a)-[:PAYS {pin: 'Sesame'}]->(a)",
+        {"size": size},
+    )
+    standalone.write("CALL db.createVertexLabel('Typed', 'id', 'id', 'INT64', false, 'pin', 'INT64', true)")
+    unique = "CREATE CONSTRAINT FOR (c:Card) REQUIRE c.pin IS UNIQUE"
+    typed = "CREATE CONSTRAINT FOR (c:Card) REQUIRE c.pin IS :: INTEGER"
+    with bob.session() as session:
+        for text in [
+            unique,
+            typed,
+            f'CALL apoc.cypher.runSchema("{typed}", {{}})',
+            "CALL db.createVertexLabel('Card', 'id', 'id', 'INT64', false, 'pin', 'INT64', true)",
+            "MATCH (c:Card {id: 1}) SET c:Typed",
+            "CALL db.addEdgeIndex('PAYS', 'pin', false, true)",
+        ]:
+            with pytest.raises(neo4j.exceptions.Neo4jError, match="not fit|may not see") as refused:
+                ask(session, text)
+            assert "Sesame" not in str(refused.value), text
+        assert "Sesame" not in str(ask(session, "SHOW INDEXES YIELD *"))
+    for text in (unique, typed):
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="Sesame"):
+            standalone.write(text)
+    standalone.write("CALL db.dropDB()")

@@ -24,7 +24,19 @@ ALLOWED = {
     "libraries": {"base", "env", "storage", "graph", "cypher", "apoc", "gds", "tugraph"},
     "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries"},
     "tools": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "server"},
-    "sim": {"base", "env", "storage", "graph", "raft", "replication", "cypher", "server"},
+    "sim": {
+        "base",
+        "env",
+        "storage",
+        "graph",
+        "raft",
+        "replication",
+        "backup",
+        "cypher",
+        "libraries",
+        "server",
+        "tools",
+    },
     "testing": {"base", "env", "storage", "graph"},
 }
 

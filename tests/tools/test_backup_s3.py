@@ -85,7 +85,7 @@ def test_a_silent_endpoint_is_reported(tmp_path, monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         monkeypatch.setenv("AWS_ENDPOINT_URL", f"http://127.0.0.1:{silent.getsockname()[1]}")
         with Server.standalone(tmp_path, backup_to=REPOSITORY) as server:
-            wait_for(lambda: REPOSITORY + "/backups: GET" in server.console(), "a line in the trace", 60, 0.5)
+            wait_for(lambda: REPOSITORY + "/keys: GET" in server.console(), "a line in the trace", 60, 0.5)
             assert metric(server, "graft_backup_failures_total") > 0
             assert "backups:   failing since" in server.command("-d", "status").stdout
 

@@ -8,6 +8,7 @@
 #include "cypher/runtime/spill_space.h"
 #include "cypher/test_database.h"
 #include "cypher/test_random_queries.h"
+#include "env/heap.h"
 #include "env/posix/file_system.h"
 #include "env/posix/thread_runner.h"
 
@@ -70,11 +71,12 @@ class Spill : public testing::Test {
   // test_rows: 0 for a statement that is too large for a small memory.
   void expect_same_rows(const std::string& text, const char* spilling, uint32_t test_rows = 0) {
     SCOPED_TRACE(text);
+    if (test_rows == 0 && env::thread_heap_bytes() == 0) test_rows = 5000;  // sanitizers do not count the heap
     use_memory_only(uint64_t{1} << 30);
     const Result<QueryAnswer> wanted = profile(text);
     ASSERT_TRUE(wanted.ok()) << wanted.error().message;
     use_memory_only(kSmallMemory);
-    ASSERT_EQ(profile(text).ok(), test_rows > 0);
+    ASSERT_TRUE(test_rows > 0 || !profile(text).ok());
     use({.test_rows = test_rows});
     const Result<QueryAnswer> got = profile(text);
     ASSERT_TRUE(got.ok()) << got.error().message;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "graph/read/hidden_values.h"
+#include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
 
 namespace graft::graph {
@@ -95,6 +97,11 @@ const std::vector<T>& RestrictedCatalog::shown(const std::vector<T>& all, Kept<T
   kept->revision = now;
   kept->list.clear();
   std::copy_if(all.begin(), all.end(), std::back_inserter(kept->list), [&](const T& item) { return shows(item); });
+  if constexpr (std::is_same_v<T, IndexDefinition>) {
+    for (IndexDefinition& index : kept->list) {
+      if (index.state == IndexState::kFailed && is_pair_unique(index)) index.failure = kHiddenReason;
+    }
+  }
   return kept->list;
 }
 

@@ -112,18 +112,26 @@ Part entries_part(const GraphView& view, const IndexDefinition& index, Sum128* s
   return is_packed(index) ? packed_text_part(view, index, sum) : tree_part(view, index, sum);
 }
 
+// Goes by the pages of entities: an old graph has used far more ids than it has.
 Part vectors_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
-  bool nodes = index.entity == EntityKind::kNode;
-  uint64_t blocks = (nodes ? view.meta().next_node_block : view.meta().next_relationship_block)
-                    << (kSlotBits - kVectorBlockBits);
+  constexpr uint32_t kBlocksPerPageBits = kSlotBits - kVectorBlockBits;
+  const LocalTable entities = index.entity == EntityKind::kNode ? LocalTable::kNodes : LocalTable::kRelationships;
   uint64_t end = index.state == IndexState::kPopulating ? view.index_progress(index.id) : kNoId;
-  return [&view, &index, sum, blocks, end, block = uint64_t{0}](size_t most) mutable {
-    for (size_t left = 1 + (most >> kVectorBlockBits); left > 0 && block < blocks; --left, ++block) {
+  return [&view, &index, sum, end, table = table_of(view.meta().generation, entities),
+          block = uint64_t{0}](size_t most) mutable {
+    for (size_t left = 1 + (most >> kVectorBlockBits); left > 0; --left, ++block) {
+      bool found = false;
+      view.reader().for_each_page(table, block >> kBlocksPerPageBits, [&](storage::PageNo no, storage::PageView) {
+        block = std::max<uint64_t>(block, no << kBlocksPerPageBits);
+        found = true;
+        return false;
+      });
+      if (!found) return true;
       read_vectors(view, index, block, [&](uint64_t id, const std::vector<float>& vector) {
         if (id < end) *sum += vector_item(index.id, id, vector);
       });
     }
-    return block == blocks;
+    return false;
   };
 }
 

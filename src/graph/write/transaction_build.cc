@@ -6,6 +6,7 @@
 
 #include "graph/catalog/schema_check.h"
 #include "graph/read/block_sequence.h"
+#include "graph/read/hidden_values.h"
 #include "graph/read/pair_unique.h"
 #include "graph/write/transaction_state.h"
 
@@ -252,7 +253,7 @@ Result<uint64_t> GraphTransaction::State::check_range(const SchemaTask& task, ui
       status = Error{ErrorCode::kConstraintCreationFailed, status.error().message};
   }
   read_set = std::move(paused);
-  if (!status.ok()) return status.error();
+  if (!status.ok()) return seen().restriction() != nullptr ? without_stored_values(status.error()) : status.error();
   return next;
 }
 

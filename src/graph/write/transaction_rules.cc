@@ -158,11 +158,16 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
     if (reads() != nullptr) reads()->read_property(id, false, *k);
     const Value stored = writer.property(EntityKind::kNode, id, *k);
     Value value = stored;
-    GRAFT_TRY(fit_field(field, &value));
+    const Status fits = fit_field(field, &value);
     // A new label converts nothing. An integer may stay in a field for floats, as it compares like one.
-    if (value.type() != stored.type() && value.type() != ValueType::kFloat)
-      return Error{ErrorCode::kConstraintViolation, "Field `" + field.name + "` is " + field.type + ": set it to " +
-                                                        to_text(value) + " before the node gets the label"};
+    if (fits.ok() && (value.type() == stored.type() || value.type() == ValueType::kFloat)) continue;
+    const std::string rule = "Field `" + field.name + "` is " + field.type;
+    const RestrictedReads* restriction = seen().restriction();
+    if (restriction != nullptr && !restriction->sees_property(EntityKind::kNode, id, *k))
+      return Error{ErrorCode::kConstraintViolation, rule + ", and the node has another value that you may not see"};
+    GRAFT_TRY(fits);
+    return Error{ErrorCode::kConstraintViolation,
+                 rule + ": set it to " + to_text(value) + " before the node gets the label"};
   }
   return {};
 }

@@ -5,6 +5,7 @@
 #include "env/trace.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/read/pair_unique.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/analysis_version.h"
 #include "replication/commit/lane_jobs.h"
@@ -252,7 +253,9 @@ std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& v
     if (failure.empty() && index_alone) failure = "the index was dropped before it came online";
     if (failure.empty())
       failure = "the " + task_name(task) + " was dropped, or could not be created because existing data violates it";
-    return Status(Error{index_alone ? ErrorCode::kProcedureCallFailed : ErrorCode::kConstraintCreationFailed, failure});
+    const graph::IndexDefinition* index = index_alone ? view.catalog_data().index(task.index) : nullptr;
+    const bool is_rule = !index_alone || (index != nullptr && graph::is_pair_unique(*index));
+    return Status(Error{is_rule ? ErrorCode::kConstraintCreationFailed : ErrorCode::kProcedureCallFailed, failure});
   }
   if (all_done) return Status();
   return std::nullopt;

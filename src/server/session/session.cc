@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "env/trace_limited.h"
+#include "graph/read/hidden_values.h"
 #include "graph/read/stored_format.h"
 #include "server/auth/token_claims.h"
 #include "server/statement/failure_cause.h"
@@ -263,7 +264,9 @@ Error Session::client_error(const Error& symptom) const {
   if (keyed_ && symptom.code == ErrorCode::kUnknownOutcome &&
       services_.replica.status().format >= graph::kFormatWithReceipts)
     return retryable_with_key(symptom);
-  return failure_cause(symptom, services_.replica, entry_.get());
+  const Error cause = failure_cause(symptom, services_.replica, entry_.get());
+  // Much data is checked in the background, without anybody's rights.
+  return setting_.read_access() != nullptr ? graph::without_stored_values(cause) : cause;
 }
 
 void Session::fail(const Error& symptom) {

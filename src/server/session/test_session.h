@@ -2,6 +2,7 @@
 
 // One session with a connection, a replica and an engine that the test scripts.
 
+#include <charconv>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -49,7 +50,7 @@ class FakePrepared final : public cypher::PreparedQuery {
 class FakeExecution final : public cypher::Execution {
  public:
   explicit FakeExecution(const FakePrepared& query) : query_(query) {
-    if (query.text.starts_with("ROWS ")) left_ = std::stoi(query.text.substr(5));
+    if (query.text.starts_with("ROWS ")) std::from_chars(&query.text[5], &query.text[query.text.size()], left_);
   }
   Result<cypher::RowBatch> next(size_t max_rows, bool* done) override {
     if (cancelled_) return Error{ErrorCode::kCancelled, "cancelled"};
@@ -121,7 +122,9 @@ class FakeReplica final : public replication::Replica {
   replication::ReadVersion applied() const override {
     return {.version = store_.applied(), .position = {"c", 1, 5}, .leading = leader == self_id && !behind};
   }
-  Result<replication::AppliedState> applied_state() const override { return Error{}; }
+  Result<replication::AppliedState> applied_state() const override {
+    return replication::AppliedState{store_.applied(), {std::string(32, 'c'), 1, 5}};
+  }
   Result<std::vector<raft::LogEntry>> applied_entries(raft::LogIndex, raft::LogIndex, uint64_t) const override {
     return Error{};
   }

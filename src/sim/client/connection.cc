@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/bolt/packstream.h"
+
 namespace graft::sim {
 namespace {
 
@@ -60,10 +62,15 @@ void ClientConnection::watch_silence() {
 void ClientConnection::on_data(std::string_view bytes) {
   if (lost_) return;
   silent_since_ = scheduler_.now();
+  received_ += bytes;
   if (const Status status = conversation_.receive(bytes); !status.ok())
     return lose({ErrorCode::kRequestInvalid, status.error().message});
   while (conversation_.has_reply()) {
-    Result<server::BoltReply> reply = server::BoltReply::decode(conversation_.take_reply());
+    const std::string message = conversation_.take_reply();
+    Result<server::BoltReply> reply = server::BoltReply::decode(message);
+    if (!reply.ok() &&
+        static_cast<server::ReplyTag>(server::PackReader(message).next().tag) == server::ReplyTag::kRecord)
+      reply = server::BoltReply{server::ReplyTag::kRecord, graph::Value::list({})};
     if (!reply.ok()) return lose({ErrorCode::kRequestInvalid, reply.error().message});
     // A server that closes a connection may say why, unasked.
     if (responses_.size() >= requests_) return lose({ErrorCode::kUnavailable, "a reply without a request"});

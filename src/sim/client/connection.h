@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "env/transport.h"
@@ -17,7 +18,7 @@ using Rows = std::vector<graph::List>;
 
 // The answer to one request.
 struct Response {
-  Rows rows;
+  Rows rows;  // one with a node, relationship or path is empty
   server::BoltReply summary;
 };
 
@@ -29,7 +30,8 @@ class ClientConnection final : public env::ConnectionHandler, public std::enable
   explicit ClientConnection(SimScheduler& scheduler);
   void connect(env::Transport& transport, const env::Address& address);
   bool is_lost() const { return lost_; }
-  void abort();  // does not call back
+  void abort();                                                         // does not call back
+  std::string take_received() { return std::exchange(received_, {}); }  // all bytes since the last call
 
   // Sends the requests together, and calls back when all have been answered. One exchange at a time. Like a driver, it
   // gives up on a server that is silent for longer than its keep-alives allow.
@@ -48,6 +50,7 @@ class ClientConnection final : public env::ConnectionHandler, public std::enable
   bool lost_ = false;
   bool watching_ = false;
   Duration silent_since_{0};
+  std::string received_;
 
   // The exchange under way.
   Answered done_;

@@ -57,7 +57,7 @@ std::string Driver::describe() const {
 void Driver::attempt() {
   ++attempts_;
   attempt_began_ = cluster_.scheduler().now();
-  completion_ = {.conflicts = std::move(completion_.conflicts)};
+  completion_ = {.received = std::move(completion_.received), .conflicts = std::move(completion_.conflicts)};
   commit_sent_ = false;
   fetch_size_ = random_.chance(0.15) ? static_cast<int64_t>(random_.between(1, 3)) : -1;
   if (!transaction_.host.empty()) return connect(transaction_.host, [this] { begin(); });
@@ -65,7 +65,7 @@ void Driver::attempt() {
     if (direct_host_.empty() || random_.chance(0.3)) direct_host_ = any_member();
     return connect(direct_host_, [this] { begin(); });
   }
-  const RoutingTable& table = tables_[transaction_.database];
+  const RoutingTable& table = routing_table();
   if (table.expires > cluster_.scheduler().now() && !candidates().empty())
     return connect(any_of(candidates()), [this] { begin(); });
   connect(table.routers.empty() ? any_member() : any_of(table.routers), [this] { fetch_routing_table(); });
@@ -82,21 +82,25 @@ std::string Driver::any_member() {
 
 std::string Driver::any_of(const std::vector<std::string>& hosts) { return hosts.at(random_.below(hosts.size())); }
 
+Driver::RoutingTable& Driver::routing_table() {
+  return tables_[fmt::format("{} {} {}", transaction_.user, transaction_.impersonated, transaction_.database)];
+}
+
 std::vector<std::string>& Driver::candidates() {
-  RoutingTable& table = tables_[transaction_.database];
+  RoutingTable& table = routing_table();
   return transaction_.read_only ? table.readers : table.writers;
 }
 
 void Driver::connect(const std::string& host, std::function<void()> then) {
   completion_.server = host;
-  std::shared_ptr<ClientConnection>& pooled = connections_[host];
+  std::shared_ptr<ClientConnection>& pooled = connections_[transaction_.user + " " + host];
   logged_in_ = pooled != nullptr && !pooled->is_lost();
   if (!logged_in_) pooled = std::make_shared<ClientConnection>(cluster_.scheduler());
   connection_ = pooled;
   if (logged_in_) return then();
   connection_->connect(cluster_.client_transport(), {host, kBoltPort});
   ask({request::hello("graft_sim", scheme_ == Scheme::kRouting ? address_of(host) : ""),
-       request::logon(kUser, kPassword)},
+       request::logon(transaction_.user, kPassword)},
       [this, then = std::move(then)](const Responses&) {
         logged_in_ = true;
         then();
@@ -117,7 +121,7 @@ void Driver::fetch_routing_table() {
       for (const graph::Value& address : field_of(servers, "addresses").as_list())
         hosts.emplace_back(address.as_string().substr(0, address.as_string().rfind(':')));
     }
-    tables_[transaction_.database] = std::move(table);
+    routing_table() = std::move(table);
     if (candidates().empty()) return attempt_failed(true);
     connect(any_of(candidates()), [this] { begin(); });
   });
@@ -140,6 +144,8 @@ request::Options Driver::options() const {
   if (transaction_.sends_bookmark) options.bookmark = bookmark_;
   if (transaction_.timeout > Duration::zero())
     options.more.emplace_back("tx_timeout", graph::Value::integer(transaction_.timeout / milliseconds(1)));
+  if (!transaction_.impersonated.empty())
+    options.more.emplace_back("imp_user", graph::Value::string(transaction_.impersonated));
   if (!transaction_.metadata.empty())
     options.more.emplace_back("tx_metadata", graph::Value::map(transaction_.metadata));
   return options;
@@ -214,6 +220,7 @@ void Driver::committed(const server::BoltReply& summary) {
 
 void Driver::ask(const std::vector<std::string>& requests, std::function<void(Responses)> then) {
   connection_->exchange(requests, [this, then = std::move(then)](Result<Responses> responses) {
+    completion_.received += connection_->take_received();
     if (!responses.ok()) {
       if (responses.error().code == ErrorCode::kRequestInvalid)
         cluster_.report().violation(
@@ -231,18 +238,18 @@ void Driver::ask(const std::vector<std::string>& requests, std::function<void(Re
 
 void Driver::refused(const server::BoltReply& failure) {
   completion_.status = failure.status();
+  completion_.message = failure.text("message");
   const std::string& status = completion_.status;
   cluster_.report().count("answer: " + status);
   env::trace(env::TraceLevel::kDebug, "client", "{} answered '{}' in '{}' with {}: {}", completion_.server,
              transaction_.queries[0].text, transaction_.database, status, failure.text("message"));
-  if (status.empty() || is_never_right(status))
+  if (status.empty() || (is_never_right(status) && !transaction_.may_be_malformed))
     cluster_.report().violation(
         fmt::format("{} answered '{}': {}", completion_.server, status, failure.text("message")));
   if (status == neo4j_status(ErrorCode::kConflict))
     completion_.conflicts.push_back(cluster_.scheduler().now() - attempt_began_);
   if (status == neo4j_status(ErrorCode::kUnavailable)) forget_host();
-  if (status == neo4j_status(ErrorCode::kNotLeader))
-    std::erase(tables_[transaction_.database].writers, completion_.server);
+  if (status == neo4j_status(ErrorCode::kNotLeader)) std::erase(routing_table().writers, completion_.server);
   const auto end_attempt = [this](const Result<Responses>&) {
     const bool unknown = transaction_.in_batches || completion_.status == neo4j_status(ErrorCode::kUnknownOutcome);
     commit_sent_&& unknown ? finish(Outcome::kUnknown) : attempt_failed(drivers_retry(completion_.status));

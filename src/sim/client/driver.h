@@ -35,6 +35,9 @@ struct Transaction {
   std::string host = {};  // empty: the driver chooses
   // An explicit one: in place of its commit, the client is silent for so long, and then its connection breaks.
   std::optional<Duration> dies_after = {};
+  std::string user = std::string(kUser);  // all users have one password
+  std::string impersonated = {};
+  bool may_be_malformed = false;
 };
 
 enum class Outcome { kCommitted, kFailed, kUnknown };  // kFailed: certainly without effect
@@ -48,6 +51,8 @@ struct Completion {
   bool leader_changed = false;
   std::string server;               // host of the last attempt
   std::string status;               // of the last attempt's FAILURE, if it had one
+  std::string message;              // likewise
+  std::string received;             // the bytes that servers sent, in all attempts
   std::vector<Duration> conflicts;  // for each attempt that ended in one, how long it took
 };
 
@@ -74,6 +79,7 @@ class Driver {
   std::string any_member();
   std::string any_of(const std::vector<std::string>& hosts);
   std::vector<std::string>& candidates();
+  RoutingTable& routing_table();
   void connect(const std::string& host, std::function<void()> then);
   void fetch_routing_table();
   void forget_host();
@@ -95,8 +101,8 @@ class Driver {
   SimCluster& cluster_;
   SimRandom& random_;
   const Scheme scheme_;
-  std::map<std::string, std::shared_ptr<ClientConnection>> connections_;  // by host
-  std::map<std::string, RoutingTable> tables_;                            // by database
+  std::map<std::string, std::shared_ptr<ClientConnection>> connections_;  // by user and host
+  std::map<std::string, RoutingTable> tables_;                            // by user and database
   std::string direct_host_;                                               // empty: choose another
   std::string bookmark_;                                                  // the newest one seen
   raft::LogIndex bookmark_index_ = 0;

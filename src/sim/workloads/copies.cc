@@ -268,22 +268,13 @@ CopyState CopiesWorkload::state_of(const graph::GraphView& view, const Group& gr
 
 // ---- the audit
 
-// The leader's, if it has all that has been acknowledged.
-std::optional<graph::GraphView> CopiesWorkload::newest_view() {
-  const int leader = cluster().leader();
-  if (leader < 0) return std::nullopt;
-  const replication::ReadVersion read = cluster().machine(leader).replica->applied();
-  if (!read.version || read.position.index < acknowledged_) return std::nullopt;
-  return graph::GraphView(read.version);
-}
-
 void CopiesWorkload::start_audit() {
   open_audit_step();
   look_at_all();
 }
 
 void CopiesWorkload::look_at_all() {
-  const std::optional<graph::GraphView> view = newest_view();
+  const std::optional<graph::GraphView> view = leaders_view(acknowledged_);
   const size_t known = report().violations().size();
   std::vector<CopyState> states;
   for (size_t i = 0; view && i < groups_.size(); i++) states.push_back(state_of(*view, groups_[i]));
@@ -307,7 +298,7 @@ void CopiesWorkload::look_at_all() {
 // In any order, since that decides which root is the last to hold a page.
 void CopiesWorkload::drop_next() {
   const auto again = [this] { cluster().scheduler().after(kLookAgainTime, [this] { drop_next(); }); };
-  const std::optional<graph::GraphView> view = newest_view();
+  const std::optional<graph::GraphView> view = leaders_view(acknowledged_);
   if (!view) return again();
   std::vector<std::string> statements;
   for (const graph::DatabaseRecord& database : graph::all_databases(*view)) {

@@ -42,7 +42,6 @@ class CopiesWorkload final : public Workload {
 
   CopyContent content_of_root(const graph::GraphView& view, graph::DatabaseNo root, const std::string& where);
   CopyState state_of(const graph::GraphView& view, const Group& group);
-  std::optional<graph::GraphView> newest_view();
   void look_at_all();
   void drop_next();
 

@@ -1,0 +1,64 @@
+#include "sim/checkers/unchanged.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "graph/access/kept_graphs.h"
+#include "graph/catalog/catalog_data.h"
+#include "graph/write/expiry.h"
+#include "sim/checkers/roots.h"
+
+namespace graft::sim {
+namespace {
+
+// Those of kept graphs are summed up with their roots. A number is used up even by a copy that fails.
+constexpr std::string_view kOtherRecords[] = {"database-dropped/", "database-snapshot/", "database-shadow/",
+                                              "database-kept/",    "database-counts",    "cluster/member/",
+                                              "cluster/removed/"};
+
+std::string graph_summary(const graph::GraphView& view) {
+  const graph::CatalogData& catalog = view.catalog_data();
+  std::string text;
+  for (const auto& index : catalog.indexes()) text += fmt::format("index {}; ", index.name);
+  for (const auto& constraint : catalog.constraints()) text += fmt::format("constraint {}; ", constraint.name);
+  for (const auto& schema : catalog.schemas()) {
+    text += fmt::format("schema {}:", schema.label_or_type);
+    for (const auto& field : schema.fields) text += fmt::format(" {} {};", field.name, field.type);
+  }
+  if (!graph::expiry_rules(catalog).empty()) return text;
+  const graph::StateSums all = graph::state_sums(view);
+  return text + graph::StateSums{.nodes = all.nodes, .properties = all.properties, .relationships = all.relationships}
+                    .to_string();
+}
+
+}  // namespace
+
+StateSummary::StateSummary(const graph::GraphView& view) {
+  for (const auto& [key, value] : view.system_records("")) {
+    if (std::ranges::none_of(kOtherRecords, [&key = key](std::string_view other) { return key.starts_with(other); }))
+      parts_["the record " + key] = value;
+  }
+  for (const graph::DatabaseNo root : whole_roots(view)) {
+    const graph::GraphView own(view.version().in(root));
+    const std::optional<graph::KeptGraph> kept = graph::kept_graph(view, root);
+    const std::string part = fmt::format("root {}{}", root, kept ? ", kept as " + kept->name : "");
+    parts_[part] = graph_summary(own);
+    if (kept) passing_.insert(part);
+    else if (!graph::schema_tasks(own.catalog()).empty()) at_rest_ = false;
+  }
+}
+
+std::optional<std::string> StateSummary::change_in(const StateSummary& later) const {
+  for (const auto& [part, value] : later.parts_) {
+    const auto before = parts_.find(part);
+    if (before == parts_.end()) return part + " is new";
+    if (before->second != value) return fmt::format("{} was {}, and is {}", part, before->second, value);
+  }
+  for (const auto& [part, value] : parts_) {
+    if (!later.parts_.contains(part) && !passing_.contains(part)) return part + " is gone";
+  }
+  return std::nullopt;
+}
+
+}  // namespace graft::sim

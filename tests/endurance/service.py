@@ -1,0 +1,170 @@
+"""A service's clients: payments, readers, short-lived sessions and upkeep. The amount of live data stays the same."""
+
+import itertools
+import random
+import threading
+import time
+
+import neo4j
+from neo4j.exceptions import DriverError, IncompleteCommit, Neo4jError
+
+ACCOUNTS, BALANCE, POSTS = 20_000, 100, 5_000
+WINDOW = "2m"  # of the history and of keys: short, so that they are full long before the second half
+WORDS = [f"word{i}" for i in range(2000)]
+
+LOAD = [
+    "CREATE CONSTRAINT FOR (a:Account) REQUIRE a.id IS UNIQUE",
+    "CREATE CONSTRAINT FOR (p:Post) REQUIRE p.id IS UNIQUE",
+    "CREATE FULLTEXT INDEX posts FOR (p:Post) ON EACH [p.text]",
+    f"ALTER DATABASE default SET OPTION history '{WINDOW}'",
+    f"UNWIND range(0, {ACCOUNTS - 1}) AS id CREATE (:Account {{id: id, balance: {BALANCE}, visits: 0}})",
+    (
+        f"MATCH (a:Account) UNWIND [7, 31, 997] AS step MATCH (b:Account {{id: (a.id * step + 1) % {ACCOUNTS}}}) "
+        "CALL (a, b) { CREATE (a)-[:FOLLOWS]->(b) } IN TRANSACTIONS OF 5000 ROWS"
+    ),
+]
+AFTER_UPGRADE = [
+    "CREATE INDEX FOR (s:Session) ON (s.seen) OPTIONS {expireAfter: '30s'}",
+    f"ALTER DATABASE default SET OPTION idempotencyWindow '{WINDOW}'",
+]
+PAY = """MATCH (a:Account {id: $payer}), (b:Account {id: $payee})
+         SET a.balance = a.balance - 1 SET b.balance = b.balance + 1
+         CREATE (a)-[:PAID]->(:Payment {number: $number})"""
+POST = """UNWIND $posts AS post
+          OPTIONAL MATCH (old:Post {id: post.old}) DETACH DELETE old
+          WITH post MATCH (a:Account {id: post.author})
+          MERGE (p:Post {id: post.id}) SET p.text = post.text MERGE (a)-[:WROTE]->(p)"""
+READS = [
+    "MATCH (:Account {id: $id})-[:FOLLOWS*1..2]->(b) OPTIONAL MATCH (b)-[:WROTE]->(p) RETURN b.id, count(p)",
+    "CALL db.index.fulltext.queryNodes('posts', $word) YIELD node RETURN node.id LIMIT 10",
+]
+# Each may be repeated after an unknown outcome.
+UPKEEP = [
+    "MATCH (a:Account) SET a.visits = a.visits + 1",
+    "CREATE INDEX visits IF NOT EXISTS FOR (a:Account) ON (a.visits, a.balance)",
+    "CREATE OR REPLACE DATABASE trial AS COPY OF default",
+    "USE trial MATCH (p:Post) DETACH DELETE p",
+    "DROP INDEX visits IF EXISTS",
+    "CALL db.snapshot.create('at-' + randomUUID(), {keep: '1m'})",
+    "MATCH (a)-[:FOLLOWS]->()-[:FOLLOWS]->(c) RETURN c.id, count(*) AS n ORDER BY n DESC LIMIT 10",
+    "DROP DATABASE trial IF EXISTS DESTROY DATA",
+]
+
+
+def is_passing(error):
+    """Whether a fault explains it."""
+    return isinstance(error, DriverError) or error.is_retryable() or error.code.endswith("TransactionCommitFailed")
+
+
+class Service:
+    def __init__(self, cluster):
+        self.driver = cluster.driver(initial_retry_delay=0.05, max_transaction_retry_time=60)
+        self.upgraded, self.ended = threading.Event(), threading.Event()
+        self.lock = threading.Lock()
+        self.numbers, self.post_ids = itertools.count(), itertools.count()
+        self.acknowledged, self.unknown = set(), set()  # numbers of payments
+        self.found = {}  # the element id of each payment that an audit has seen
+        self.latencies = []  # (when, "write" or "read", seconds)
+        self.problems = []
+        self.threads = []
+
+    def start(self):
+        for statement in LOAD:
+            self.run(statement)
+        for _ in range(POSTS // 500):
+            self.post(500)
+        work = [(self.pay, 0.05)] * 2 + [(self.read, 0.04), (self.churn, 0.5), (self.audit, 10), (self.upkeep, 8)]
+        self.statements = itertools.cycle(UPKEEP)
+        self.threads = [threading.Thread(target=self.repeat, args=each, daemon=True) for each in work]
+        for thread in self.threads:
+            thread.start()
+
+    def stop(self):
+        self.ended.set()
+        for thread in self.threads:
+            thread.join()
+        self.audit()
+        self.driver.close()
+
+    def repeat(self, step, interval):
+        while not self.ended.wait(interval):
+            try:
+                step()
+            except (DriverError, Neo4jError) as error:
+                if not is_passing(error):
+                    self.problems.append(f"{step.__name__}: {error}")
+            except Exception as error:
+                self.problems.append(f"{step.__name__}: {error!r}")
+
+    def run(self, statement, **parameters):
+        with self.driver.session(database="default") as session:
+            return session.run(statement, parameters).values()
+
+    def use_new_features(self):
+        for statement in AFTER_UPGRADE:
+            self.run(statement)
+        self.upgraded.set()
+
+    def pay(self):
+        """With a key it is repeated until it is acknowledged. Without one, its outcome may stay unknown."""
+        number, started = next(self.numbers), time.monotonic()
+        payment = {"number": number, "payer": random.randrange(ACCOUNTS), "payee": random.randrange(ACCOUNTS)}
+        with self.lock:
+            self.unknown.add(number)
+        if number % 2 == 0 or not self.upgraded.is_set():
+            self.run(PAY, **payment)
+        else:
+            self.pay_with_key(payment)
+        with self.lock:
+            self.unknown.remove(number)
+            self.acknowledged.add(number)
+        self.latencies.append((started, "write", time.monotonic() - started))
+
+    def pay_with_key(self, payment):
+        query = neo4j.Query(PAY, metadata={"graft.idempotencyKey": str(payment["number"])})
+        while True:
+            try:
+                return self.driver.execute_query(query, payment, database_="default")
+            except IncompleteCommit:
+                continue
+
+    def read(self):
+        started = time.monotonic()
+        parameters = {"id": random.randrange(ACCOUNTS), "word": random.choice(WORDS)}
+        self.driver.execute_query(random.choice(READS), parameters, database_="default", routing_="r")
+        self.latencies.append((started, "read", time.monotonic() - started))
+
+    def post(self, count):
+        posts = [
+            {"id": id_, "old": id_ - POSTS, "author": id_ % ACCOUNTS, "text": " ".join(random.choices(WORDS, k=30))}
+            for id_ in itertools.islice(self.post_ids, count)
+        ]
+        self.driver.execute_query(POST, posts=posts, database_="default")
+
+    def churn(self):
+        self.post(20)
+        if self.upgraded.is_set():
+            self.run(
+                "UNWIND range($id, $id + 199) AS id MATCH (a:Account {id: id}) "
+                "CREATE (a)-[:OPENED]->(:Session {seen: datetime(), token: randomUUID()})",
+                id=random.randrange(ACCOUNTS - 200),
+            )
+
+    def upkeep(self):
+        if self.upgraded.is_set():
+            self.run(next(self.statements))
+
+    def audit(self):
+        """Compares the stored payments with what clients were told, and then deletes them."""
+        with self.lock:
+            due = self.acknowledged - self.found.keys()
+        [[total]] = self.run("MATCH (a:Account) RETURN sum(a.balance)")
+        stored = self.run("MATCH (p:Payment) RETURN p.number, elementId(p)")
+        if total != ACCOUNTS * BALANCE:
+            self.problems.append(f"the balances add up to {total}")
+        for number, element in stored:  # one that an earlier audit could not delete is the same element
+            if self.found.setdefault(number, element) != element:
+                self.problems.append(f"payment {number} is doubled")
+        if lost := due - self.found.keys():
+            self.problems.append(f"acknowledged payments are lost: {sorted(lost)[:10]}")
+        self.run("UNWIND $ids AS id MATCH (p) WHERE elementId(p) = id DETACH DELETE p", ids=[row[1] for row in stored])
