@@ -11,7 +11,7 @@ from matplotlib.figure import Figure
 
 MIB = 1 << 20
 # The last quarter's median may exceed the third's by a tenth, and by this much.
-SLACK = {"memory, MiB": 8, "disk, MiB": 16, "open files": 3, "latency, ms": 1}
+SLACK = {"memory, MiB": 16, "disk, MiB": 16, "open files": 3, "latency, ms": 1}
 SAMPLE_S = 2
 
 

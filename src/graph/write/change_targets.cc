@@ -61,7 +61,7 @@ bool ChangeTargets::overwrites(const ChangeTarget& target) const {
 }
 
 bool ChangeTargets::depends_on_order(const Change& earlier) const {
-  // Only its writer changes a system record, and large transactions have none. The history is taken from the head.
+  // Only its writer changes a system record, and this change set has none. The history is taken from the head.
   if (is_one_of<change::SystemRecord, change::Header, change::TrimHistory>(earlier)) return false;
   if (!may_commute(earlier)) return true;
   // The changes in its parts are not visible here.

@@ -257,6 +257,20 @@ TEST(ChangeTargets, AnEarlierEntryOfANewUniqueIndexNeedsTheLogsOrder) {
   EXPECT_FALSE(p.graph.apply(our_changes).ok());
 }
 
+TEST(ChangeTargets, AnEarlierLargeTransactionThatCopiesTheGraphNeedsTheLogsOrder) {
+  for (const bool copies : {false, true}) {
+    Pair p;
+    const auto theirs = p.graph.begin(), ours = p.graph.begin();
+    ASSERT_TRUE(!copies || theirs->copy_graph(0, 1).ok());
+    ASSERT_TRUE(theirs->create_node({}, {}).ok() && ours->create_node({}, {}).ok());
+    const ChangeSetBytes their_changes = theirs->take_change_set();
+    const ChangeTargets targets(ours->change_set());
+    ours->hold_commit({});
+    ASSERT_TRUE(ours->add_earlier(stage_part(1, 0, their_changes), targets));
+    EXPECT_EQ(ours->add_earlier(apply_staged({1, 1, their_changes.size()}), targets), !copies);
+  }
+}
+
 TEST(ChangeTargets, SomeThingsOnlyTheLogsOrderGets) {
   Pair p;
   auto ours = p.graph.begin();

@@ -295,6 +295,11 @@ bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTarg
   GRAFT_CHECK(s.held != nullptr && s.changes.empty());
   const std::optional<std::string> left = targets.without_overwritten(change_set);
   if (!left || !replay(*left, true).ok()) return false;
+  // The parts of a large transaction may hold a snapshot, and a fork that has linked roots cannot be rebased.
+  UndoRecord record;
+  for (UndoLog::Position at = 0; s.undo.next(&at, &record);) {
+    if (record.kind == UndoRecord::Kind::kCopiedGraph || record.kind == UndoRecord::Kind::kExchangedGraph) return false;
+  }
   s.held->note(s.undo, s.writer.catalog());
   ChangeReader reader(change_set);  // the undo log lacks what was overwritten
   for (Change change; reader.next(&change);)
