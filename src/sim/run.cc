@@ -26,7 +26,7 @@ constexpr int kSpares = 2;
 constexpr Duration kElectTime = seconds(20);         // from the start to the first commit
 constexpr Duration kHealTime = seconds(30);          // from the last fault to agreement
 constexpr Duration kAnswerTime = seconds(60);        // a request may wait 30 s for its bookmark
-constexpr Duration kAuditTime = seconds(120);        // caches keep memory for 30 s
+constexpr Duration kAuditTime = seconds(120);        // some memory is freed only after a minute
 constexpr Duration kNoticeTime = milliseconds(200);  // for a member to see that it is damaged
 constexpr Duration kSampleInterval = milliseconds(20);
 

@@ -11,6 +11,7 @@
 #include "replication/commit/write_route.h"
 #include "sim/run.h"
 #include "sim/workloads/busy.h"
+#include "sim/workloads/crossing.h"
 #include "sim/workloads/expiry.h"
 #include "sim/workloads/keys.h"
 
@@ -52,7 +53,8 @@ TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
     if (route == "lane") route = "forwarded";  // the usual route has no line in the trace; forwarding has one
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
   }
-  for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired})
+  for (const char* what : {KeysWorkload::kDropped, ExpiryWorkload::kExpired, ExpiryWorkload::kHubExpired,
+                           CrossingWorkload::kFailuresCompared})
     EXPECT_GT(total.counted(what), 0u) << what;
 }
 

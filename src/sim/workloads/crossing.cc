@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 
 constexpr int kCrossingClients = 7, kAdministeringClients = 3;
 constexpr int kAuditedOperations = 150;
-constexpr Duration kAuditStep = milliseconds(20), kRestTime = milliseconds(1000), kCleaningTime = milliseconds(45'000);
+constexpr Duration kAuditStep = milliseconds(20), kRestTime = milliseconds(1000), kCleaningTime = milliseconds(75'000);
 constexpr Duration kRestoreInterval = milliseconds(1500);
 
 std::string secret_of(std::string_view tenant) { return fmt::format("secret{}", tenant); }
