@@ -56,7 +56,7 @@ if(GRAFT_SANITIZER STREQUAL "address")
   set(CMAKE_CXX_FLAGS_RELEASE "-Og -g1")  # compiles a third faster than -O1, and runs a quarter slower
   set(CMAKE_C_FLAGS_RELEASE "-Og -g1")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
-  add_link_options(-fsanitize=address,undefined)
+  add_link_options(-fsanitize=address,undefined -no-pie)  # relocating would take half of a short run
 elseif(GRAFT_SANITIZER STREQUAL "thread")
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")  # -Og would compile hardly faster, and run half as fast
   set(CMAKE_C_FLAGS_RELEASE "-O1 -g1")

@@ -1,7 +1,8 @@
 #include "testing/memory_file_system.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
 #include <span>
 
@@ -11,12 +12,15 @@
 namespace graft {
 
 struct MemoryFileSystem::Content {
-  // Memory is taken only where it is written.
+  // Memory is taken only where it is written. With calloc, the sanitizers would mark all of it.
   Content(uint64_t sector, uint64_t most)
-      : sector(sector), most(most), bytes(static_cast<char*>(std::calloc(most, 1))) {
-    GRAFT_CHECK(bytes != nullptr);
+      : sector(sector),
+        most(most),
+        bytes(static_cast<char*>(
+            ::mmap(nullptr, most, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0))) {
+    GRAFT_CHECK(bytes != MAP_FAILED);
   }
-  ~Content() { std::free(bytes); }
+  ~Content() { ::munmap(bytes, most); }
   Content(const Content&) = delete;
   Content& operator=(const Content&) = delete;
 

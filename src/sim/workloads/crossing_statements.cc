@@ -176,6 +176,7 @@ constexpr std::pair<const char*, const char*> kArgumentRules[] = {
     {" rels? :: |:: RELATIONSHIP", "r"},
     {"(?i) \\w*(statement|query|cypher)\\w* :: STRING", "'#nested'"},
     {"^apoc\\.periodic\\.iterate config", "{batchSize: #n}"},
+    {"^apoc\\.path\\S* config", "{maxLevel: #n}"},  // all paths would be too many
     {" conditionals ", "[#boolean, '#nested']"},
     {"^db\\.snapshot\\S* name", "'#snapshot'"},
     {"^dbms\\.graph\\S* (graph_)?name", "'#db'"},
