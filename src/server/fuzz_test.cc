@@ -4,6 +4,7 @@
 #include "server/bolt/handshake.h"
 #include "server/bolt/messages.h"
 #include "server/config/config.h"
+#include "server/http/json_values.h"
 #include "server/session/test_conversations.h"
 
 namespace graft::server {
@@ -24,6 +25,21 @@ TEST(BoltFuzz, MutatedRequestsAreTakenOrRefused) {
     while (!reader.done() && decode_value(&reader, &limits).ok()) {
     }
   }
+}
+
+TEST(BoltFuzz, APathWithoutItsPartsHasNoJson) {
+  const std::string node = "\x91\xB4N\x01\x90\xA0\x81n", relationship = "\x91\xB4r\x01\x81T\xA0\x81r", none = "\x90";
+  const auto is_written = [](const std::string& fields) {
+    const std::string path = "\xB3P" + fields;
+    PackReader reader(path);
+    std::string json;
+    return append_json(&reader, JsonForm::kPlain, 1000, &json).ok();
+  };
+  using namespace std::string_literals;
+  EXPECT_TRUE(is_written(node + relationship + "\x92\x01\x00"s));
+  EXPECT_FALSE(is_written(none + none + none));
+  for (const std::string& steps : {"\x92\x02\x00"s, "\x92\x00\x00"s, "\x92\x01\x01"s, "\x91\x01"s})
+    EXPECT_FALSE(is_written(node + relationship + steps));
 }
 
 TEST_F(BoltConversations, EndInAnswersOrInAClosedConnection) {

@@ -134,7 +134,8 @@ class WebSocketTarget final : public Target {
   void run(std::string_view input) override {
     const int client = ::socket(AF_INET, SOCK_STREAM, 0);
     const sockaddr_in address{AF_INET, htons(listener_->address().port), {htonl(INADDR_LOOPBACK)}, {}};
-    ASSERT_EQ(::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
+    const bool connected = ::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
+    ASSERT_TRUE(connected || errno == EINTR) << std::strerror(errno);  // libFuzzer's timer interrupts
     ::send(client, input.data(), input.size(), MSG_NOSIGNAL);
     pollfd answer{client, POLLIN, 0};
     ::poll(&answer, 1, 2);  // lets the server work on the input before it learns of the end

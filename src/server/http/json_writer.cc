@@ -266,6 +266,7 @@ class JsonWriter {
       for (int i = 0; i < 2; ++i) skip(in);
       relationships.back().id = in->next().text;
     }
+    if (nodes.empty()) return refuse_path();
     open("Path");
     out_ += '[';
     size_t at = 0;
@@ -273,6 +274,8 @@ class JsonWriter {
     for (uint32_t left = in->next().size; left > 0 && !stopped(); left -= 2) {
       const int64_t step = in->next().integer;
       const size_t to = static_cast<size_t>(in->next().integer);
+      const int64_t known = std::ssize(relationships);
+      if (left < 2 || step == 0 || step < -known || step > known || to >= nodes.size()) return refuse_path();
       Part part = relationships[static_cast<size_t>(std::abs(step) - 1)];
       out_ += ',';
       write_relationship(part.id, nodes[step > 0 ? at : to].id, nodes[step > 0 ? to : at].id, &part.fields);
@@ -283,6 +286,7 @@ class JsonWriter {
     out_ += ']';
     close();
   }
+  void refuse_path() { status_ = Error{ErrorCode::kRequestInvalid, "A path names a part that it does not have."}; }
   void write_node(const std::vector<Part>& nodes, size_t at) {
     PackReader fields = nodes[at].fields;
     node(&fields);
