@@ -50,7 +50,7 @@ TEST(SimScheduler, TheSameSeedGoesTheSameWay) {
   EXPECT_NE(run(7), run(8));
 }
 
-struct Machine {
+struct DoorMachine {
   SimScheduler scheduler{1};
   Disk disk;
   DiskFaults faults;
@@ -61,7 +61,7 @@ struct Machine {
 TEST(SimFileSystem, SyncedBytesAndNamesSurviveEveryCrash) {
   int lost_names = 0, lost_bytes = 0, kept_bytes = 0;
   for (uint64_t seed = 0; seed < 200; seed++) {
-    Machine m;
+    DoorMachine m;
     SimRandom random(seed);
     ASSERT_TRUE(m.fs.create_directories("/d").ok());
     auto file = m.fs.open("/d/a", OpenMode::kCreate).value();
@@ -92,7 +92,7 @@ TEST(SimFileSystem, SyncedBytesAndNamesSurviveEveryCrash) {
 TEST(SimFileSystem, ReplaceFileIsWholeWhereverTheCrashFalls) {
   for (uint64_t at = 1; at < 12; at++) {
     for (uint64_t seed = 0; seed < 20; seed++) {
-      Machine m;
+      DoorMachine m;
       SimRandom random(seed * 100 + at);
       ASSERT_TRUE(m.fs.create_directories("/d").ok());
       ASSERT_TRUE(env::replace_file(m.fs, "/d/f", std::string(1000, 'a')).ok());
@@ -109,7 +109,7 @@ TEST(SimFileSystem, ReplaceFileIsWholeWhereverTheCrashFalls) {
 }
 
 TEST(SimFileSystem, AMapSeesWritesAndAFailedSyncLosesThem) {
-  Machine m;
+  DoorMachine m;
   SimRandom random(3);
   ASSERT_TRUE(m.fs.create_directories("/d").ok());
   auto file = m.fs.open("/d/a", OpenMode::kCreate).value();

@@ -93,7 +93,7 @@ class Service:
             except (DriverError, Neo4jError) as error:
                 if not is_passing(error):
                     self.problems.append(f"{step.__name__}: {error}")
-            except Exception as error:
+            except Exception as error:  # noqa: BLE001 - a thread that ended would go unnoticed
                 self.problems.append(f"{step.__name__}: {error!r}")
 
     def run(self, statement, **parameters):

@@ -82,8 +82,8 @@ const Grammar kCrossingGrammar = {
       "GRANT #privilege TO #role",
       "DENY #privilege TO #role",
       "REVOKE #privilege FROM #role",
-      "SHOW TRANSACTIONS YIELD transactionId AS t, username WHERE username = '#user' TERMINATE TRANSACTIONS t "
-      "YIELD message RETURN message"}},
+      "#transactions TERMINATE TRANSACTIONS t YIELD message RETURN message"}},
+    {"transactions", {"SHOW TRANSACTIONS YIELD transactionId AS t, username WHERE username = '#user'"}},
 
     {"schema",
      {"CREATE INDEX #index FOR (n:#label) ON (n.#key)", "CREATE INDEX FOR (n:#label) ON (n.id, n.#key)",
@@ -138,8 +138,7 @@ const Grammar kCrossingGrammar = {
       "PROFILE MATCH (n:#label) WHERE n.#key STARTS WITH '' RETURN properties(n)",
       "USE #graph AT #moment MATCH (n) RETURN n", "USE #graph MATCH p = (:Item {id: #id})-[*1..2]-() RETURN p LIMIT 20",
       "CALL db.cdc.earliest() YIELD id CALL db.cdc.query(id) YIELD event, metadata RETURN *", "CALL db.history()",
-      "CALL db.history() YIELD txId WITH txId LIMIT #n CALL (txId) { CALL db.undo.preview(txId) YIELD * RETURN * } "
-      "RETURN *",
+      "CALL db.history() YIELD txId WITH txId LIMIT #n CALL db.undo.preview(txId) YIELD now, `then` RETURN *",
       "CALL db.index.fulltext.queryNodes('words', '*:*')", "CALL db.index.vector.queryNodes('near', 3, #vector)",
       "CALL db.stats.statements()", "CALL db.stats.indexAdvice()", "SHOW #listing YIELD *"}},
     {"listing",
