@@ -251,8 +251,9 @@ def test_a_rule_that_hidden_data_breaks_does_not_quote_it(standalone, admin, bob
             "CALL db.createVertexLabel('Card', 'id', 'id', 'INT64', false, 'pin', 'INT64', true)",
             "MATCH (c:Card {id: 1}) SET c:Typed",
             "CALL db.addEdgeIndex('PAYS', 'pin', false, true)",
+            *["CALL db.awaitIndexes(60)"] * (size > 2),
         ]:
-            with pytest.raises(neo4j.exceptions.Neo4jError, match="not fit|may not see") as refused:
+            with pytest.raises(neo4j.exceptions.Neo4jError, match="not fit|may not see|says why") as refused:
                 ask(session, text)
             assert "Sesame" not in str(refused.value), text
         assert "Sesame" not in str(ask(session, "SHOW INDEXES YIELD *"))

@@ -254,8 +254,11 @@ std::optional<Status> SchemaBuilder::outcome_locked(const storage::VersionRef& v
     if (failure.empty())
       failure = "the " + task_name(task) + " was dropped, or could not be created because existing data violates it";
     const graph::IndexDefinition* index = index_alone ? view.catalog_data().index(task.index) : nullptr;
-    const bool is_rule = !index_alone || (index != nullptr && graph::is_pair_unique(*index));
-    return Status(Error{is_rule ? ErrorCode::kConstraintCreationFailed : ErrorCode::kProcedureCallFailed, failure});
+    // The reason quotes a value, which the waiter may not be allowed to read.
+    if (index != nullptr && graph::is_pair_unique(*index))
+      failure = "The index `" + index->name +
+                "`, which allows each value once between the same two nodes, has failed: SHOW INDEXES says why";
+    return Status(Error{index_alone ? ErrorCode::kProcedureCallFailed : ErrorCode::kConstraintCreationFailed, failure});
   }
   if (all_done) return Status();
   return std::nullopt;
