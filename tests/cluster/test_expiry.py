@@ -95,7 +95,7 @@ def test_existing_data_and_a_hub_go_in_short_commits(session):
         "CREATE (s:Session {seen: 1})-[:SELF]->(s) WITH s UNWIND range(1, 3000) AS i CREATE (s)-[:A]->(u:U)-[:B]->(s)"
     ).consume()
     session.run(SESSIONS).consume()
-    wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go")
+    wait_for(lambda: value(session, "RETURN COUNT { (:Session) }") == 0, "all go", 240)  # sanitizers are slow
     assert value(session, "RETURN [COUNT { () }, COUNT { ()-->() }]") == [3000, 0]
     commits = [row for row in session.run("CALL db.history()").data() if row["metadata"] == {"graft.expiry": True}]
     assert len(commits) >= 10
