@@ -57,10 +57,10 @@ def strike(cluster, levels, kind, at_leader):
 
 def check_backup(folder, backups):
     """The newest backup is sound, and a server starts on it with all the money."""
-    with_program = [BUILD / "bin/lgraph_backup"]
-    subprocess.run([*with_program, "verify", backups], check=True)
+    program = BUILD / "bin/lgraph_backup"
+    subprocess.run([program, "verify", backups], check=True)
     restored = Server.standalone(folder / "restored")
-    subprocess.run([*with_program, "restore", backups, "--to", restored.config["directory"]], check=True)
+    subprocess.run([program, "restore", backups, "--to", restored.config["directory"]], check=True)
     with restored:
         rows = restored.wait_serving().query("MATCH (a:Account) RETURN sum(a.balance) AS total")
     assert rows == [{"total": ACCOUNTS * BALANCE}], rows
@@ -71,7 +71,7 @@ def live(cluster, service, levels, minutes):
     upgrade(cluster, levels)
     service.use_new_features()
     for kind, at_leader in itertools.cycle(itertools.product(("kill", "pause"), (True, False))):
-        time.sleep(FAULT_INTERVAL_S)
+        time.sleep(FAULT_INTERVAL_S)  # of undisturbed traffic; this paces the faults, and waits for nothing
         for server in cluster.servers.values():
             assert server.running(), f"member {server.node_id} has ended:\n{server.console()[-4000:]}"
         if service.problems or levels.minute() >= minutes:
