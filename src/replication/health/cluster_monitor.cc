@@ -99,9 +99,10 @@ void ClusterMonitor::look() {
   if (!status.cluster_id.empty()) cluster_id_ = status.cluster_id;
   commit_ = std::max(commit_, status.raft.commit);
   report_self(status);
+  if (status.state != ReplicaState::kServing || options_.filling()) leaders_.on_out_of_service(clock_.monotonic());
   if (is_attentive()) {
     judge_members(status);
-    if (status.state == ReplicaState::kServing) check_outage();
+    check_outage();
   }
   publish_history();
 }

@@ -119,5 +119,15 @@ TEST(LeaderWatch, MeasuresFromTheLastSignOfOneLeaderToTheFirstEntryOfTheNext) {
   EXPECT_FALSE(watch.check_outage(21s));
 }
 
+TEST(LeaderWatch, AMemberThatHasJustBeenFilledGetsTimeToHearTheLeader) {
+  LeaderWatch watch(2, 200ms, 0s);
+  watch.on_raft_state(1, 1, 1s);
+  watch.on_out_of_service(10s);
+  watch.on_raft_state(1, 0, 10s);  // Raft starts again from the snapshot
+  EXPECT_FALSE(watch.check_outage(10s));
+  EXPECT_FALSE(watch.check_outage(10500ms));
+  EXPECT_TRUE(watch.check_outage(12s));
+}
+
 }  // namespace
 }  // namespace graft::replication

@@ -44,8 +44,9 @@ std::string LeaderWatch::election_summary() const {
 }
 
 std::optional<ClusterEvent> LeaderWatch::check_outage(env::Duration now) {
-  if (current_.leader != 0 || silence(now) < kOutageAfter + election_timeout_ || std::exchange(outage_, true))
+  if (current_.leader != 0 || now < judged_from_ || silence(now) < kOutageAfter + election_timeout_)
     return std::nullopt;
+  if (std::exchange(outage_, true)) return std::nullopt;
   return ClusterEvent{{},
                       event_kind::kNoLeader,
                       self_,

@@ -11,6 +11,7 @@ namespace graft::replication {
 class LeaderWatch {
  public:
   static constexpr env::Duration kOutageAfter = std::chrono::seconds(3);
+  static constexpr env::Duration kFindLeaderTime = std::chrono::seconds(1);
 
   LeaderWatch(raft::MemberId self, env::Duration election_timeout, env::Duration now)
       : self_(self), election_timeout_(election_timeout), contact_(now) {}
@@ -20,6 +21,8 @@ class LeaderWatch {
   void on_contact(raft::MemberId from, env::Duration at);
   // An entry of this term is applied. Returns the election that this completes.
   std::optional<ClusterEvent> on_applied(raft::Term term, env::Duration now);
+  // This member is starting, healing or being filled. Afterwards it needs a moment to learn who leads.
+  void on_out_of_service(env::Duration now) { judged_from_ = now + kFindLeaderTime; }
   // Returns an event, once, when there has been no leader for several seconds.
   std::optional<ClusterEvent> check_outage(env::Duration now);
 
@@ -39,6 +42,7 @@ class LeaderWatch {
   const raft::MemberId self_;
   const env::Duration election_timeout_;
   Reign current_, established_;
+  env::Duration judged_from_{0};
   env::Duration contact_;     // with the established leader
   bool handed_over_ = false;  // the next term began while that leader was still heard
   bool outage_ = false;       // has been reported
