@@ -206,6 +206,7 @@ SessionOptions Server::session_options(Authenticator& authenticator) {
   options.route_to_client_address = routes_to_client_address(config_);
   options.bolt_address = env::Address{own_member(config_).ip, config_.bolt_port}.to_string();
   options.max_unauthenticated = std::min<size_t>(options.max_unauthenticated, platform_.descriptors / 4);
+  options.workers_can_wait = platform_.workers_can_wait;
   return options;
 }
 

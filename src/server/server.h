@@ -73,6 +73,7 @@ struct ServerPlatform {
   std::function<void(env::TaskRunner& role)> stop_role;
   std::function<uint64_t()> anonymous_bytes;  // see MemoryWatch
   size_t max_workers = UINT32_MAX;            // threads of the role `worker`
+  bool workers_can_wait = true;               // for other members' rows
 };
 
 // The replica's options as far as the configuration decides them. default_password_record is the caller's to set.

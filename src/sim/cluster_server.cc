@@ -1,7 +1,6 @@
 // A server on a machine's simulated doors, and its configuration.
 #include <algorithm>
 
-#include "env/pause.h"
 #include "graph/access/access_records.h"
 #include "graph/access/password.h"
 #include "graph/access/password_cost.h"
@@ -27,6 +26,7 @@ server::ServerPlatform simulated_platform(SimProcess& process) {
   };
   platform.processor_time = [](env::TaskRunner& role) { return dynamic_cast<SimTaskRunner&>(role).processor_time(); };
   platform.stop_role = [](env::TaskRunner&) {};  // a server is destroyed after its process has died
+  platform.workers_can_wait = false;             // all roles of all members share one thread
   return platform;
 }
 
@@ -94,7 +94,6 @@ replication::ReplicaOptions SimCluster::options(const Machine& m, const server::
 
 Status SimCluster::start_server(Machine& m) {
   graph::use_cheapest_password_hashes();  // so that a login takes microseconds
-  env::workers_can_wait = false;
   SimProcess& p = *m.process;
   m.process_clock = std::make_unique<ProcessClock>(p, *m.clock);
   m.files = std::make_unique<SimFileSystem>(m.process, m.disk, m.faults);

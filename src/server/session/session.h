@@ -50,6 +50,7 @@ struct SessionOptions {
   uint32_t javascript_receive_timeout_s = 120;
   std::string bolt_address = {};    // of this member
   TokenVerifier* tokens = nullptr;  // outlives the sessions; null: there is no identity provider
+  bool workers_can_wait = true;     // see ServerPlatform
 };
 
 // What the sessions of one io role use.

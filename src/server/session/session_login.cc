@@ -4,7 +4,6 @@
 
 #include "base/version.h"
 #include "env/host.h"
-#include "env/pause.h"
 #include "env/trace.h"
 #include "env/trace_limited.h"
 #include "graph/access/access_records.h"
@@ -193,7 +192,7 @@ void Session::renew_member_clients() {
   if (members_ != nullptr) members_->hang_up();
   members_ = std::make_shared<MemberClients>(services_owner_, channel_.peer(), login_, impersonated_);
   setting_.members = members_;
-  if (env::workers_can_wait) setting_.other_members = members_;
+  if (services_.workers_can_wait) setting_.other_members = members_;
 }
 
 // Only notes the wish. The privilege is checked wherever a statement takes its rights.
