@@ -2,13 +2,48 @@
 
 #include <utility>
 
-#include "server/bolt/packstream.h"
+#include "server/bolt/value_codec.h"
 
 namespace graft::sim {
 namespace {
 
 constexpr Duration kConnectTimeout = std::chrono::seconds(1);
 constexpr Duration kReceiveTimeout = std::chrono::seconds(3);  // what the server's hint tells drivers
+
+// Like decode_value, which refuses nodes, relationships and paths. Here each becomes the list of its fields.
+Result<graph::Value> decode_with_entities(server::PackReader* in) {
+  server::PackReader inside = *in;
+  const server::PackItem item = inside.next();
+  const bool is_map = item.type == server::PackType::kMap;
+  const bool is_entity = item.type == server::PackType::kStructure &&
+                         std::string_view("NRrP").find(static_cast<char>(item.tag)) != std::string_view::npos;
+  if (!is_map && !is_entity && item.type != server::PackType::kList) {
+    server::DecodeLimits limits = server::kReplyLimits;
+    return server::decode_value(in, &limits);
+  }
+  *in = inside;
+  graph::List items;
+  graph::Map entries;
+  for (uint32_t i = 0; i < item.size; i++) {
+    const server::PackItem key = is_map ? in->next() : server::PackItem();
+    if (is_map && key.type != server::PackType::kString)
+      return Error{ErrorCode::kRequestInvalid, "a map key is not text"};
+    GRAFT_TRY_ASSIGN(graph::Value value, decode_with_entities(in));
+    if (is_map) entries.emplace_back(key.text, std::move(value));
+    else items.push_back(std::move(value));
+  }
+  return is_map ? graph::Value::map(std::move(entries)) : graph::Value::list(std::move(items));
+}
+
+Result<server::BoltReply> decode_reply(std::string_view message) {
+  if (!server::is_reply(message, server::ReplyTag::kRecord)) return server::BoltReply::decode(message);
+  server::PackReader in(message);
+  in.next();
+  GRAFT_TRY_ASSIGN(graph::Value row, decode_with_entities(&in));
+  if (row.type() != graph::ValueType::kList || !in.done())
+    return Error{ErrorCode::kRequestInvalid, "a record is not one list"};
+  return server::BoltReply{server::ReplyTag::kRecord, std::move(row)};
+}
 
 }  // namespace
 
@@ -66,11 +101,7 @@ void ClientConnection::on_data(std::string_view bytes) {
   if (const Status status = conversation_.receive(bytes); !status.ok())
     return lose({ErrorCode::kRequestInvalid, status.error().message});
   while (conversation_.has_reply()) {
-    const std::string message = conversation_.take_reply();
-    Result<server::BoltReply> reply = server::BoltReply::decode(message);
-    if (!reply.ok() &&
-        static_cast<server::ReplyTag>(server::PackReader(message).next().tag) == server::ReplyTag::kRecord)
-      reply = server::BoltReply{server::ReplyTag::kRecord, graph::Value::list({})};
+    Result<server::BoltReply> reply = decode_reply(conversation_.take_reply());
     if (!reply.ok()) return lose({ErrorCode::kRequestInvalid, reply.error().message});
     // A server that closes a connection may say why, unasked.
     if (responses_.size() >= requests_) return lose({ErrorCode::kUnavailable, "a reply without a request"});
