@@ -19,7 +19,7 @@ using std::chrono::milliseconds;
 constexpr int kCrossingClients = 7, kAdministeringClients = 3;
 constexpr int kAuditedOperations = 150;
 constexpr Duration kAuditStep = milliseconds(20), kRestTime = milliseconds(1000), kCleaningTime = milliseconds(75'000);
-constexpr Duration kRestoreInterval = milliseconds(1500);
+constexpr Duration kRestoreInterval = milliseconds(1500), kLateCommitTime = milliseconds(3000);
 
 std::string secret_of(std::string_view tenant) { return fmt::format("secret{}", tenant); }
 std::string hidden_of(std::string_view tenant) { return fmt::format("hidden{}", tenant); }
@@ -280,7 +280,12 @@ void CrossingWorkload::try_next(int left, Duration waited) {
   const int client = static_cast<int>(random().below(2));
   driver(client).execute(operation.transaction, [=, this, before = *before](const Completion& completion) {
     note_answer(operation, completion);
-    later([=, this] {
+    // A fault that was armed earlier may have taken the answer. The write can still commit, and the next failure must
+    // not get the blame.
+    const bool may_commit_late =
+        completion.outcome == Outcome::kUnknown &&
+        (completion.status.empty() || completion.status == neo4j_status(ErrorCode::kUnknownOutcome));
+    cluster().scheduler().after(may_commit_late ? kLateCommitTime : kAuditStep, [=, this] {
       if (completion.outcome != Outcome::kFailed || !before.is_at_rest()) return try_next(left - 1, Duration(0));
       await_unchanged(before, fmt::format("{} {}", operation.describe(), completion.message), left, Duration(0));
     });
