@@ -58,7 +58,7 @@ class FakeExecution final : public cypher::Execution {
     cypher::RowBatch batch;
     batch.columns = query_.columns().size();
     for (; left_ > 0 && batch.values.size() < max_rows; --left_) batch.values.push_back(Value::integer(left_));
-    *done = left_ == 0 && query_.text != "HANG";
+    *done = left_ <= 0 && query_.text != "HANG";
     if (query_.text == "HANG") batch.values.assign(200, Value::integer(1));
     return batch;
   }
