@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "env/checked_text.h"
+#include "env/stored_time.h"
 #include "graph/access/database_records.h"
 #include "graph/read/stored_format.h"
 
@@ -127,6 +128,8 @@ Result<Manifest> decode_manifest(std::string_view text) {
   for (const auto& [key, value] : lines) {
     if (!parse_manifest_line(key, value, &manifest)) return Error{ErrorCode::kCorruption, "malformed line " + key};
   }
+  if (manifest.last_entry_time_us > env::kLatestTimeUs)
+    return Error{ErrorCode::kCorruption, "malformed line last-entry-time"};
   if (manifest.databases.empty() && manifest.format < graph::kFormatWithDatabases)
     manifest.databases.push_back({std::string(graph::kDefaultDatabase), 0, manifest.nodes, manifest.relationships});
   if (manifest.one_database != 0 && manifest.databases.size() != 1)

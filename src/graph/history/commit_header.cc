@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "env/stored_time.h"
 
 namespace graft::graph {
 
@@ -37,6 +38,7 @@ std::optional<DecodedHeader> decode_header(std::string_view bytes) {
   ByteReader in(bytes);
   DecodedHeader header;
   header.time_us = in.u64();
+  if (header.time_us > env::kLatestTimeUs) return std::nullopt;
   const uint8_t capture = in.u8();
   header.options.keep_seconds = in.varint();
   header.options.keep_bytes = in.varint();

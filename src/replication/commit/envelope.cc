@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/newer_format.h"
+#include "env/stored_time.h"
 
 namespace graft::replication {
 namespace {
@@ -92,6 +93,7 @@ Result<Envelope> decode_envelope(std::string_view bytes) {
   envelope.mark.number = reader.varint();
   envelope.predecessor = reader.varint();
   if (envelope.format >= 2) envelope.time_us = reader.varint();
+  if (envelope.time_us > env::kLatestTimeUs) reader.fail();
   if (kind == static_cast<uint8_t>(PayloadKind::kSums)) {
     envelope.kind = PayloadKind::kSums;
     envelope.sums = reader.bytes();

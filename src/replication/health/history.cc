@@ -32,7 +32,7 @@ ClusterEvent read_event(ByteReader& in) {
 }  // namespace
 
 bool History::add(ClusterEvent event) {
-  event.time = std::max(event.time, env::Duration(0));
+  event.time = std::clamp(event.time, env::Duration(0), env::Duration::max() / 2);  // durations are added to it
   event.kind = env::printable(event.kind, kLongestEventKind);
   event.summary = env::printable(event.summary, kLongestEventSummary);
   event.detail = env::printable(event.detail, kLongestEventDetail);
