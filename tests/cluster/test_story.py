@@ -92,7 +92,7 @@ def test_a_node_dies_another_is_added_and_a_learner(cluster):
         if server is not survivor:
             server.kill()
     wait_for(lambda: survivor.raft_status()["lead"] == 0, "the survivor sees no leader")
-    assert not any(r["is_leader"] for r in learner.raft_nodes())
+    wait_for(lambda: not any(r["is_leader"] for r in learner.raft_nodes()), "the learner sees no leader")
     with pytest.raises(neo4j.exceptions.Neo4jError, match="NotALeader|DatabaseUnavailable"):
         survivor.write("CREATE (:person {id: 999})")
     assert count_persons(learner) == 200
