@@ -10,36 +10,28 @@ namespace {
 constexpr Duration kConnectTimeout = std::chrono::seconds(1);
 constexpr Duration kReceiveTimeout = std::chrono::seconds(3);  // what the server's hint tells drivers
 
-// Like decode_value, which refuses nodes, relationships and paths. Here each becomes the list of its fields.
-Result<graph::Value> decode_with_entities(server::PackReader* in) {
-  server::PackReader inside = *in;
-  const server::PackItem item = inside.next();
-  const bool is_map = item.type == server::PackType::kMap;
-  const bool is_entity = item.type == server::PackType::kStructure &&
-                         std::string_view("NRrP").find(static_cast<char>(item.tag)) != std::string_view::npos;
-  if (!is_map && !is_entity && item.type != server::PackType::kList) {
-    server::DecodeLimits limits = server::kReplyLimits;
-    return server::decode_value(in, &limits);
+// decode_value refuses nodes, relationships and paths, so each becomes the list of its fields.
+std::string with_entities_as_lists(std::string_view record) {
+  std::string out;
+  for (server::PackReader in(record); !in.done();) {
+    const std::string_view rest = record.substr(record.size() - in.remaining());
+    const server::PackItem item = in.next();
+    if (item.type == server::PackType::kInvalid) return out.append(rest);
+    const bool is_entity = item.type == server::PackType::kStructure &&
+                           std::string_view("NRrP").find(static_cast<char>(item.tag)) != std::string_view::npos;
+    if (is_entity) server::PackWriter(&out).list_header(item.size);
+    else out += rest.substr(0, rest.size() - in.remaining());
   }
-  *in = inside;
-  graph::List items;
-  graph::Map entries;
-  for (uint32_t i = 0; i < item.size; i++) {
-    const server::PackItem key = is_map ? in->next() : server::PackItem();
-    if (is_map && key.type != server::PackType::kString)
-      return Error{ErrorCode::kRequestInvalid, "a map key is not text"};
-    GRAFT_TRY_ASSIGN(graph::Value value, decode_with_entities(in));
-    if (is_map) entries.emplace_back(key.text, std::move(value));
-    else items.push_back(std::move(value));
-  }
-  return is_map ? graph::Value::map(std::move(entries)) : graph::Value::list(std::move(items));
+  return out;
 }
 
 Result<server::BoltReply> decode_reply(std::string_view message) {
   if (!server::is_reply(message, server::ReplyTag::kRecord)) return server::BoltReply::decode(message);
-  server::PackReader in(message);
+  const std::string record = with_entities_as_lists(message);
+  server::PackReader in(record);
   in.next();
-  GRAFT_TRY_ASSIGN(graph::Value row, decode_with_entities(&in));
+  server::DecodeLimits limits = server::kReplyLimits;
+  GRAFT_TRY_ASSIGN(graph::Value row, server::decode_value(&in, &limits));
   if (row.type() != graph::ValueType::kList || !in.done())
     return Error{ErrorCode::kRequestInvalid, "a record is not one list"};
   return server::BoltReply{server::ReplyTag::kRecord, std::move(row)};
