@@ -8,7 +8,7 @@ import socket
 import urllib.request
 
 import pytest
-from bolt import BEGIN, COMMIT, PULL, RUN, Bolt, Failure
+from bolt import BEGIN, COMMIT, PULL, ROLLBACK, RUN, Bolt, Failure
 from harness import AUTH, CLEAN_EXIT, Cluster, Server, wait_for
 
 PASSWORD = "secret password"
@@ -223,6 +223,38 @@ def test_the_budget_holds_whatever_statements_are_allowed(tmp_path):
         with fails("MemoryPoolOutOfMemoryError", "memory_limit_mb"):
             client.run("UNWIND range(1, 20000) AS i RETURN size(collect($text + i))", {"text": "x" * 20_000})
         assert client.run("RETURN 1")[0] == [[1]]
+
+
+GROW = "UNWIND range(1, 1000000) AS i WITH collect([i]) AS held"
+CHANGE = "UNWIND range(1, 15000) AS i CREATE ({i: i})"
+
+
+@counts_heap
+@pytest.mark.parametrize(
+    ("before", "failing"),
+    [
+        (None, f"{GROW} RETURN size(held)"),
+        (None, f"UNWIND range(1, 1000) AS row CALL (row) {{ WITH row WHERE row = 1000 {GROW} FINISH }} RETURN row"),
+        (None, f"{GROW} CREATE ()"),
+        (None, f"{GROW} CALL () {{ CREATE () }} IN TRANSACTIONS"),
+        ("RETURN 1", f"{GROW} RETURN size(held)"),
+        (CHANGE, f"{GROW} CREATE ()"),
+        (CHANGE, "RETURN 1 / 0"),
+        (CHANGE, None),
+    ],
+    ids=["read", "later rows", "write", "batches", "explicit read", "explicit write", "other error", "rollback"],
+)
+def test_memory_is_free_when_the_client_hears_of_the_end(member, before, failing):
+    loud = member.connect("loud")
+    for _ in range(20):
+        if before:
+            loud.ask(BEGIN, {})
+            loud.run(before)
+        if failing:
+            refusal(loud, failing)
+        else:
+            loud.ask(ROLLBACK)
+        assert member.usage("usedMemory") < 200_000
 
 
 @counts_heap

@@ -254,7 +254,7 @@ void Session::drop_work() {
   if (statement_ != nullptr)
     services_.worker.post([work = std::exchange(statement_, nullptr)]() mutable { work.reset(); });
   if (transaction_ == nullptr) return;
-  transaction_->stop_waiting();
+  transaction_->drop();
   services_.worker.post([work = std::exchange(transaction_, nullptr)]() mutable { work.reset(); });
 }
 

@@ -29,6 +29,7 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
   virtual ~RequestFlow() = default;
 
   Wait waits_for() const { return wait_; }
+  bool has_worker() const { return on_workers_ > 0; }  // also one that is no longer waited for
 
   // Runs `work` on a worker, then `then(result)` on the io role. running: stops the work; may be null. Work that a
   // client can make long goes through its Tenant instead, as the `runner`.
@@ -67,6 +68,7 @@ class RequestFlow : public std::enable_shared_from_this<RequestFlow> {
   env::TaskRunner& worker_;
   Wait wait_ = Wait::kNothing;
   uint64_t number_ = 0;  // identifies the current wait
+  uint32_t on_workers_ = 0;
   std::shared_ptr<Canceller> running_;
 };
 
@@ -99,10 +101,12 @@ void RequestFlow::go_on(Action action) {
 template <class Runner, class Work, class Then>
 void RequestFlow::on_runner(Runner& runner, std::shared_ptr<Canceller> running, Work work, Then then) {
   const uint64_t number = begin_wait(Wait::kWorker, std::move(running));
+  ++on_workers_;
   runner.post([self = shared_from_this(), number, work = std::move(work), then = std::move(then)]() mutable {
     auto result = with_memory_errors(work);
     env::TaskRunner& io = self->io_;
     io.post([self = std::move(self), number, result = std::move(result), then = std::move(then)]() mutable {
+      --self->on_workers_;
       if (self->end_wait(number)) self->go_on([&] { then(std::move(result)); });
     });
   });

@@ -195,8 +195,11 @@ Status StatementResult::produce_batch(size_t max_rows) {
 Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
   if (lacks_rest_) return answer_not_kept();
   while (!done() && batch_ == nullptr && rows_.rows() < max_rows && rows_.bytes() < max_bytes) {
-    if (view_->pin_cancelled()) return graph::lost_pin(*view_);
-    GRAFT_TRY(produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows())));
+    Status status = view_->pin_cancelled() ? Status(graph::lost_pin(*view_))
+                                           : produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows()));
+    if (status.ok()) continue;
+    abandon();
+    return status;
   }
   return {};
 }

@@ -69,7 +69,8 @@ class StatementResult {
   // Takes over Statement::memory: an open result keeps the parameters alive.
   void keep_charge(std::shared_ptr<const cypher::MemoryShare> memory) { statement_memory_ = std::move(memory); }
 
-  // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends.
+  // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends. A run that fails is freed
+  // at once, so that its memory is not in the way of whatever the client does about the error.
   Status produce(size_t max_rows, size_t max_bytes);
   // Runs to completion; fails if the rows exceed the buffer limit. also: an additional canceller.
   Status produce_all(Canceller* also = nullptr);

@@ -144,7 +144,8 @@ void ClientTransaction::set_idle(bool idle) {
   if (graph_ != nullptr && graph_->writer != nullptr) graph_->writer->set_idle(idle);
 }
 
-void ClientTransaction::stop_waiting() {
+void ClientTransaction::drop() {
+  if (!flow_.has_worker()) changes_.resize(0);
   begun_ = nullptr;  // in begin_again() it holds the statement, which holds this
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }

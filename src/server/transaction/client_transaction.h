@@ -53,8 +53,9 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
 
   // Aborts the transaction and frees its resources, now or when the worker finishes. over() then returns the reason.
   void end(Error why);
-  // The client drops the transaction. A statement that waits for other writers would keep it alive.
-  void stop_waiting();
+  // The client drops the transaction. Its changes no longer count against the next one, although they are freed later.
+  // A statement that waits for other writers stops, or it would keep the transaction alive.
+  void drop();
   // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
   uint64_t changes_bytes() const { return changes_.bytes(); }
