@@ -202,6 +202,22 @@ def test_a_bookmark_is_honoured_by_a_follower_that_was_stopped(cluster):
         assert session.run("MATCH (b:b {id: 0}) RETURN b.n AS n").single()["n"] == 1
 
 
+def test_statements_that_need_no_graph_leave_a_session_its_bookmark(cluster):
+    with cluster.leader().driver() as driver, driver.session() as session:
+        session.run("CREATE (:b)").consume()
+        (written,) = session.last_bookmarks().raw_values
+    cluster_and_epoch, index = written.rsplit(":", 1)
+    ahead = f"{cluster_and_epoch}:{int(index) + 1000}"  # as if the follower lagged
+    bookmarks = neo4j.Bookmarks.from_raw_values([ahead])
+    with (
+        cluster.followers()[0].driver() as driver,
+        driver.session(bookmarks=bookmarks, default_access_mode=neo4j.READ_ACCESS) as session,
+    ):
+        for text in ("EXPLAIN RETURN 1", "CALL dbms.clientConfig()", "CALL db.bolt.getRaftStatus()"):
+            session.run(text).consume()
+            assert session.last_bookmarks().raw_values == {ahead}, text
+
+
 def test_a_foreign_bookmark_is_refused(cluster):
     follower = cluster.followers()[0]
     for bookmark in ("graft:00000000000000000000000000000000:0:5", "nonsense"):

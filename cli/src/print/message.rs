@@ -78,7 +78,7 @@ fn hint(failure: &Failure) -> Option<String> {
         "Neo.ClientError.Cluster.NotALeader" => "bolt:// uses a single member; neo4j:// finds the leader",
         "Neo.ClientError.Security.TokenExpired" => "get a new token; one in --token-file is taken up without a restart",
         "Neo.ClientError.Procedure.ProcedureNotFound" => "SHOW PROCEDURES lists them",
-        "Neo.ClientError.Database.DatabaseNotFound" => "SHOW DATABASES lists them",
+        "Neo.ClientError.Database.DatabaseNotFound" => "SHOW DATABASES lists them, SHOW DROPPED DATABASES those that can come back",
         "Neo.TransientError.General.DatabaseUnavailable" if !server.is_closed_database() => ":cluster shows which members answer",
         "Neo.DatabaseError.Transaction.TransactionCommitFailed" => "check whether the change is in the graph",
         _ if server.message.contains("executed in a user database") => ":use DATABASE chooses one",

@@ -59,4 +59,9 @@ Result<raft::LogIndex> newest_bookmark(const std::vector<std::string>& bookmarks
   return newest;
 }
 
+Position Position::not_before(const std::vector<std::string>& bookmarks) const {
+  const Result<raft::LogIndex> newest = newest_bookmark(bookmarks, *this);
+  return {cluster, epoch, newest.ok() ? std::max(index, *newest) : index};
+}
+
 }  // namespace graft::replication

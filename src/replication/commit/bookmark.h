@@ -16,6 +16,9 @@ struct Position {
   uint64_t epoch = 0;
   raft::LogIndex index = 0;
   std::string bookmark() const;  // graft:<cluster>:<epoch>:<index>
+  // This one, or the newest of the bookmarks if they are valid and it is later. For work that has not waited for its
+  // client's bookmarks: a driver replaces them with the one in the answer, so that must not be older.
+  Position not_before(const std::vector<std::string>& bookmarks) const;
 };
 // kBookmark: not one of ours.
 Result<Position> parse_bookmark(std::string_view text);

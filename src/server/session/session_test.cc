@@ -208,6 +208,23 @@ TEST_F(SessionTest, ReadsInWriteModeAreLinearizable) {
   EXPECT_EQ(heard(), "SUCCESS RECORD SUCCESS");
 }
 
+TEST_F(SessionTest, WorkThatDoesNotWaitForABookmarkGivesItBack) {
+  log_in();
+  const graph::Map ahead = {{"bookmarks", Value::list({Value::string("graft:c:1:2"), Value::string("graft:c:1:9")})}};
+  say(run("EXPLAIN", ahead), pull());
+  settle();
+  EXPECT_EQ(heard(), "SUCCESS*2");
+  EXPECT_EQ(answers_.back().value.find("bookmark")->as_string(), "graft:c:1:9");
+
+  replica_->leader = 0;
+  say(begin(ahead), commit());
+  settle();
+  replica_->leader_waiters.at(0)(Error{ErrorCode::kUnavailable, "no leader"});
+  settle();
+  EXPECT_EQ(heard(), "SUCCESS*2");
+  EXPECT_EQ(answers_.back().value.find("bookmark")->as_string(), "graft:c:1:9");
+}
+
 TEST_F(SessionTest, AForeignBookmarkIsRefused) {
   log_in();
   say(run("ROWS 1", {{"bookmarks", Value::list({Value::string("graft:other:1:1")})}}));

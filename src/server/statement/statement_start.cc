@@ -35,6 +35,7 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
     if (now.cut_off && facts.refusal != Refusal::kFinal) return Error(*now.cut_off);
   } else if (view != nullptr) {
     describe(now, *view, &facts);
+    needed_ = facts.needed;
   } else {
     GRAFT_CHECK(role != RunOn::kWorker);
     facts.fits_control = role == RunOn::kIo && services_.engine.begins_with_server_command(started_.text);

@@ -81,8 +81,9 @@ class StatementStart {
   RequestFlow& flow_;
   StatementSetting setting_;
   const StatementServices& services_;
-  Prepared prepared_;             // null: not planned yet
-  uint64_t catalog_version_ = 0;  // with which it was planned
+  Prepared prepared_;                       // null: not planned yet
+  uint64_t catalog_version_ = 0;            // with which it was planned
+  Freshness needed_ = Freshness::kUnknown;  // of the version that it reads; kUnknown: it reads none, or any
   std::optional<cypher::ServerCall> call_;
   std::shared_ptr<StatementResult> result_;
 

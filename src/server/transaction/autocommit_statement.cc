@@ -189,6 +189,11 @@ void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
       std::move(then));
 }
 
+std::string AutocommitStatement::bookmark() const {
+  const replication::Position& own = result_->committed() ? *result_->committed() : position_;
+  return needed_ == Freshness::kUnknown ? own.not_before(extra_.bookmarks).bookmark() : own.bookmark();
+}
+
 Error AutocommitStatement::abort_error(Error why) const {
   if (!is_committed_) return why;
   return {ErrorCode::kUnknownOutcome,

@@ -40,8 +40,8 @@ class AutocommitStatement final : public StatementStart, public std::enable_shar
   // The user's rights when the statement began.
   const std::shared_ptr<const graph::AccessRights>& rights() const { return setting_.rights; }
   const DatabaseChoice& database() const { return *setting_.database; }
-  // The bookmark of the version read or committed.
-  std::string bookmark() const { return result_->committed().value_or(position_).bookmark(); }
+  // The bookmark of the version read or committed; never older than the client's own.
+  std::string bookmark() const;
   bool has_committed() const { return result_ != nullptr && result_->committed(); }  // a batch
   uint64_t memory_bytes() const { return result_ == nullptr ? 0 : result_->memory_bytes(); }
 

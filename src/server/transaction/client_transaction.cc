@@ -193,7 +193,7 @@ Status ClientTransaction::add_receipt() {
 }
 
 void ClientTransaction::commit(std::function<void(Result<replication::Position>)> done) {
-  if (graph_->writer == nullptr) return done(position_);
+  if (graph_->writer == nullptr) return done(leaderless_ ? position_.not_before(extra_.bookmarks) : position_);
   if (Status allowed = renew_setting(&setting_); !allowed.ok()) return done(allowed.error());
   set_idle(false);
   done = recorded(std::move(done));

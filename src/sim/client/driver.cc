@@ -205,8 +205,8 @@ void Driver::committed(const server::BoltReply& summary) {
     return finish(Outcome::kUnknown);
   }
   completion_.index = position->index;
-  if (transaction_.read_only && transaction_.sends_bookmark && position->index < bookmark_index_) {
-    cluster_.report().violation(fmt::format("a read on {} with the bookmark of log index {} was served at {}",
+  if (transaction_.sends_bookmark && position->index < bookmark_index_) {
+    cluster_.report().violation(fmt::format("a transaction on {} with the bookmark of log index {} was served at {}",
                                             completion_.server, bookmark_index_, position->index));
   }
   if (position->index > bookmark_index_) {
