@@ -1,9 +1,11 @@
 #include "sim/checkers/unchanged.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
+#include "graph/access/database_records.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/write/expiry.h"
@@ -39,7 +41,11 @@ StateSummary::StateSummary(const graph::GraphView& view) {
     if (std::ranges::none_of(kOtherRecords, [&key = key](std::string_view other) { return key.starts_with(other); }))
       parts_["the record " + key] = value;
   }
-  for (const graph::DatabaseNo root : whole_roots(view)) {
+  // An empty database gets its root with its first page, which may be a part of a large commit that then fails.
+  std::set<graph::DatabaseNo> roots;
+  for (const graph::DatabaseNo root : whole_roots(view)) roots.insert(root);
+  for (const graph::DatabaseRecord& database : graph::all_databases(view)) roots.insert(database.number);
+  for (const graph::DatabaseNo root : roots) {
     const graph::GraphView own(view.version().in(root));
     const std::optional<graph::KeptGraph> kept = graph::kept_graph(view, root);
     const std::string part = fmt::format("root {}{}", root, kept ? ", kept as " + kept->name : "");
