@@ -211,6 +211,22 @@ def test_a_committed_statement_is_not_reported_as_rolled_back(shared, cause):
         assert run(driver, name, COUNT) == [[100]]
 
 
+@pytest.mark.parametrize("nodes", [1, 60_000], ids=["small", "large"])
+@pytest.mark.parametrize(
+    "command",
+    ["DROP DATABASE {}", "CREATE OR REPLACE DATABASE {}", "STOP DATABASE {}", "ALTER DATABASE {} SET ACCESS READ ONLY"],
+)
+def test_a_transaction_that_writes_to_a_database_and_closes_it_is_told_so(driver, command, nodes):
+    name = create(driver)
+    with driver.session(database=name) as session:
+        transaction = session.begin_transaction()
+        transaction.run("UNWIND range(1, $nodes) AS i CREATE ({i: i})", nodes=nodes).consume()
+        transaction.run(command.format(name)).consume()
+        with pytest.raises(neo4j.exceptions.ClientError, match="in a transaction of its own"):
+            transaction.commit()
+    assert run(driver, name, "CREATE () WITH 1 AS one " + COUNT) == [[1]]
+
+
 def test_limits_of_size_and_memory(driver):
     name = create(driver, "OPTIONS {maxSize: '200KB', queryMemory: '2MB'}")
     grow = "CREATE (:Text {text: $text})"

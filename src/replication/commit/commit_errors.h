@@ -25,6 +25,12 @@ inline Error leadership_lost_in_transaction() {
           "leadership moved since the transaction began; it was rolled back and may be run again"};
 }
 
+inline Error closes_own_database() {
+  return {ErrorCode::kSemantic,
+          "A transaction cannot write to a database and also drop it, replace it, stop it or make it read-only. It was "
+          "rolled back: send that command in a transaction of its own."};
+}
+
 // subject: "statement" or "transaction".
 inline Error change_too_large(std::string_view subject, uint64_t bytes, uint64_t limit_bytes) {
   return {ErrorCode::kTransactionTooLarge,

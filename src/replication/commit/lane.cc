@@ -22,6 +22,11 @@ bool is_dropped(graph::DatabaseNo database, const Chain::Batch& batch, const For
       .empty();
 }
 
+bool is_open(const graph::GraphView& records, graph::DatabaseNo database) {
+  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, database);
+  return record && graph::check_writable(*record).ok();
+}
+
 CommitOrigin origin_of(const LaneJob& job) { return {job.author != nullptr ? job.author->user : "", job.database}; }
 
 }  // namespace
@@ -249,6 +254,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   };
   if (next.ok() && *next == LaneJob::Next::kHandedOn) return undo();
   Status done = next.ok() ? transaction.check_constraints() : Status(std::move(next).error());
+  bool found_closed = false;
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
     constexpr uint64_t kCopiesOfAChange = 8;
@@ -258,6 +264,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
     if (transaction.write_set().has_written_everything()) guard_.forget_size(job->database);
     if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
     else if (job->takes_space) done = guard_.check_size(transaction.view(), writer.fork());
+    found_closed = !done.ok() && !is_open(transaction.view(), job->database);
     const auto& history = history_options_.of(transaction.view(), job->database);
     if (done.ok() && job->for_client && history && history->capture != graph::Enrichment::kOff)
       done = check_record_size(transaction, max_record_bytes_);
@@ -266,6 +273,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   if (job->reservation != nullptr) job->reservation->release(done.ok());
   if (!done.ok()) {
     undo();
+    if (found_closed && is_open(transaction.view(), job->database)) done = closes_own_database();
     made->ran.push_back(Ran{std::move(job), std::move(done).error()});
     return;
   }
