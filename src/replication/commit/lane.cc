@@ -273,6 +273,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   if (job->reservation != nullptr) job->reservation->release(done.ok());
   if (!done.ok()) {
     undo();
+    // Open again without the job's changes: the job itself has closed the database.
     if (found_closed && is_open(transaction.view(), job->database)) done = closes_own_database();
     made->ran.push_back(Ran{std::move(job), std::move(done).error()});
     return;

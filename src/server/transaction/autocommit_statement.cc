@@ -189,6 +189,7 @@ void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
       std::move(then));
 }
 
+// A read that had to wait for the bookmarks names its true version, so that a broken wait would show.
 std::string AutocommitStatement::bookmark() const {
   const replication::Position& own = result_->committed() ? *result_->committed() : position_;
   return needed_ == Freshness::kUnknown ? own.not_before(extra_.bookmarks).bookmark() : own.bookmark();

@@ -145,8 +145,8 @@ void ClientTransaction::set_idle(bool idle) {
 }
 
 void ClientTransaction::drop() {
-  if (!flow_.has_worker()) changes_.resize(0);
-  begun_ = nullptr;  // in begin_again() it holds the statement, which holds this
+  if (!flow_.has_worker()) changes_.resize(0);  // a worker may still be charging it
+  begun_ = nullptr;                             // in begin_again() it holds the statement, which holds this
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 
