@@ -32,6 +32,7 @@ inline constexpr uint8_t kFormatWithTenantLimits = 4;
 inline constexpr uint8_t kFormatWithReceipts = 4;
 inline constexpr uint8_t kFormatWithExpiry = 4;
 inline constexpr uint8_t kFormatWithKeptGraphs = 4;
+inline constexpr uint8_t kFormatWithSearchKeys = 5;
 
 // A graph that has never belonged to a cluster, such as one being imported, has no older programs to wait for.
 inline uint8_t writable_format(const GraphView& view) {
