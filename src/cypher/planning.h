@@ -18,7 +18,7 @@ class Planning final : public Cancellable {
 
   explicit Planning(ExecutionOptions limits) : context_(nullptr, nullptr, std::move(limits)) {}
   void cancel(ErrorCode why) override { context_.request_cancel(why); }
-  uint64_t memory_bytes() const override { return context_.reserved(); }
+  uint64_t memory_bytes() const override { return context_.memory().reserved(); }
   const ExecutionOptions& options() const { return context_.options(); }
 
   // Throws Ended.

@@ -246,7 +246,7 @@ class Engine final : public QueryEngine, public NestedStatements {
   }
 
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
-                                   graph::GraphTransaction* transaction, ExecutionOptions options) override {
+                                   graph::GraphMutations* transaction, ExecutionOptions options) override {
     const auto& prepared = static_cast<const Prepared&>(*query);
     const bool needs_graph = prepared.effects().needs_graph();
     const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;

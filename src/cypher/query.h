@@ -129,7 +129,7 @@ class QueryEngine {
   virtual size_t clear_plans() { return 0; }  // returns their number
   // view: the graph to read; transaction: null for a read, else the one whose view() it is.
   virtual std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
-                                           graph::GraphTransaction* transaction, ExecutionOptions options) = 0;
+                                           graph::GraphMutations* transaction, ExecutionOptions options) = 0;
   // The call with its arguments evaluated. Only for a query whose is_server_call() is true.
   virtual std::variant<ServerCall, QueryError> server_call(const PreparedQuery& query, const graph::GraphView& view,
                                                            const ExecutionOptions& options) = 0;

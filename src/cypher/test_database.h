@@ -249,7 +249,7 @@ class InProcessDatabase {
       GRAFT_TRY_ASSIGN(RowBatch batch, execution.next(1000, &done));
       if (std::unique_ptr<BatchTransaction> ended = execution.batch_to_commit()) {
         answer->counters += ended->graph().counters();
-        Status status = finish(static_cast<Transaction&>(*ended));
+        Status status = ended->asks_for_reservation ? Status() : finish(static_cast<Transaction&>(*ended));
         execution.batch_committed(status.ok()
                                       ? BatchOutcome(std::make_shared<const graph::GraphView>(store_->applied()))
                                       : BatchOutcome(status.error()));

@@ -128,7 +128,7 @@ class FuzzedFollower {
   std::string sums() { return graph::state_sums(view()).to_string(); }
   graph::GraphView view() { return graph::GraphView(store_->applied()); }
   Status apply(const graph::ChangeSetBytes& changes) {
-    graph::GraphTransaction transaction(store_->fork(store_->head()), ids_, nullptr);
+    graph::GraphMutations transaction(store_->fork(store_->head()), ids_, nullptr);
     GRAFT_TRY(transaction.replay(changes, false));
     store_->append_head(transaction.release_fork());
     store_->advance_applied();

@@ -1,6 +1,7 @@
 #include "env/memory_pool.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -8,17 +9,35 @@
 
 namespace graft::env {
 
+std::shared_ptr<MemoryPool> MemoryPool::open_account(MemoryPool* database) {
+  struct Account : MemoryPool {
+    explicit Account(MemoryPool* parent) : MemoryPool(kUnlimited, parent) { is_account_ = true; }
+    ~Account() { GRAFT_CHECK(used() == 0); }
+  };
+  return std::make_shared<Account>(database);
+}
+
+uint64_t MemoryPool::fair_share(uint64_t own) const {
+  const uint64_t above = parent_ == nullptr ? kUnlimited : parent_->fair_share(own);
+  const uint64_t most = limit(), all = used();
+  if (most == kUnlimited || most == 0) return above;
+  const uint64_t left = most - std::min(most, all - std::min(all, own));
+  if (parent_ == nullptr) return std::max(left, most / kSmallHolderParts);
+  const double part_left = static_cast<double>(left) / static_cast<double>(most);
+  return std::min(above, static_cast<uint64_t>(static_cast<double>(left) * part_left));
+}
+
 bool MemoryPool::admits(uint64_t used, uint64_t of_asker) const {
   const uint64_t most = limit();
   if (used <= most) return true;
   return of_asker <= most / kSmallHolderParts && (parent_ == nullptr || used <= most + most / kReserveParts);
 }
 
-bool MemoryPool::take(uint64_t bytes, const MemoryPool** refuser) {
+bool MemoryPool::try_charge(uint64_t bytes, const MemoryPool** refuser) {
   uint64_t own = 0;
   for (MemoryPool* pool = this; pool != nullptr; pool = pool->parent_) {
     const uint64_t used = pool->used_.fetch_add(bytes, std::memory_order_relaxed) + bytes;
-    if (pool == this) own = used;
+    if (own == 0 && !pool->is_account_) own = used;  // a database cannot claim the reserve once per transaction
     if (pool->admits(used, own)) continue;
     for (MemoryPool* charged = this; charged != pool->parent_; charged = charged->parent_)
       charged->used_.fetch_sub(bytes, std::memory_order_relaxed);
@@ -36,7 +55,7 @@ void MemoryPool::force(uint64_t bytes) {
     pool->used_.fetch_add(bytes, std::memory_order_relaxed);
 }
 
-void MemoryPool::give_back(uint64_t bytes) {
+void MemoryPool::release(uint64_t bytes) {
   if (bytes == 0) return;
   for (MemoryPool* pool = this; pool != nullptr; pool = pool->parent_) {
     const uint64_t before = pool->used_.fetch_sub(bytes, std::memory_order_relaxed);
@@ -58,9 +77,22 @@ Error MemoryPool::refusal(std::string_view what) const {
                       wording_.holders, limit() >> 20, wording_.setting, what, wording_.remedy)};
 }
 
+MemoryShare MemoryShare::of(std::shared_ptr<MemoryPool> account) {
+  MemoryShare share(nullptr);
+  share.pool_ = std::move(account);
+  return share;
+}
+
+MemoryShare& MemoryShare::operator=(MemoryShare&& other) noexcept {
+  force(0);
+  pool_ = std::move(other.pool_);
+  bytes_ = std::exchange(other.bytes_, 0);
+  return *this;
+}
+
 bool MemoryShare::resize(uint64_t bytes) {
   if (pool_ != nullptr && bytes > bytes_) {
-    if (!pool_->take(bytes - bytes_, &refuser_)) return false;
+    if (!pool_->try_charge(bytes - bytes_, &refuser_)) return false;
     bytes_ = bytes;
   }
   force(bytes);
@@ -69,19 +101,18 @@ bool MemoryShare::resize(uint64_t bytes) {
 
 void MemoryShare::force(uint64_t bytes) {
   if (pool_ != nullptr && bytes > bytes_) pool_->force(bytes - bytes_);
-  if (pool_ != nullptr && bytes < bytes_) pool_->give_back(bytes_ - bytes);
+  if (pool_ != nullptr && bytes < bytes_) pool_->release(bytes_ - bytes);
   bytes_ = bytes;
 }
 
 // It leaves first, or the pools above both would count it twice.
-bool MemoryShare::move_to(MemoryPool* pool) {
+bool MemoryShare::move_to(std::shared_ptr<MemoryPool> pool) {
   if (pool == pool_) return true;
   const uint64_t bytes = bytes_;
   force(0);
-  MemoryPool* const former = pool_;
-  pool_ = pool;
+  pool_.swap(pool);
   if (resize(bytes)) return true;
-  pool_ = former;
+  pool_.swap(pool);
   force(bytes);
   return false;
 }

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "base/error.h"
@@ -31,14 +32,21 @@ class MemoryPool {
   explicit MemoryPool(uint64_t limit_bytes = kUnlimited, MemoryPool* parent = nullptr, PoolWording wording = {})
       : parent_(parent), wording_(wording), limit_(limit_bytes) {}
 
+  // The memory account of one transaction: the sum of its changes, running statements and unread rows. The account has
+  // no limit of its own, and is checked to be empty when it closes.
+  static std::shared_ptr<MemoryPool> open_account(MemoryPool* database);
+
   // False: nothing is charged, and *refuser is the pool whose limit is in the way.
-  bool take(uint64_t bytes, const MemoryPool** refuser = nullptr);
+  bool try_charge(uint64_t bytes, const MemoryPool** refuser = nullptr);
   void force(uint64_t bytes);  // for memory that is in use already, or cannot be refused
-  void give_back(uint64_t bytes);
+  void release(uint64_t bytes);
 
   void set_limit(uint64_t bytes);  // what is held stays
   uint64_t limit() const { return limit_.load(std::memory_order_relaxed); }
   uint64_t lowest_limit() const;  // of this pool and those above it
+  // How much a holder that has `own` bytes, and can spill, should use at most. That shrinks faster than the free memory
+  // of this pool and those above it, so that later holders still find some.
+  uint64_t fair_share(uint64_t own) const;
   uint64_t used() const { return used_.load(std::memory_order_relaxed); }
   bool is_full() const { return used() > limit(); }
   MemoryPool* parent() const { return parent_; }
@@ -54,30 +62,35 @@ class MemoryPool {
 
   MemoryPool* const parent_;
   const PoolWording wording_;
+  bool is_account_ = false;
   std::atomic<uint64_t> limit_, used_{0}, refusals_{0};
   std::atomic<bool> has_refused_{false};
 };
 
+inline std::shared_ptr<MemoryPool> unowned(MemoryPool* pool) { return {std::shared_ptr<void>(), pool}; }
+
 // A holder's part of a pool, given back when the holder is destroyed. One thread at a time.
 class MemoryShare {
  public:
-  explicit MemoryShare(MemoryPool* pool) : pool_(pool) {}  // null: there is no limit
+  explicit MemoryShare(MemoryPool* pool) : pool_(unowned(pool)) {}  // null: there is no limit
+  static MemoryShare of(std::shared_ptr<MemoryPool> account);       // which stays open as long as the share exists
   ~MemoryShare() { force(0); }
-  MemoryShare(const MemoryShare&) = delete;
-  MemoryShare& operator=(const MemoryShare&) = delete;
+  MemoryShare(MemoryShare&& other) noexcept { *this = std::move(other); }
+  MemoryShare& operator=(MemoryShare&& other) noexcept;
 
   // False: a pool has too little left; the share keeps its size.
   bool resize(uint64_t bytes);
   void force(uint64_t bytes);  // a resize that no limit stops
   // False: the other pool has too little left; the share stays where it is.
-  bool move_to(MemoryPool* pool);
+  bool move_to(std::shared_ptr<MemoryPool> pool);
+  const MemoryPool* pool() const { return pool_.get(); }
 
   uint64_t bytes() const { return bytes_; }
   uint64_t limit() const { return pool_ == nullptr ? MemoryPool::kUnlimited : pool_->limit(); }
   Error refusal(std::string_view what) const { return refuser_->refusal(what); }  // only after a call has failed
 
  private:
-  MemoryPool* pool_;
+  std::shared_ptr<MemoryPool> pool_;
   const MemoryPool* refuser_ = nullptr;
   uint64_t bytes_ = 0;
 };

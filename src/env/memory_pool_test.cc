@@ -43,26 +43,26 @@ TEST_F(MemoryPools, ARefusalNamesTheLimitInTheWayAndChargesNothing) {
 
 TEST_F(MemoryPools, SmallHoldersShareTheReserveOfAFullPool) {
   MemoryPool fourth(MemoryPool::kUnlimited, &statements_);
-  ASSERT_TRUE(first_.take(1600));
-  EXPECT_FALSE(first_.take(1));
-  EXPECT_TRUE(second_.take(100));
-  EXPECT_FALSE(second_.take(1));
-  EXPECT_TRUE(third_.take(100));
-  EXPECT_FALSE(fourth.take(1));
+  ASSERT_TRUE(first_.try_charge(1600));
+  EXPECT_FALSE(first_.try_charge(1));
+  EXPECT_TRUE(second_.try_charge(100));
+  EXPECT_FALSE(second_.try_charge(1));
+  EXPECT_TRUE(third_.try_charge(100));
+  EXPECT_FALSE(fourth.try_charge(1));
 }
 
 TEST_F(MemoryPools, ARootFarBeyondItsLimitStillServesSmallHolders) {
   process_.force(10'000);
-  EXPECT_TRUE(first_.take(200));
-  EXPECT_FALSE(first_.take(1));
+  EXPECT_TRUE(first_.try_charge(200));
+  EXPECT_FALSE(first_.try_charge(1));
 }
 
 TEST_F(MemoryPools, AMoveNeedsRoomOnlyInTheNewPool) {
   MemoryShare share(&first_);
   ASSERT_TRUE(share.resize(1500));
-  EXPECT_TRUE(share.move_to(&second_));
+  EXPECT_TRUE(share.move_to(unowned(&second_)));
   third_.set_limit(1000);
-  EXPECT_FALSE(share.move_to(&third_));
+  EXPECT_FALSE(share.move_to(unowned(&third_)));
   EXPECT_EQ(first_.used() + third_.used(), 0U);
   EXPECT_EQ(second_.used(), 1500U);
   EXPECT_EQ(process_.used(), 1500U);

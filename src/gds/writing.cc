@@ -20,7 +20,7 @@ struct WriteTarget {
 // Nodes that were deleted since the projection was made are skipped.
 Written write_changes(QueryContext& query, const WriteTarget& target, const std::vector<Row>& rows) {
   const std::string& type = target.type;
-  graph::GraphTransaction& writer = query.writer();
+  graph::GraphMutations& writer = query.writer();
   const size_t ends = type.empty() ? 1 : 2;
   const graph::TypeId type_id = type.empty() ? graph::kNoToken : writer.type(type);
   const graph::LabelId label = target.label.empty() ? graph::kNoToken : writer.label(target.label);

@@ -63,6 +63,12 @@ class LogFileImpl final : public LogFile {
     return writing(do_append(entries, hard_state));
   }
   Status sync() override { return writing(do_sync()); }
+  Status roll_over() override {
+    GRAFT_TRY(check_healthy());
+    const Segment& active = *segments_.back();
+    return active.last() == active.header().previous_index ? Status()
+                                                           : writing(begin_segment(active.last(), active.hard_state()));
+  }
   Status compact(LogIndex index) override { return writing(do_compact(index)); }
   Status reset(LogIndex index, Term term, const HardState& hard_state) override {
     return writing(do_reset(index, term, hard_state));

@@ -37,6 +37,8 @@ class LogFile {
   // later call returns that error: only a new open() can tell what is on disk.
   virtual Status append(const std::vector<LogEntry>& entries, const HardState* hard_state) = 0;
   virtual Status sync() = 0;
+  // Begins a new segment, so that compact() can remove all present entries.
+  virtual Status roll_over() = 0;
   // Removes whole segments that hold only entries <= index.
   virtual Status compact(LogIndex index) = 0;
   // Empties the log: the next entry is index + 1, whose predecessor has `term`. Durable when it returns.

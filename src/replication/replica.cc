@@ -207,6 +207,11 @@ class ReplicaHandle final : public Replica {
     if (!running) return done(running.error());
     running->transfer().request(to, "an administrator has asked for a transfer", std::move(done));
   }
+  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) override {
+    const Running running(*life_);
+    if (!running) return done(running.error());
+    running->clients().erase_deleted(std::move(transaction), std::move(done));
+  }
   void hand_over_because(std::string reason) override {
     const Running running(*life_);
     if (running) running->transfer().hand_over_because(std::move(reason));

@@ -39,7 +39,7 @@ struct ReplicaOptions {
   uint32_t heartbeat_ticks = 2;
   uint32_t election_ticks = 10;
   uint64_t max_transaction_bytes = 64 << 20;
-  uint64_t max_record_bytes = 1 << 30;  // of a commit with enrichment: see database_guard.h
+  uint64_t max_record_bytes = 1 << 30;  // of a commit with enrichment: see commit_admission.h
   uint64_t large_bytes = 2 << 20;       // larger change sets are committed in parts: see large_commit.h
   uint64_t huge_bytes = 64 << 20;  // and from this size on, or for lack of memory, through a shadow: shadow_commit.h
   env::Duration reservation_timeout = std::chrono::seconds(2);  // of a silent client; 0: reservations hold up nobody
@@ -101,6 +101,10 @@ class Replica {
   virtual std::optional<env::Duration> cluster_time() const = 0;  // see StatusBoard
   // Calls back when a leader is known (this node included), or with kUnavailable at the timeout.
   virtual void wait_for_leader(env::Duration timeout, std::function<void(Status)> done) = 0;
+
+  // Rewrites the database of a transaction that has just begun, and orders all members to wipe their files
+  // (commit/graph_rewrite.h). Their progress shows in MemberProfile::erasure.
+  virtual void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) = 0;
 
   // The newest applied version and its position. Empty: there is nothing to read yet. Any thread.
   virtual ReadVersion applied() const = 0;

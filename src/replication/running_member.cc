@@ -53,13 +53,13 @@ RunningMember::RunningMember(const MemberContext& context, const AppliedPoint& p
       applier_(chain_, *this, context.apply, context.options.newest_format, &memory_->apply_backlog),
       driver_(driver_options(context), context.files.log(), context.files.vote(), context.room, chain_, applier_,
               context.transport, context.board, *this, context.raft, context.log, context.clock, context.random),
-      lane_(chain_, driver_, context.board,
+      lane_(chain_, driver_, context.board, context.room,
             std::make_shared<Reservations>(context.options.reservation_timeout, context.lane, context.clock,
                                            context.options.metrics->registry),
             context.lane, context.clock, context.options.max_transaction_bytes, context.options.max_record_bytes),
       schema_builder_(chain_, lane_, context.background, context.clock, context.options.max_in_index_slice),
-      expiry_watch_(chain_, lane_, context.board, context.clock, context.background),
-      purge_watch_(chain_, lane_, context.board, context.room, context.background),
+      expiry_watch_(chain_, lane_, context.board, context.clock, context.background, context.options.metrics->registry),
+      purge_watch_(chain_, lane_, context.board, context.room, context.clock, context.background),
       checkpointer_(
           {context.options.checkpoint_log_bytes, context.options.checkpoint_dirty_bytes,
            context.options.checkpoint_interval, context.options.metrics, memory_},
@@ -288,7 +288,10 @@ void RunningMember::poll_background() {
   checkpointer_.poll();
   scrubber_.poll();
   context_.snapshots.release_retired();
-  context_.background.post([this] { measure(); });
+  context_.background.post([this] {
+    measure();
+    eraser_.poll();
+  });
 }
 
 // Background role.
@@ -326,6 +329,7 @@ void RunningMember::compact_log(raft::LogIndex durable) {
   report_applied();
   raft::LogIndex limit = durable;
   if (const raft::LogIndex lowest = context_.snapshots.lowest_index(); lowest != 0) limit = std::min(limit, lowest);
+  const raft::LogIndex erased = std::min(limit, eraser_.log_to_drop());
   const uint64_t max_kept = kKeptLogFactor * context_.options.checkpoint_log_bytes;
   if (context_.files.log().bytes() < max_kept && !context_.room.tight()) {
     for (const raft::Progress& progress : driver_.status().progress) {
@@ -336,7 +340,7 @@ void RunningMember::compact_log(raft::LogIndex durable) {
   const uint64_t segments = std::min(chain_.store()->stats().file_bytes / kStoreBytesPerKeptSegment, kMaxKeptSegments);
   const uint64_t kept = std::max(context_.options.kept_log_bytes, segments * context_.options.log_segment_bytes);
   if (!context_.room.tight()) limit = std::min(limit, context_.files.log().compactable_index(kept));
-  driver_.compact(limit);
+  driver_.compact(std::max(limit, erased));
 }
 
 // ---- other members

@@ -23,6 +23,7 @@
 #include "replication/health/cluster_monitor.h"
 #include "replication/recovery/checkpointer.h"
 #include "replication/recovery/doubts.h"
+#include "replication/recovery/file_eraser.h"
 #include "replication/recovery/heal_offers.h"
 #include "replication/recovery/member_files.h"
 #include "replication/recovery/nearest_source.h"
@@ -146,6 +147,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   ExpiryWatch expiry_watch_;
   PurgeWatch purge_watch_;
   Checkpointer checkpointer_;
+  FileEraser eraser_{{chain_, context_.files.log(), checkpointer_, context_.board, context_.files.file_system(),
+                      context_.clock, context_.background, context_.log},
+                     context_.options.directory};
   Scrubber scrubber_;
   FlowControl flow_;
   WriteAdmission admission_;

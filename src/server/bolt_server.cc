@@ -1,6 +1,8 @@
 #include "server/bolt_server.h"
 
+#include "cypher/runtime/spill_space.h"
 #include "env/trace.h"
+#include "server/admin/erasure_procedures.h"
 #include "server/statement/projection_sweep.h"
 
 namespace graft::server {
@@ -96,7 +98,10 @@ void BoltServer::sweep_later(IoSessions& group) {
 void BoltServer::sweep_shared() {
   const SharedServices& shared = services();
   sweep_projections(shared);
+  forget_erased_statements(shared, &seen_erasures_);
   shared.copies->sweep(shared);
+  if (shared.spill != nullptr && shared.spill->used_bytes() != 0)
+    shared.worker.post([spill = shared.spill] { spill->measure_disk(); });
   const std::vector<const Tenant*> causes = shared.tenants->causes_of_refusals();
   if (auto unused = shared.past->take_unused(causes.empty() ? shared.clock.monotonic() : env::Duration::max());
       !unused.empty())

@@ -73,6 +73,7 @@ class BoltServer {
 
   // First io role.
   std::unique_ptr<env::Listener> listener_;
+  std::map<graph::DatabaseNo, uint64_t> seen_erasures_;
   bool was_beyond_memory_ = false;  // the process, at the last sweep
 };
 

@@ -11,6 +11,7 @@
 #include "libraries/libraries.h"
 #include "replication/recovery/page_file_in_use.h"
 #include "server/admin/dbms_procedures.h"
+#include "server/admin/erasure_procedures.h"
 #include "server/admin/jmx_metrics.h"
 #include "server/admin/pools_procedure.h"
 #include "server/admin/procedures.h"
@@ -130,6 +131,7 @@ Status Server::start(replication::ReplicaOptions options) {
   const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
   auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
+  add_erasure_procedures(*registry, *replica_);
   add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);
   if (platform_.add_procedures != nullptr) platform_.add_procedures(*registry);
   if (config_.test_procedures) cypher::add_test_procedures(registry);

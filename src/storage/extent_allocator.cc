@@ -79,6 +79,7 @@ bool ExtentAllocator::mark(uint64_t offset, uint64_t bytes) {
     for (uint64_t i = first; i < first + n; ++i) {
       if (segments_[i].size_class != kFree) return false;
       segments_[i].size_class = kLarge;
+      segments_[i].first = static_cast<uint32_t>(first);
     }
     return true;
   }
@@ -148,6 +149,7 @@ uint64_t ExtentAllocator::allocate_large(uint64_t bytes) {
   }
   for (uint64_t i = first; i < first + n; ++i) {
     segments_[i].size_class = kLarge;
+    segments_[i].first = static_cast<uint32_t>(first);
     set_backed(segments_[i], kSegmentBytes);
     free_segments_.erase(static_cast<uint32_t>(i));
   }
@@ -203,6 +205,17 @@ void ExtentAllocator::free(uint64_t offset, uint64_t bytes) {
   } else if (!s.listed && !s.vacated) {
     list(segment);
   }
+}
+
+std::vector<uint64_t> ExtentAllocator::extents_in(uint64_t segment) const {
+  if (segment >= segments_.size() || segments_[segment].size_class == kFree) return {};
+  const Segment& s = segments_[segment];
+  if (s.size_class == kLarge) return {s.first * kSegmentBytes};
+  std::vector<uint64_t> offsets;
+  for (uint32_t i = 0; i < class_capacity(s.size_class); ++i)
+    if ((s.bits[i / 64] >> (i % 64) & 1) != 0)
+      offsets.push_back(segment * kSegmentBytes + i * class_bytes(s.size_class));
+  return offsets;
 }
 
 bool ExtentAllocator::in_use(uint64_t offset, uint64_t bytes) const {

@@ -33,6 +33,7 @@ class ExtentAllocator {
   void free(uint64_t offset, uint64_t bytes);
 
   bool in_use(uint64_t offset, uint64_t bytes) const;
+  std::vector<uint64_t> extents_in(uint64_t segment) const;  // offsets, ascending; a large extent may begin earlier
 
   uint64_t segments() const { return segments_.size(); }
   uint64_t used_bytes() const { return used_bytes_; }
@@ -72,6 +73,7 @@ class ExtentAllocator {
     uint32_t backed = 0;    // bytes from its start that may take disk space
     uint32_t freed_in = 0;  // the last round that freed one of its extents
     uint32_t used = 0;      // extents in use
+    uint32_t first = 0;     // kLarge: the segment in which the extent begins
     uint32_t hint = 0;      // no free extent in words before this one
     uint32_t previous = kNone, next = kNone;
     std::vector<uint64_t> bits;  // 1: in use

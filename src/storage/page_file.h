@@ -92,6 +92,7 @@ class PageFile final : public FileMap, public ExtentSink {
   void stop_vacating();
   bool is_vacated(uint64_t file_slot) const;
   bool checkpoint_frees_space() const;
+  Result<bool> wipe_segment(uint64_t segment);  // see Store::wipe_free_space
 
   uint64_t file_bytes() const;
   uint64_t free_bytes() const;

@@ -267,6 +267,12 @@ class Store {
   virtual bool move_pages() = 0;
   // A checkpoint is worth making even if nothing has changed: space waits for it.
   virtual bool checkpoint_frees_space() const = 0;
+
+  // For an erasure. True: no pin keeps an earlier version, so the next checkpoint frees all that only those had.
+  virtual bool has_released_before(VersionNo version) = 0;
+  // Overwrites the unused bytes in the next segment of the page file. *segment is 0 at first. False: the file is done,
+  // and synced. On the checkpoints' thread, between checkpoints, and after the first one.
+  virtual Result<bool> wipe_free_space(uint64_t* segment) = 0;
 };
 
 }  // namespace graft::storage

@@ -36,6 +36,8 @@ class StoreImpl final : public Store {
   Result<Compacted> compact() override;
   bool move_pages() override;
   bool checkpoint_frees_space() const override { return file_->checkpoint_frees_space(); }
+  bool has_released_before(VersionNo version) override { return versions_.has_released_before(version); }
+  Result<bool> wipe_free_space(uint64_t* segment) override { return file_->wipe_segment((*segment)++); }
   static Status check_extents(const VersionRef& version);  // see extent_check.h
   static void rebase(Fork& fork, VersionRef head);         // see rebase.h
   static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }

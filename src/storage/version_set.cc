@@ -302,6 +302,15 @@ bool VersionSet::walk_dropped(DroppedTable& t, size_t* budget, std::vector<Retir
   return t.path.empty();
 }
 
+bool VersionSet::has_released_before(VersionNo version) {
+  constexpr size_t kCollectedPages = 4096;
+  if (!collect(kCollectedPages)) return false;
+  std::lock_guard lock(mutex_);
+  const Version* oldest = newest_;
+  while (oldest->older != nullptr) oldest = oldest->older;
+  return oldest->number >= version;
+}
+
 bool VersionSet::collect(size_t max_pages) {
   std::lock_guard one(collect_mutex_);
   if (!collect_deadlists(&max_pages)) return false;

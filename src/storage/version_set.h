@@ -121,6 +121,7 @@ class VersionSet {
 
   // Frees about max_pages of dropped tables; true when nothing is left to do.
   bool collect(size_t max_pages);
+  bool has_released_before(VersionNo version);  // see Store
   bool garbage_left() const;
 
   // Retires an extent that versions in [born, died) may see through a file slot, and no later one.

@@ -20,7 +20,7 @@ std::unique_ptr<ProcedureRows> list_allowed_hosts(const ProcedureCall& call) {
 
 template <bool allow>
 std::unique_ptr<ProcedureRows> change_allowed_hosts(const ProcedureCall& call) {
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   int64_t changed = 0;
   for (const Value& host : call.arguments) {
     call.query.tick();

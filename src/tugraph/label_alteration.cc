@@ -15,7 +15,7 @@ namespace graft::cypher {
 namespace {
 
 using graph::EntityKind;
-using graph::GraphTransaction;
+using graph::GraphMutations;
 using graph::LabelSchema;
 using graph::SchemaField;
 using graph::Value;
@@ -82,7 +82,7 @@ bool converted(const SchemaField& field, Value* value) {
 
 // A change of the schema applies to all entities, also to those that the user may not see. One that would delete or
 // convert hidden data is refused: a first phase looks for such data, before anything changes.
-const graph::GraphView& everything(const GraphTransaction& t) { return t.view().everything(); }
+const graph::GraphView& everything(const GraphMutations& t) { return t.view().everything(); }
 
 class Alteration : public BulkChange {
  public:
@@ -98,7 +98,7 @@ class Alteration : public BulkChange {
 
  protected:
   // Another client may have changed it meanwhile.
-  LabelSchema current(const GraphTransaction& t) const {
+  LabelSchema current(const GraphMutations& t) const {
     const LabelSchema* schema = everything(t).catalog().schema(entity, label_or_type);
     if (schema == nullptr) throw_error(ErrorCode::kLabelNotFound, "The schema of '" + name_ + "' is gone");
     return *schema;
@@ -108,11 +108,11 @@ class Alteration : public BulkChange {
     if (found == fields.end()) refuse("'" + name_ + "' has no field '" + field + "'");
     return found->second;
   }
-  Value get(const GraphTransaction& t, uint64_t id, graph::PropertyKeyId key) const {
+  Value get(const GraphMutations& t, uint64_t id, graph::PropertyKeyId key) const {
     return entity == EntityKind::kNode ? everything(t).node_property(id, key)
                                        : everything(t).relationship_property(id, key);
   }
-  void set(GraphTransaction& t, uint64_t id, graph::PropertyKeyId key, const Value& value) const {
+  void set(GraphMutations& t, uint64_t id, graph::PropertyKeyId key, const Value& value) const {
     unwrap(entity == EntityKind::kNode ? t.set_node_property(id, key, value)
                                        : t.set_relationship_property(id, key, value));
   }
@@ -160,7 +160,7 @@ class AddFields final : public Alteration {
 
   enum Phase : uint8_t { kSearch, kFill, kRequire, kPhases };
   size_t phases() const override { return kPhases; }
-  bool begin(size_t phase, GraphTransaction& t) const override {
+  bool begin(size_t phase, GraphMutations& t) const override {
     const bool has_defaults = std::ranges::any_of(added_, [](const auto& a) { return !a.second.is_null(); });
     if (phase == kSearch) return resumed_ && !work_left_ && has_defaults;
     if (resumed_ && !work_left_) refuse_existing(added_.front().first);
@@ -177,7 +177,7 @@ class AddFields final : public Alteration {
     unwrap(t.alter_label_schema(std::move(schema)));
     return has_defaults;
   }
-  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphMutations& t, uint64_t id) const override {
     bool changed = false;
     for (const auto& [field, value] : added_) {
       graph::PropertyKeyId key = t.property_key(field.name);
@@ -219,7 +219,7 @@ class DelFields final : public Alteration {
 
   enum Phase : uint8_t { kSearch, kClear, kUndeclare, kPhases };
   size_t phases() const override { return kPhases; }
-  bool begin(size_t phase, GraphTransaction& t) const override {
+  bool begin(size_t phase, GraphMutations& t) const override {
     if (phase == kSearch) return t.view().restriction() != nullptr || !undeclared_.empty();
     if (!undeclared_.empty() && !values_left_) existing({}, undeclared_.front());
     LabelSchema schema = current(t);
@@ -229,7 +229,7 @@ class DelFields final : public Alteration {
     drop_indexes(t);
     return true;
   }
-  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphMutations& t, uint64_t id) const override {
     for (const std::string& field : undeclared_) values_left_ = values_left_ || is_left_behind(t, id, field);
     bool changed = false;
     for (const std::string& field : fields_) {
@@ -245,7 +245,7 @@ class DelFields final : public Alteration {
  private:
   bool deleted(const std::string& name) const { return fields_.contains(name); }
   // A value that belongs to another of the node's labels is not.
-  bool is_left_behind(GraphTransaction& t, uint64_t id, const std::string& field) const {
+  bool is_left_behind(GraphMutations& t, uint64_t id, const std::string& field) const {
     if (get(t, id, t.property_key(field)).is_null()) return false;
     return entity != EntityKind::kNode || std::ranges::none_of(everything(t).labels(id), [&](graph::LabelId label) {
              const LabelSchema* schema = everything(t).catalog().schema(entity, label);
@@ -253,7 +253,7 @@ class DelFields final : public Alteration {
                     std::ranges::find(schema->fields, field, &SchemaField::name) != schema->fields.end();
            });
   }
-  void drop_indexes(GraphTransaction& t) const {
+  void drop_indexes(GraphMutations& t) const {
     std::vector<std::string> constraints, indexes;
     const graph::Catalog& catalog = everything(t).catalog();
     auto touched = [&](const auto& keys) {
@@ -297,7 +297,7 @@ class ModFields final : public Alteration {
   }
 
   size_t phases() const override { return 2; }
-  bool begin(size_t phase, GraphTransaction& t) const override {
+  bool begin(size_t phase, GraphMutations& t) const override {
     if (phase == 0) return true;  // the first phase only checks whether it is possible
     LabelSchema schema = current(t);
     const FieldsByName fields = fields_by_name(schema);
@@ -305,7 +305,7 @@ class ModFields final : public Alteration {
     unwrap(t.alter_label_schema(std::move(schema)));
     return true;
   }
-  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphMutations& t, uint64_t id) const override {
     bool changed = false;
     for (const SchemaField& field : modified_) {
       graph::PropertyKeyId key = t.property_key(field.name);
@@ -323,7 +323,7 @@ class ModFields final : public Alteration {
     return changed;
   }
   // Only its own fields: others may have been added or deleted meanwhile.
-  void give_up(GraphTransaction& t) const override {
+  void give_up(GraphMutations& t) const override {
     LabelSchema schema = current(t);
     const std::vector<SchemaField> changed = schema.fields;
     for (SchemaField& field : schema.fields) {
@@ -345,14 +345,14 @@ class DeleteLabel final : public BulkChange {
     label_or_type = known_token(catalog, entity, name_in(arguments[1], "The label"));
   }
   size_t phases() const override { return 3; }
-  bool begin(size_t phase, GraphTransaction& t) const override {
+  bool begin(size_t phase, GraphMutations& t) const override {
     if (phase == 0) return t.view().restriction() != nullptr;
     if (phase == 1) return true;
     if (everything(t).catalog().schema(entity, label_or_type) != nullptr)
       unwrap(t.drop_label_schema(entity, label_or_type));
     return false;
   }
-  bool visit(size_t phase, GraphTransaction& t, uint64_t id) const override {
+  bool visit(size_t phase, GraphMutations& t, uint64_t id) const override {
     require_wholly_visible(t.view(), entity, id);
     if (phase == 0) return false;
     unwrap(entity == EntityKind::kNode ? t.detach_delete_node(id) : t.delete_relationship(id));
@@ -376,7 +376,7 @@ void add_bulk_change(ProcedureRegistry& r, std::string name, std::vector<Procedu
     return std::make_unique<Change>(catalog, arguments);
   };
   p.call = [](const ProcedureCall& call) {
-    GraphTransaction& t = writer_of(call);
+    GraphMutations& t = writer_of(call);
     return make_rows({{Value::integer(run_at_once(Change(everything(t).catalog(), call.arguments), t))}});
   };
   r.add(std::move(p));

@@ -42,7 +42,7 @@ std::vector<graph::SchemaField> fields_from(const ProcedureCall& call, size_t fi
   return fields;
 }
 
-void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string& label,
+void add_index(graph::GraphMutations& tx, EntityKind entity, const std::string& label,
                const std::vector<std::string>& fields, Uniqueness uniqueness) {
   uint32_t token = entity == EntityKind::kNode ? tx.label(label) : tx.type(label);
   const graph::LabelSchema* schema = tx.view().everything().catalog().schema(entity, token);
@@ -71,7 +71,7 @@ void add_index(graph::GraphTransaction& tx, EntityKind entity, const std::string
   unwrap(tx.create_index(std::move(index)));
 }
 
-void create_label(graph::GraphTransaction& tx, DescribedLabel label) {
+void create_label(graph::GraphMutations& tx, DescribedLabel label) {
   bool node = label.schema.entity == EntityKind::kNode;
   label.schema.label_or_type = node ? tx.label(label.name) : tx.type(label.name);
   EntityKind entity = label.schema.entity;
@@ -158,7 +158,7 @@ std::unique_ptr<ProcedureRows> add_index_call(const ProcedureCall& call) {
 
 template <EntityKind entity>
 std::unique_ptr<ProcedureRows> delete_index(const ProcedureCall& call) {
-  graph::GraphTransaction& tx = writer_of(call);
+  graph::GraphMutations& tx = writer_of(call);
   const graph::Catalog& catalog = tx.view().everything().catalog();
   std::string label = text_at(call, 0, "The label"), field = text_at(call, 1, "The field");
   uint32_t token = known_token(catalog, entity, label);

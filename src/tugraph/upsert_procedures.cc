@@ -12,7 +12,7 @@ namespace graft::cypher {
 namespace {
 
 using graph::EntityKind;
-using graph::GraphTransaction;
+using graph::GraphMutations;
 using graph::LabelSchema;
 using graph::Value;
 using graph::ValueType;
@@ -25,7 +25,7 @@ struct Tally {
   }
 };
 
-const LabelSchema& schema_of(const GraphTransaction& t, EntityKind entity, std::string_view name) {
+const LabelSchema& schema_of(const GraphMutations& t, EntityKind entity, std::string_view name) {
   const graph::Catalog& catalog = t.view().catalog();
   auto token = entity == EntityKind::kNode ? catalog.label(name) : catalog.type(name);
   const LabelSchema* schema = token ? catalog.schema(entity, *token) : nullptr;
@@ -51,7 +51,7 @@ Value key_in_row(const Value& row, std::string_view name, const graph::SchemaFie
 // Finds vertices by their primary key.
 class PrimaryKey {
  public:
-  PrimaryKey(const GraphTransaction& t, const LabelSchema& schema) {
+  PrimaryKey(const GraphMutations& t, const LabelSchema& schema) {
     const graph::Catalog& catalog = t.view().catalog();
     const graph::SchemaField* field = field_named(schema, schema.primary);
     const graph::IndexDefinition* index = field_index(catalog, schema, schema.primary);
@@ -63,7 +63,7 @@ class PrimaryKey {
     field_ = *field;
   }
   // name: of the row's entry that has the key.
-  std::optional<graph::NodeId> find(const GraphTransaction& t, const Value& row, std::string_view name) const {
+  std::optional<graph::NodeId> find(const GraphMutations& t, const Value& row, std::string_view name) const {
     const Value key = key_in_row(row, name, field_);
     graph::NodeId id = graph::kNoId;
     if (key.is_null() || t.view().index_seek(index_, {&key, 1})->next({&id, 1}) == 0) return std::nullopt;
@@ -76,7 +76,7 @@ class PrimaryKey {
 };
 
 // The row's values for the fields of the schema; null stands for no value. Nothing: one of them does not fit.
-std::optional<graph::PropertyList> fields_of(GraphTransaction& t, const LabelSchema& schema, const Value& row) {
+std::optional<graph::PropertyList> fields_of(GraphMutations& t, const LabelSchema& schema, const Value& row) {
   graph::PropertyList out;
   for (auto [name, value] : row.as_map()) {
     const graph::SchemaField* field = field_named(schema, name);
@@ -95,7 +95,7 @@ const graph::List& rows_in(const Value& v) {
 
 // Writes one row. If a constraint or a type does not allow it, undoes the write and counts the error.
 template <class F>
-void attempt(GraphTransaction& t, int64_t* good, Tally* tally, F&& work) {
+void attempt(GraphMutations& t, int64_t* good, Tally* tally, F&& work) {
   auto savepoint = t.savepoint();
   Status status = work();
   if (status.ok()) status = t.check_constraints();
@@ -110,7 +110,7 @@ void attempt(GraphTransaction& t, int64_t* good, Tally* tally, F&& work) {
 }
 
 std::unique_ptr<ProcedureRows> upsert_vertex(const ProcedureCall& call) {
-  GraphTransaction& t = writer_of(call);
+  GraphMutations& t = writer_of(call);
   const LabelSchema schema = schema_of(t, EntityKind::kNode, call.arguments[0].as_string());
   const PrimaryKey primary(t, schema);
   Tally tally;
@@ -145,10 +145,10 @@ std::string_view end_spec_text(const Value& spec, const char* key, const char* w
 
 // {type: label, key: name in the rows}
 struct End {
-  End(const GraphTransaction& t, const Value& spec, const char* what)
+  End(const GraphMutations& t, const Value& spec, const char* what)
       : key(end_spec_text(spec, "key", what)),
         primary(t, schema_of(t, EntityKind::kNode, end_spec_text(spec, "type", what))) {}
-  std::optional<graph::NodeId> find(const GraphTransaction& t, const Value& row) const {
+  std::optional<graph::NodeId> find(const GraphMutations& t, const Value& row) const {
     return primary.find(t, row, key);
   }
   std::string key;
@@ -158,7 +158,7 @@ struct End {
 // Finds edges by their ends, and by the value of a pair-unique field unless that is null.
 class EdgeKey {
  public:
-  EdgeKey(const GraphTransaction& t, const LabelSchema& schema, const Value& field_name) : type_(schema.label_or_type) {
+  EdgeKey(const GraphMutations& t, const LabelSchema& schema, const Value& field_name) : type_(schema.label_or_type) {
     if (field_name.is_null()) return;
     const graph::Catalog& catalog = t.view().catalog();
     const graph::SchemaField* field = field_named(schema, field_name.as_string());
@@ -173,7 +173,7 @@ class EdgeKey {
     field_ = *field;
   }
   bool is_in(const Value& row) const { return !index_ || !key_in_row(row, field_.name, field_).is_null(); }
-  std::optional<graph::RelationshipId> find(const GraphTransaction& t, graph::NodeId start, graph::NodeId end,
+  std::optional<graph::RelationshipId> find(const GraphMutations& t, graph::NodeId start, graph::NodeId end,
                                             const Value& row) const {
     if (index_) {
       const auto id = graph::find_in_pair(t.view(), *index_, start, end, key_in_row(row, field_.name, field_));
@@ -192,7 +192,7 @@ class EdgeKey {
 };
 
 std::unique_ptr<ProcedureRows> upsert_edge(const ProcedureCall& call) {
-  GraphTransaction& t = writer_of(call);
+  GraphMutations& t = writer_of(call);
   const LabelSchema schema = schema_of(t, EntityKind::kRelationship, call.arguments[0].as_string());
   const End start(t, call.arguments[1], "start_spec"), end(t, call.arguments[2], "end_spec");
   const EdgeKey edges(t, schema, call.arguments[4]);

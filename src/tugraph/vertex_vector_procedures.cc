@@ -61,7 +61,7 @@ void require_vector_field(const graph::Catalog& catalog, graph::LabelId label, s
 
 // Both of TuGraph's types of index become an HNSW graph.
 std::unique_ptr<ProcedureRows> add_vertex_vector_index(const ProcedureCall& call) {
-  graph::GraphTransaction& writer = writer_of(call);
+  graph::GraphMutations& writer = writer_of(call);
   const graph::Catalog& catalog = writer.view().everything().catalog();
   const graph::LabelId label =
       known_token(catalog, graph::EntityKind::kNode, std::string(call.arguments[0].as_string()));

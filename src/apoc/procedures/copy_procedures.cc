@@ -13,7 +13,7 @@ using graph::NodeId;
 using graph::Value;
 
 NodeId clone_node(const ProcedureCall& call, NodeId original, const std::set<graph::PropertyKeyId>& skipped) {
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   const graph::GraphView& view = transaction.view();
   graph::PropertyList properties = view.node_properties(original);
   std::erase_if(properties, [&](const auto& property) { return skipped.contains(property.first); });
@@ -30,7 +30,7 @@ NodeId clone_node(const ProcedureCall& call, NodeId original, const std::set<gra
 
 // A node whose clone would violate a constraint gets the message in its row, and no clone.
 std::unique_ptr<ProcedureRows> clone_nodes(const ProcedureCall& call) {
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   std::set<graph::PropertyKeyId> skipped;
   for (const Value& name : call.arguments[2].items()) {
     call.query.tick();
@@ -39,7 +39,7 @@ std::unique_ptr<ProcedureRows> clone_nodes(const ProcedureCall& call) {
   std::vector<Row> rows;
   for (const NodeId id : nodes_in(call, call.arguments[0])) {
     call.query.tick();
-    const graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
+    const graph::GraphMutations::Savepoint savepoint = transaction.savepoint();
     Row& row = rows.emplace_back(Row{count_value(id), Value(), Value()});
     try {
       row[1] = Value::node(clone_node(call, id, skipped));
@@ -59,7 +59,7 @@ std::unique_ptr<ProcedureRows> set_relationship_type(const ProcedureCall& call) 
   const graph::RelationshipId id = relationships_in(call, call.arguments[0])[0];
   const std::string_view type = call.arguments[1].as_string();
   if (type.empty()) throw_error(ErrorCode::kArgument, "A relationship type cannot be an empty string");
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   const graph::RelationshipRecord r = transaction.view().relationship(id);
   const graph::PropertyList properties = transaction.view().relationship_properties(id);
   delete_relationship(call, id);

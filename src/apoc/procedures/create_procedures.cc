@@ -49,7 +49,7 @@ std::unique_ptr<ProcedureRows> create_stored_relationship(const ProcedureCall& c
   if (type.empty()) throw_error(ErrorCode::kArgument, "A relationship type cannot be an empty string");
   require_node(call.query, start);
   require_node(call.query, end);
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   const graph::PropertyList properties = to_properties(call.query, call.arguments[2]);
   return make_rows(
       {{Value::relationship(unwrap(transaction.create_relationship(transaction.type(type), start, end, properties)))}});

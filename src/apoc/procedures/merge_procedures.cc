@@ -160,7 +160,7 @@ std::unique_ptr<ProcedureRows> merge_relationship(const ProcedureCall& call) {
   }
   if (rows.empty()) {
     const PropertyList properties = to_properties(call.query, new_properties(identity, on_create));
-    graph::GraphTransaction& transaction = writer_of(call);
+    graph::GraphMutations& transaction = writer_of(call);
     rows.push_back(
         {Value::relationship(unwrap(transaction.create_relationship(transaction.type(type), start, end, properties)))});
   }

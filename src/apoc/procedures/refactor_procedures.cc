@@ -196,7 +196,7 @@ class NodeMerger {
   }
 
   const ProcedureCall& call_;
-  graph::GraphTransaction& transaction_;
+  graph::GraphMutations& transaction_;
   const MergeConfig config_;
   const NodeId target_;
 };

@@ -28,7 +28,7 @@ std::unique_ptr<ProcedureRows> set_ttl(const ProcedureCall& call, int64_t from_m
                              &at_ms) ||
       __builtin_add_overflow(at_ms, from_ms, &at_ms))
     throw_error(ErrorCode::kArithmetic, "integer overflow: the time does not fit in 64 bits as milliseconds");
-  graph::GraphTransaction& writer = call.query.writer();
+  graph::GraphMutations& writer = call.query.writer();
   const graph::NodeId node = call.arguments[0].as_node();
   unwrap(writer.set_node_property(node, writer.property_key("ttl"), graph::Value::integer(at_ms)));
   unwrap(writer.add_label(node, writer.label("TTL")));

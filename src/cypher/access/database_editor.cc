@@ -10,7 +10,6 @@
 #include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/database_changes.h"
-#include "graph/write/expiry.h"
 
 namespace graft::cypher {
 
@@ -63,8 +62,11 @@ void require_format_for(const QueryContext& context, const graph::DatabaseOption
 }
 
 graph::Dropping dropping_now(const QueryContext& context) {
-  return {context.options().procedure_context.user,
-          static_cast<uint64_t>(context.now() / std::chrono::milliseconds(1))};
+  ServerInformation* const server = context.options().server;
+  const env::Duration own = context.now(), start = server == nullptr ? own : server->retention_start();
+  // The statement's own clock gives the same time when the statement is run again.
+  const env::Duration now = start - own > std::chrono::seconds(10) ? start : own;
+  return {context.options().procedure_context.user, static_cast<uint64_t>(now / std::chrono::milliseconds(1))};
 }
 
 std::string checked_database_name(std::string_view name) {
@@ -105,7 +107,7 @@ uint64_t DatabaseEditor::now_ms() const {
   return static_cast<uint64_t>(context_.options().clock->wall() / std::chrono::milliseconds(1));
 }
 
-graph::GraphTransaction& DatabaseEditor::writer() {
+graph::GraphMutations& DatabaseEditor::writer() {
   require_format(context_, graph::kFormatWithDatabases, "Changing databases and aliases");
   return context_.writer();
 }
@@ -138,7 +140,11 @@ graph::DatabaseNo DatabaseEditor::add(DatabaseRecord database) {
 void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
-  if (before) erase(*before);
+  if (before) {
+    graph::Dropping dropping = dropping_now(context_);
+    dropping.spares_snapshots = true;
+    graph::erase_database(writer(), *before, &dropping, [this] { context_.check(); });
+  }
   add({.name = before ? before->name : name, .options = std::move(options)});
 }
 
@@ -150,7 +156,8 @@ graph::DatabaseNo DatabaseEditor::create_unfinished(const std::string& name, gra
   return add({.name = name, .copying = true, .options = std::move(options)});
 }
 
-void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there) {
+void DatabaseEditor::create_copy(const std::string& name,
+                                 const std::function<void(graph::DatabaseOptions*)>& set_options, IfThere if_there) {
   DatabaseCopy* copy = context_.options().copy.get();
   if (copy == nullptr) {
     throw_error(ErrorCode::kTransactionStartFailed,
@@ -160,6 +167,8 @@ void DatabaseEditor::create_copy(const std::string& name, graph::DatabaseOptions
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
   if (before) require_complete(*before);
+  graph::DatabaseOptions options = before ? before->options : graph::DatabaseOptions();
+  set_options(&options);
   if (copy->root)
     return copy_at_once(*copy->root, {.name = before ? before->name : name, .options = std::move(options)},
                         before.has_value());
@@ -174,20 +183,13 @@ void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy,
   unwrap(graph::check_family_size(view(), source));
   const graph::GraphView committed(view().version().in(source));
   if (copy.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
-  if (copy.options.max_bytes &&
-      graph::graph_bytes(committed.reader()) + graph::catalog_bytes(committed.reader()) > *copy.options.max_bytes) {
-    throw_error(ErrorCode::kDatabaseFull,
-                "The copy has failed, and has changed nothing. It is larger than the maxSize in its OPTIONS.");
-  }
-  graph::pause_expiry(committed, &copy.options);
-  if (!replaces) return unwrap(writer().copy_graph(source, add(std::move(copy))));
-
-  // It takes over the privileges and aliases of the one that it replaces, like a copy that is filled.
-  const graph::DatabaseNo number = create_unfinished(copy.name + std::string(graph::kCopyingSuffix), copy.options);
+  const graph::DatabaseNo number =
+      create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);
   unwrap(writer().copy_graph(source, number));
   const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
   copy.created_ms = copy.started_ms = unfinished.created_ms;
-  graph::swap_in(writer(), unfinished, std::move(copy), dropping_now(context_));
+  unwrap(replaces ? graph::swap_in(writer(), unfinished, std::move(copy), committed, dropping_now(context_))
+                  : graph::open_with_content(writer(), unfinished, committed));
 }
 
 void DatabaseEditor::erase(const DatabaseRecord& database, bool destroy) {

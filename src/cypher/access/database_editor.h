@@ -33,7 +33,8 @@ class DatabaseEditor {
   // name: a checked one. A database that is replaced keeps its aliases.
   void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
   // An unfinished database for the server to fill, and to put in the place of one that it replaces: see DatabaseCopy.
-  void create_copy(const std::string& name, graph::DatabaseOptions options, IfThere if_there);
+  void create_copy(const std::string& name, const std::function<void(graph::DatabaseOptions*)>& set_options,
+                   IfThere if_there);
   // An empty database that refuses clients (graph/write/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
   void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
@@ -55,7 +56,7 @@ class DatabaseEditor {
   graph::DatabaseRecord known(const std::string& name) const;
   bool has_alias(const std::string& alias, bool if_exists) const;
   uint64_t now_ms() const;
-  graph::GraphTransaction& writer();
+  graph::GraphMutations& writer();
   bool may_create(const std::optional<graph::DatabaseRecord>& before, const std::string& name, IfThere if_there) const;
   graph::DatabaseNo add(graph::DatabaseRecord database);
   void erase(const graph::DatabaseRecord& database, bool destroy = false);

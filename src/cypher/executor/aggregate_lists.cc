@@ -18,7 +18,7 @@ namespace {
 class ListStates final : public AggregateStates {
  public:
   explicit ListStates(QueryContext& context) : context_(context) {}
-  ~ListStates() override { context_.release(charged_); }
+  ~ListStates() override { context_.memory().release(charged_); }
   size_t bytes_per_group() const override { return sizeof(graph::List) + sizeof(uint32_t); }
   void grow(uint32_t groups) override { groups_ = groups; }
 
@@ -78,7 +78,7 @@ class ListStates final : public AggregateStates {
     }
     // Whoever keeps the list charges it again.
     const size_t share = list.empty() ? 0 : charged_ / held_values_ * list.size();
-    context_.release(share);
+    context_.memory().release(share);
     charged_ -= share;
     held_values_ -= list.size();
     return list;
@@ -122,7 +122,7 @@ class ListStates final : public AggregateStates {
     }
     charged_ += bytes;
     held_values_ += rows_.size();
-    context_.charge(bytes);
+    context_.memory().charge(bytes);
   }
 
   void sort_log() {

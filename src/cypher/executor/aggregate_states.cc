@@ -223,7 +223,7 @@ class DistinctStates final : public AggregateStates {
                     std::span(rows->columns).first(rows->columns.size() - 1).subspan(group_columns_)});
       if (!gauge.is_full(rows->size)) continue;
       states_->spill();
-      gauge.reset(context_.memory_used());
+      gauge.reset(context_.memory().used());
     }
   }
 

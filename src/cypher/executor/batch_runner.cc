@@ -72,7 +72,7 @@ void BatchRunner::check_catalog(const graph::GraphView& view) {
 }
 
 std::unique_ptr<BatchTransaction> BatchRunner::begin() {
-  const size_t held = context_.heap_held();
+  const size_t held = context_.memory().heap_held();
   auto batch = unwrap(context_.options().batches->begin());
   batch->heap_before = held;
   access_ = batch->rights != nullptr ? batch->rights->read_access() : pinned_.view->access();
@@ -82,26 +82,29 @@ std::unique_ptr<BatchTransaction> BatchRunner::begin() {
   return batch;
 }
 
-void BatchRunner::repeat(graph::GraphTransaction& transaction) {
+void BatchRunner::repeat(graph::GraphMutations& transaction) {
   GRAFT_CHECK(again_ != nullptr);
   transaction.restrict(access_);
   check_catalog(transaction.view());
   again_(transaction);
 }
 
-Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch, Work again) {
-  // The transaction takes its memory with it.
-  const size_t held = context_.heap_held();
-  if (held > batch->heap_before) context_.hand_over(held - batch->heap_before);
+BatchOutcome BatchRunner::hand_to_caller(std::unique_ptr<BatchTransaction> batch) {
   GRAFT_CHECK(pending_ == nullptr && !outcome_.has_value());
-  batch->repeatable = again != nullptr;
-  again_ = std::move(again);
   pending_ = std::move(batch);
   stop_();
-  again_ = nullptr;
   GRAFT_CHECK(outcome_.has_value());  // the taker of a batch must report its outcome
-  BatchOutcome outcome = std::move(*outcome_);
-  outcome_.reset();
+  return *std::exchange(outcome_, std::nullopt);
+}
+
+Status BatchRunner::commit(std::unique_ptr<BatchTransaction> batch, Work again) {
+  // The transaction takes its memory with it.
+  const size_t held = context_.memory().heap_held();
+  if (held > batch->heap_before) context_.memory().hand_over(held - batch->heap_before);
+  batch->repeatable = again != nullptr;
+  again_ = std::move(again);
+  BatchOutcome outcome = hand_to_caller(std::move(batch));
+  again_ = nullptr;
   if (!outcome.ok()) return outcome.error();
   newest_ = std::move(outcome).value();
   if (access_ != nullptr) newest_ = std::make_shared<const graph::GraphView>(newest_->everything().restricted(access_));
@@ -119,7 +122,14 @@ void BatchRunner::settle() {
 
 void BatchRunner::go_on_outside() {
   if (writes_outside_) {
-    if (outside_ == nullptr) outside_ = begin();
+    if (outside_ == nullptr) {
+      // These clauses have consumed their rows by the commit, so they could not be run again after a conflict.
+      context_.set_ground(newest_ != nullptr ? QueryContext::Ground{newest_.get(), nullptr} : pinned_);
+      std::unique_ptr<BatchTransaction> request = begin();
+      request->asks_for_reservation = true;
+      unwrap(hand_to_caller(std::move(request)));
+      outside_ = begin();
+    }
     context_.set_ground({&outside_->graph().view(), &outside_->graph()});
   } else {
     context_.set_ground(newest_ != nullptr ? QueryContext::Ground{newest_.get(), nullptr} : pinned_);

@@ -26,7 +26,7 @@ class BatchRunner {
   // For operators. Throws QueryError.
   bool available() const { return context_.options().batches != nullptr; }
   std::unique_ptr<BatchTransaction> begin();
-  using Work = std::function<void(graph::GraphTransaction&)>;
+  using Work = std::function<void(graph::GraphMutations&)>;
   // again: does the batch's work in another transaction, or null. Error: the batch was rolled back.
   Status commit(std::unique_ptr<BatchTransaction> batch, Work again = nullptr);
   // Commits the writes of the clauses outside the batches.
@@ -41,11 +41,12 @@ class BatchRunner {
   void on_commit(std::function<void()> stop) { stop_ = std::move(stop); }
   bool wants_commit() const { return pending_ != nullptr; }
   std::unique_ptr<BatchTransaction> take() { return std::move(pending_); }
-  void repeat(graph::GraphTransaction& transaction);  // throws QueryError
+  void repeat(graph::GraphMutations& transaction);  // throws QueryError
   void committed(BatchOutcome outcome) { outcome_ = std::move(outcome); }
 
  private:
   void check_catalog(const graph::GraphView& view);
+  BatchOutcome hand_to_caller(std::unique_ptr<BatchTransaction> batch);
 
   QueryContext& context_;
   const QueryContext::Ground pinned_;  // read by the statement itself

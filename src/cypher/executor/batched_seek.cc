@@ -67,7 +67,7 @@ std::optional<std::span<const graph::NodeId>> BatchedSeek::matches(size_t i) {
 }
 
 std::optional<std::span<const graph::NodeId>> BatchedSeek::present_matches(size_t i, const Batch& batch, uint32_t row) {
-  const graph::GraphTransaction& transaction = executor_.context().writer();
+  const graph::GraphMutations& transaction = executor_.context().writer();
   if (i >= ends_.size() || transaction.change_position() == prepared_at_) return matches(i);
   present_values_.clear();
   if (!evaluate(batch, row, &present_values_)) return std::nullopt;

@@ -5,7 +5,7 @@ namespace graft::cypher {
 using graph::Value;
 
 Executor::Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph::GraphView* view,
-                   graph::GraphTransaction* transaction, ExecutionOptions options)
+                   graph::GraphMutations* transaction, ExecutionOptions options)
     : plan_(std::move(plan)),
       profiling_(mode == QueryMode::kProfile),
       context_(own_context_.emplace(view, transaction, std::move(options))),

@@ -24,7 +24,7 @@ struct OperatorCounters {
 class Executor final : public SubqueryFactory {
  public:
   Executor(std::shared_ptr<const Plan> plan, QueryMode mode, const graph::GraphView* view,
-           graph::GraphTransaction* transaction, ExecutionOptions options);
+           graph::GraphMutations* transaction, ExecutionOptions options);
   // For a nested statement, which runs in its caller's context.
   Executor(std::shared_ptr<const Plan> plan, QueryContext& context);
   explicit Executor(Executor* statement);  // for a thread that helps it: team.h

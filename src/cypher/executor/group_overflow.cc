@@ -79,7 +79,7 @@ void GroupOverflow::reduce_partition(const Partition& partition, Reducer* reduce
     if (!gauge.is_full(rows.size)) continue;
     if (!overflow_) overflow_.emplace(context_, keys_, partition.level);
     if (reducer != nullptr) reducer->spill_states();
-    gauge.reset(context_.memory_used());
+    gauge.reset(context_.memory().used());
   }
   end_overflow(partition.level + 1);
   if (reducer != nullptr) write_groups(table, positions, *reducer);

@@ -26,7 +26,7 @@ KeyTable::KeyTable(QueryContext& context, graph::EntityKind entity, uint32_t lab
 }
 
 bool KeyTable::has_room(const QueryContext& context, uint64_t entries) {
-  return context.reserved() + entries * kKeyEntryBytes <= context.options().memory_budget_bytes / 4 * 3;
+  return context.memory().can_grow(entries * kKeyEntryBytes);
 }
 
 void KeyTable::add_all() {

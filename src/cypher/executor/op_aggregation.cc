@@ -180,8 +180,7 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
   size_t expected_keys(uint64_t different, size_t morsels) const {
     constexpr uint64_t kBytesPerKey = 32, kShareOfMemory = 16;
     const uint64_t keys = rows_added_ / (2 * (rows_added_ - different) + 1) * rows_added_;
-    return std::min(
-        {keys, rows_added_ * (morsels + 1), context().options().memory_budget_bytes / kShareOfMemory / kBytesPerKey});
+    return std::min({keys, rows_added_ * (morsels + 1), context().memory().budget() / kShareOfMemory / kBytesPerKey});
   }
 
   void begin_part(const PipelineBreaker& statements) override {
@@ -263,7 +262,7 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
     if (given_ == count_) return false;
     out->clear(own_.size());
     const std::span<Column> results = std::span(out->columns).subspan(keys_.size());
-    const size_t most_bytes = context().options().memory_budget_bytes / 128;
+    const size_t most_bytes = context().memory().budget() / 128;
     for (size_t bytes = 0; out->size < std::min(kBatchRows, count_ - given_) && bytes <= most_bytes; ++out->size) {
       for (size_t a = 0; a < results.size(); ++a) {
         graph::Value value = aggregations_[a].states->finish(given_ + out->size);

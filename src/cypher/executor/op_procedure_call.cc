@@ -98,7 +98,7 @@ class ProcedureCallOperator final : public Operator {
     caller_.view = &context().view();
     caller_.transaction = context().transaction();
     // Batches have transactions of their own, and their statements are checked one by one.
-    const graph::GraphTransaction* watched = commits_ ? nullptr : caller_.transaction;
+    const graph::GraphMutations* watched = commits_ ? nullptr : caller_.transaction;
     const graph::WriteCounters before = watched == nullptr ? graph::WriteCounters() : watched->counters();
     auto rows = procedure.call(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
     if (watched != nullptr) require_declared(watched->counters() - before);

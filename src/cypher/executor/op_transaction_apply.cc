@@ -112,13 +112,13 @@ class TransactionApply final : public Operator {
       return error;
     }
     if (batch == nullptr) return std::nullopt;
-    Status committed = batches.commit(std::move(batch), [this](graph::GraphTransaction& other) { run_rows(&other); });
+    Status committed = batches.commit(std::move(batch), [this](graph::GraphMutations& other) { run_rows(&other); });
     if (committed.ok()) return std::nullopt;
     return QueryError{committed.error().code, committed.error().message, std::nullopt};
   }
 
   // transaction: null if the right side only reads.
-  void run_rows(graph::GraphTransaction* transaction) {
+  void run_rows(graph::GraphMutations* transaction) {
     // Operators look up tokens when they are made, and may hold on to pages.
     const absl::Cleanup leave = [&] {
       drop_right();

@@ -53,8 +53,7 @@ void PipelineReader::run_ahead() {
   ready_.clear();
   given_ = 0;
   const QueryContext& context = executor_.context();
-  const size_t max_heap_bytes =
-      context.heap_held() + std::min(kMaxBytesAhead, context.options().memory_budget_bytes / 8);
+  const size_t max_heap_bytes = context.memory().heap_held() + std::min(kMaxBytesAhead, context.memory().budget() / 8);
   const size_t first = next_morsel_;
   std::vector<Output> outputs(std::min(morsels_->size() - first, kMorselsAheadPerThread * team_->size()));
   team_->run(
@@ -73,7 +72,8 @@ PipelineReader::Output PipelineReader::run_morsel(size_t thread, size_t morsel, 
   input.open(morsels_->argument(morsel));
   std::vector<Batch> batches;
   while (const Batch* batch = input.pull()) {
-    if (batches.size() > kMaxBatchesPerMorsel || team_->executor_of(thread).context().heap_held() > max_heap_bytes)
+    if (batches.size() > kMaxBatchesPerMorsel ||
+        team_->executor_of(thread).context().memory().heap_held() > max_heap_bytes)
       return {};
     if (batches.empty() || batches.back().size + batch->count() > kMaxBatchRows) batches.push_back(batch->empty_copy());
     batches.back().append(*batch, batch->rows(), plan_.available);

@@ -56,7 +56,7 @@ class SubqueryWork {
 class PlanExecution final : public Execution {
  public:
   PlanExecution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode, const graph::GraphView& view,
-                graph::GraphTransaction* transaction, ExecutionOptions options)
+                graph::GraphMutations* transaction, ExecutionOptions options)
       : text_(text),
         explain_(mode == QueryMode::kExplain),
         executor_(std::move(plan), mode, &view, transaction, std::move(options)) {
@@ -76,18 +76,18 @@ class PlanExecution final : public Execution {
     const env::RunningStatement running(text_);
     QueryContext& context = executor_.context();
     const QueryContext::Stretch stretch(context);
-    const size_t before = context.heap_held();
+    const size_t before = context.memory().heap_held();
     Status status = guarded(work);
-    if (const size_t now = context.heap_held(); now > before) context.hand_over(now - before);
+    if (const size_t now = context.memory().heap_held(); now > before) context.memory().hand_over(now - before);
     return status;
   }
 
   void cancel(ErrorCode why) override { executor_.context().request_cancel(why); }
-  uint64_t memory_bytes() const override { return const_cast<Executor&>(executor_).context().reserved(); }
+  uint64_t memory_bytes() const override { return const_cast<Executor&>(executor_).context().memory().with_changes(); }
 
   const graph::GraphView* view() const override { return const_cast<Executor&>(executor_).context().ground().view; }
   std::unique_ptr<BatchTransaction> batch_to_commit() override { return executor_.batches().take(); }
-  Status repeat_batch(graph::GraphTransaction& transaction) override {
+  Status repeat_batch(graph::GraphMutations& transaction) override {
     return run_within([&] {
       executor_.batches().repeat(transaction);
       return Status();
@@ -216,7 +216,7 @@ class PlanExecution final : public Execution {
 }  // namespace
 
 std::unique_ptr<Execution> start_execution(std::shared_ptr<const Plan> plan, std::string_view text, QueryMode mode,
-                                           const graph::GraphView& view, graph::GraphTransaction* transaction,
+                                           const graph::GraphView& view, graph::GraphMutations* transaction,
                                            ExecutionOptions options) {
   const env::RunningStatement running(text);
   return std::make_unique<PlanExecution>(std::move(plan), text, mode, view, transaction, std::move(options));

@@ -31,7 +31,7 @@ class CommittedBatches final : public ProcedureBatches {
   bool commits() const override { return true; }
 
   Status run(const std::function<void()>& work) override {
-    const BatchRunner::Work in = [&](graph::GraphTransaction& transaction) {
+    const BatchRunner::Work in = [&](graph::GraphMutations& transaction) {
       const absl::Cleanup leave = [this] {
         context_.set_ground(own_);
         context_.forget_deleted();
@@ -64,8 +64,8 @@ class SavepointBatches final : public ProcedureBatches {
   bool commits() const override { return false; }
 
   Status run(const std::function<void()>& work) override {
-    graph::GraphTransaction& transaction = context_.writer();
-    const graph::GraphTransaction::Savepoint savepoint = transaction.savepoint();
+    graph::GraphMutations& transaction = context_.writer();
+    const graph::GraphMutations::Savepoint savepoint = transaction.savepoint();
     Status status = outcome_of_batch(work);
     if (status.ok()) return status;
     // The limits of size apply to the whole transaction, so later batches would fail too.

@@ -128,7 +128,7 @@ void SortedRuns::begin_run() {
 
 // Merges neighbours until a block of each run fits into an eighth of the memory.
 void SortedRuns::merge_to_fewer_runs() {
-  const size_t room = context_.options().memory_budget_bytes / 8;
+  const size_t room = context_.memory().budget() / 8;
   const size_t most_runs = context_.options().spill->test_rows() > 0 ? 8 : 256;
   const auto weight = [&](const SpillRun& run) { return std::max(run.largest_block(), room / most_runs); };
   size_t total = 0;

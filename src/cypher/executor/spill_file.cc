@@ -88,8 +88,8 @@ void SpillRows::move_to(std::span<const Slot> slots, Batch* out) {
 SpillFile::SpillFile(QueryContext& context)
     : context_(context),
       block_rows_(rows_for_a_block(spill_space_of(context))),
-      block_bytes_(std::clamp<size_t>(context.options().memory_budget_bytes / 1024, 8 << 10, 256 << 10)),
-      file_(spill_space_of(context), context.options().database) {}
+      block_bytes_(std::clamp<size_t>(context.memory().budget() / 1024, 8 << 10, 256 << 10)),
+      file_(spill_space_of(context), spill_owner(context.options())) {}
 
 SpillFile::Block SpillFile::write(const SpillRows& rows, uint32_t first, size_t* memory) {
   context_.refuse_briefly();

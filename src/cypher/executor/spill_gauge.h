@@ -20,7 +20,7 @@ class SpillGauge {
     base_ = base;
     rows_ = expected_ = 0;
   }
-  size_t base() { return base_ = std::min(base_, context_.memory_used()); }
+  size_t base() { return base_ = std::min(base_, context_.memory().used()); }
   void expect(size_t bytes) { expected_ = bytes; }  // that the operator will need beyond what it holds
 
   // Call after adding rows. True: what the operator holds could not double once more, as arrays and tables do, and is
@@ -30,10 +30,10 @@ class SpillGauge {
     if (options.spill == nullptr) return false;
     rows_ += added_rows;
     if (options.spill->test_rows() > 0 && rows_ >= options.spill->test_rows()) return true;
-    const size_t used = context_.memory_used();
+    const size_t used = context_.memory().used();
     base_ = std::min(base_, used);
     const size_t growth = used - base_ + expected_ + coming_bytes;
-    return growth >= options.memory_budget_bytes / 16 && used + growth > options.memory_budget_bytes / 4 * 3;
+    return !context_.memory().can_grow(growth) && growth >= context_.memory().budget() / 16;
   }
 
   // Calls add() with the rows, and spill() when the gauge is full.
@@ -46,7 +46,7 @@ class SpillGauge {
       add(piece);
       if (!is_full(piece.size())) continue;
       spill();
-      reset(context_.memory_used());
+      reset(context_.memory().used());
     }
   }
 

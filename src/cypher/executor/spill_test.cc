@@ -263,14 +263,14 @@ TEST_F(Spill, OnlyLeftoversAreRemoved) {
 TEST(SpillSpace, HasAReserveForDatabasesThatHoldLittle) {
   MemoryFileSystem files(512, 8 << 20);
   SpillSpace space(files, {.directory = "temp", .limit_bytes = 1600});
-  SpillSpace::File loud(space, "loud"), calm(space, "calm");
+  SpillSpace::File loud(space, {"loud"}), calm(space, {"calm"});
   ASSERT_TRUE(loud.append(std::string(1600, 'a')).ok());
-  EXPECT_FALSE(SpillSpace::File(space, "loud").append("a").ok());
+  EXPECT_FALSE(SpillSpace::File(space, {"loud"}).append("a").ok());
   EXPECT_TRUE(calm.append(std::string(100, 'a')).ok());
-  EXPECT_FALSE(SpillSpace::File(space, "calm").append(std::string(100, 'a')).ok());
-  SpillSpace::File third(space, "third");
+  EXPECT_FALSE(SpillSpace::File(space, {"calm"}).append(std::string(100, 'a')).ok());
+  SpillSpace::File third(space, {"third"});
   EXPECT_TRUE(third.append(std::string(100, 'a')).ok());
-  EXPECT_FALSE(SpillSpace::File(space, "fourth").append("a").ok());
+  EXPECT_FALSE(SpillSpace::File(space, {"fourth"}).append("a").ok());
   EXPECT_EQ(space.used_bytes(), 1800u);
 }
 

@@ -59,7 +59,7 @@ uint32_t LateToken::look_up(const QueryContext& context) {
 }
 
 uint32_t LateToken::make(QueryContext& context) {
-  graph::GraphTransaction& writer = context.writer();
+  graph::GraphMutations& writer = context.writer();
   // db.dropDB or the rollback of a batch may have taken the name away since the last call.
   const graph::CatalogData& catalog = writer.view().catalog_data();
   if ((kind_ == kLabel  ? catalog.label_tokens()

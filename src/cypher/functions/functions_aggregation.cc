@@ -46,11 +46,11 @@ class Percentile final : public Aggregator {
     }
     if (args[0].is_null()) return;
     number_argument(args[0]);
-    context.charge(sizeof(Value));
+    context.memory().charge(sizeof(Value));
     values_.push_back(args[0]);
   }
   Value finish(QueryContext& context) override {
-    context.release(values_.size() * sizeof(Value));
+    context.memory().release(values_.size() * sizeof(Value));
     if (values_.empty()) return Value();
     auto n = static_cast<double>(values_.size());
     if (!continuous) {

@@ -17,7 +17,7 @@ uint32_t KeptTree::find(graph::NodeId root, graph::NodeId end) {
   std::vector<graph::RelationshipId> excluded = std::exchange(search.excluded, {});
   if (!std::exchange(started_, true)) tree_.start({root, {}});
   // The statement can do without the tree, so the tree must not be what exceeds its memory
-  const uint64_t most_visits = context.options().memory_budget_bytes / (16 * sizeof(BreadthFirst::Visit));
+  const uint64_t most_visits = context.memory().budget() / (16 * sizeof(BreadthFirst::Visit));
   const uint64_t before = search.work;
   uint32_t visit = BreadthFirst::kNone;
   while ((visit = tree_.nearest_match(mirrored_, {end, {}})) == BreadthFirst::kNone && !tree_.exhausted() &&

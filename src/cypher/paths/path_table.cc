@@ -48,7 +48,7 @@ void PathTable::earn(uint64_t work) {
 
 void PathTable::list(uint64_t until) {
   // The statement can do without the table, so the table must not be what exceeds its memory
-  const uint64_t most_bytes = automaton_.context().options().memory_budget_bytes / 8;
+  const uint64_t most_bytes = automaton_.context().memory().budget() / 8;
   while (state_ == State::kListing && automaton_.search().work < until) {
     const SearchProgress progress = listing_->next(until);
     if (progress == SearchProgress::kFound) add(listing_->route());

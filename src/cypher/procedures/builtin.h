@@ -25,7 +25,7 @@ void add_system_procedures(const std::shared_ptr<ProcedureRegistry>& registry);
 using Row = std::vector<graph::Value>;
 
 // The transaction of a call that writes. Throws for a read.
-graph::GraphTransaction& writer_of(const ProcedureCall& call);
+graph::GraphMutations& writer_of(const ProcedureCall& call);
 // The names of labels or relationship types, one per row. Dropped and never used ones are not listed.
 std::vector<Row> names_in_use(const ProcedureCall& call, graph::EntityKind entity);
 

@@ -6,7 +6,7 @@
 namespace graft::cypher {
 namespace {
 
-BulkPosition advance(const BulkChange& change, BulkPosition at, graph::GraphTransaction& transaction) {
+BulkPosition advance(const BulkChange& change, BulkPosition at, graph::GraphMutations& transaction) {
   if (!at.visiting) {
     at.visiting = change.begin(at.phase, transaction);
     at.next = 0;
@@ -26,7 +26,7 @@ BulkPosition advance(const BulkChange& change, BulkPosition at, graph::GraphTran
 }  // namespace
 
 Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPosition& at,
-                                      graph::GraphTransaction& transaction) {
+                                      graph::GraphMutations& transaction) {
   try {
     return advance(change, at, transaction);
   } catch (const QueryError& error) {
@@ -34,7 +34,7 @@ Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPositi
   }
 }
 
-Status give_up_bulk_change(const BulkChange& change, graph::GraphTransaction& transaction) {
+Status give_up_bulk_change(const BulkChange& change, graph::GraphMutations& transaction) {
   try {
     change.give_up(transaction);
     return {};
@@ -43,7 +43,7 @@ Status give_up_bulk_change(const BulkChange& change, graph::GraphTransaction& tr
   }
 }
 
-int64_t run_at_once(const BulkChange& change, graph::GraphTransaction& transaction) {
+int64_t run_at_once(const BulkChange& change, graph::GraphMutations& transaction) {
   BulkPosition at;
   while (!at.done) at = advance(change, at, transaction);
   return at.affected;

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "graph/value/value.h"
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::cypher {
 
@@ -19,10 +19,10 @@ class BulkChange {
   virtual ~BulkChange() = default;
   // Each phase begins with a change of the schema and may then visit every entity. All throw QueryError.
   virtual size_t phases() const = 0;
-  virtual bool begin(size_t phase, graph::GraphTransaction& transaction) const = 0;               // true: visits follow
-  virtual bool visit(size_t phase, graph::GraphTransaction& transaction, uint64_t id) const = 0;  // true: changed
+  virtual bool begin(size_t phase, graph::GraphMutations& transaction) const = 0;               // true: visits follow
+  virtual bool visit(size_t phase, graph::GraphMutations& transaction, uint64_t id) const = 0;  // true: changed
   // Called after a visit has failed: undoes changes of the schema that should not stay.
-  virtual void give_up(graph::GraphTransaction&) const {}
+  virtual void give_up(graph::GraphMutations&) const {}
   virtual uint64_t entities_at_once() const { return 1000; }
 
   graph::EntityKind entity = graph::EntityKind::kNode;
@@ -39,10 +39,10 @@ struct BulkPosition {
 
 // Runs one short transaction's share of the change, starting at `at`. Returns the new position.
 Result<BulkPosition> bulk_change_step(const BulkChange& change, const BulkPosition& at,
-                                      graph::GraphTransaction& transaction);
+                                      graph::GraphMutations& transaction);
 // Calls give_up() and returns its error.
-Status give_up_bulk_change(const BulkChange& change, graph::GraphTransaction& transaction);
+Status give_up_bulk_change(const BulkChange& change, graph::GraphMutations& transaction);
 // Runs the whole change in one transaction. Returns the number of affected entities. Throws QueryError.
-int64_t run_at_once(const BulkChange& change, graph::GraphTransaction& transaction);
+int64_t run_at_once(const BulkChange& change, graph::GraphMutations& transaction);
 
 }  // namespace graft::cypher

@@ -121,7 +121,7 @@ void set_labels(const ProcedureCall& call, graph::NodeId node, const std::vector
 }
 
 void set_properties(const ProcedureCall& call, const Value& entity, const graph::Map& map) {
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   for (const auto& [name, value] : map) {
     call.query.check();
     const graph::PropertyKeyId key = transaction.property_key(name);

@@ -116,7 +116,9 @@ void ProcedureRegistry::add_reading(std::string name, std::vector<ProcedureInput
 void ProcedureRegistry::add(ProcedureInfo procedure) {
   GRAFT_CHECK(!procedure.name.empty() && (!procedure.variadic || !procedure.inputs.empty()));
   const bool writes = procedure.mode == ProcedureMode::kWrite || procedure.mode == ProcedureMode::kSchema;
-  if (writes && procedure.effects.has(Effect::kReadsGraph)) procedure.effects.add({Effect::kWritesGraph});
+  const bool only_records = procedure.mode == ProcedureMode::kWrite && procedure.effects.has(Effect::kChangesDatabases);
+  if (writes && !only_records && procedure.effects.has(Effect::kReadsGraph))
+    procedure.effects.add({Effect::kWritesGraph});
   if (procedure.mode == ProcedureMode::kSchema) procedure.effects.add({Effect::kChangesSchema});
   // Only a write has a transaction, in which a record can be changed.
   GRAFT_CHECK(writes || procedure.server_side || !procedure.effects.changes_records());
@@ -206,7 +208,7 @@ std::vector<Value> check_arguments(const ProcedureInfo& p, std::vector<Value> ar
   return arguments;
 }
 
-graph::GraphTransaction& writer_of(const ProcedureCall& call) {
+graph::GraphMutations& writer_of(const ProcedureCall& call) {
   if (call.caller.transaction == nullptr)
     throw_error(ErrorCode::kAccessMode, "Writing is not possible in a read transaction");
   return *call.caller.transaction;

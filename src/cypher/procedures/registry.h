@@ -83,7 +83,8 @@ struct ProcedureInfo {
   std::vector<ProcedureOutput> outputs;
   ProcedureMode mode = ProcedureMode::kRead;
   // What it may do; a call that changes anything else fails. To kReadsGraph, add() adds the writes that `mode` stands
-  // for. The default needs all checks of the database. No procedure counts as deterministic: each row has its own call.
+  // for, unless kChangesDatabases explains kWrite. The default needs all checks of the database. No procedure counts as
+  // deterministic: each row has its own call.
   Effects effects = {Effect::kReadsGraph};
   bool admin = false;  // needs EXECUTE ADMIN PROCEDURES
   // Has to wait for the cluster. Allowed only as a standalone CALL, which the server runs itself

@@ -7,7 +7,6 @@
 
 #include "cypher/access/database_editor.h"
 #include "graph/write/database_changes.h"
-#include "graph/write/expiry.h"
 
 namespace graft::cypher {
 namespace {
@@ -62,11 +61,11 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
     database = **replaced;
   }
   check_may_fill(call, database.name);
-  graph::pause_expiry(graph::GraphView(view.version().in(number)), &database.options);
   require_format_for(call.query, database.options);
   database.created_ms = static_cast<uint64_t>(call.query.options().clock->wall() / std::chrono::milliseconds(1));
   database.started_ms = database.created_ms;
-  graph::swap_in(call.query.writer(), *unfinished, database, dropping_now(call.query));
+  unwrap(graph::swap_in(call.query.writer(), *unfinished, database, graph::GraphView(view.version().in(number)),
+                        dropping_now(call.query)));
   return {{graph::Value::string(database.name)}};
 }
 

@@ -119,7 +119,7 @@ std::unique_ptr<ProcedureRows> set_vector(const ProcedureCall& call) {
     floats.push_back(Value::floating(item.as_number()));
   }
   if (floats.empty()) throw_error(ErrorCode::kArgument, "A vector must have at least one dimension");
-  graph::GraphTransaction& writer = writer_of(call);
+  graph::GraphMutations& writer = writer_of(call);
   graph::PropertyKeyId key = writer.property_key(call.arguments[1].as_string());
   Value vector = Value::list(std::move(floats));
   unwrap(entity == EntityKind::kNode
@@ -135,7 +135,7 @@ std::unique_ptr<ProcedureRows> set_vector_and_give(const ProcedureCall& call) {
 
 // Neo4j's older way to create a vector index.
 std::unique_ptr<ProcedureRows> create_vector_index(const ProcedureCall& call) {
-  graph::GraphTransaction& writer = writer_of(call);
+  graph::GraphMutations& writer = writer_of(call);
   IndexDefinition definition;
   definition.name = call.arguments[0].as_string();
   definition.kind = IndexKind::kVector;

@@ -11,7 +11,7 @@ void ChangeFeed::restart() {
 
 const std::vector<graph::EntityChange>* ChangeFeed::next() {
   changes_.clear();
-  const graph::GraphTransaction* transaction = context_.transaction();
+  const graph::GraphMutations* transaction = context_.transaction();
   const bool known = ground_changes_ == context_.ground_changes() &&
                      (transaction == nullptr || transaction->changes_since(position_, &changes_));
   restart();

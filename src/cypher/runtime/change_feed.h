@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::cypher {
 

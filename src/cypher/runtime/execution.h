@@ -22,13 +22,15 @@
 #include "env/processors.h"
 #include "env/random.h"
 #include "env/task_runner.h"
+#include "graph/history/commit_header.h"
 #include "graph/read/view.h"
 #include "graph/value/value.h"
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::graph {
+class AccessRights;
 class MadeEntities;
-}
+}  // namespace graft::graph
 
 namespace graft::cypher {
 
@@ -62,7 +64,7 @@ enum class QueryType : uint8_t { kRead, kReadWrite, kWrite, kSchema };
 // The user and the environment of a statement.
 struct ProcedureContext {
   const graph::GraphView* view = nullptr;
-  graph::GraphTransaction* transaction = nullptr;  // null in a read
+  graph::GraphMutations* transaction = nullptr;  // null in a read
   std::string user;
   const graph::AccessRights* rights = nullptr;  // null: there is no authentication, and everything is allowed
   graph::DatabaseNo database = 0;               // a statement that needs no graph may have the view of another one
@@ -75,12 +77,14 @@ struct ProcedureContext {
 class BatchTransaction {
  public:
   virtual ~BatchTransaction() = default;  // rolls back
-  virtual graph::GraphTransaction& graph() = 0;
+  virtual graph::GraphMutations& graph() = 0;
   virtual std::string name() const = 0;  // "neo4j-transaction-12", for REPORT STATUS
   // The user's when the batch began; they outlive the statement. Null: those that the statement began with.
   const graph::AccessRights* rights = nullptr;
   bool repeatable = false;  // false: the writes of clauses outside the subquery
-  size_t heap_before = 0;   // the statement's memory when the batch began; for BatchRunner
+  // Instead of a commit, the caller reserves the whole database for the transaction that is begun next.
+  bool asks_for_reservation = false;
+  size_t heap_before = 0;  // the statement's memory when the batch began; for BatchRunner
 };
 class BatchTransactions {
  public:
@@ -104,6 +108,8 @@ class ServerInformation {
     uint64_t memory_bytes = 0, transactions = 0;
   };
   virtual Usage usage(graph::DatabaseNo database) = 0;
+  // The present time as the start of a retention period. One slow clock does not make it early.
+  virtual env::Duration retention_start() = 0;
   // How often an index has been read on this member, for SHOW INDEXES. Times are since 1970. nullopt: nobody counts.
   struct IndexUse {
     uint64_t statements = 0;
@@ -144,8 +150,10 @@ struct ExecutionLimits {
   ErrorCode timeout_code = ErrorCode::kTimeout;  // the error at the time limit
   bool brief = false;  // others wait for this thread: long library calls also fail with timeout_code
   uint64_t memory_budget_bytes = uint64_t{1} << 30;
-  MemoryPool* memory_pool = nullptr;  // null: no common limit
-  uint64_t change_bytes = 0;          // encoded size up to which its transaction may grow; 0: no limit
+  MemoryPool* memory_pool = nullptr;    // of its database; null: no common limit
+  std::shared_ptr<MemoryPool> account;  // of its transaction, below memory_pool; null: memory_pool is charged directly
+  bool shares_temp_space = false;       // see SpillSpace::Owner
+  uint64_t change_bytes = 0;            // encoded size up to which its transaction may grow; 0: no limit
   // For errors: the settings behind memory_budget_bytes and, unless it is empty, `timeout`.
   std::string_view memory_setting = "query_memory_mb", timeout_setting;
 };
@@ -201,9 +209,9 @@ struct RowBatch {
 
 // Of work that is cancelled with kOutOfMemory.
 inline constexpr const char* kEndedForMemory =
-    "The transaction was rolled back: this member is beyond its memory limit (memory_limit_mb), and no other held "
-    "more. "
-    "Try again, or raise the limit.";
+    "The transaction was rolled back: this member is beyond its memory limit (memory_limit_mb) and no other "
+    "transaction "
+    "held more, or the disk for temporary files is nearly full. Try again, or provide more memory or disk space.";
 
 // Work on a statement, as other threads see it. Thread-safe.
 class Cancellable {
@@ -229,7 +237,7 @@ class Execution : public Cancellable {
   virtual std::unique_ptr<BatchTransaction> batch_to_commit() { return nullptr; }
   // Runs a repeatable batch again in another transaction, on any thread, before batch_committed(). The rows of the last
   // run are the batch's. After an error the caller undoes the run.
-  virtual Status repeat_batch(graph::GraphTransaction&) { return {}; }
+  virtual Status repeat_batch(graph::GraphMutations&) { return {}; }
   virtual void batch_committed(BatchOutcome) {}
   virtual PlanDescription profile() const = 0;  // with real rows, after done
 };

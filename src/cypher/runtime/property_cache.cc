@@ -72,7 +72,7 @@ Value PropertyCache::read(EntityKind entity, uint64_t id, graph::PropertyKeyId k
   const graph::GraphView& view = context_.view();
   Value value = entity == EntityKind::kNode ? view.node_property(id, key) : view.relationship_property(id, key);
   if (value.address() != nullptr && value.heap_bytes() >= Entries::kMinBytes)
-    entries().keep({entity, id, key}, value, context_.options().memory_budget_bytes / Entries::kShareOfBudget);
+    entries().keep({entity, id, key}, value, context_.memory().budget() / Entries::kShareOfBudget);
   return value;
 }
 

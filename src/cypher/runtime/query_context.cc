@@ -6,8 +6,6 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "base/mutex.h"
-#include "cypher/runtime/spill_space.h"
-#include "env/heap.h"
 #include "env/memory_shortage.h"
 #include "graph/read/lost_pin.h"
 #include "graph/value/id_set.h"
@@ -15,9 +13,6 @@
 namespace graft::cypher {
 namespace {
 
-// How much is taken from the pool at once. The first step is small, since most statements need little.
-constexpr size_t kReserveStep = size_t{1} << 20;
-constexpr size_t kFirstReserveStep = size_t{1} << 16;
 // The most bytes that one call may process where others wait for the thread.
 constexpr size_t kMaxReadBriefly = size_t{128} << 10;
 constexpr size_t kBytesPerStep = 64;
@@ -54,7 +49,7 @@ struct QueryContext::Stoppable {
   }
 };
 
-QueryContext::QueryContext(const graph::GraphView* view, graph::GraphTransaction* transaction, ExecutionOptions options)
+QueryContext::QueryContext(const graph::GraphView* view, graph::GraphMutations* transaction, ExecutionOptions options)
     : statement_(*this),
       view_(view),
       transaction_(transaction),
@@ -63,20 +58,7 @@ QueryContext::QueryContext(const graph::GraphView* view, graph::GraphTransaction
   if (options_.timeout > env::Duration{0} && options_.clock != nullptr) {
     deadline_ = options_.clock->monotonic() + options_.timeout;
   }
-  enter_thread();
-  offer_scratch();
-}
-
-// A transaction's own count leaves out the allocator's overhead, and the statement's rows need memory too.
-void QueryContext::offer_scratch() {
-  constexpr uint64_t kTransactionShare = 3;
-  if (transaction_ == nullptr || options_.spill == nullptr || !transaction_->wants_scratch()) return;
-  auto source = [space = options_.spill, database = options_.database,
-                 file = std::shared_ptr<SpillSpace::File>()](uint64_t bytes) mutable {
-    if (file == nullptr) file = std::make_shared<SpillSpace::File>(*space, database);
-    return file->append_scratch(bytes);
-  };
-  transaction_->provide_scratch(options_.memory_budget_bytes / kTransactionShare, std::move(source));
+  memory_.attach(transaction_);
 }
 
 QueryContext::QueryContext(QueryContext& statement, const graph::GraphView* view)
@@ -90,12 +72,9 @@ QueryContext::QueryContext(QueryContext& statement, const graph::GraphView* view
   made_entities_ = statement.made_entities_;  // nothing makes one while helpers run
   options_.processors = nullptr;
   options_.procedure_context.view = view;
-  statement.share_heap_growth();
 }
 
-QueryContext::~QueryContext() {
-  if (!is_helper() && options_.memory_pool != nullptr) options_.memory_pool->give_back(reserved());
-}
+QueryContext::~QueryContext() = default;
 
 void QueryContext::set_ground(const Ground& ground) {
   ++ground_changes_;
@@ -103,7 +82,7 @@ void QueryContext::set_ground(const Ground& ground) {
   transaction_ = ground.transaction;
   options_.procedure_context.view = ground.view;
   options_.procedure_context.transaction = ground.transaction;
-  offer_scratch();
+  memory_.attach(transaction_);
 }
 
 void QueryContext::forget_deleted() { deleted_ = nullptr; }
@@ -112,7 +91,7 @@ const graph::GraphView& QueryContext::no_view() {
   throw_error(ErrorCode::kSemantic, "This expression reads the graph and cannot be used here");
 }
 
-graph::GraphTransaction& QueryContext::no_writer() {
+graph::GraphMutations& QueryContext::no_writer() {
   throw_error(ErrorCode::kSemantic, "Writing is not possible in a read transaction");
 }
 
@@ -145,12 +124,9 @@ env::Duration QueryContext::statement_time() {
 void QueryContext::tick() { WorkMeter::steps(kStepsPerTick); }
 
 void QueryContext::check() {
-  share_heap_growth();
-  if (const size_t held = heap_held(); held > reserved()) reserve(held);
-  if (transaction_ != nullptr && transaction_->is_huge()) {
-    unwrap(transaction_->scratch_status());
-  } else if (transaction_ != nullptr && options_.change_bytes > 0 &&
-             transaction_->change_bytes() > options_.change_bytes) {
+  memory_.check(transaction_);
+  if (transaction_ != nullptr && !transaction_->is_huge() && options_.change_bytes > 0 &&
+      transaction_->change_bytes() > options_.change_bytes) {
     throw_error(ErrorCode::kTransactionTooLarge,
                 "The transaction changes more than " + std::to_string(options_.change_bytes >> 20) +
                     " MiB, which is the limit; split it, for instance with CALL { ... } IN TRANSACTIONS");
@@ -205,64 +181,10 @@ void QueryContext::run_stoppable(const std::function<void()>& call, std::functio
   if (stopped) throw_timeout();
 }
 
-// Reserves in steps, so that the pool is rarely accessed.
-void QueryContext::reserve(size_t needed) {
-  if (needed > options_.memory_budget_bytes) {
-    const char* remedy =
-        transaction_ != nullptr && transaction_->has_changes() && !transaction_->is_huge()
-            ? "commit its changes in smaller batches, with CALL { ... } IN TRANSACTIONS outside an "
-              "explicit transaction; for a node with very many relationships, delete those first"
-        : options_.spill != nullptr
-            ? "lists, paths and the rows of a write cannot spill to disk: make them smaller, or raise the limit"
-            : "return or sort fewer rows, or aggregate into fewer groups";
-    throw_error(ErrorCode::kQueryMemory, "The query needs more memory than its limit of " +
-                                             std::to_string(options_.memory_budget_bytes >> 20) + " MiB (" +
-                                             std::string(options_.memory_setting) + "); " + remedy);
-  }
-  const MutexLock lock(statement_.reserving_);
-  if (needed <= reserved()) return;
-  if (needed > kReserveStep && env::memory_is_short()) throw std::bad_alloc();  // ends the query as an allocation would
-  const size_t step = needed < kReserveStep ? kFirstReserveStep : kReserveStep;
-  const size_t wanted = std::min<size_t>((needed / step + 1) * step, options_.memory_budget_bytes);
-  const MemoryPool* refuser = nullptr;
-  if (options_.memory_pool != nullptr && !options_.memory_pool->take(wanted - reserved(), &refuser))
-    throw_error(refuser->refusal("this query"));
-  statement_.reserved_.store(wanted, std::memory_order_relaxed);
-  if (options_.report != nullptr) options_.report->note_memory(wanted);
-}
-
 void QueryContext::make_room(size_t bytes) {
   long_bytes_ += bytes;
-  reserve(std::max(charged_, heap_held()) + bytes);
+  memory_.require_room(bytes);
   read_long(bytes);
-}
-
-int64_t QueryContext::heap_growth() const { return env::thread_heap_bytes() - heap_base_; }
-
-void QueryContext::share_heap_growth() {
-  const int64_t grown = heap_growth();
-  if (!is_helper()) return own_growth_.store(grown, std::memory_order_relaxed);
-  if (grown != 0) statement_.helpers_growth_.fetch_add(grown, std::memory_order_relaxed);
-  heap_base_ += grown;
-}
-
-size_t QueryContext::heap_held() const {
-  int64_t grown = heap_growth() + statement_.helpers_growth_.load(std::memory_order_relaxed);
-  if (is_helper()) grown += statement_.own_growth_.load(std::memory_order_relaxed);
-  return grown > 0 ? static_cast<size_t>(grown) : 0;
-}
-
-void QueryContext::enter_thread() { heap_base_ = env::thread_heap_bytes() - static_cast<int64_t>(heap_held_); }
-
-// No helper is running when the statement's own context leaves.
-void QueryContext::leave_thread() {
-  if (is_helper()) return share_heap_growth();
-  heap_held_ = heap_held();
-  helpers_growth_.store(0, std::memory_order_relaxed);
-  const size_t needed = (std::max(charged_, heap_held_) / kReserveStep + 1) * kReserveStep;
-  if (reserved() <= needed) return;
-  if (options_.memory_pool != nullptr) options_.memory_pool->give_back(reserved() - needed);
-  reserved_.store(needed, std::memory_order_relaxed);
 }
 
 void QueryContext::mark_deleted_node(graph::NodeId id) {

@@ -21,10 +21,11 @@
 #include "cypher/parser/position.h"
 #include "cypher/runtime/execution.h"
 #include "cypher/runtime/property_cache.h"
+#include "cypher/runtime/statement_memory.h"
 #include "cypher/runtime/text_positions.h"
 #include "graph/read/view.h"
 #include "graph/value/value.h"
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::cypher {
 
@@ -34,20 +35,20 @@ struct CompiledSearches;  // regex/regex.cc
 class QueryContext {
  public:
   // view may be null (constant folding): then view() throws.
-  QueryContext(const graph::GraphView* view, graph::GraphTransaction* transaction, ExecutionOptions options);
+  QueryContext(const graph::GraphView* view, graph::GraphMutations* transaction, ExecutionOptions options);
   // For a thread that helps `statement` to read: with its limits, and counting towards its memory. view: of the same
   // version.
   QueryContext(QueryContext& statement, const graph::GraphView* view);
   ~QueryContext();
 
   const graph::GraphView& view() const { return view_ != nullptr ? *view_ : no_view(); }
-  graph::GraphTransaction* transaction() const { return transaction_; }
-  graph::GraphTransaction& writer() const { return transaction_ != nullptr ? *transaction_ : no_writer(); }
+  graph::GraphMutations* transaction() const { return transaction_; }
+  graph::GraphMutations& writer() const { return transaction_ != nullptr ? *transaction_ : no_writer(); }
   const ExecutionOptions& options() const { return options_; }
   // The graph that the statement reads and writes. CALL { } IN TRANSACTIONS changes it between versions.
   struct Ground {
     const graph::GraphView* view = nullptr;
-    graph::GraphTransaction* transaction = nullptr;
+    graph::GraphMutations* transaction = nullptr;
   };
   Ground ground() const { return {view_, transaction_}; }
   void set_ground(const Ground& ground);
@@ -95,16 +96,8 @@ class QueryContext {
   // limit or in request_cancel(). Throws like check() if the call was stopped.
   void run_stoppable(const std::function<void()>& call, std::function<void()> stop);
 
-  // The statement's memory is what operators charge before they grow, or the growth of the heap while the statement
-  // runs, whichever is more. The latter includes all uncharged allocations, and is measured in check(). Above the
-  // statement's budget these throw kQueryMemory, above the common limit kOutOfMemory.
-  void charge(size_t bytes) {
-    if ((charged_ += bytes) > reserved()) reserve(charged_);
-  }
-  void release(size_t bytes) {
-    GRAFT_CHECK(bytes <= charged_);
-    charged_ -= bytes;
-  }
+  StatementMemory& memory() { return memory_; }
+  const StatementMemory& memory() const { return memory_; }
   // Call before building a long value. Throws if it would not fit into the budget. Counts as time.
   void room_for(size_t bytes) {
     if (bytes >= kLongValue) make_room(bytes);
@@ -116,9 +109,6 @@ class QueryContext {
     if (const size_t bytes = value.heap_bytes(); bytes >= kLongValue) long_bytes_ += bytes;
   }
   uint64_t long_bytes() const { return long_bytes_; }
-  size_t reserved() const {
-    return statement_.reserved_.load(std::memory_order_relaxed);
-  }  // reserved within the limits; thread-safe
   // Exists while the statement runs on a thread. Measures its heap, and lets check() also stop loops below Cypher.
   class Stretch {
    public:
@@ -126,9 +116,9 @@ class QueryContext {
         : context_(context),
           meter_([](void* c) { static_cast<QueryContext*>(c)->check(); }, &context,
                  [](void* c, size_t bytes) { static_cast<QueryContext*>(c)->room_for(bytes); }) {
-      context.enter_thread();
+      context.memory_.enter_thread();
     }
-    ~Stretch() { context_.leave_thread(); }
+    ~Stretch() { context_.memory_.leave_thread(); }
     Stretch(const Stretch&) = delete;
     Stretch& operator=(const Stretch&) = delete;
 
@@ -136,16 +126,11 @@ class QueryContext {
     QueryContext& context_;
     WorkMeter::Scope meter_;
   };
-  // Heap bytes that the statement holds; 0 if the allocator does not count them. Only on the thread that runs it.
-  size_t heap_held() const;
-  size_t memory_used() const { return std::max(charged_, heap_held()); }  // the same
   void note_spilled(uint64_t bytes) { spilled_bytes_ += bytes; }
   void note_index_read(graph::IndexId index) const {
     if (options_.report != nullptr) options_.report->note_index(index);
   }
   uint64_t spilled_bytes() const { return spilled_bytes_; }  // by this context, so far
-  // Transfers this many bytes to another owner.
-  void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }
 
   // Whether a predicate has let a row pass instead of failing, on any of the statement's threads: Expr::defers_errors.
   void note_deferred_error() { statement_.deferred_error_.store(true); }
@@ -165,35 +150,22 @@ class QueryContext {
   static constexpr size_t kLongValue = 4096;
   struct Deleted;
   struct Stoppable;
-  void enter_thread();
-  void offer_scratch();
-  void leave_thread();
   void read_long(size_t bytes);
   [[noreturn]] void throw_timeout() const;
   [[noreturn]] static const graph::GraphView& no_view();
-  [[noreturn]] static graph::GraphTransaction& no_writer();
-  bool is_helper() const { return &statement_ != this; }
-  int64_t heap_growth() const;
-  void share_heap_growth();
-  void reserve(size_t needed);
+  [[noreturn]] static graph::GraphMutations& no_writer();
   void make_room(size_t bytes);
 
   QueryContext& statement_;  // this one, unless it is a helper's
   const graph::GraphView* view_;
-  graph::GraphTransaction* transaction_;
+  graph::GraphMutations* transaction_;
   ExecutionOptions options_;
+  StatementMemory memory_{options_, &statement_ == this ? nullptr : &statement_.memory_};
   env::Duration deadline_{0};
   env::Duration statement_time_{0};
   std::atomic<int> cancelled_{kNotCancelled};
   std::atomic<bool> deferred_error_{false};
-  size_t charged_ = 0;
   uint64_t long_bytes_ = 0, spilled_bytes_ = 0;
-  size_t heap_held_ = 0;             // when it last left a thread
-  int64_t heap_base_ = 0;            // the thread's heap counter, minus the statement's usage
-  std::atomic<size_t> reserved_{0};  // within the statement's and the pool's limits
-  // Memory is often freed by another thread than the one that allocated it, so only the sum of all has a meaning.
-  std::atomic<int64_t> own_growth_{0}, helpers_growth_{0};
-  Mutex reserving_;
   std::unique_ptr<Deleted> deleted_;
   TextPositions text_positions_;
   std::shared_ptr<CompiledSearches> compiled_searches_;
@@ -212,10 +184,10 @@ class MemoryAccount {
   ~MemoryAccount() { reset(); }
   void charge(size_t bytes) {
     held_ += bytes;
-    context_.charge(bytes);
+    context_.memory().charge(bytes);
   }
   void reset() {
-    context_.release(held_);
+    context_.memory().release(held_);
     held_ = 0;
   }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cypher/runtime/execution.h"
 #include "env/memory_pool.h"
 
 namespace graft::cypher {
@@ -26,30 +27,53 @@ void SpillSpace::remove_leftovers() {
   }
 }
 
-uint64_t SpillSpace::take(const std::string& database, uint64_t bytes) {
+SpillSpace::Owner spill_owner(const ExecutionOptions& options) {
+  return {options.database, options.transaction_number, options.shares_temp_space};
+}
+
+env::ScratchMemory::Source SpillSpace::scratch_for(Owner owner) {
+  return [this, owner = std::move(owner), file = std::shared_ptr<File>()](uint64_t bytes) mutable {
+    if (file == nullptr) file = std::make_shared<File>(*this, owner);
+    return file->append_scratch(bytes);
+  };
+}
+
+uint64_t SpillSpace::charge(const Owner& owner, uint64_t bytes) {
   used_.fetch_add(bytes, std::memory_order_relaxed);
   const MutexLock lock(mutex_);
-  return used_by_[database] += bytes;
+  used_by_transaction_[owner.transaction] += bytes;
+  return used_by_[owner.database] += bytes;
 }
 
-void SpillSpace::give_back(const std::string& database, uint64_t bytes) {
+void SpillSpace::release(const Owner& owner, uint64_t bytes) {
   used_.fetch_sub(bytes, std::memory_order_relaxed);
   const MutexLock lock(mutex_);
-  uint64_t& used = used_by_[database];
-  used -= bytes;
-  if (used == 0) used_by_.erase(database);
+  const auto subtract = [bytes](auto& used, const auto& key) {
+    used[key] -= bytes;
+    if (used[key] == 0) used.erase(key);
+  };
+  subtract(used_by_, owner.database);
+  subtract(used_by_transaction_, owner.transaction);
+  if (used_by_.empty()) disk_is_short_ = false;
 }
 
-bool SpillSpace::disk_has_room(uint64_t bytes, bool may_use_reserve) const {
+void SpillSpace::measure_disk() { disk_is_short_ = used_bytes() != 0 && !disk_has_room(0, 6); }
+
+bool SpillSpace::must_give_way(uint64_t transaction) {
+  if (!disk_is_short_) return false;
+  const MutexLock lock(mutex_);
+  return used_by_transaction_.contains(transaction);
+}
+
+bool SpillSpace::disk_has_room(uint64_t bytes, uint64_t eighths) const {
   if (options_.disk == nullptr) return true;
   const Result<env::DiskSpace> space = options_.disk->space(options_.directory);
   if (!space.ok()) return true;
-  const uint64_t left_free = std::min(kDiskLeftFree, space->total / 10);
-  return space->free >= bytes + left_free - (may_use_reserve ? left_free / env::MemoryPool::kReserveParts : 0);
+  return space->free >= bytes + std::min(kDiskLeftFree, space->total / 10) / 8 * eighths;
 }
 
 SpillSpace::File::~File() {
-  space_.give_back(database_, size_);
+  space_.release(owner_, size_);
   if (file_ == nullptr) return;
   static_cast<void>(space_.files_.remove(path_));  // else the next start does
   if (space_.options_.closer != nullptr) space_.options_.closer->post([file = std::move(file_)] {});
@@ -77,7 +101,7 @@ Status SpillSpace::File::grow(uint64_t bytes, std::string_view what, std::string
                              other_remedy)};
   };
   const uint64_t offset = std::exchange(size_, size_ + bytes);
-  const uint64_t own = space_.take(database_, bytes), used = space_.used_bytes();
+  const uint64_t own = space_.charge(owner_, bytes), used = space_.used_bytes();
   const uint64_t limit = space_.options_.limit_bytes;
   const bool may_use_reserve = own <= used / env::MemoryPool::kSmallHolderParts;
   if (used > limit && (!may_use_reserve || used - limit > limit / env::MemoryPool::kReserveParts)) {
@@ -85,12 +109,22 @@ Status SpillSpace::File::grow(uint64_t bytes, std::string_view what, std::string
                                limit >> 20),
                    "raise one of the limits");
   }
+  const uint64_t left_to_others = owner_.shares && !may_use_reserve ? own : 0;
+  if (left_to_others > limit - std::min(limit, used)) {
+    return refusal(fmt::format("the temporary files of its database have reached their share of {} MiB (temp_limit_mb)",
+                               own >> 20),
+                   "close the database's open results");
+  }
   const bool looks = file_ == nullptr || offset / kBytesBetweenDiskLooks != size_ / kBytesBetweenDiskLooks;
   Status status = file_ == nullptr ? create() : Status();
   if (status.ok())
-    status = looks && !space_.disk_has_room(bytes, may_use_reserve) ? Error{env::kNoRoom, {}} : fill(offset);
+    status = looks && !space_.disk_has_room(bytes + left_to_others, may_use_reserve ? 7 : 8) ? Error{env::kNoRoom, {}}
+                                                                                             : fill(offset);
   if (env::lacks_room(status))
-    return refusal("the disk for temporary files (temp_directory) is nearly full", "make room on that disk");
+    return refusal(left_to_others == 0
+                       ? "the disk for temporary files (temp_directory) is nearly full"
+                       : "its database has used up its share of the disk for temporary files (temp_directory)",
+                   "make room on that disk");
   if (status.ok()) space_.written_.fetch_add(bytes, std::memory_order_relaxed);
   return status;
 }

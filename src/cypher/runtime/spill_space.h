@@ -1,5 +1,7 @@
 #pragma once
 
+struct ExecutionOptions;
+
 // The directory in which statements keep the rows that do not fit into their memory, and the limits on it.
 
 #include <absl/functional/function_ref.h>
@@ -14,6 +16,7 @@
 #include "base/result.h"
 #include "env/disk_space.h"
 #include "env/file.h"
+#include "env/scratch_memory.h"
 #include "env/task_runner.h"
 
 namespace graft::cypher {
@@ -37,10 +40,21 @@ class SpillSpace {
   uint64_t used_bytes() const { return used_.load(std::memory_order_relaxed); }
   uint64_t written_bytes() const { return written_.load(std::memory_order_relaxed); }  // so far
 
+  struct Owner {
+    std::string database;
+    uint64_t transaction = 0;  // as in SHOW TRANSACTIONS
+    bool shares = false;       // the database has limits, and gets at most half of the space that the others leave
+  };
+  env::ScratchMemory::Source scratch_for(Owner owner);
+
+  // Temporary files give way when other files fill their disk. Call measure_disk() periodically.
+  void measure_disk();
+  bool must_give_way(uint64_t transaction);
+
   // Exists from the first append() to its destruction. Never synced.
   class File {
    public:
-    File(SpillSpace& space, std::string database) : space_(space), database_(std::move(database)) {}
+    File(SpillSpace& space, Owner owner) : space_(space), owner_(std::move(owner)) {}
     ~File();
     File(const File&) = delete;
     File& operator=(const File&) = delete;
@@ -58,22 +72,27 @@ class SpillSpace {
                 absl::FunctionRef<Status(uint64_t)> fill);
 
     SpillSpace& space_;
-    const std::string database_;
+    const Owner owner_;
     std::string path_;
     std::unique_ptr<env::File> file_;
     uint64_t size_ = 0;
   };
 
  private:
-  uint64_t take(const std::string& database, uint64_t bytes);  // returns all that the database holds then
-  void give_back(const std::string& database, uint64_t bytes);
-  bool disk_has_room(uint64_t bytes, bool may_use_reserve) const;
+  uint64_t charge(const Owner& owner, uint64_t bytes);  // returns all that the database holds then
+  void release(const Owner& owner, uint64_t bytes);
+  // eighths: of the space that temporary files usually leave free.
+  bool disk_has_room(uint64_t bytes, uint64_t eighths) const;
 
   env::FileSystem& files_;
   const Options options_;
   std::atomic<uint64_t> used_{0}, written_{0}, names_{0};
   Mutex mutex_;
   std::map<std::string, uint64_t> used_by_ ABSL_GUARDED_BY(mutex_);  // databases that hold anything
+  std::map<uint64_t, uint64_t> used_by_transaction_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> disk_is_short_{false};
 };
+
+SpillSpace::Owner spill_owner(const ExecutionOptions& options);
 
 }  // namespace graft::cypher

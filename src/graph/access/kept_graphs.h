@@ -19,7 +19,8 @@
 namespace graft::graph {
 
 inline constexpr uint64_t kUsualMaxSnapshots = 100;
-inline constexpr size_t kDroppedPerName = 3;
+// A test suite may empty its database thousands of times within the retention time. Before format 5 the limit is 3.
+inline constexpr size_t kDroppedPerName = 1000, kDroppedPerNameInFormat4 = 3;
 // Copies, snapshots and dropped databases of one origin. Giving up a shared page takes a look at each.
 inline constexpr size_t kMaxFamily = 10'000;
 

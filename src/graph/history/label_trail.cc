@@ -6,9 +6,10 @@
 
 namespace graft::graph {
 
+constexpr uint64_t kEventsPerCheck = 4096;
+
 Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const GraphView& present,
                                  absl::FunctionRef<Status(uint64_t)> check) {
-  constexpr uint64_t kEventsPerCheck = 4096;
   const TxId last_tx = read_history_state(present.reader()).last_tx;
   if (last_tx <= trail.through) return trail;
   std::shared_ptr<LaterLabels> own;  // a copy, made at the first difference
@@ -43,28 +44,46 @@ Result<std::shared_ptr<const LaterLabels>> compare_labels(const GraphView& snaps
   for (LabelSetId set = 0; set < snapshot.label_sets().size(); ++set)
     same_sets = same_sets && snapshot.label_sets().set(set) == present.label_sets().set(set);
 
+  for (const auto& [name, label] : present.catalog_data().label_tokens().by_name())
+    same_sets = same_sets && snapshot.catalog_data().label(name) == label;
   auto later = std::make_shared<LaterLabels>();
-  const auto compare = [&](NodeId node) {
-    const std::vector<LabelId>* const now = present.label_set(node);
-    if (now == nullptr) return;
+  bool has_deleted = false;
+  const auto compare = [&](NodeId node, const std::vector<LabelId>* now) {
+    has_deleted = has_deleted || now == nullptr;
+    if (now == nullptr) return later->put(node, LaterLabels::unknown());
     std::vector<LabelId> labels;  // a name that was dropped and used again has another number
     for (const LabelId label : *now)
-      labels.push_back(snapshot.catalog_data().label(present.catalog_data().label_name(label)).value_or(label));
+      labels.push_back(snapshot.catalog_data().label(present.catalog_data().label_name(label)).value_or(kNoToken));
     std::ranges::sort(labels);
-    if (labels != snapshot.labels(node)) later->put(node, labels);
+    labels == snapshot.labels(node) ? later->erase(node) : later->put(node, labels);
   };
   Status status;
   snapshot.reader().for_each_page(nodes_of(snapshot), 0, [&](storage::PageNo block, storage::PageView page) {
     const storage::PageView now = present.reader().page(nodes_of(present), block);
-    if (now.empty() || (same_sets && now == page)) return true;
+    if (same_sets && now == page) return true;
     for_each_live(reinterpret_cast<const NodeBlock*>(page.data())->live, 0, [&](uint32_t slot) {
-      compare(block << kSlotBits | slot);
+      const NodeId node = block << kSlotBits | slot;
+      compare(node, present.label_set(node));
       return true;
     });
     status = check(later->bytes());
     return status.ok();
   });
   GRAFT_TRY(status);
+  if (const HistoryState history = read_history_state(present.reader());
+      has_deleted && history.last_tx > history.base_tx) {
+    EventCursor events(present.reader(), history.base_tx + 1, 0);
+    Event deletion;
+    uint64_t seen = 0;
+    for (EncodedEvent event; events.next(&event);) {
+      if (++seen % kEventsPerCheck == 0) GRAFT_TRY(check(later->bytes()));
+      if (event.type != EventType::kNodeDeleted || !snapshot.label_set(event.id) || present.label_set(event.id))
+        continue;
+      if (!decode_event(event, Enrichment::kOff, &deletion)) return damaged_history();
+      compare(event.id, &deletion.labels_removed);
+    }
+    GRAFT_TRY(events.status());
+  }
   return std::shared_ptr<const LaterLabels>(std::move(later));
 }
 

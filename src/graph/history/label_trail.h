@@ -21,8 +21,8 @@ struct LabelTrail {
 Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const GraphView& present,
                                  absl::FunctionRef<Status(uint64_t bytes)> check);
 
-// The same for a snapshot, without a history: nodes that have been deleted since are not listed. Takes time in
-// proportion to the blocks of nodes.
+// The same for a snapshot, which may be older than the history. Takes time in proportion to the blocks of nodes, and to
+// the history if nodes have been deleted since.
 Result<std::shared_ptr<const LaterLabels>> compare_labels(const GraphView& snapshot, const GraphView& present,
                                                           absl::FunctionRef<Status(uint64_t bytes)> check);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/dcheck.h"
 #include "graph/pages/column_format.h"
 #include "graph/pages/column_keys.h"
 #include "graph/pages/column_packing.h"
@@ -28,6 +29,9 @@ storage::PageView PropertyWriter::column(storage::PageNo no) const {
 
 void PropertyWriter::write(uint64_t id, const Value& value) {
   const storage::PageView page = column(column_page(id));
+  // A key has its values for a range of entities in a column or in the sparse page, never in both.
+  GRAFT_DCHECK(page.data() == nullptr ||
+               SparsePage(fork_.reader(), sparse_table(generation_, kind_), id).count(column_page(id), key_) == 0);
   if (page.data() != nullptr) return write_in_column(page, id, value);
   const SparsePage sparse(fork_.reader(), sparse_table(generation_, kind_), id);
   if (sparse.find(id, key_)) return write_in_sparse(sparse, id, value);

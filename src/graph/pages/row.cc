@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/dcheck.h"
 #include "graph/pages/column.h"
 
 namespace graft::graph {
@@ -19,6 +20,7 @@ void resize_in_row(char* page, uint32_t slot, size_t offset, size_t removed, siz
   std::memmove(page + offset + added, page + offset + removed, end - offset - removed);
   if (added < removed) std::memset(page + end + added - removed, 0, removed - added);
   for (uint32_t i = slot + 1; i <= kRowSlots; ++i) starts[i] = static_cast<uint16_t>(starts[i] + added - removed);
+  GRAFT_DCHECK(std::ranges::is_sorted(starts) && starts[slot] <= offset && offset + added <= starts[slot + 1]);
 }
 
 storage::PageView put_empty_rows(storage::Fork& fork, storage::TableId table, storage::PageNo no) {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/dcheck.h"
 #include "graph/pages/column.h"
 
 namespace graft::graph {
@@ -38,6 +39,8 @@ void write_sparse_cell(storage::Fork& fork, storage::TableId table, uint64_t id,
   auto* entries = reinterpret_cast<SparseEntry*>(image.data());
   const size_t first_moved = encoded ? at + 1 : at;
   for (size_t i = 0; i <= count; ++i) entries[i].offset += i < first_moved ? entries_growth : growth;
+  GRAFT_DCHECK(std::ranges::is_sorted(entries, entries + count + 1, {}, &SparseEntry::offset) &&
+               entries[count].offset == image.size());
   fork.put(table, block_of(id), image);
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/dcheck.h"
 #include "graph/pages/btree.h"
 #include "graph/pages/key_order.h"
 
@@ -62,9 +63,17 @@ class NodeCells {
                                    reinterpret_cast<uint16_t*>(out + kNodeHeaderBytes),
                                    [base](size_t offset) { return static_cast<uint16_t>(offset - base); });
     std::memcpy(end, cells_.data() + base, bytes);
+    GRAFT_DCHECK(is_sorted(TreeNode({out, page_bytes(from, to)})));
   }
 
  private:
+  // The first key of an inner node counts as minus infinity.
+  static bool is_sorted(const TreeNode& node) {
+    for (uint32_t i = node.leaf() ? 1 : 2; i < node.count(); ++i)
+      if (node.key(i - 1) >= node.key(i)) return false;
+    return true;
+  }
+
   bool leaf_ = true;
   uint32_t value_bytes_ = 0;
   std::string cells_;

@@ -24,6 +24,9 @@ class LaterLabels {
   }
   LaterLabels& operator=(const LaterLabels&) = delete;
 
+  // For a node whose deletion has left the history. Only a rule that covers all labels shows it.
+  static std::vector<LabelId> unknown() { return {kNoToken}; }
+  static bool is_unknown(const std::vector<LabelId>& labels) { return !labels.empty() && labels.back() == kNoToken; }
   bool empty() const { return nodes_.empty(); }
   // Null: they are those of the past.
   const std::vector<LabelId>* find(NodeId id) const {

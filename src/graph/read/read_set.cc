@@ -28,6 +28,7 @@ enum TermKind : uint64_t {
   kRules,
   kSystemRecords,
   kReceipt,
+  kHistory,
 };
 
 constexpr size_t kMaxRanges = 64;
@@ -95,6 +96,10 @@ void TermSet::add_word(uint64_t key, uint64_t bits) {
     ++used_;
     const uint64_t mixed = key * 0x9e3779b97f4a7c15 >> 55;  // nine bits
     filter_[mixed >> 6] |= uint64_t{1} << (mixed & 63);
+  }
+  if (keeps_news_ && (bits & ~word.bits) != 0) [[unlikely]] {
+    news_.push_back({key, bits});
+    keeps_news_ = news_.size() < words_.size();  // otherwise a copy of all words is cheaper
   }
   for (uint64_t added = bits & ~word.bits; added != 0; added &= added - 1) ++size_;
   word.bits |= bits;
@@ -300,6 +305,7 @@ void WriteSet::write_name(NameKind kind, std::string_view name) {
   write_whole(term(kNames, 0));
 }
 
+void WriteSet::write_history() { terms_.add(term(kHistory, 0)); }
 void WriteSet::write_receipt(std::string_view id) { terms_.add(term(kReceipt, checksum64(id))); }
 
 void WriteSet::write_indexes() { write_whole(term(kIndexes, 0)); }

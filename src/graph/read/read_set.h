@@ -38,6 +38,9 @@ class TermSet {
   size_t size() const { return size_; }  // grows with each new term
   bool contains(uint64_t term) const;
   bool meets(const TermSet& other) const;
+  void add(const TermSet& other);
+  TermSet take_news();         // at least the terms that were added since the last call
+  bool is_consistent() const;  // for GRAFT_DCHECK: every word can be found, and the counts are right
   size_t heap_bytes() const;
 
  private:
@@ -50,6 +53,8 @@ class TermSet {
   // Linear probing: the keys are hashes already, and one cache line answers most look-ups.
   std::vector<Word> words_;
   size_t used_ = 0;
+  std::vector<Word> news_;  // kept from the first take_news() on, while they are few
+  bool keeps_news_ = false;
   std::array<uint64_t, 8> filter_{};  // a bit for each word: most small sets are told apart without a lookup
   size_t size_ = 0;
   bool everything_ = false;
@@ -100,6 +105,9 @@ class ReadSet {
   void read_receipt(std::string_view id);
   void read_whole_graph();  // conflicts with any write but those of system records
   bool has_read_system_records() const { return system_records_read_; }
+  bool has_read_whole_graph() const { return whole_graph_; }
+  void add(const ReadSet& other);
+  ReadSet take_news();  // at least the reads since the last call
 
   size_t size() const { return terms_.size() + ranges_.size(); }  // grows with each new read
   size_t heap_bytes() const;
@@ -111,9 +119,11 @@ class ReadSet {
   friend bool conflicts(const ReadSet& read, const class WriteSet& written);
   void read_index(IndexId index);
   void read_whole(uint64_t term);
+  void add_all_but_terms(const ReadSet& other, size_t first_range);
 
   TermSet terms_;
   std::vector<IndexRangeRead> ranges_;
+  size_t taken_ranges_ = 0;
   Outline outline_;
   IndexId last_index_ = kNoToken;  // of the last read_index()
   bool system_records_read_ = false;
@@ -141,6 +151,10 @@ class WriteSet {
   void write_rules();
   void write_system_records();
   void write_receipt(std::string_view id);
+  void write_history();  // purged; concerns only transactions that depend on the whole database
+  void add(const WriteSet& other);
+  WriteSet take_news();  // at least the writes since the last call
+  bool is_consistent() const { return terms_.is_consistent(); }
   bool has_written_system_records() const { return system_records_written_; }
   void write_everything();
   bool has_written_everything() const { return terms_.is_everything(); }
@@ -154,6 +168,7 @@ class WriteSet {
  private:
   friend bool conflicts(const ReadSet& read, const WriteSet& written);
   void write_whole(uint64_t term);
+  void add_all_but_terms(const WriteSet& other, size_t first_index_key);
   void write_adjacency(NodeId id, Direction direction, TypeId type);
 
   TermSet terms_;
@@ -163,6 +178,7 @@ class WriteSet {
   };
   std::vector<IndexKeyWritten> index_keys_;
   std::string index_key_bytes_;
+  size_t taken_index_keys_ = 0;
   Outline outline_;
   std::array<uint64_t, 2> created_{kNoId, kNoId};  // the last node and relationship
   bool system_records_written_ = false;

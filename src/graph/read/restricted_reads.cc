@@ -17,7 +17,7 @@ RestrictedReads::RestrictedReads(GraphView everything, std::shared_ptr<const Rea
 bool RestrictedReads::covers(const TokenPrivilege& privilege, NodeId id, const std::vector<LabelId>& labels) const {
   if (!privilege.covers(labels)) return false;
   const std::vector<LabelId>* later = access_->later_labels() == nullptr ? nullptr : access_->later_labels()->find(id);
-  return later == nullptr || privilege.covers(*later);
+  return later == nullptr || (LaterLabels::is_unknown(*later) ? privilege.covers_all() : privilege.covers(*later));
 }
 
 // In the past, a node may have lost that label since.

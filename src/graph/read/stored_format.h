@@ -31,6 +31,9 @@ inline constexpr uint8_t kFormatWithImpersonation = 4;
 inline constexpr uint8_t kFormatWithTenantLimits = 4;
 inline constexpr uint8_t kFormatWithReceipts = 4;
 inline constexpr uint8_t kFormatWithExpiry = 4;
+inline constexpr uint8_t kFormatWithCopiedReceipts = 5;
+inline constexpr uint8_t kFormatWithManyDropped = 5;
+inline constexpr uint8_t kFormatWithErasure = 5;
 inline constexpr uint8_t kFormatWithKeptGraphs = 4;
 inline constexpr uint8_t kFormatWithSearchKeys = 5;
 

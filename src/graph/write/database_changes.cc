@@ -7,16 +7,23 @@
 #include "graph/access/access_records.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/read/stored_format.h"
+#include "graph/read/stored_size.h"
+#include "graph/write/expiry.h"
 
 namespace graft::graph {
 namespace {
 
 // Its pages go with the commit, unless they are kept. Even an empty one is: a write may commit before this does.
-void erase_database_number(GraphTransaction& transaction, const DatabaseRecord& database, const Dropping* dropping) {
+void erase_database_number(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping) {
   const GraphView& view = transaction.view().everything();
   const DatabaseNo number = database.number;
   if (may_write_format(view, kFormatWithKeptGraphs)) {
-    const auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
+    auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
+    if (dropping != nullptr && dropping->spares_snapshots) {
+      for (const KeptGraph& snapshot : snapshots_of(view, number))
+        expires_ms =
+            expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
+    }
     KeptChanges changes(transaction);
     if (expires_ms) changes.put_dropped(number, database, *dropping, *expires_ms);
     else changes.purge_snapshots(number);
@@ -28,7 +35,7 @@ void erase_database_number(GraphTransaction& transaction, const DatabaseRecord& 
 }
 
 // Privileges go by name: the next database of that name must not inherit them.
-void erase_database_name(GraphTransaction& transaction, const std::string& name, absl::FunctionRef<void()> check) {
+void erase_database_name(GraphMutations& transaction, const std::string& name, absl::FunctionRef<void()> check) {
   transaction.set_system_record(database_key(name), name == kDefaultDatabase ? kDroppedRecord : "");
   for (auto& [role_name, role] : all_roles(transaction.view())) {
     check();
@@ -37,7 +44,7 @@ void erase_database_name(GraphTransaction& transaction, const std::string& name,
   }
 }
 
-void erase_unfinished_name(GraphTransaction& transaction, const DatabaseRecord& unfinished) {
+void erase_unfinished_name(GraphMutations& transaction, const DatabaseRecord& unfinished) {
   GRAFT_CHECK(unfinished.copying);
   for (const auto& [alias, target] : all_aliases(transaction.view()))
     if (target == unfinished.name) erase_alias(transaction, alias);
@@ -46,11 +53,25 @@ void erase_unfinished_name(GraphTransaction& transaction, const DatabaseRecord& 
 
 }  // namespace
 
-void put_database(GraphTransaction& transaction, const DatabaseRecord& database) {
+void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
   transaction.set_system_record(database_key(database.name), encode_database(database));
 }
 
-void erase_alias(GraphTransaction& transaction, std::string_view alias) {
+Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content) {
+  if (const std::optional<uint64_t> limit = database.options.max_bytes;
+      limit && graph_bytes(content.reader()) + catalog_bytes(content.reader()) > *limit) {
+    return Error{ErrorCode::kDatabaseFull,
+                 fmt::format("The data is larger than the maxSize of the database '{}', so nothing has changed. Raise "
+                             "the limit in OPTIONS, or with ALTER DATABASE.",
+                             database.name)};
+  }
+  pause_expiry(content, &database.options);
+  database.copying = false;
+  put_database(transaction, database);
+  return {};
+}
+
+void erase_alias(GraphMutations& transaction, std::string_view alias) {
   const std::string key = alias_key(alias);
   transaction.set_system_record(key, key == alias_key(kDefaultAlias) ? kDroppedRecord : "");
 }
@@ -61,17 +82,21 @@ bool holds_anything(const GraphView& graph) {
          std::ranges::any_of(catalog.indexes(), [](const auto& index) { return index.kind != IndexKind::kLookup; });
 }
 
-void erase_database(GraphTransaction& transaction, const DatabaseRecord& database, const Dropping* dropping,
+void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check) {
   erase_database_name(transaction, database.name, check);
   erase_database_number(transaction, database, dropping);
+  if (dropping != nullptr) return;
+  for (const KeptGraph& earlier : dropped_databases(transaction.view().everything(), database.name))
+    KeptChanges(transaction).purge(earlier);
 }
 
-void undrop_database(GraphTransaction& transaction, const KeptGraph& dropped, const std::string& name) {
+void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
   KeptChanges(transaction).forget(dropped);
   DatabaseRecord database = dropped.database;
   database.name = name;
   ++database.undrops;
+  pause_expiry(GraphView(transaction.view().version().in(database.number)), &database.options);
   put_database(transaction, database);
   transaction.set_system_record(database_number_key(database.number), name);
   DatabaseCounts counts = database_counts(transaction.view());
@@ -79,7 +104,7 @@ void undrop_database(GraphTransaction& transaction, const KeptGraph& dropped, co
   transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
 }
 
-void erase_unfinished_database(GraphTransaction& transaction, const DatabaseRecord& unfinished) {
+void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished) {
   erase_unfinished_name(transaction, unfinished);
   erase_database_number(transaction, unfinished, nullptr);
 }
@@ -95,19 +120,24 @@ Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view,
                            name)};
 }
 
-void swap_in(GraphTransaction& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
-             const Dropping& dropping) {
+Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
+               const GraphView& content, const Dropping& dropping) {
   GRAFT_CHECK(database_key(opened.name) != database_key(unfinished.name));
   if (const std::optional<DatabaseRecord> replaced = find_database(transaction.view(), opened.name)) {
     GRAFT_CHECK(replaced->name == opened.name);
+    KeptChanges changes(transaction);
+    for (KeptGraph& snapshot : snapshots_of(transaction.view().everything(), replaced->number)) {
+      changes.forget(snapshot);
+      snapshot.owner = unfinished.number;
+      changes.put(snapshot);
+    }
     erase_database_number(transaction, *replaced, &dropping);
   }
   erase_unfinished_name(transaction, unfinished);
   opened.number = unfinished.number;
-  opened.copying = false;
   opened.undrops = 0;
-  put_database(transaction, opened);
   transaction.set_system_record(database_number_key(opened.number), opened.name);
+  return open_with_content(transaction, std::move(opened), content);
 }
 
 }  // namespace graft::graph

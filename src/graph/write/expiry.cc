@@ -6,7 +6,7 @@
 namespace graft::graph {
 namespace {
 
-constexpr size_t kExpiredAtOnce = 2048;  // of each index
+constexpr size_t kExpiredAtOnce = ExpirySlice::kUsualEntities;
 constexpr size_t kExpiredBetweenQuestions = 16;
 // A node with more loses them in several commits, so that other writers get their turns.
 constexpr size_t kDetachedAtOnce = 1024;
@@ -42,6 +42,7 @@ std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& 
   const int64_t cutoff_ms = now_ms - static_cast<int64_t>(rule.after_ms);
   const int64_t rest_ms = (cutoff_ms % 1000 + 1000) % 1000;
   const DateTime cutoff{(cutoff_ms - rest_ms) / 1000, static_cast<int32_t>(rest_ms * 1'000'000), 0, {}};
+  most += rule.skipped.size();
   std::vector<uint64_t> ids(most);
   size_t found = 0;
   for (const Value& bound : {Value::integer(cutoff_ms), Value::date_time(cutoff)}) {
@@ -50,12 +51,16 @@ std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& 
     for (size_t more = 1; more != 0 && found < most; found += more) more = cursor->next(std::span(ids).subspan(found));
   }
   ids.resize(found);
+  std::erase_if(ids, [&](uint64_t id) { return rule.skipped.contains(id); });
   return ids;
 }
 
-// False: it has too many relationships, and has lost only some.
-Result<bool> delete_expired_node(GraphTransaction& transaction, NodeId node) {
-  if (transaction.view().degree(node, Direction::kBoth, {}) <= kDetachedAtOnce) {
+// False: the node has too many relationships, and has lost only some, or has to wait for the next slice.
+Result<bool> delete_expired_node(GraphTransaction& transaction, NodeId node, size_t most, size_t* left) {
+  const uint64_t degree = transaction.view().degree(node, Direction::kBoth, {});
+  if (degree <= kDetachedAtOnce && degree < most) {
+    if (degree >= *left) return false;
+    *left -= degree;
     GRAFT_TRY(transaction.detach_delete_node(node));
     return true;
   }
@@ -67,27 +72,29 @@ Result<bool> delete_expired_node(GraphTransaction& transaction, NodeId node) {
       if (run.direction == Direction::kOutgoing || run.neighbour(i) != node)
         relationships.push_back(run.relationship(i));
   }
+  relationships.resize(std::min(relationships.size(), *left));
   for (const RelationshipId id : relationships) GRAFT_TRY(transaction.delete_relationship(id));
   return false;
 }
 
 // Returns whether more may be due.
 Result<bool> apply_expiry_rule(GraphTransaction& transaction, const ExpiryRule& rule, int64_t now_ms,
-                               absl::FunctionRef<bool()> go_on) {
+                               absl::FunctionRef<bool()> go_on, ExpirySlice* slice, size_t* left) {
   const IndexDefinition* index = index_of_rule(transaction.view(), rule);
   if (index == nullptr) return false;
   const bool nodes = index->entity == EntityKind::kNode;
-  const std::vector<uint64_t> ids = expired_entities(transaction.view(), rule, now_ms, kExpiredAtOnce);
+  const std::vector<uint64_t> ids = expired_entities(transaction.view(), rule, now_ms, *left);
   for (size_t i = 0; i < ids.size(); ++i) {
+    slice->last_entity = ids[i];
     if (nodes) {
-      GRAFT_TRY_ASSIGN(const bool whole, delete_expired_node(transaction, ids[i]));
+      GRAFT_TRY_ASSIGN(const bool whole, delete_expired_node(transaction, ids[i], slice->entities, left));
       if (!whole) return true;
     } else {
       GRAFT_TRY(transaction.delete_relationship(ids[i]));
     }
-    if (!go_on()) return true;
+    if (--*left == 0 || !go_on()) return true;
   }
-  return ids.size() == kExpiredAtOnce;
+  return false;
 }
 
 bool drop_old_receipts(GraphTransaction& transaction, int64_t cutoff_ms, absl::FunctionRef<bool()> go_on) {
@@ -135,13 +142,17 @@ bool has_expired(const GraphView& view, const std::vector<ExpiryRule>& rules, in
 }
 
 Result<bool> delete_expired(GraphTransaction& transaction, const std::vector<ExpiryRule>& rules, int64_t now_ms,
-                            absl::FunctionRef<bool()> go_on) {
+                            absl::FunctionRef<bool()> go_on, ExpirySlice* slice) {
+  ExpirySlice usual;
+  if (slice == nullptr) slice = &usual;
   const std::optional<ExpiryOptions> options = expiry_options(transaction.view());
   if (!options) return false;
   const bool more_receipts = drop_old_receipts(transaction, receipt_cutoff_ms(*options, now_ms), go_on);
   if (options->paused) return more_receipts;
-  for (const ExpiryRule& rule : rules) {
-    GRAFT_TRY_ASSIGN(const bool more, apply_expiry_rule(transaction, rule, now_ms, go_on));
+  size_t left = slice->entities;
+  for (size_t i = 0; i < rules.size(); ++i) {
+    slice->last_rule = i;
+    GRAFT_TRY_ASSIGN(const bool more, apply_expiry_rule(transaction, rules[i], now_ms, go_on, slice, &left));
     if (more) return true;
   }
   return more_receipts;

@@ -7,6 +7,7 @@
 #include "graph/read/block_sequence.h"
 #include "graph/read/lost_pin.h"
 #include "graph/read/read_set.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/copied_rules.h"
 
 namespace graft::graph {
@@ -42,6 +43,21 @@ Result<uint64_t> copy_entities(const GraphView& source, EntityKind kind, uint64_
   return left_at != kNoId ? left_at : from;
 }
 
+Result<uint64_t> copy_receipts(const GraphView& source, std::optional<Receipt>* last, GraphTransaction& target,
+                               const ReceiptFilter& filter) {
+  constexpr size_t kReceiptBytesPerStep = 256 << 10, kBytesOfAnId = 256;
+  if (!may_write_format(target.view().unrecorded(), kFormatWithCopiedReceipts)) return kNoId;
+  const ReceiptReader receipts(source.reader(), source.meta());
+  for (size_t bytes = 0; bytes < kReceiptBytesPerStep;) {
+    *last = receipts.next(*last ? &**last : nullptr);
+    if (!*last) return kNoId;
+    Receipt receipt = **last;
+    bytes += kBytesOfAnId + receipt.content.size();
+    if (filter == nullptr || filter(&receipt)) GRAFT_TRY(target.add_receipt(std::move(receipt)));
+  }
+  return uint64_t{0};
+}
+
 Result<uint64_t> copy_finished_schemas(const CatalogData& source, GraphTransaction& target) {
   for (const LabelSchema& schema : source.schemas())
     if (!schema.validating) GRAFT_TRY(copy_schema(source, schema, target));
@@ -58,7 +74,8 @@ Result<uint64_t> copy_unfinished_schemas(const CatalogData& source, CopyPosition
   return kNoId;
 }
 
-Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTransaction& target) {
+Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTransaction& target,
+                            const ReceiptFilter& filter) {
   using enum CopyPosition::Phase;
   const CatalogData& catalog = source.catalog_data();
   switch (at->phase) {
@@ -68,6 +85,7 @@ Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTran
     case kIndexes: GRAFT_TRY(copy_indexes(catalog, target)); return kNoId;
     case kNodes: return copy_entities(source, EntityKind::kNode, at->next, target);
     case kRelationships: return copy_entities(source, EntityKind::kRelationship, at->next, target);
+    case kReceipts: return copy_receipts(source, &at->last_receipt, target, filter);
     case kSchemas: return copy_finished_schemas(catalog, target);
     default: return copy_unfinished_schemas(catalog, at, target);
   }
@@ -75,9 +93,10 @@ Result<uint64_t> copy_phase(const GraphView& source, CopyPosition* at, GraphTran
 
 }  // namespace
 
-Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target) {
+Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target,
+                               const ReceiptFilter& filter) {
   while (from.phase != CopyPosition::Phase::kDone) {
-    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target));
+    GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target, filter));
     if (from.next != kNoId) break;
     from = {static_cast<CopyPosition::Phase>(static_cast<uint8_t>(from.phase) + 1), 0};
     // A commit checks its new entities against the schemas that it ends with.

@@ -7,6 +7,7 @@
 // not finished is finished in the copy if the data fits it, and otherwise left out, as the source would drop it.
 
 #include <cstdint>
+#include <functional>
 
 #include "graph/write/transaction.h"
 
@@ -20,6 +21,7 @@ struct CopyPosition {
     kIndexes,  // and constraints
     kNodes,
     kRelationships,
+    kReceipts,
     kSchemas,
     kUnfinishedSchemas,
     kDone
@@ -27,10 +29,13 @@ struct CopyPosition {
   Phase phase = Phase::kLabels;
   uint64_t next = 0;  // token or entity
   size_t schema = 0;  // kUnfinishedSchemas: the one that `next` belongs to
+  std::optional<Receipt> last_receipt;
 };
 
 // Copies the next few hundred entities, and returns where to continue. source: the same in all steps, unrestricted.
 // Errors: those of the changes.
-Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target);
+using ReceiptFilter = std::function<bool(Receipt*)>;  // may change the receipt; false leaves it out
+Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target,
+                               const ReceiptFilter& filter = nullptr);
 
 }  // namespace graft::graph

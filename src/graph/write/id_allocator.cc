@@ -1,3 +1,4 @@
+#include <absl/container/flat_hash_map.h>
 #include <algorithm>
 #include <functional>
 #include <unordered_map>
@@ -21,19 +22,21 @@ using ByText = std::unordered_map<std::string, T, TextHash, std::equal_to<>>;
 class Tokens {
  public:
   void load(const TokenTable& table, uint32_t next) {
-    for (const auto& [name, id] : table.by_name()) ids_.emplace(name, id);
+    for (const auto& [name, id] : table.by_name()) ids_.emplace(checksum64(name), id);
     next_ = std::max({next_, next, table.end()});
   }
-  uint32_t get(std::string_view name, uint32_t limit) {
-    auto found = ids_.find(name);
-    if (found != ids_.end()) return found->second;
+  uint32_t get(std::string_view name, uint32_t limit, const TokenTable* taken) {
+    const auto found = ids_.find(checksum64(name));
+    if (found != ids_.end() && (taken == nullptr || !taken->has(found->second))) return found->second;
+    if (taken != nullptr) next_ = std::max(next_, taken->end());
     if (next_ >= limit) return kNoToken;
-    ids_.emplace(name, next_);
+    ids_[checksum64(name)] = next_;
     return next_++;
   }
 
  private:
-  ByText<uint32_t> ids_;
+  // By the hash of the name, since the long names of failed statements would pile up. A collision costs one conflict.
+  absl::flat_hash_map<uint64_t, uint32_t> ids_;
   uint32_t next_ = 0;
 };
 
@@ -69,6 +72,8 @@ void IdAllocator::advance_past(const GraphView& view) {
   const Meta& meta = view.meta();
   const CatalogData& catalog = view.catalog_data();
   MutexLock lock(state_->mutex);
+  state_->node_blocks.clear();
+  state_->relationship_blocks.clear();
   state_->next_node_block = std::max(state_->next_node_block, meta.next_node_block);
   state_->next_relationship_block = std::max(state_->next_relationship_block, meta.next_relationship_block);
   state_->next_index = std::max(state_->next_index, meta.next_index);
@@ -90,19 +95,19 @@ RelationshipId IdAllocator::allocate_relationship(TypeId type) {
   return take(&state_->relationship_blocks[type], &state_->next_relationship_block);
 }
 
-uint32_t IdAllocator::label(std::string_view name) {
+uint32_t IdAllocator::label(std::string_view name, const TokenTable* taken) {
   MutexLock lock(state_->mutex);
-  return state_->labels.get(name, kMaxTokens);
+  return state_->labels.get(name, kMaxTokens, taken);
 }
 
-uint32_t IdAllocator::type(std::string_view name) {
+uint32_t IdAllocator::type(std::string_view name, const TokenTable* taken) {
   MutexLock lock(state_->mutex);
-  return state_->types.get(name, kMaxTokens);
+  return state_->types.get(name, kMaxTokens, taken);
 }
 
-uint32_t IdAllocator::property_key(std::string_view name) {
+uint32_t IdAllocator::property_key(std::string_view name, const TokenTable* taken) {
   MutexLock lock(state_->mutex);
-  return state_->keys.get(name, kMaxPropertyKeys);
+  return state_->keys.get(name, kMaxPropertyKeys, taken);
 }
 
 IndexId IdAllocator::index() {

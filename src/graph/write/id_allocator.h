@@ -8,20 +8,23 @@
 
 namespace graft::graph {
 
+class TokenTable;
+
 // Assigns entity ids (block, slot per label set or type) and token numbers, outside the versions: ids taken by a failed
 // transaction remain unused. One per leader term. Thread-safe.
 class IdAllocator {
  public:
   // Starts above everything that `view` contains.
   explicit IdAllocator(const GraphView& view);
-  // For a graph that got ids and names from elsewhere, before this has assigned any of their kind.
+  // For a graph that got ids and names from elsewhere. Later ids come from new blocks.
   void advance_past(const GraphView& view);
   NodeId allocate_node(std::span<const LabelId> sorted_labels);
   RelationshipId allocate_relationship(TypeId type);
   // Always returns the same number for the same name; kNoToken when there are too many (2^20; 2^17 property keys).
-  uint32_t label(std::string_view name);
-  uint32_t type(std::string_view name);
-  uint32_t property_key(std::string_view name);
+  // taken: a table without the name. If it uses that number, as a restored snapshot may, the name gets a new one.
+  uint32_t label(std::string_view name, const TokenTable* taken = nullptr);
+  uint32_t type(std::string_view name, const TokenTable* taken = nullptr);
+  uint32_t property_key(std::string_view name, const TokenTable* taken = nullptr);
   IndexId index();
 
  private:

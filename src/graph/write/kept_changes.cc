@@ -6,9 +6,10 @@
 #include <fmt/format.h>
 
 #include "graph/history/commit_header.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::graph {
 
@@ -28,7 +29,7 @@ Status check_family_size(const GraphView& view, DatabaseNo source) {
                   kMaxFamily)};
 }
 
-KeptChanges::KeptChanges(GraphTransaction& transaction)
+KeptChanges::KeptChanges(GraphMutations& transaction)
     : KeptChanges(transaction.view().everything(), [&transaction](std::string_view key, std::string_view value) {
         transaction.set_system_record(key, value);
       }) {}
@@ -50,7 +51,8 @@ void KeptChanges::put(const KeptGraph& kept) {
 void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const Dropping& dropping,
                               uint64_t expires_ms) {
   const std::vector<KeptGraph> earlier = dropped_databases(records_, database.name);
-  for (size_t i = 0; i + kDroppedPerName <= earlier.size(); ++i) purge(earlier[i]);
+  const size_t most = may_write_format(records_, kFormatWithManyDropped) ? kDroppedPerName : kDroppedPerNameInFormat4;
+  for (size_t i = 0; i + most <= earlier.size(); ++i) purge(earlier[i]);
   database.number = number;
   // It is the newest also if the last one was dropped in the same millisecond, or by a leader whose clock was ahead.
   const uint64_t made_ms = std::max(dropping.time_ms, earlier.empty() ? 0 : earlier.back().made_ms + 1);
@@ -76,7 +78,7 @@ void KeptChanges::purge_snapshots(DatabaseNo owner) {
   for (const KeptGraph& snapshot : snapshots_of(records_, owner)) forget(snapshot);
 }
 
-Status restore_snapshot(GraphTransaction& transaction, const KeptGraph& snapshot, const Dropping& dropping) {
+Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, const Dropping& dropping) {
   const GraphView& view = transaction.view().everything();
   const std::optional<DatabaseRecord> database = database_by_number(view, snapshot.owner);
   if (!database) return dropped_database();
@@ -95,8 +97,7 @@ Status restore_snapshot(GraphTransaction& transaction, const KeptGraph& snapshot
     changes.put(unwanted);
     changes.forget(unwanted);
   }
-  if (DatabaseRecord paused = *database; pause_expiry(view, &paused.options)) put_database(transaction, paused);
-  return {};
+  return open_with_content(transaction, *database, view);
 }
 
 }  // namespace graft::graph

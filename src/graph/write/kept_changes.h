@@ -12,12 +12,13 @@
 
 namespace graft::graph {
 
-class GraphTransaction;
+class GraphMutations;
 
 // Who drops or replaces a graph, and when.
 struct Dropping {
   std::string user;
   uint64_t time_ms = 0;
+  bool spares_snapshots = false;  // nobody has ordered their end, so the dropped database stays as long as they do
 };
 
 // When a graph that is dropped now is purged: after its database's history time. nullopt: it is not kept.
@@ -30,7 +31,7 @@ class KeptChanges {
  public:
   using SetRecord = std::function<void(std::string_view key, std::string_view value)>;
   KeptChanges(GraphView records, SetRecord set) : records_(std::move(records)), set_(std::move(set)) {}
-  explicit KeptChanges(GraphTransaction& transaction);
+  explicit KeptChanges(GraphMutations& transaction);
 
   Result<DatabaseNo> new_number();  // for a root
   void put(const KeptGraph& kept);
@@ -47,6 +48,6 @@ class KeptChanges {
 };
 
 // Puts a snapshot in the place of the transaction's graph, which becomes a dropped database.
-Status restore_snapshot(GraphTransaction& transaction, const KeptGraph& snapshot, const Dropping& dropping);
+Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, const Dropping& dropping);
 
 }  // namespace graft::graph

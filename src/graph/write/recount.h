@@ -16,7 +16,7 @@ class StateSumsRecount {
  public:
   using Part = std::function<bool(size_t items)>;  // counts about that many more; true: finished
 
-  // turn: of roots that share pages, only the first and the one whose turn it is are read; the others count as they
+  // turn: of roots that share pages, only the first and those whose turn it is are read; the others count as they
   // say.
   explicit StateSumsRecount(GraphView view, std::optional<uint64_t> turn = std::nullopt);
   StateSumsRecount(const StateSumsRecount&) = delete;

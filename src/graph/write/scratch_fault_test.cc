@@ -30,21 +30,21 @@ void write_across_bus_errors() {
   TestGraph graph;
   const auto t = graph.begin(std::make_shared<ReadSet>());
   t->allow_huge(1);
-  t->provide_scratch(1, [&](uint64_t bytes) {
+  t->charge_to(nullptr, 1, [&](uint64_t bytes) {
     auto segment = file->map_scratch(file->size().value(), bytes);
     last_bytes.push_back(segment.value().get() + bytes - 1);
     return segment;
   });
   const PropertyKeyId key = t->property_key("k");
   for (int i = 0; i < 20'000; ++i) GRAFT_CHECK(t->create_node({}, {{key, Value::integer(i)}}).ok());
-  GRAFT_CHECK(last_bytes.size() > 1 && t->scratch_status().ok());
+  GRAFT_CHECK(last_bytes.size() > 1 && t->memory_status().ok());
 
   const std::string before = files.read_file(path).value();
   for (char* address : last_bytes) raise_bus_error_at(address);
   GRAFT_CHECK(t->set_node_property(7, key, Value::integer(-1)).ok());
   GRAFT_CHECK(recompute_state_sums(t->view()).properties == state_sums(t->view()).properties);
   GRAFT_CHECK(files.read_file(path).value().starts_with(before) && files.remove(path).ok());
-  std::fputs(t->scratch_status().error().message.c_str(), stderr);
+  std::fputs(t->memory_status().error().message.c_str(), stderr);
 }
 
 TEST(ScratchFault, FailsTheTransactionAndKeepsItsMemoryUsable) {

@@ -10,13 +10,10 @@ namespace graft::graph {
 GraphView view_of_snapshot(const GraphView& present, DatabaseNo snapshot) {
   std::unique_ptr<storage::Fork> fork = storage::PrivateVersion::fork(present.version());
   erase_graph(*fork);
-  link_graph(*fork, snapshot, false);
-  IdAllocator unused(present);
-  GraphTransaction transaction(std::move(fork), unused, nullptr);
-  // A database gives no number to two names, whatever it drops or restores.
-  for (const auto& [name, label] : present.catalog_data().label_tokens().by_name()) {
-    if (!transaction.view().catalog_data().label(name)) transaction.restore_name(NameKind::kLabel, label, name);
-  }
+  link_graph(*fork, snapshot, false, false);
+  IdAllocator ids(present);
+  GraphTransaction transaction(std::move(fork), ids, nullptr);
+  for (const auto& [name, label] : present.catalog_data().label_tokens().by_name()) transaction.label(name);
   return GraphView(storage::PrivateVersion::seal(transaction.release_fork()));
 }
 

@@ -244,7 +244,9 @@ void StateSumsRecount::begin_other_after(DatabaseNo database) {
     const std::optional<KeptGraph> kept = kept_graph(view_, root.root());
     if (kept && kept->kind == KeptGraph::Kind::kShadow) return false;
     const std::vector<DatabaseNo> family = turn_ ? root.family() : std::vector<DatabaseNo>();
-    return family.empty() || root.root() == family.front() || root.root() == family[turn_.value_or(0) % family.size()];
+    constexpr size_t kMostTurns = 14;
+    const auto position = static_cast<size_t>(std::ranges::find(family, root.root()) - family.begin());
+    return position == 0 || position % kMostTurns == turn_.value_or(0) % std::min(family.size(), kMostTurns);
   };
   for (; next; next = view_.version().root_after(*next)) {
     const storage::VersionRef root = view_.version().in(*next);

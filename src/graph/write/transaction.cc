@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/dcheck.h"
 #include "base/utf8.h"
 #include "graph/write/transaction_state.h"
 
@@ -49,18 +50,20 @@ bool WriteCounters::contains_updates() const {
   none.properties_removed = properties_removed;
   none.catalog_bytes = catalog_bytes;
   none.receipts_added = receipts_added;
+  none.graphs_replaced = graphs_replaced;
   return !(*this == none);
 }
 
 GraphTransaction::GraphTransaction(std::unique_ptr<storage::Fork> fork, IdAllocator& ids,
                                    std::shared_ptr<ReadSet> read_set)
-    : state_(std::make_unique<State>(std::move(fork), ids, std::move(read_set))) {}
+    : GraphMutations(std::make_unique<State>(std::move(fork), ids, std::move(read_set))) {}
 
-GraphTransaction::~GraphTransaction() = default;
+GraphMutations::GraphMutations(std::unique_ptr<State> state) : state_(std::move(state)) {}
+GraphMutations::~GraphMutations() = default;
 
-const GraphView& GraphTransaction::view() const { return state_->seen(); }
+const GraphView& GraphMutations::view() const { return state_->seen(); }
 
-void GraphTransaction::restrict(std::shared_ptr<const ReadAccess> access) {
+void GraphMutations::restrict(std::shared_ptr<const ReadAccess> access) {
   if (access == state_->seen().access()) return;
   state_->restricted.reset();
   if (access != nullptr) state_->restricted.emplace(state_->view.restricted(std::move(access)));
@@ -101,17 +104,15 @@ uint32_t GraphTransaction::State::token(ChangeKind kind, std::string_view name) 
     refused_name = fits.error();
     return kNoToken;
   }
-  uint32_t id = label ? ids.label(name) : type ? ids.type(name) : ids.property_key(name);
+  uint32_t id = label ? ids.label(name, &tokens) : type ? ids.type(name, &tokens) : ids.property_key(name, &tokens);
   if (id == kNoToken) return kNoToken;
   GRAFT_CHECK(add_token(kind, id, name));
   return id;
 }
 
-LabelId GraphTransaction::label(std::string_view name) { return state_->token(ChangeKind::kLabelToken, name); }
-TypeId GraphTransaction::type(std::string_view name) { return state_->token(ChangeKind::kTypeToken, name); }
-PropertyKeyId GraphTransaction::property_key(std::string_view name) {
-  return state_->token(ChangeKind::kKeyToken, name);
-}
+LabelId GraphMutations::label(std::string_view name) { return state_->token(ChangeKind::kLabelToken, name); }
+TypeId GraphMutations::type(std::string_view name) { return state_->token(ChangeKind::kTypeToken, name); }
+PropertyKeyId GraphMutations::property_key(std::string_view name) { return state_->token(ChangeKind::kKeyToken, name); }
 
 NodeId GraphTransaction::State::node_id(const std::vector<LabelId>& labels) {
   uint64_t key = checksum64({reinterpret_cast<const char*>(labels.data()), labels.size() * sizeof(LabelId)});
@@ -136,7 +137,7 @@ void GraphTransaction::repeat_ids(std::shared_ptr<const GivenIds> ids) {
   state_->next_node = state_->next_relationship = {};
 }
 
-Result<NodeId> GraphTransaction::create_node(std::span<const LabelId> labels, const PropertyList& properties) {
+Result<NodeId> GraphMutations::create_node(std::span<const LabelId> labels, const PropertyList& properties) {
   std::vector<LabelId> sorted(labels.begin(), labels.end());
   std::sort(sorted.begin(), sorted.end());
   sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
@@ -147,8 +148,8 @@ Result<NodeId> GraphTransaction::create_node(std::span<const LabelId> labels, co
   return id;
 }
 
-Result<RelationshipId> GraphTransaction::create_relationship(TypeId type, NodeId start, NodeId end,
-                                                             const PropertyList& properties) {
+Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId start, NodeId end,
+                                                           const PropertyList& properties) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&type, 1}, properties));
   if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
@@ -157,64 +158,64 @@ Result<RelationshipId> GraphTransaction::create_relationship(TypeId type, NodeId
   return id;
 }
 
-Status GraphTransaction::restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties) {
+Status GraphMutations::restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_create(EntityKind::kNode, sorted_labels, properties));
   return state_->create_node(id, std::move(sorted_labels), properties);
 }
 
-Status GraphTransaction::restore_relationship(RelationshipId id, const RelationshipRecord& record,
-                                              const PropertyList& properties) {
+Status GraphMutations::restore_relationship(RelationshipId id, const RelationshipRecord& record,
+                                            const PropertyList& properties) {
   if (state_->rights != nullptr)
     GRAFT_TRY(state_->may_create(EntityKind::kRelationship, {&record.type, 1}, properties));
   return state_->create_relationship(id, record.type, record.start, record.end, properties);
 }
 
-void GraphTransaction::restore_name(NameKind kind, uint32_t id, std::string_view name) {
+void GraphMutations::restore_name(NameKind kind, uint32_t id, std::string_view name) {
   const ChangeKind change = kind == NameKind::kLabel  ? ChangeKind::kLabelToken
                             : kind == NameKind::kType ? ChangeKind::kTypeToken
                                                       : ChangeKind::kKeyToken;
   state_->add_token(change, id, name);
 }
 
-void GraphTransaction::reserve_ids() { state_->ids.advance_past(GraphView(state_->writer.graph(), nullptr)); }
+void GraphMutations::reserve_ids() { state_->ids.advance_past(GraphView(state_->writer.graph(), nullptr)); }
 
-Status GraphTransaction::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
+Status GraphMutations::set_node_property(NodeId id, PropertyKeyId key, const Value& value) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_set(EntityKind::kNode, id, key));
   return state_->set_property(EntityKind::kNode, id, key, value, true);
 }
 
-Status GraphTransaction::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
+Status GraphMutations::set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_set(EntityKind::kRelationship, id, key));
   return state_->set_property(EntityKind::kRelationship, id, key, value, true);
 }
 
-Status GraphTransaction::add_label(NodeId id, LabelId label) {
+Status GraphMutations::add_label(NodeId id, LabelId label) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_label(label, true));
   return state_->change_label(id, label, true);
 }
 
-Status GraphTransaction::remove_label(NodeId id, LabelId label) {
+Status GraphMutations::remove_label(NodeId id, LabelId label) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_label(label, false));
   return state_->change_label(id, label, false);
 }
 
-Status GraphTransaction::delete_node(NodeId id) {
+Status GraphMutations::delete_node(NodeId id) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_delete(EntityKind::kNode, id));
   return state_->delete_node(id);
 }
 
-Status GraphTransaction::delete_relationship(RelationshipId id) {
+Status GraphMutations::delete_relationship(RelationshipId id) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_delete(EntityKind::kRelationship, id));
   return state_->delete_relationship(id);
 }
 
-Status GraphTransaction::detach_delete_node(NodeId id) {
+Status GraphMutations::detach_delete_node(NodeId id) {
   if (!state_->writer.node_exists(id)) return state_->missing(EntityKind::kNode, id);
   constexpr size_t kListedAtOnce = 1 << 16;
   std::vector<RelationshipId> relationships;
@@ -229,22 +230,22 @@ Status GraphTransaction::detach_delete_node(NodeId id) {
           relationships.push_back(run.relationship(i));
     }
     for (RelationshipId r : relationships) GRAFT_TRY(delete_relationship(r));
-    GRAFT_TRY(scratch_status());
+    GRAFT_TRY(memory_status());
   } while (relationships.size() >= kListedAtOnce);
   return delete_node(id);
 }
 
-Status GraphTransaction::check_constraints() {
+Status GraphMutations::check_constraints() {
   GRAFT_TRY(state_->check_names());
   return state_->check_pending();
 }
 
-GraphTransaction::Savepoint GraphTransaction::savepoint() {
+GraphTransaction::Savepoint GraphMutations::savepoint() {
   state_->marks.push_back(state_->here());
   return state_->marks.size() - 1;
 }
 
-void GraphTransaction::rollback_to(Savepoint savepoint) {
+void GraphMutations::rollback_to(Savepoint savepoint) {
   GRAFT_CHECK(savepoint < state_->marks.size());
   State::Mark mark = state_->marks[savepoint];
   state_->marks.resize(savepoint + 1);
@@ -252,19 +253,22 @@ void GraphTransaction::rollback_to(Savepoint savepoint) {
   state_->back_to(mark);
 }
 
-const WriteCounters& GraphTransaction::counters() const { return state_->counters; }
-bool GraphTransaction::has_changes() const { return state_->change_bytes() != 0; }
+const WriteCounters& GraphMutations::counters() const { return state_->counters; }
+bool GraphMutations::has_changes() const { return state_->change_bytes() != 0; }
 ReplayCost GraphTransaction::replay_cost() const { return state_->writer.cost() + change_bytes() * kCostOfByte; }
 
 void GraphTransaction::limit_cost(std::optional<ReplayCost> more) {
   state_->max_cost = more ? state_->writer.cost() + *more : ReplayCost::max();
 }
 
-size_t GraphTransaction::change_bytes() const { return state_->change_bytes(); }
+size_t GraphMutations::change_bytes() const { return state_->change_bytes(); }
 
-const WriteSet& GraphTransaction::write_set() const { return state_->terms; }
+const WriteSet& GraphMutations::write_set() const { return state_->terms; }
+
+WriteSet GraphTransaction::take_news_of_write_set() { return state_->terms.take_news(); }
 
 WriteSet GraphTransaction::take_write_set() {
+  GRAFT_DCHECK(state_->terms.is_consistent());
   WriteSet out = std::move(state_->terms);
   state_->terms = WriteSet();
   return out;

@@ -204,11 +204,12 @@ void GraphTransaction::State::forget_changes() {
 }
 
 void GraphTransaction::State::trim_history(bool purge) {
+  if (recording && purge) terms.write_history();  // a shadow that is being filled has the old history
   remember({.kind = UndoRecord::Kind::kTrimHistory, .token = purge ? 1u : 0u});
   record(ChangeKind::kTrimHistory, [&](ByteWriter& w) { w.varint(purge ? 1 : 0); });
 }
 
-void GraphTransaction::trim_history(bool purge) {
+void GraphMutations::trim_history(bool purge) {
   if (has_history(state_->writer.reader())) state_->trim_history(purge);
 }
 

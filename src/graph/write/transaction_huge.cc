@@ -25,39 +25,58 @@ Status GraphTransaction::State::Huge::status() const {
 void GraphTransaction::allow_huge(uint64_t max_change_bytes) {
   GRAFT_CHECK(state_->read_set != nullptr && !is_huge());
   state_->max_change_bytes = max_change_bytes;
-  if (max_change_bytes == 0) state_->next_look = SIZE_MAX;
+  if (max_change_bytes == 0) state_->next_charge = SIZE_MAX;
 }
 
-bool GraphTransaction::wants_scratch() const { return state_->max_change_bytes != 0 && state_->max_held_bytes == 0; }
+bool GraphMutations::has_own_fork() const { return state_->read_set != nullptr; }
+const env::MemoryShare& GraphMutations::memory() const { return state_->memory; }
+void GraphTransaction::release_charge() { state_->memory.force(0); }
 
-void GraphTransaction::provide_scratch(uint64_t max_held_bytes, env::ScratchMemory::Source source) {
-  GRAFT_CHECK(wants_scratch());
-  state_->max_held_bytes = std::max<uint64_t>(max_held_bytes, 1);
-  state_->scratch_source = std::move(source);
-  state_->next_look = 0;
+void GraphMutations::charge_to(std::shared_ptr<env::MemoryPool> account, uint64_t max_bytes,
+                               env::ScratchMemory::Source scratch) {
+  GRAFT_CHECK(has_own_fork());
+  if (is_huge()) return;
+  state_->memory = env::MemoryShare::of(std::move(account));
+  state_->max_held_bytes = max_bytes;
+  state_->scratch_source = std::move(scratch);
+  state_->next_charge = 0;
 }
 
-bool GraphTransaction::is_huge() const { return state_->huge != nullptr; }
+bool GraphMutations::is_huge() const { return state_->huge != nullptr; }
 
-Status GraphTransaction::scratch_status() const { return is_huge() ? state_->huge->status() : Status(); }
+Status GraphMutations::memory_status() const {
+  if (is_huge()) return state_->huge->status();
+  return state_->memory_refused ? state_->memory.refusal("this transaction") : Status();
+}
 
 const storage::Fork& GraphTransaction::fork() const { return state_->writer.fork(); }
 
-// Between two changes. One of a few bytes may copy several pages.
-void GraphTransaction::State::look_at_size() {
-  constexpr size_t kBytesBetweenLooks = 512, kSpilledAtOnce = 256 << 10;
+// Called between two changes, and often, since a change of a few bytes may copy several pages.
+void GraphTransaction::State::charge_or_spill() {
+  constexpr size_t kBytesBetweenCharges = 512, kSpilledAtOnce = 256 << 10, kCopiesOfAName = 2;
+  constexpr uint64_t kWorthSpilling = 1 << 20;  // a smaller transaction had better be retried than block its database
   if (huge == nullptr) {
     const uint64_t held = writer.fork().bytes_made() + changes.capacity() + undo.heap_bytes() + pending.heap_bytes() +
-                          terms.heap_bytes() + read_set->heap_bytes() + (given == nullptr ? 0 : given->heap_bytes());
-    next_look = changes.size() + kBytesBetweenLooks;
-    if (changes.size() < max_change_bytes) next_look = std::min(next_look, max_change_bytes);
+                          terms.heap_bytes() + read_set->heap_bytes() + (given == nullptr ? 0 : given->heap_bytes()) +
+                          kCopiesOfAName * counters.catalog_bytes;
+    next_charge = changes.size() + kBytesBetweenCharges;
+    if (changes.size() < max_change_bytes) next_charge = std::min(next_charge, max_change_bytes);
     // A shadow has no system records.
-    if ((held <= max_held_bytes && changes.size() < max_change_bytes) || terms.has_written_system_records()) return;
+    const bool may_spill = max_change_bytes != 0 && scratch_source != nullptr && !terms.has_written_system_records();
+    if (!may_spill || (held <= max_held_bytes && changes.size() < max_change_bytes)) {
+      memory_refused = !memory.resize(held);
+      if (!memory_refused || !may_spill || held < kWorthSpilling) return;
+    }
     become_huge();
   }
   spill_changes();
   if (changes.capacity() > 2 * kSpilledAtOnce) std::string().swap(changes);
-  next_look = kSpilledAtOnce;
+  next_charge = kSpilledAtOnce;
+}
+
+void GraphTransaction::spill_to(env::ScratchMemory::Source scratch) {
+  state_->scratch_source = std::move(scratch);
+  state_->become_huge();
 }
 
 void GraphTransaction::State::become_huge() {
@@ -66,7 +85,7 @@ void GraphTransaction::State::become_huge() {
   undo.spill_to(&huge->scratch);
   pending.spill_to(&huge->scratch);
   events.spill_to(&huge->scratch);
-  read_set->read_whole_graph();
+  if (read_set != nullptr) read_set->read_whole_graph();
   terms.write_everything();
   given = nullptr;
 }

@@ -17,7 +17,7 @@ bool GraphTransaction::State::may_name(PrivilegeAction action) {
   return false;
 }
 
-Error GraphTransaction::name_error() const {
+Error GraphMutations::name_error() const {
   if (state_->refused_name) return *state_->refused_name;
   return {ErrorCode::kInvalidArgument, "The graph has as many labels, relationship types or property keys as it can."};
 }

@@ -41,6 +41,10 @@ Status GraphTransaction::State::exchange_graph(const change::ExchangeGraph& exch
   if (exchange.how != GraphExchange::kRecordedShadow) exchanged->window = end_window(writer.fork());
   remember(UndoRecord::Kind::kExchangedGraph, std::move(exchanged));
   if (recording) terms.write_everything();
+  if (recording && exchange.how == GraphExchange::kRestore) {
+    ++counters.graphs_replaced;
+    ids.advance_past(GraphView(writer.graph(), nullptr));  // the snapshot may be from before a replacement
+  }
   record(ChangeKind::kExchangeGraph, [&](ByteWriter& w) {
     w.varint(exchange.other);
     w.varint(static_cast<uint64_t>(exchange.how));
@@ -76,18 +80,18 @@ Status GraphTransaction::State::keep_before_drop(const Dropping* dropping) {
   return keep_graph({dropping->user, dropping->time_ms, *expires_ms});
 }
 
-Status GraphTransaction::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
+Status GraphMutations::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
   return state_->copy_graph({from, to, whole});
 }
 
-Status GraphTransaction::exchange_graph(DatabaseNo other, GraphExchange how) {
+Status GraphMutations::exchange_graph(DatabaseNo other, GraphExchange how) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
   return state_->exchange_graph({other, how});
 }
 
-bool GraphTransaction::has_changed_graph() const { return state_->has_changed_graph(); }
+bool GraphMutations::has_changed_graph() const { return state_->has_changed_graph(); }
 
-void GraphTransaction::read_whole_graph() {
+void GraphMutations::read_whole_graph() {
   if (state_->reads() != nullptr) state_->reads()->read_whole_graph();
 }
 

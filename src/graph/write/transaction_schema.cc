@@ -262,7 +262,7 @@ void GraphTransaction::State::set_system_record(std::string_view key, std::strin
   ++counters.system_updates;
 }
 
-Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
+Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateIndex));
   if (state_->reads() != nullptr) {
@@ -301,7 +301,7 @@ Result<IndexId> GraphTransaction::create_index(IndexDefinition definition) {
   return id;
 }
 
-Status GraphTransaction::drop_index(std::string_view name) {
+Status GraphMutations::drop_index(std::string_view name) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropIndex));
   const CatalogData& catalog = state_->writer.catalog();
@@ -314,7 +314,7 @@ Status GraphTransaction::drop_index(std::string_view name) {
   return state_->apply_drop_index(index->id);
 }
 
-Status GraphTransaction::create_constraint(ConstraintDefinition constraint) {
+Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
@@ -363,7 +363,7 @@ Status GraphTransaction::create_constraint(ConstraintDefinition constraint) {
   return status;
 }
 
-Status GraphTransaction::drop_constraint(std::string_view name) {
+Status GraphMutations::drop_constraint(std::string_view name) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropConstraint));
   const ConstraintDefinition* found = state_->writer.catalog().constraint(name);
@@ -383,7 +383,7 @@ Status GraphTransaction::drop_constraint(std::string_view name) {
   return {};
 }
 
-Status GraphTransaction::create_label_schema(LabelSchema schema) {
+Status GraphMutations::create_label_schema(LabelSchema schema) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
   State& s = *state_;
@@ -411,7 +411,7 @@ Status GraphTransaction::create_label_schema(LabelSchema schema) {
   return status;
 }
 
-Status GraphTransaction::drop_label_schema(EntityKind entity, uint32_t label_or_type) {
+Status GraphMutations::drop_label_schema(EntityKind entity, uint32_t label_or_type) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kDropConstraint));
   const CatalogData& catalog = state_->writer.catalog();
@@ -423,7 +423,7 @@ Status GraphTransaction::drop_label_schema(EntityKind entity, uint32_t label_or_
   return has_primary ? drop_constraint(primary) : Status();
 }
 
-Status GraphTransaction::alter_label_schema(LabelSchema schema) {
+Status GraphMutations::alter_label_schema(LabelSchema schema) {
   if (state_->rights != nullptr) [[unlikely]]
     GRAFT_TRY(state_->may_schema(PrivilegeAction::kCreateConstraint));
   for (const SchemaField& field : schema.fields)
@@ -432,19 +432,19 @@ Status GraphTransaction::alter_label_schema(LabelSchema schema) {
   return state_->apply_alter_schema(std::move(schema));
 }
 
-Status GraphTransaction::drop_all(const Dropping* dropping) {
+Status GraphMutations::drop_all(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(true));
   GRAFT_TRY(state_->keep_before_drop(dropping));
   return state_->drop_graph(true);
 }
 
-Status GraphTransaction::drop_entities(const Dropping* dropping) {
+Status GraphMutations::drop_entities(const Dropping* dropping) {
   if (state_->rights != nullptr) GRAFT_TRY(state_->may_delete_all(false));
   GRAFT_TRY(state_->keep_before_drop(dropping));
   return state_->drop_graph(false);
 }
 
-void GraphTransaction::set_system_record(std::string_view key, std::string_view value) {
+void GraphMutations::set_system_record(std::string_view key, std::string_view value) {
   state_->set_system_record(key, value);
 }
 

@@ -57,7 +57,7 @@ inline std::string primary_constraint(const CatalogData& catalog, LabelId label)
   return "primary_key_" + catalog.label_name(label);
 }
 
-struct GraphTransaction::State {  // many methods: each kind of change is checked, applied, replayed and undone
+struct GraphMutations::State {  // many methods: each kind of change is checked, applied, replayed and undone
   State(std::unique_ptr<storage::Fork> fork, IdAllocator& allocator, std::shared_ptr<ReadSet> reads)
       : writer(std::move(fork)), ids(allocator), read_set(std::move(reads)), view(writer.graph(), read_set) {
     writer.note_writes_in(&terms);
@@ -90,8 +90,8 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
     w.u8(static_cast<uint8_t>(kind));
     fill(w);
     if (adds_to_catalog(kind)) counters.catalog_bytes += changes.size() - begin;
-    if (changes.size() >= next_look) [[unlikely]]
-      look_at_size();
+    if (changes.size() >= next_charge) [[unlikely]]
+      charge_or_spill();
   }
   size_t change_bytes() const { return changes.size() + (huge == nullptr ? 0 : huge->change_bytes); }
   void add_pending(Pending entry) { pending.append({reinterpret_cast<const char*>(&entry), sizeof(entry)}); }
@@ -212,7 +212,7 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
     std::vector<std::string_view> change_sets;  // of what came before `changes`
     size_t change_bytes = 0;                    // of those, without their first bytes
   };
-  void look_at_size();
+  void charge_or_spill();
   void become_huge();
   void spill_changes();
   void truncate_changes(size_t bytes);
@@ -256,8 +256,10 @@ struct GraphTransaction::State {  // many methods: each kind of change is checke
 
   std::unique_ptr<Huge> huge;  // first: the others have memory in it
   env::ScratchMemory::Source scratch_source;
+  env::MemoryShare memory{nullptr};
+  bool memory_refused = false;                        // and the transaction could not become huge
   uint64_t max_change_bytes = 0, max_held_bytes = 0;  // beyond either it becomes huge; 0: not set
-  size_t next_look = SIZE_MAX;                        // the size of `changes` at which to compare again
+  size_t next_charge = SIZE_MAX;                      // the size of `changes` at which to charge again
   GraphWriter writer;
   IdAllocator& ids;
   std::shared_ptr<ReadSet> read_set;

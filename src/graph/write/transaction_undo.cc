@@ -14,9 +14,9 @@ void GraphTransaction::State::back_to(const Mark& mark) {
   counters = mark.counters;
 }
 
-size_t GraphTransaction::change_position() const { return state_->undo.end(); }
+size_t GraphMutations::change_position() const { return state_->undo.end(); }
 
-bool GraphTransaction::changes_since(size_t position, std::vector<EntityChange>* out) const {
+bool GraphMutations::changes_since(size_t position, std::vector<EntityChange>* out) const {
   using Kind = UndoRecord::Kind;
   using enum EntityChange::Kind;
   if (position > state_->undo.end()) return false;

@@ -14,13 +14,13 @@
 namespace graft::graph {
 namespace {
 
-Status set_entity_property(GraphTransaction& transaction, EntityRef entity, PropertyKeyId key, const Value& value) {
+Status set_entity_property(GraphMutations& transaction, EntityRef entity, PropertyKeyId key, const Value& value) {
   return entity.is_node() ? transaction.set_node_property(entity.id(), key, value)
                           : transaction.set_relationship_property(entity.id(), key, value);
 }
 
 // First of two steps. Unique values may have moved between entities, so all are given up before any is taken.
-Status withdraw_update(GraphTransaction& transaction, const Event& event) {
+Status withdraw_update(GraphMutations& transaction, const Event& event) {
   for (const LabelId label : event.labels_added) GRAFT_TRY(transaction.remove_label(event.entity.id(), label));
   const std::vector<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
   for (const auto& [key, old] : event.before) {
@@ -33,7 +33,7 @@ Status withdraw_update(GraphTransaction& transaction, const Event& event) {
   return {};
 }
 
-Status restore_update(GraphTransaction& transaction, const Event& event) {
+Status restore_update(GraphMutations& transaction, const Event& event) {
   for (const LabelId label : event.labels_removed) GRAFT_TRY(transaction.add_label(event.entity.id(), label));
   for (const auto& [key, old] : event.before)
     if (!old.is_null()) GRAFT_TRY(set_entity_property(transaction, event.entity, key, old));
@@ -246,7 +246,7 @@ Status UndoPlan::for_each(absl::FunctionRef<Status(const Event&)> visit, EventTy
   return {};
 }
 
-Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_change_bytes) const {
+Result<EventCounts> UndoPlan::apply(GraphMutations& transaction, uint64_t max_change_bytes) const {
   using enum EventType;
   EventCounts counts{};
   const auto check = [&](const Event& event) -> Status {
@@ -256,7 +256,7 @@ Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_
   };
   GRAFT_TRY(for_each(check, kNodeCreated, kNodeDeleted));
 
-  const auto each = [&](EventType from, EventType to, Status (*step)(GraphTransaction&, const Event&)) {
+  const auto each = [&](EventType from, EventType to, Status (*step)(GraphMutations&, const Event&)) {
     const auto limited = [&](const Event& event) -> Status {
       if (has_work(event)) GRAFT_TRY(step(transaction, event));
       if (max_change_bytes == 0 || transaction.is_huge() || transaction.change_bytes() <= max_change_bytes) return {};
@@ -269,15 +269,15 @@ Result<EventCounts> UndoPlan::apply(GraphTransaction& transaction, uint64_t max_
     };
     return for_each(limited, from, to);
   };
-  GRAFT_TRY(each(kNodeCreated, kRelationshipCreated, [](GraphTransaction& t, const Event& e) {
+  GRAFT_TRY(each(kNodeCreated, kRelationshipCreated, [](GraphMutations& t, const Event& e) {
     return e.entity.is_node() ? t.delete_node(e.entity.id()) : t.delete_relationship(e.entity.id());
   }));
   GRAFT_TRY(each(kNodeUpdated, kRelationshipUpdated, withdraw_update));
   GRAFT_TRY(each(kNodeUpdated, kRelationshipUpdated, restore_update));
-  GRAFT_TRY(each(kNodeDeleted, kNodeDeleted, [](GraphTransaction& t, const Event& e) {
+  GRAFT_TRY(each(kNodeDeleted, kNodeDeleted, [](GraphMutations& t, const Event& e) {
     return t.restore_node(e.entity.id(), e.labels_removed, e.before);
   }));
-  GRAFT_TRY(each(kRelationshipDeleted, kRelationshipDeleted, [](GraphTransaction& t, const Event& e) {
+  GRAFT_TRY(each(kRelationshipDeleted, kRelationshipDeleted, [](GraphMutations& t, const Event& e) {
     return t.restore_relationship(e.entity.id(), e.relationship, e.before);
   }));
   return counts;

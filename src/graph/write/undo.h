@@ -13,7 +13,7 @@
 
 #include "graph/history/entity_set.h"
 #include "graph/history/history_table.h"
-#include "graph/write/transaction.h"
+#include "graph/write/mutations.h"
 
 namespace graft::graph {
 
@@ -38,7 +38,7 @@ class UndoPlan {
   // Returns the numbers of the events that it reversed. transaction: the one whose view the plan was made with.
   // Errors: kProcedureCallFailed for a conflict, kTransactionTooLarge beyond max_change_bytes (0: no limit), and those
   // of its changes; roll back after one.
-  Result<EventCounts> apply(GraphTransaction& transaction, uint64_t max_change_bytes) const;
+  Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes) const;
 
  private:
   // Something that later commits changed: as the commit left it, and the last of them.

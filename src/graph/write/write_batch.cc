@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/dcheck.h"
 #include "graph/pages/key_order.h"
 #include "graph/pages/tree_changes.h"
 #include "graph/write/writer.h"
@@ -95,6 +96,10 @@ void WriteBatch::write_adjacency_of(NodeId node) {
   for (; nodes_.covered < relationships_.size(); ++nodes_.covered)
     nodes_.hashes.insert({relationships_[nodes_.covered].node, relationships_[nodes_.covered].neighbour});
   if (nodes_.hashes.contains(node)) write_adjacency();
+  // P1, for the newest changes only: checking all of them would take quadratic time.
+  GRAFT_DCHECK(std::none_of(relationships_.end() - std::min<ptrdiff_t>(std::ssize(relationships_), 64),
+                            relationships_.end(),
+                            [&](const AdjacencyChange& c) { return c.node == node || c.neighbour == node; }));
 }
 
 void WriteBatch::write_adjacency_between(NodeId a, NodeId b) {

@@ -181,7 +181,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
 // Of the root that the fork is bound to. Root 0 keeps its system records.
 void put_meta(storage::Fork& fork, const Meta& meta);
 void erase_graph(storage::Fork& fork);
-void link_graph(storage::Fork& fork, DatabaseNo from, bool whole);  // it has no graph; see GraphWriter::copy_graph
+void link_graph(storage::Fork& fork, DatabaseNo from, bool whole,
+                bool with_receipts);  // it has no graph; see GraphWriter::copy_graph
 
 // Hashes of items for the state sums.
 Sum128 node_item(NodeId id, std::span<const LabelId> labels);

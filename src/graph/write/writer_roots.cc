@@ -7,6 +7,7 @@
 
 #include "graph/access/kept_graphs.h"
 #include "graph/history/history_table.h"
+#include "graph/read/stored_format.h"
 #include "graph/read/stored_size.h"
 #include "graph/write/writer.h"
 
@@ -61,12 +62,13 @@ void erase_graph(storage::Fork& fork) {
   put_meta(fork, meta);
 }
 
-void link_graph(storage::Fork& fork, DatabaseNo from, bool whole) {
+void link_graph(storage::Fork& fork, DatabaseNo from, bool whole, bool with_receipts) {
   const storage::PageReader source = fork.reader_of(from);
   const Meta meta = read_meta(source);
   for (const storage::TableId table : source.tables()) {
     const bool of_graph = table >> kGenerationShift == meta.generation;  // one that was dropped may still be there
-    if (whole ? of_graph || is_history_table(table) : of_graph && !is_receipt_table(table, meta.generation))
+    if ((whole && is_history_table(table)) ||
+        (of_graph && (with_receipts || !is_receipt_table(table, meta.generation))))
       fork.link_table(from, table);
   }
   for (const storage::PageNo no : described_pages(whole)) put_or_erase(fork, no, source.page(kMetaTable, no));
@@ -79,8 +81,9 @@ void GraphWriter::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
     batch_.write_all();
     write_description();
   }
+  const bool with_receipts = whole || may_write(kFormatWithCopiedReceipts);
   fork().select(to);
-  link_graph(fork(), from, whole);
+  link_graph(fork(), from, whole, with_receipts);
   if (from == own) {
     for (const storage::TableId table : dropped_tables_) fork().drop_table(table);
   }

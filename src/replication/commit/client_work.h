@@ -14,6 +14,7 @@
 #include "replication/commit/lane_jobs.h"
 #include "replication/commit/requests.h"
 #include "replication/commit/schema_builder.h"
+#include "replication/commit/stepped_commit.h"
 #include "replication/commit/write_route.h"
 #include "replication/disk/disk_room.h"
 
@@ -44,6 +45,7 @@ class ClientWork {
   void renew(ExplicitTransaction& transaction, TransactionCallback done);
   void commit(std::unique_ptr<ExplicitTransaction> transaction, std::shared_ptr<ClientWrite> again,
               CommitCallback done);
+  void erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done);
   std::vector<WriteWait> write_waits() const { return reservations_->waits(); }
   void await_schema(std::vector<graph::SchemaTask> tasks, env::Duration timeout, std::function<void(Status)> done);
 
@@ -61,7 +63,7 @@ class ClientWork {
                                                             std::shared_ptr<Reservation> reservation = nullptr);
   void await_leaders_version(std::vector<std::string> bookmarks, std::function<void(Result<ReadVersion>)> done);
   void await_turn(Reservation& reservation, std::function<void(Status)> done);
-  Status check_room(size_t bytes = 0) const;
+  SteppedCommit::Dependencies for_steps();
 
   const Limits limits_;
   const StatusBoard& board_;

@@ -21,7 +21,9 @@ class ClientWork::Pipeline final : public CommitPipeline {
   Result<std::unique_ptr<ExplicitTransaction>> begin() override {
     const std::shared_ptr<void> alive = owner_.lock();
     GRAFT_TRY_ASSIGN(Chain::Standing now, read_head());
-    GRAFT_TRY_ASSIGN(std::unique_ptr<ForkTransaction> fork, work_.fork_transaction(std::move(now), 0));
+    const std::shared_ptr<Reservation> reserved = std::exchange(for_next_, nullptr);
+    GRAFT_TRY_ASSIGN(std::unique_ptr<ForkTransaction> fork,
+                     work_.fork_transaction(std::move(now), reserved ? reserved->database() : 0, reserved));
     fork->pipeline = [durable = durable_](const Result<raft::LogIndex>& index) {
       if (!index.ok()) return;
       raft::LogIndex known = durable->last_index;
@@ -39,6 +41,18 @@ class ClientWork::Pipeline final : public CommitPipeline {
   }
 
   uint64_t durable_commits() const override { return durable_->commits; }
+
+  void reserve_database(ExplicitTransaction& like, std::function<void(Status)> done) override {
+    const std::shared_ptr<void> alive = owner_.lock();
+    if (alive == nullptr) return done(leadership_lost_in_transaction());
+    last_reserved_ = for_next_ = static_cast<ForkTransaction&>(like).reservation();
+    for_next_->reserve_database();
+    work_.await_turn(*for_next_, std::move(done));
+  }
+
+  void set_idle(bool idle) override {
+    if (const std::shared_ptr<Reservation> reserved = last_reserved_.lock()) reserved->set_idle(idle);
+  }
 
   void flush(std::function<void(Result<Position>)> done) override {
     const std::shared_ptr<void> alive = owner_.lock();
@@ -73,6 +87,8 @@ class ClientWork::Pipeline final : public CommitPipeline {
   const uint64_t ticket_;
   uint64_t commits_ = 0;
   const std::shared_ptr<Durable> durable_ = std::make_shared<Durable>();
+  std::shared_ptr<Reservation> for_next_;
+  std::weak_ptr<Reservation> last_reserved_;
 };
 
 Result<std::shared_ptr<CommitPipeline>> ClientWork::begin_pipeline(std::weak_ptr<void> owner) {

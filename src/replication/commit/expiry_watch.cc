@@ -1,8 +1,12 @@
 #include "replication/commit/expiry_watch.h"
 
+#include <prometheus/counter.h>
+#include <prometheus/registry.h>
 #include <algorithm>
 
 #include "env/trace_limited.h"
+#include "graph/access/database_records.h"
+#include "graph/catalog/catalog_data.h"
 #include "graph/read/stored_format.h"
 #include "replication/commit/write_limits.h"
 
@@ -12,6 +16,8 @@ namespace {
 constexpr env::Duration kExpiryInterval = std::chrono::milliseconds(250);
 constexpr size_t kExpiryLooksAtOnce = 1024;  // databases
 constexpr size_t kExpiryJobsAtOnce = 4;
+constexpr size_t kMaxSkippedEntities = 10'000;  // of one index
+constexpr env::Duration kRetrySkippedAfter = std::chrono::minutes(1);
 
 // By this, readers of the history and of change streams tell expiry from users' deletions.
 Author expiry_author() {
@@ -25,12 +31,19 @@ Author expiry_author() {
 // It seeks on the head, so a value that was refreshed just before is spared.
 class ExpiryWatch::SliceJob final : public LaneJob {
  public:
-  SliceJob(ExpiryWatch& watch, graph::DatabaseNo of, std::vector<graph::ExpiryRule> rules)
-      : watch_(watch), role_(watch.role_), rules_(std::move(rules)) {
+  SliceJob(ExpiryWatch& watch, graph::DatabaseNo of, const Watched& watched)
+      : watch_(watch), role_(watch.role_), rules_(watched.rules), slice_{watched.slice_entities} {
     static const Author kAuthor = expiry_author();
     author = kAuthor;
     database = of;
-    for_client = yields = true;
+    origin = Origin::kClient;
+    yields = true;
+    on_first_wait = [&watch, role = role_, of] {
+      role.post([&watch, of] {
+        watch.running_.erase(of);
+        watch.submit_due();
+      });
+    };
   }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
@@ -39,24 +52,37 @@ class ExpiryWatch::SliceJob final : public LaneJob {
     if (!now) return Next::kFinish;
     const env::Duration end = watch_.clock_.monotonic() + kLaneTime;
     const auto go_on = [&] { return watch_.clock_.monotonic() < end && transaction.change_bytes() < kMaxBatchBytes; };
-    GRAFT_TRY_ASSIGN(more_, graph::delete_expired(transaction, rules_, *now / std::chrono::milliseconds(1), go_on));
+    GRAFT_TRY_ASSIGN(more_,
+                     graph::delete_expired(transaction, rules_, *now / std::chrono::milliseconds(1), go_on, &slice_));
     return Next::kFinish;
   }
 
   void finish(const Result<raft::LogIndex>& result) override {
-    if (!result.ok() && !is_retryable(result.error().code) && result.error().code != ErrorCode::kUnknownOutcome) {
-      env::trace_limited(env::TraceLevel::kWarning, "expiry", "expired data stays in database {} for now: {}", database,
-                         result.error().message);
-    }
-    role_.post([&watch = watch_, of = database, more = result.ok() && more_] { watch.sliced(of, more); });
+    const graph::IndexId index = rules_.empty() ? graph::kNoToken : rules_[slice_.last_rule].index;
+    role_.post([&watch = watch_, of = database, more = result.ok() ? Result<bool>(more_) : result.error(), index,
+                entity = slice_.last_entity] { watch.sliced(of, more, index, entity); });
   }
 
  private:
   ExpiryWatch& watch_;
   const env::RoleHandle role_;
   const std::vector<graph::ExpiryRule> rules_;
+  graph::ExpirySlice slice_;
   bool more_ = false;
 };
+
+ExpiryWatch::ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
+                         env::RoleHandle background, prometheus::Registry& metrics)
+    : chain_(chain),
+      lane_(lane),
+      board_(board),
+      clock_(clock),
+      role_(std::move(background)),
+      failures_(prometheus::BuildCounter()
+                    .Name("graft_expiry_failures_total")
+                    .Help("How often an expired node or relationship could not be deleted, and was skipped.")
+                    .Register(metrics)
+                    .Add({})) {}
 
 void ExpiryWatch::start() {
   role_.post_after(kExpiryInterval, [this] {
@@ -92,6 +118,11 @@ void ExpiryWatch::look() {
   follow(version);
   const std::optional<env::Duration> now = board_.cluster_time();
   if (!now) return;
+  if (clock_.monotonic() >= retry_skipped_at_) {
+    retry_skipped_at_ = clock_.monotonic() + kRetrySkippedAfter;
+    for (auto& [database, watched] : databases_)
+      for (graph::ExpiryRule& rule : watched.rules) rule.skipped.clear();
+  }
   auto at = expiring_.lower_bound(next_);
   for (size_t looks = 0; at != expiring_.end() && looks < kExpiryLooksAtOnce; ++at, ++looks) {
     Watched& watched = databases_[*at];
@@ -104,24 +135,49 @@ void ExpiryWatch::look() {
   submit_due();
 }
 
-// Even a deletion needs room in the log.
 void ExpiryWatch::submit_due() {
-  while (in_flight_ < kExpiryJobsAtOnce && !due_.empty() && board_.check_room().ok()) {
+  while (running_.size() < kExpiryJobsAtOnce && !due_.empty()) {
     const graph::DatabaseNo database = due_.front();
     due_.pop_front();
     std::vector<graph::ExpiryRule>& rules = databases_[database].rules;
     if (!rules.empty()) std::rotate(rules.begin(), rules.begin() + 1, rules.end());  // they take turns at being first
-    ++in_flight_;
-    lane_.submit(std::make_shared<SliceJob>(*this, database, rules));
+    running_.insert(database);
+    lane_.submit(std::make_shared<SliceJob>(*this, database, databases_[database]));
   }
 }
 
-void ExpiryWatch::sliced(graph::DatabaseNo database, bool more) {
+// A slice that fails is tried again with fewer entities, until a single entity is to blame.
+void ExpiryWatch::sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity) {
   GRAFT_CHECK(role_.is_current());
-  --in_flight_;
-  databases_[database].due = more;
-  if (more) due_.push_back(database);
+  running_.erase(database);
+  Watched& watched = databases_[database];
+  if (more.ok()) {
+    watched.due = *more;
+    watched.slice_entities = std::min(2 * watched.slice_entities, graph::ExpirySlice::kUsualEntities);
+  } else if (is_retryable(more.error().code) || more.error().code == ErrorCode::kUnknownOutcome ||
+             entity == graph::kNoId) {
+    watched.due = false;
+  } else if (watched.slice_entities > 1) {
+    watched.slice_entities = (watched.slice_entities + 7) / 8;
+  } else {
+    watched.due = skip(database, index, entity, more.error());
+  }
+  if (watched.due) due_.push_back(database);
   submit_due();
+}
+
+bool ExpiryWatch::skip(graph::DatabaseNo database, graph::IndexId index, uint64_t entity, const Error& why) {
+  const graph::GraphView view(chain_.applied().version.in(database));
+  const graph::IndexDefinition* definition = view.catalog_data().index(index);
+  std::vector<graph::ExpiryRule>& rules = databases_[database].rules;
+  const auto rule = std::ranges::find(rules, index, &graph::ExpiryRule::index);
+  if (definition == nullptr || rule == rules.end()) return false;
+  failures_.Increment();
+  env::trace_limited(env::TraceLevel::kWarning, "expiry",
+                     "the expired {} with id {} in database '{}' cannot be deleted: {}",
+                     definition->entity == graph::EntityKind::kNode ? "node" : "relationship", entity,
+                     graph::database_of(view).value_or(graph::DatabaseRecord()).name, why.message);
+  return rule->skipped.size() < kMaxSkippedEntities && rule->skipped.insert(entity).second;
 }
 
 }  // namespace graft::replication

@@ -19,8 +19,7 @@ namespace graft::replication {
 class ExpiryWatch {
  public:
   ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
-              env::RoleHandle background)
-      : chain_(chain), lane_(lane), board_(board), clock_(clock), role_(std::move(background)) {}
+              env::RoleHandle background, prometheus::Registry& metrics);
 
   void start();  // once, on any role
 
@@ -29,13 +28,15 @@ class ExpiryWatch {
   struct Watched {
     Sum128 catalog;  // the hash of the one that the rules are from
     std::vector<graph::ExpiryRule> rules;
-    bool due = false;  // it is in due_, or has a job
+    bool due = false;                                            // it is in due_, or has a job
+    size_t slice_entities = graph::ExpirySlice::kUsualEntities;  // fewer after a slice was too large
   };
 
   void look();
   void follow(const storage::VersionRef& version);
   void submit_due();
-  void sliced(graph::DatabaseNo database, bool more);
+  void sliced(graph::DatabaseNo database, const Result<bool>& more, graph::IndexId index, uint64_t entity);
+  bool skip(graph::DatabaseNo database, graph::IndexId index, uint64_t entity, const Error& why);
 
   const Chain& chain_;
   Lane& lane_;
@@ -48,7 +49,9 @@ class ExpiryWatch {
   std::set<graph::DatabaseNo> expiring_;            // of these, those with rules or receipts
   graph::DatabaseNo next_ = 0;                      // where the round goes on
   std::deque<graph::DatabaseNo> due_;
-  size_t in_flight_ = 0;
+  std::set<graph::DatabaseNo> running_;  // their jobs have a slot: they do not wait for a reservation
+  env::Duration retry_skipped_at_{0};
+  prometheus::Counter& failures_;
 };
 
 }  // namespace graft::replication

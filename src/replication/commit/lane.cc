@@ -62,8 +62,9 @@ class Lane::TrimJob final : public LaneJob {
   Lane& lane_;
 };
 
-Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
-           env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes)
+Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
+           std::shared_ptr<Reservations> reservations, env::RoleHandle role, const env::Clock& clock,
+           uint64_t max_transaction_bytes, uint64_t max_record_bytes)
     : chain_(chain),
       consensus_(consensus),
       board_(board),
@@ -71,7 +72,8 @@ Lane::Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::sh
       role_(std::move(role)),
       clock_(clock),
       max_transaction_bytes_(max_transaction_bytes),
-      max_record_bytes_(max_record_bytes) {}
+      max_record_bytes_(max_record_bytes),
+      admission_(board, room) {}
 
 Lane::~Lane() { reservations_->forget_waiters(); }
 
@@ -128,9 +130,19 @@ void Lane::request_sums() {
   kick();
 }
 
+env::Duration Lane::clock_error() const {
+  const env::Duration own = clock_.wall(), error = board_.cluster_time().value_or(own) - own;
+  return std::chrono::abs(error) > std::chrono::minutes(1) ? error : env::Duration(0);
+}
+
 uint64_t Lane::advance_time() {
+  const env::Duration now = clock_.wall();
+  if (std::chrono::abs(now - clock_compared_) > std::chrono::milliseconds(100)) {
+    clock_compared_ = now;
+    clock_error_ = clock_error();
+  }
   using Microseconds = std::chrono::duration<uint64_t, std::micro>;
-  last_time_us_ = std::max(last_time_us_, std::chrono::duration_cast<Microseconds>(clock_.wall()).count());
+  last_time_us_ = std::max(last_time_us_, std::chrono::duration_cast<Microseconds>(now + clock_error_).count());
   return last_time_us_;
 }
 
@@ -181,7 +193,8 @@ void Lane::run_batch(bool dispatched) {
   }
   if (leadership_ != batch.leadership) {
     leadership_ = batch.leadership;
-    guard_ = {};
+    admission_.forget_sizes();
+    clock_compared_ = {};
   }
   if (sums_wanted_.exchange(false)) propose_sums(batch);
   Made made;
@@ -219,11 +232,11 @@ std::unique_ptr<storage::Fork> Lane::take_ready(const Chain::Batch& batch, const
   const auto header = [&] { return header_for(batch, *job, graph::GraphView(batch.head)); };
   std::optional<LaneJob::Ready> ready = job->ready(batch, batch.leadership->recent_writes, queued() > 0, header);
   if (!ready) return nullptr;
-  guard_.note_growth(job->database, ready->fork->bytes_made());
-  if (std::ranges::any_of(ready->write_sets, &graph::WriteSet::has_written_everything))
-    guard_.forget_size(job->database);
+  const bool replaces_graph = std::ranges::any_of(ready->write_sets, &graph::WriteSet::has_written_everything);
   Status admitted =
-      job->for_client ? guard_.admit(graph::GraphView(batch.head), *ready->fork, ready->counters) : Status();
+      admission_.admit(graph::GraphView(batch.head),
+                       job->for_admission({job->origin, job->database, ready->counters, ready->change_set.size(),
+                                           replaces_graph, ready->fork.get(), ready->fork->bytes_made()}));
   if (!admitted.ok()) {
     made->ran.push_back(Ran{job, std::move(admitted).error()});
     return std::move(ready->fork);
@@ -271,18 +284,20 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
   if (done.ok() && transaction.has_changes()) {
     // Bytes that are appended in place make no page; adjacency lists and indexes hold them again.
     constexpr uint64_t kCopiesOfAChange = 8;
-    transaction.view().write_pending();  // so that the guard sees all its pages
-    guard_.note_growth(job->database, std::max(writer.fork().bytes_made(), made_before) - made_before +
-                                          kCopiesOfAChange * transaction.change_bytes());
-    if (transaction.write_set().has_written_everything()) guard_.forget_size(job->database);
-    if (job->for_client) done = guard_.admit(transaction.view(), writer.fork(), transaction.counters());
-    else if (job->takes_space) done = guard_.check_size(transaction.view(), writer.fork());
+    transaction.view().write_pending();  // so that the admission sees all its pages
+    const uint64_t growth =
+        std::max(writer.fork().bytes_made(), made_before) - made_before + kCopiesOfAChange * transaction.change_bytes();
+    done = admission_.admit(
+        transaction.view(),
+        job->for_admission({job->origin, job->database, transaction.counters(), transaction.change_bytes(),
+                            transaction.write_set().has_written_everything(), &writer.fork(), growth}));
     found_closed = !done.ok() && !is_open(transaction.view(), job->database);
     const auto& history = history_options_.of(transaction.view(), job->database);
-    if (done.ok() && job->for_client && history && history->capture != graph::Enrichment::kOff)
+    if (done.ok() && job->origin == LaneJob::Origin::kClient && history && history->capture != graph::Enrichment::kOff)
       done = check_record_size(transaction, max_record_bytes_);
   }
-  if (done.ok() && transaction.has_changes() && !admit(batch, job, transaction.take_write_set())) return undo();
+  if (done.ok() && transaction.has_changes() && !pass_reservations(batch, job, transaction.take_write_set()))
+    return undo();
   if (job->reservation != nullptr) job->reservation->release(done.ok());
   if (!done.ok()) {
     undo();
@@ -315,7 +330,7 @@ void Lane::run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_pt
 }
 
 // Adds the job's writes to the recent ones. False: they meet a reservation, and the job comes back when that has ended.
-bool Lane::admit(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written) {
+bool Lane::pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written) {
   if (!job->yields) {
     batch.leadership->recent_writes.add(std::move(written), job->database);
     return true;
@@ -323,6 +338,7 @@ bool Lane::admit(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job,
   if (reservations_->admit(*batch.leadership, job->database, job->reservation.get(), &written)) return true;
   if (job->reservation == nullptr)
     job->reservation = std::make_shared<Reservation>(reservations_, batch.leadership, job->database, job->requester());
+  if (job->on_first_wait) std::exchange(job->on_first_wait, nullptr)();
   job->reservation->queue(std::move(written));
   job->reservation->wait(
       [this, job](const Status& status) { status.ok() ? submit(job) : job->finish(status.error()); });
@@ -372,6 +388,12 @@ void Lane::seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, 
 // The jobs wrote nothing. Their results go out when the head that they read is committed and this member has proved
 // that it still led after they read it.
 void Lane::withhold(const Chain::Batch& batch, std::vector<Ran> ran) {
+  // A refusal for lack of disk space says nothing about the data, and the head may be waiting for that very disk.
+  std::erase_if(ran, [](const Ran& r) {
+    const bool is_refused = r.error && r.error->code == ErrorCode::kUnavailable;
+    if (is_refused) r.job->finish(*r.error);
+    return is_refused;
+  });
   if (ran.empty()) return;
   consensus_.confirm_leadership(batch.leadership->term, [this, batch, ran = std::move(ran)](Status confirmed) mutable {
     if (!confirmed.ok()) {

@@ -19,9 +19,9 @@
 #include "env/role_handle.h"
 #include "graph/write/transaction.h"
 #include "replication/commit/chain.h"
+#include "replication/commit/commit_admission.h"
 #include "replication/commit/commit_headers.h"
 #include "replication/commit/consensus.h"
-#include "replication/commit/database_guard.h"
 #include "replication/commit/fork_writer.h"
 #include "replication/commit/lane_queue.h"
 #include "replication/commit/recent_writes.h"
@@ -57,20 +57,23 @@ class LaneJob {
   virtual bool stands_alone() const { return configuration_change().has_value(); }
   virtual std::optional<ConfigurationChange> configuration_change() const { return std::nullopt; }
   virtual Requester requester() const { return {}; }
+  // The lane describes the job's own changes. A step of a larger commit corrects that.
+  virtual CommitAdmission::Write for_admission(const CommitAdmission::Write& own) const { return own; }
   // Called once, on any role, with the log index of the job's entry or of the version it read.
   virtual void finish(const Result<raft::LogIndex>& result) = 0;
 
   graph::WriteCounters counters;   // set by the lane
   Author author;                   // set by the end of `run`
   graph::DatabaseNo database = 0;  // the one that `run` gets
-  bool for_client = false;         // refused by a database that is stopped, read-only or full
-  bool takes_space = false;        // refused by a database that is full
+  using Origin = CommitAdmission::Origin;
+  Origin origin = Origin::kCluster;
   bool yields = false;  // if its changes meet a reservation, they are undone, and it runs again when that has ended
   // A step of bulk work. It finishes as soon as its entry is proposed and the send window has room, with an index that
   // may be older than the entry. The entry can still be lost, but only together with the leadership and all later
   // entries. So the work's last step has to check the leadership, and to wait for its own commit. `run` may set this.
   bool pipelined = false;
   FateCallback on_fate;                      // of a pipelined job's entry; may be null
+  std::function<void()> on_first_wait;       // for a reservation; may be null
   std::shared_ptr<Reservation> reservation;  // may be null; the lane releases it when the job has run
 };
 
@@ -78,8 +81,9 @@ class Lane {
  public:
   static constexpr size_t kMaxQueued = 20'000;  // for each database
 
-  Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, std::shared_ptr<Reservations> reservations,
-       env::RoleHandle role, const env::Clock& clock, uint64_t max_transaction_bytes, uint64_t max_record_bytes);
+  Lane(Chain& chain, Consensus& consensus, const StatusBoard& board, const DiskRoom& room,
+       std::shared_ptr<Reservations> reservations, env::RoleHandle role, const env::Clock& clock,
+       uint64_t max_transaction_bytes, uint64_t max_record_bytes);
   ~Lane();
 
   // Any role. first: jump the queue; for internal cluster jobs.
@@ -91,6 +95,10 @@ class Lane {
   void request_sums();
   void abandon(const Error& error);
   size_t queued() const;
+  // The time of commits: this member's wall clock, or the cluster's if the two are far apart. So one wrong clock
+  // expires no history. Any role.
+  env::Duration wall() const { return clock_.wall() + clock_error(); }
+  uint64_t max_record_bytes() const { return max_record_bytes_; }
   const std::shared_ptr<Reservations>& reservations() const { return reservations_; }
 
  private:
@@ -109,6 +117,7 @@ class Lane {
   class TrimJob;
   const graph::CommitHeader* header_for(const Chain::Batch& batch, const LaneJob& job, const graph::GraphView& records);
   uint64_t advance_time();
+  env::Duration clock_error() const;
   void run_again(std::vector<Ran> ran);
   void run_batch(bool dispatched);
   std::string encode(const Chain::Batch& batch, Envelope envelope);
@@ -117,7 +126,7 @@ class Lane {
   std::unique_ptr<storage::Fork> take_ready(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, Made* made);
   void fill(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
   void run_job(const Chain::Batch& batch, ForkWriter& writer, std::shared_ptr<LaneJob> job, Made* made);
-  bool admit(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written);
+  bool pass_reservations(const Chain::Batch& batch, const std::shared_ptr<LaneJob>& job, graph::WriteSet written);
   void seal(const Chain::Batch& batch, std::unique_ptr<storage::Fork> fork, Made made);
   void withhold(const Chain::Batch& batch, std::vector<Ran> ran);
 
@@ -135,11 +144,12 @@ class Lane {
   std::atomic<bool> sums_wanted_{false};
 
   // lane role
-  bool dispatched_ = false;                 // the batch may be running on a thread that has other work
-  uint64_t last_time_us_ = 0;               // of the newest batch or entry; never decreases
-  storage::VersionNo last_sums_ = 0;        // version whose sums were proposed last
-  std::shared_ptr<Leadership> leadership_;  // that guard_ belongs to
-  DatabaseGuard guard_;
+  bool dispatched_ = false;                           // the batch may be running on a thread that has other work
+  uint64_t last_time_us_ = 0;                         // of the newest batch or entry; never decreases
+  env::Duration clock_error_{0}, clock_compared_{0};  // the second by the wall clock, so that a jump is noticed
+  storage::VersionNo last_sums_ = 0;                  // version whose sums were proposed last
+  std::shared_ptr<Leadership> leadership_;            // that admission_ belongs to
+  CommitAdmission admission_;
   HistoryOptionsCache history_options_;
   graph::CommitHeader header_;  // of the current job
 };

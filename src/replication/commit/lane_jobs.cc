@@ -59,16 +59,28 @@ Claim ForkTransaction::claim() {
     if (reservation_ != nullptr && !reservation_->covers_later_statements()) reservation_->release();
     return Claim::kFirm;
   }
-  const uint64_t number = claims_ + 1;
-  const Claim claim = number <= kClaimedStatements || std::has_single_bit(number) ? claim_for_commit() : Claim::kFirm;
-  if (claim == Claim::kFirm) claims_ = number;
-  return claim;
+  return ++claims_ > kWholeClaims && extend_claim() ? Claim::kFirm : claim_for_commit();
+}
+
+// The reservation has protected the earlier reads, so only the new ones are validated.
+bool ForkTransaction::extend_claim() {
+  const Footprint news{read_set_->take_news(), transaction_->take_news_of_write_set()};
+  if (news.written.has_written_system_records() && !news.read.has_read_whole_graph()) {
+    reservation()->release();
+    return true;
+  }
+  return reservation()->extend(footprint_.get(), news, [&] {
+    later_writes_end_ =
+        leadership_->recent_writes.collect(std::max(base(), later_writes_end_), database(), &later_writes_);
+    // A union that has overflowed would cause a whole claim for each statement. Then the commit decides.
+    return later_writes_.has_written_everything() || !conflicts(news.read, later_writes_);
+  });
 }
 
 Claim ForkTransaction::claim_for_commit() {
   const graph::WriteSet& written = transaction_->write_set();
-  if (footprint_ == nullptr || footprint_->size() != read_set_->size() + written.size())
-    footprint_ = std::make_shared<const Footprint>(Footprint{*read_set_, written});
+  if (footprint_ == nullptr || claims_ > kWholeClaims || footprint_->size() != read_set_->size() + written.size())
+    footprint_ = std::make_shared<Footprint>(Footprint{*read_set_, written});
   return reservation()->claim(footprint_, base());
 }
 
@@ -112,7 +124,7 @@ CommitJob::CommitJob(std::unique_ptr<ForkTransaction> transaction, std::string c
   author = transaction_->author;
   database = transaction_->database();
   reservation = transaction_->reservation();
-  for_client = true;
+  origin = Origin::kClient;
   on_fate = transaction_->pipeline;
   pipelined = on_fate && written_.unfinished.empty();
 }

@@ -42,7 +42,7 @@ class ForkTransaction final : public ExplicitTransaction {
   const AppliedPoint& base_point() const { return base_; }
   const graph::ReadSet& read_set() const { return *read_set_; }
   const std::shared_ptr<Reservation>& reservation();
-  // Like claim(), but none is left out.
+  // Like claim(), but validates all reads.
   Claim claim_for_commit();
 
   void allow_huge(uint64_t max_change_bytes);  // see GraphTransaction
@@ -53,9 +53,13 @@ class ForkTransaction final : public ExplicitTransaction {
   FateCallback pipeline;     // if set, the commit may call back once it is proposed, and reports its fate here
 
  private:
+  bool extend_claim();
+
   const std::shared_ptr<Reservations> reservations_;
   std::shared_ptr<Reservation> reservation_;
-  std::shared_ptr<const Footprint> footprint_;  // of the last claim
+  std::shared_ptr<Footprint> footprint_;  // of the last claim
+  graph::WriteSet later_writes_;          // of the commits since the base, up to the next version; for extend_claim()
+  storage::VersionNo later_writes_end_ = 0;
   uint64_t claims_ = 0;
   uint64_t ticket_ = 0;            // see OpenForks
   uint64_t max_change_bytes_ = 0;  // 0: it cannot become huge
@@ -80,7 +84,7 @@ class RunJob final : public LaneJob {
   RunJob(std::shared_ptr<ClientWrite> write, size_t max_bytes, std::function<void()> hand_on, JobCallback done)
       : write_(std::move(write)), max_bytes_(max_bytes), hand_on_(std::move(hand_on)), done_(std::move(done)) {
     database = write_->database();
-    for_client = true;
+    origin = Origin::kClient;
     yields = true;
   }
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch& batch,

@@ -16,36 +16,23 @@
 #include "env/role_handle.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/staged_changes.h"
-#include "replication/commit/lane_jobs.h"
 #include "replication/commit/later_changes.h"
+#include "replication/commit/stepped_commit.h"
 
 namespace graft::replication {
 
-class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
+class LargeCommit final : public SteppedCommit {
  public:
-  struct Dependencies {
-    Lane& lane;
-    const Chain& chain;
-    const raft::LogFile& log;
-    env::RoleHandle worker;
-    RouteCounters& routes;
-    size_t part_bytes;
-  };
-
   LargeCommit(Dependencies dependencies, graph::StagedId id, std::unique_ptr<ForkTransaction> transaction,
               std::string change_set, JobCallback done);
-  ~LargeCommit();
-
-  void start();  // any role
 
  private:
-  class PartJob;
-  class LastJob;
   static constexpr size_t kReadBytes = 4 << 20;
 
-  void prepare();
-  void next_part();
-  void part_done(const Result<raft::LogIndex>& result);
+  Status begin() override;
+  void clean_up() override;
+  void send_part(uint64_t part);
+  Result<LaneJob::Next> run_last_step(graph::GraphTransaction& transaction);
   void catch_up();
   void wait_for_head();
   void replay_on_new_fork();
@@ -53,25 +40,14 @@ class LargeCommit : public std::enable_shared_from_this<LargeCommit> {
   void hold_fork();
   bool add_to_fork(const std::vector<std::string>& change_sets);
   std::optional<LaneJob::Ready> take_fork(const Chain::Batch& batch, LaneJob::Header header);
-  void finish(const Result<raft::LogIndex>& result);
-  Status check(const Chain::Batch& batch, const RecentWrites& recent_writes);
 
-  const Dependencies around_;
   graph::StagedChanges staged_;
-  std::unique_ptr<ForkTransaction> transaction_;
   std::string change_set_;  // until all parts are in the log
-  const graph::WriteCounters counters_;
-  JobCallback done_;
-
-  // One role at a time, in the order of the calls above.
-  graph::ReadSet read_set_;       // of the transaction itself
-  storage::VersionNo validated_;  // no conflict up to this version
   graph::WriteSet write_set_;
   const graph::ChangeTargets targets_;  // see any_order()
   std::optional<LaterChanges> later_;   // since the base of fork()
   std::unique_ptr<ForkTransaction> new_fork_;
   int new_forks_left_;
-  uint64_t parts_sent_ = 0;
   int rounds_ = 0;
   bool on_fork_;  // false: the parts have to be replayed
 };

@@ -1,6 +1,7 @@
 #include "replication/commit/purge_watch.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "env/trace.h"
@@ -15,19 +16,19 @@ using graph::KeptGraph;
 
 constexpr env::Duration kPurgeInterval = std::chrono::milliseconds(500);
 constexpr size_t kPurgedAtOnce = 128;
-// Of what writes need. From there on the log warns too, and freed space takes a few checkpoints to return.
-constexpr uint64_t kShortRoomFactor = 4;
+constexpr env::Duration kRefusalBeforeRescue = std::chrono::seconds(5);
+constexpr env::Duration kUntilSpaceReturns = std::chrono::seconds(60);  // that takes a few checkpoints
 
-void purge_due(graph::GraphTransaction& transaction, uint64_t now_ms, bool for_room) {
+void purge_due(graph::GraphTransaction& transaction, uint64_t now_ms, const std::vector<graph::DatabaseNo>& for_room) {
   size_t purged = 0;
   for (const KeptGraph::Kind kind : {KeptGraph::Kind::kDropped, KeptGraph::Kind::kSnapshot}) {
     for (const KeptGraph& kept : graph::all_kept(transaction.view(), kind)) {
       const bool due = kept.expires_ms != 0 && kept.expires_ms <= now_ms;
-      if (!due && (!for_room || kind != KeptGraph::Kind::kDropped)) continue;
+      if (!due && std::ranges::find(for_room, kept.number) == for_room.end()) continue;
       if (!due)
         env::trace(env::TraceLevel::kWarning, "disk", "purging the dropped database '{}' for its room", kept.name);
       graph::KeptChanges(transaction).purge(kept);
-      if (++purged == kPurgedAtOnce || !due) return;
+      if (++purged == kPurgedAtOnce) return;
     }
   }
 }
@@ -43,6 +44,8 @@ void PurgeWatch::start() {
 
 void PurgeWatch::read_records(const graph::GraphView& view) {
   if (std::exchange(records_, view.system_sum()) == view.system_sum()) return;
+  // An operator may just have freed space.
+  if (rescue_at_) rescue_at_ = std::max(*rescue_at_, clock_.monotonic() + 3 * kRefusalBeforeRescue);
   next_due_ms_ = UINT64_MAX;
   has_dropped_ = false;
   for (const KeptGraph::Kind kind : {KeptGraph::Kind::kDropped, KeptGraph::Kind::kSnapshot}) {
@@ -53,9 +56,35 @@ void PurgeWatch::read_records(const graph::GraphView& view) {
   }
 }
 
-bool PurgeWatch::room_is_short() const {
+// The name that holds most comes first, so that one tenant's drops do not cost another tenant its rescue.
+std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
+  const env::Duration now = clock_.monotonic();
   const std::optional<DiskRoom::Level> level = room_.level();
-  return !board_.check_room().ok() || (level && level->free / kShortRoomFactor < level->needed);
+  if (!has_dropped_ || !level || board_.check_room().ok()) {
+    rescue_at_.reset();
+    return {};
+  }
+  if (!rescue_at_) rescue_at_ = now + kRefusalBeforeRescue;
+  if (now < *rescue_at_) return {};
+  const storage::VersionRef version = chain_.applied().version;
+  std::vector<KeptGraph> dropped = graph::all_kept(graph::GraphView(version), KeptGraph::Kind::kDropped);
+  std::map<graph::DatabaseNo, uint64_t> bytes;
+  std::map<std::string, uint64_t> bytes_of_name;
+  for (const KeptGraph& kept : dropped)
+    bytes_of_name[kept.name] += bytes[kept.number] = version.in(kept.number).exclusive_bytes();
+  std::ranges::stable_sort(dropped, std::greater(), [&](const KeptGraph& kept) { return bytes_of_name[kept.name]; });
+  // Writes resume at a quarter more than they need. If the followers' disks are the full ones, that quarter is a guess.
+  const uint64_t lacking = level->needed / 4 + level->needed - std::min(level->needed, level->free);
+  std::vector<graph::DatabaseNo> chosen;
+  uint64_t freed = 0;
+  for (auto kept = dropped.begin(); kept != dropped.end() && freed < lacking; ++kept) {
+    if (bytes[kept->number] < lacking / kPurgedAtOnce) continue;
+    chosen.push_back(kept->number);
+    freed += bytes[kept->number];
+  }
+  if (freed < lacking) chosen.clear();
+  rescue_at_ = now + (chosen.empty() ? kRefusalBeforeRescue : kUntilSpaceReturns);
+  return chosen;
 }
 
 void PurgeWatch::look() {
@@ -64,8 +93,8 @@ void PurgeWatch::look() {
   read_records(graph::GraphView(chain_.applied().version));
   const auto now_ms =
       static_cast<uint64_t>(board_.cluster_time().value_or(env::Duration(0)) / std::chrono::milliseconds(1));
-  const bool for_room = has_dropped_ && room_is_short();
-  if (now_ms < next_due_ms_ && !for_room) return;
+  const std::vector<graph::DatabaseNo> for_room = choose_for_room();
+  if (now_ms < next_due_ms_ && for_room.empty()) return;
 
   auto work = [now_ms, for_room](graph::GraphTransaction& transaction) {
     purge_due(transaction, now_ms, for_room);

@@ -53,4 +53,15 @@ Status RecentWrites::validate(const graph::ReadSet& read_set, storage::VersionNo
   return {};
 }
 
+storage::VersionNo RecentWrites::collect(storage::VersionNo after, graph::DatabaseNo database,
+                                         graph::WriteSet* all) const {
+  MutexLock lock(mutex_);
+  const auto add = [&](const Commit& commit) {
+    if (commit.database == database) all->add(commit.write_set);
+  };
+  for (auto it = sealed_.rbegin(); it != sealed_.rend() && it->version > after; ++it) add(it->commit);
+  std::ranges::for_each(batch_, add);
+  return sealed_.empty() ? after : std::max(after, sealed_.back().version);
+}
+
 }  // namespace graft::replication

@@ -124,6 +124,10 @@ class CommitPipeline {
   virtual Result<std::unique_ptr<ExplicitTransaction>> begin() = 0;
   virtual Result<storage::VersionRef> after_commit() = 0;  // call once for each commit that has succeeded
   virtual uint64_t durable_commits() const = 0;            // a lower bound
+  // Reserves the database of `like` for the next transaction, so that its commit cannot conflict. Calls back when that
+  // transaction may begin.
+  virtual void reserve_database(ExplicitTransaction& like, std::function<void(Status)> done) = 0;
+  virtual void set_idle(bool idle) = 0;  // of that reservation; see ExplicitTransaction
   // Calls back when everything that the series has read and written is committed. No result may leave before.
   virtual void flush(std::function<void(Result<Position>)> done) = 0;
 };

@@ -66,8 +66,8 @@ void Reservations::lose(Reservation& r) {
 
 bool Reservations::has_lapsed(const Reservation& r) const {
   const env::Duration since = r.idle_since_.load(std::memory_order_relaxed);
-  return !r.leadership_->alive ||
-         (since != Reservation::kNotIdle && r.done_ == nullptr && clock_.monotonic() - since >= timeout_);
+  return !r.leadership_->alive || (since != Reservation::kNotIdle && r.done_ == nullptr &&
+                                   std::max(clock_.monotonic() - since, r.idle_in_the_way_) >= timeout_);
 }
 
 // The youngest reservation that is ahead of r (null: a newcomer) and clashes. In a queue each thus waits for the one
@@ -183,7 +183,8 @@ void Reservations::keep_watch() {
 void Reservations::tick() {
   const WakingLock lock(*this);
   ticking_ = false;
-  memory_.forget_old(clock_.monotonic());
+  const env::Duration now = clock_.monotonic();
+  memory_.forget_old(now);
   for (Reservation* waiter : waiters()) {
     const auto& interruption = waiter->requester_.interruption;
     if (std::optional<Error> why = interruption ? interruption() : std::nullopt) {
@@ -192,6 +193,9 @@ void Reservations::tick() {
       continue;
     }
     const auto blocker = table_.find(waiter->waits_for_);
+    if (blocker != table_.end() && std::exchange(blocker->second->last_sampled_, now) != now &&
+        blocker->second->idle_since_.load() != Reservation::kNotIdle)
+      blocker->second->idle_in_the_way_ += kTick;
     if (blocker == table_.end() || has_lapsed(*blocker->second)) {
       reconsider(*waiter);
     } else {
@@ -255,8 +259,24 @@ bool Reservation::reserve_as_remembered() {
   return true;
 }
 
+void Reservation::reserve_database() {
+  MutexLock lock(all_->mutex_);
+  extent_.width = least_width_ = Width::kDatabase;
+  all_->enter(*this);
+}
+
+bool Reservation::extend(Footprint* claimed, const Footprint& news, absl::FunctionRef<bool()> is_valid) {
+  MutexLock lock(all_->mutex_);
+  if (!firm_ || extent_.footprint.get() != claimed || !is_valid()) return false;
+  claimed->read.add(news.read);
+  claimed->written.add(news.written);
+  extent_.read.add(news.read.outline());
+  extent_.written.add(news.written.outline());
+  return all_->blocker_of(*this) == 0;
+}
+
 Claim Reservation::claim(std::shared_ptr<const Footprint> footprint, storage::VersionNo base) {
-  const bool exempt = footprint->written.has_written_system_records();
+  const bool exempt = footprint->written.has_written_system_records() && !footprint->read.has_read_whole_graph();
   if (exempt) release();
   const Reservations::WakingLock lock(*all_);
   if (firm_ && extent_.footprint == footprint) return Claim::kFirm;
@@ -336,7 +356,7 @@ void Reservation::release(bool committed) {
   all_->reconsider_behind(age);
 }
 
-// More would not have helped a silent client, and would only hold up the others.
+// The retry of a silent client gets no wider reservation: it would lapse again, and block more writers.
 void Reservation::remember_failure() {
   MutexLock lock(all_->mutex_);
   if (requester_.statement == 0 || lapsed_ || all_->timeout_ == env::Duration(0)) return;

@@ -15,7 +15,8 @@
 //  3. Only a tentative reservation waits, and only for a firm or an older one, so there are no cycles. Nothing passes
 //     a waiting one that it clashes with, except the next statement of a transaction that is firm already.
 //  4. Nobody waits for a reservation in another database, of an earlier leadership, or of a client that has been silent
-//     for the timeout. Writes of system records neither wait nor reserve.
+//     for the timeout, at once or in all the pauses in which writers waited. Writes of system records neither wait nor
+//     reserve, unless they depend on the whole graph, as a snapshot does.
 //  5. A wait holds no thread, and its callback is called once, without the lock.
 //
 // Thread-safe.
@@ -109,8 +110,12 @@ class Reservation {
 
   // Before the first run. True: it is tentative now; wait() before the run.
   bool reserve_as_remembered();
+  void reserve_database();  // likewise, but always
   // After a run on version `base`. Unless it is firm, it is tentative: wait(), and then claim or run again.
   Claim claim(std::shared_ptr<const Footprint> footprint, storage::VersionNo base);
+  // Adds the reads and writes since the last claim to that claim's footprint. `is_valid` is called under the lock.
+  // False: the reservation is not firm, or would not stay so; claim() tells why.
+  bool extend(Footprint* claimed, const Footprint& news, absl::FunctionRef<bool()> is_valid);
   // The lane has found the run stale after all. It is tentative now.
   void lose();
   // For a write that the lane has not admitted. It is tentative now, and reserves nothing but its place.
@@ -124,6 +129,7 @@ class Reservation {
 
   bool covers_later_statements() const { return least_width_ != Extent::Width::kExact; }
   const std::shared_ptr<Leadership>& leadership() const { return leadership_; }
+  graph::DatabaseNo database() const { return database_; }
 
  private:
   friend class Reservations;
@@ -138,6 +144,7 @@ class Reservation {
   const graph::DatabaseNo database_;
   const Requester requester_;
   std::atomic<env::Duration> idle_since_{kNotIdle};
+  env::Duration idle_in_the_way_{0}, last_sampled_{0};  // the sum of its client's pauses while writers waited
 
   Reservations::Age age_ = 0;
   bool firm_ = false;

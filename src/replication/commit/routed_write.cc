@@ -4,6 +4,7 @@
 
 #include "replication/commit/client_work.h"
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/graph_rewrite.h"
 #include "replication/commit/large_commit.h"
 #include "replication/commit/shadow_commit.h"
 #include "replication/commit/write_limits.h"
@@ -136,7 +137,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       if (const Status rerouted = reroute(conflict_error()); !rerouted.ok()) fail_when_visible(rerouted.error());
       return;
     }
-    if (progress_.route == WriteRoute::kShadow) return commit_through_shadow(std::move(fork));
+    if (progress_.route == WriteRoute::kShadow)
+      return std::make_shared<HugeCommit>(work_.for_steps(), std::move(fork), on_end())->start();
     if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
     // The head holds the write that was in the way, so a run there need not wait until that is committed.
     auto on_conflict = [self = shared_from_this()](Error why) {
@@ -207,10 +209,27 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     });
   }
 
+  // Saves sending a large transaction that the lane would refuse in the end. A huge one is judged by its size too,
+  // since no other write can change its database before the commit.
+  Status admit_early(ForkTransaction& fork) const {
+    const graph::GraphTransaction& graph = fork.graph();
+    if (!graph.is_huge() && graph.change_bytes() <= work_.limits_.large_bytes) return {};
+    graph.view().write_pending();
+    return CommitAdmission(work_.board_, work_.room_)
+        .admit(graph::GraphView(work_.chain_.standing_at_head().applied.version),
+               {.origin = LaneJob::Origin::kClient,
+                .database = database_,
+                .counters = graph.counters(),
+                .log_bytes = graph.is_huge() ? 0 : graph.change_bytes(),
+                .after = graph.is_huge() ? &graph.fork() : nullptr});
+  }
+
   // Empty for a huge transaction.
   Result<std::string> change_set_of(ForkTransaction& fork) const {
     if (fork.outlived_term()) return leadership_lost_in_transaction();
     GRAFT_TRY(fork.graph().check_constraints());
+    GRAFT_TRY(fork.graph().memory_status());
+    GRAFT_TRY(admit_early(fork));
     if (fork.graph().is_huge()) {
       if (fork.graph().write_set().has_written_system_records()) return huge_with_records();
       return std::string();
@@ -219,7 +238,6 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     std::string change_set = fork.graph().change_set();
     if (change_set.size() > work_.limits_.max_transaction_bytes)
       return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
-    GRAFT_TRY(work_.check_room(change_set.size()));
     GRAFT_TRY(check_record_size(fork.graph(), work_.limits_.max_record_bytes));
     return change_set;
   }
@@ -228,16 +246,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     const graph::StagedId id =
         fork->leadership()->term << kLargeCountBits | (work_.large_commits_++ & ((1u << kLargeCountBits) - 1));
     if (id >= graph::kMaxStagedId) return finish(terms_used_up());
-    LargeCommit::Dependencies dependencies{work_.lane_,   work_.chain_,  work_.log_,
-                                           work_.worker_, work_.routes_, work_.limits_.large_bytes / kPartsAtThreshold};
-    std::make_shared<LargeCommit>(std::move(dependencies), id, std::move(fork), std::move(change_set), on_end())
-        ->start();
-  }
-
-  void commit_through_shadow(std::unique_ptr<ForkTransaction> fork) {
-    ShadowCommit::Dependencies dependencies{work_.lane_, work_.board_, work_.clock_, work_.worker_,
-                                            work_.limits_.large_bytes / kPartsAtThreshold};
-    std::make_shared<ShadowCommit>(std::move(dependencies), std::move(fork), on_end())->start();
+    std::make_shared<LargeCommit>(work_.for_steps(), id, std::move(fork), std::move(change_set), on_end())->start();
   }
 
   JobCallback on_end() {
@@ -287,13 +296,16 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   std::string change_set_;
 };
 
-// bytes: the size of a change set.
-Status ClientWork::check_room(size_t bytes) const {
-  GRAFT_TRY(board_.check_room());
-  // A large change set has to fit twice: into the log, and into the page file.
-  if (bytes <= limits_.large_bytes / 2) return {};
-  const std::optional<std::string> lack = room_.lacks(2 * bytes);
-  return lack ? Status(no_room_error(*lack)) : Status();
+SteppedCommit::Dependencies ClientWork::for_steps() {
+  return {lane_, chain_, log_, board_, worker_, routes_, limits_.large_bytes / kPartsAtThreshold};
+}
+
+void ClientWork::erase_deleted(std::unique_ptr<ExplicitTransaction> transaction, std::function<void(Status)> done) {
+  std::unique_ptr<ForkTransaction> fork(static_cast<ForkTransaction*>(transaction.release()));
+  auto ended = [done = std::move(done)](const Result<raft::LogIndex>& index, const graph::WriteCounters&) {
+    done(index.ok() ? Status() : Status(index.error()));
+  };
+  std::make_shared<GraphRewrite>(for_steps(), std::move(fork), std::move(ended))->start();
 }
 
 void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback done) {
@@ -301,7 +313,6 @@ void ClientWork::autocommit(std::shared_ptr<ClientWrite> write, CommitCallback d
   if (!serving.ok()) return done(serving.error());
   if (chain_.leadership() == nullptr && !board_.leads()) return done(board_.not_leader_error());
   if (Status applying = waiters_.check_barrier(); !applying.ok()) return done(applying.error());
-  if (Status room = check_room(); !room.ok()) return done(room.error());
   const graph::DatabaseNo database = write->database();
   std::make_shared<RoutedWrite>(*this, database, std::move(write), std::move(done))->run(WriteRoute::kLane);
 }

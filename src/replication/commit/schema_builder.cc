@@ -49,7 +49,6 @@ class SchemaBuilder::SliceJob final : public LaneJob {
   SliceJob(SchemaBuilder& builder, SchemaTask task, uint64_t entities)
       : builder_(builder), life_(builder.background_), task_(std::move(task)), entities_(entities) {
     database = task_.database;
-    yields = true;
   }
 
   Result<Next> run(graph::GraphTransaction& transaction, const Chain::Batch&, const RecentWrites&) override {
@@ -58,7 +57,7 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     const graph::IndexDefinition* index = transaction.view().catalog_data().index(task_.index);
     const std::string name = index != nullptr ? index->name : std::string();
     const bool online = index != nullptr && index->state == graph::IndexState::kOnline;
-    takes_space = !online;  // nobody has asked for a rebuild
+    origin = online ? Origin::kCluster : Origin::kBackground;  // nobody has asked for a rebuild
     GRAFT_TRY(transaction.index_build_slice(task_.index, transaction.slice_size(task_.index, entities_), &failure_));
     rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
     // The builder looks for work in the applied version, so it has to wait for the slice that ends a build.
@@ -78,8 +77,8 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     if (result.ok() && !rebuilt_.empty())
       env::trace(env::TraceLevel::kInfo, "search", "full-text index '{}' was rebuilt with {}", rebuilt_,
                  graph::text_libraries());
-    life_.post([&builder = builder_, entities = entities_, took = took_, ok = result.ok()] {
-      builder.sliced(entities, took, ok);
+    life_.post([&builder = builder_, of = database, entities = entities_, took = took_, ok = result.ok()] {
+      builder.sliced(of, entities, took, ok);
     });
   }
 
@@ -143,10 +142,12 @@ bool SchemaBuilder::look_at(const graph::GraphView& records, const storage::Vers
 // Databases take turns, except that a check is finished first.
 std::optional<graph::DatabaseNo> SchemaBuilder::next_database() {
   MutexLock lock(mutex_);
-  if (with_work_.empty()) return std::nullopt;
-  const auto next = check_ ? with_work_.lower_bound(check_->task.database) : with_work_.upper_bound(last_served_);
-  last_served_ = next == with_work_.end() ? *with_work_.begin() : *next;
-  return last_served_;
+  auto next = check_ ? with_work_.lower_bound(check_->task.database) : with_work_.upper_bound(last_served_);
+  for (size_t tried = 0; tried < with_work_.size(); ++tried, ++next) {
+    if (next == with_work_.end()) next = with_work_.begin();
+    if (!waiting_.contains(*next)) return last_served_ = *next;
+  }
+  return std::nullopt;
 }
 
 void SchemaBuilder::drive() {
@@ -160,18 +161,32 @@ void SchemaBuilder::drive() {
   if (tasks.empty() || tasks[0].kind == SchemaTask::Kind::kBuildIndex) check_.reset();
   if (tasks.empty()) return;  // the apply role has yet to look at that version, and then calls again
   busy_ = true;
-  if (tasks[0].kind == SchemaTask::Kind::kBuildIndex) lane_.submit(std::make_shared<SliceJob>(*this, tasks[0], slice_));
+  if (tasks[0].kind == SchemaTask::Kind::kBuildIndex) submit(std::make_shared<SliceJob>(*this, tasks[0], slice_));
   else drive_check(tasks[0], leadership);
 }
 
-void SchemaBuilder::sliced(uint64_t entities, env::Duration took, bool ok) {
+void SchemaBuilder::submit(std::shared_ptr<LaneJob> job) {
+  job->yields = true;
+  job->on_first_wait = [this, life = background_, database = job->database] {
+    life.post([this, database] {
+      if (waiting_.insert(database).second) go_on(env::Duration(0));
+    });
+  };
+  lane_.submit(std::move(job));
+}
+
+void SchemaBuilder::job_ended(graph::DatabaseNo database, env::Duration pause) {
+  if (waiting_.erase(database) == 0) return go_on(pause);
+  background_.post_after(pause, [this] { drive(); });
+}
+
+void SchemaBuilder::sliced(graph::DatabaseNo database, uint64_t entities, env::Duration took, bool ok) {
   GRAFT_CHECK(background_.is_current());
-  GRAFT_CHECK(busy_);
-  if (!ok) return go_on(kRetryPause);
+  if (!ok) return job_ended(database, kRetryPause);
   if (took * 2 < kSliceTime) slice_ = std::min({entities * 2, kMaxSlice, max_in_slice_});
   else if (took > kSliceTime * 3 / 2) slice_ = std::max(entities / 2, std::min(kMinSlice, max_in_slice_));
   // Clients have the lane for at least two thirds of the time.
-  go_on(std::max<env::Duration>(took * 2, std::chrono::microseconds(500)));
+  job_ended(database, std::max<env::Duration>(took * 2, std::chrono::microseconds(500)));
 }
 
 void SchemaBuilder::go_on(env::Duration pause) {
@@ -223,12 +238,10 @@ void SchemaBuilder::give_up(const SchemaTask& task, const std::string& why) {
 
 void SchemaBuilder::submit_end(const SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work) {
   env::RoleHandle life = background_;
-  auto done = [this, life](const Result<raft::LogIndex>& result) {
-    life.post([this, ok = result.ok()] { go_on(ok ? env::Duration(0) : kRetryPause); });
+  auto done = [this, life, of = task.database](const Result<raft::LogIndex>& result) {
+    life.post([this, of, ok = result.ok()] { job_ended(of, ok ? env::Duration(0) : kRetryPause); });
   };
-  auto job = std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database);
-  job->yields = true;  // every writer has read the rules
-  lane_.submit(std::move(job));
+  submit(std::make_shared<SystemJob>(std::move(work), std::nullopt, std::move(done), task.database));
 }
 
 void SchemaBuilder::remember_failure(const SchemaTask& task, std::string why) {

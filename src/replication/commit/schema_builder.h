@@ -73,7 +73,9 @@ class SchemaBuilder {
   void submit_verdict(const graph::SchemaTask& task, bool kept);
   void give_up(const graph::SchemaTask& task, const std::string& why);  // a build
   void submit_end(const graph::SchemaTask& task, std::function<Status(graph::GraphTransaction&)> work);
-  void sliced(uint64_t entities, env::Duration took, bool ok);
+  void submit(std::shared_ptr<LaneJob> job);
+  void job_ended(graph::DatabaseNo database, env::Duration pause);
+  void sliced(graph::DatabaseNo database, uint64_t entities, env::Duration took, bool ok);
   void go_on(env::Duration pause);
   void remember_failure(const graph::SchemaTask& task, std::string why);
   // Returns nullopt while some tasks are still running.
@@ -102,6 +104,7 @@ class SchemaBuilder {
   // background role
   graph::DatabaseNo last_served_ = 0;
   bool busy_ = false;
+  std::set<graph::DatabaseNo> waiting_;  // databases whose job waits for a reservation, and no longer counts as busy_
   uint64_t slice_;
   std::unique_ptr<Check> check_;
 };

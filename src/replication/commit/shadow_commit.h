@@ -1,69 +1,51 @@
 #pragma once
 
-// Commits a huge transaction, which no member could apply at once (ADR 0028):
-//
-//   a shadow: a hidden copy of the database ──> pieces, one entry each, change the shadow ──> one entry exchanges the
-//   two
-//
-// Any other write to the database in between is a conflict; the transaction's reservation makes those wait.
-
-#include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
-#include "graph/access/kept_graphs.h"
 #include "graph/write/change_reader.h"
-#include "replication/commit/lane_jobs.h"
+#include "replication/commit/stepped_commit.h"
 
 namespace graft::replication {
 
-class ShadowCommit : public std::enable_shared_from_this<ShadowCommit> {
+// A commit that builds the database's next state in a shadow, a hidden root, and then exchanges the two (ADR 0028).
+class ShadowCommit : public SteppedCommit {
  public:
-  struct Dependencies {
-    Lane& lane;
-    const StatusBoard& board;
-    const env::Clock& clock;
-    env::RoleHandle worker;
-    size_t piece_bytes;
-  };
-
-  // transaction: huge, checked, and with a firm reservation.
-  ShadowCommit(Dependencies dependencies, std::unique_ptr<ForkTransaction> transaction, JobCallback done);
-  ~ShadowCommit();
-  ShadowCommit(const ShadowCommit&) = delete;
-  ShadowCommit& operator=(const ShadowCommit&) = delete;
-
-  void start();  // any role
+  using SteppedCommit::SteppedCommit;
 
   // Drops the shadows that a version has from earlier terms.
   static void drop_unfinished(Lane& lane, const storage::VersionRef& version);
 
+ protected:
+  void create_shadow(bool as_copy, std::function<void()> then);
+  // change: changes the shadow, and appends the encoded changes to the string.
+  void change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change, std::function<void()> then);
+  // Halfway through, a shadow may break constraints. So encoded changes are replayed without checks.
+  static Status replay_in_shadow(graph::GraphTransaction& shadow, std::string_view changes, std::string* out);
+  Status exchange_shadow(graph::GraphTransaction& transaction, graph::GraphExchange how) const;
+
  private:
-  class BeginJob;
-  class PieceJob;
-  class ExchangeJob;
+  void clean_up() final;
 
-  Status prepare();
-  Status check(const Chain::Batch& batch, const RecentWrites& recent_writes);
+  graph::DatabaseNo shadow_ = 0;  // 0: none yet
+};
+
+// Commits a huge transaction, which no member could apply at once: its changes go to a copy of the database in pieces.
+// Any other write to the database in between is a conflict; the transaction's firm reservation makes those wait.
+class HugeCommit final : public ShadowCommit {
+ public:
+  using ShadowCommit::ShadowCommit;
+
+ private:
+  Status begin() override;
+  void send_next();
+  Status make_piece(graph::GraphTransaction& shadow, std::string* piece);
   std::string next_slice(size_t* changes);
-  void go_on(const Result<raft::LogIndex>& result);
-  void finish(const Result<raft::LogIndex>& result);
 
-  const Dependencies around_;
-  std::unique_ptr<ForkTransaction> transaction_;
-  const graph::DatabaseNo database_;
-  const graph::WriteCounters counters_;
-  JobCallback done_;
-
-  // One role at a time.
-  graph::ReadSet read_set_;
-  storage::VersionNo validated_;  // no conflict up to this version
   graph::HistoryOptions history_;
   graph::GraphTransaction::HugeCommit commit_;
   size_t next_change_set_ = 0;
-  std::optional<graph::ChangeReader> reader_;  // of the one before that, until its end
-  graph::DatabaseNo shadow_ = 0;               // 0: none yet
+  std::optional<graph::ChangeReader> reader_;  // of the change set before the next, until its end
 };
 
 }  // namespace graft::replication

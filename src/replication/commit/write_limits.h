@@ -39,9 +39,9 @@ inline constexpr env::Duration kLongestPauseForMemory = std::chrono::seconds(1);
 // The fourth run has the whole database reserved. Only commits that never wait, or a silent client, can cause more.
 inline constexpr int kMaxWorkerRuns = 8;
 
-// A claim copies all that the transaction has read and written. After so many statements, only those whose number is a
-// power of two make one, and the commit.
-inline constexpr uint64_t kClaimedStatements = 16;
+// A claim copies and validates all that the transaction has read and written. After so many claims it is cheaper to
+// handle only the additions. The outcome is the same.
+inline constexpr uint64_t kWholeClaims = 8;
 
 // ---- the commit of a fork
 

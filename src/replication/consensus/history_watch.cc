@@ -31,7 +31,7 @@ void HistoryWatch::on_tick(const raft::RaftStatus& status) {
   if (status.role != raft::Role::kLeader || in_flight_ != 0 || clock_.monotonic() < next_round_) return;
   const storage::VersionRef version = chain_.applied().version;
   if (next_ == 0) read_limits(version);
-  const auto now_us = static_cast<uint64_t>(clock_.wall() / std::chrono::microseconds(1));
+  const auto now_us = static_cast<uint64_t>(lane_.wall() / std::chrono::microseconds(1));
   for (size_t examined = 0; next_ < limited_.size(); ++next_) {
     Limited& limited = limited_[next_];
     if (now_us < limited.due_us) continue;

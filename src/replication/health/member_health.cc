@@ -49,6 +49,7 @@ std::string encode_self_report(const SelfReport& report) {
   write_latency(&out, report.profile.fsync);
   out.u8(report.profile.fsync_is_recent ? 1 : 0);
   write_latency(&out, report.profile.commit_time);
+  out.varint(report.profile.erasure);
   return bytes;
 }
 
@@ -63,6 +64,7 @@ SelfReport decode_self_report(std::string_view bytes) {
   if (!in.done()) report.wall = env::Duration(std::clamp<int64_t>(in.zigzag(), 0, INT64_MAX / 2));
   if (!in.done())
     report.profile = {env::printable(in.bytes()), in.u32(), read_latency(&in), in.u8() != 0, read_latency(&in)};
+  if (!in.done()) report.profile.erasure = in.varint();
   if (!in.ok() || report.health > Health::kFailed) return {};
   return report;
 }

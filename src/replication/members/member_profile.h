@@ -19,6 +19,7 @@ struct MemberProfile {
   std::optional<env::Duration> fsync;        // typical, of the Raft log; nullopt: not measured yet
   bool fsync_is_recent = false;              // false on an idle cluster, whose disks may have recovered since
   std::optional<env::Duration> commit_time;  // QuorumLatency::commit; nullopt: the member hears no majority
+  uint64_t erasure = 0;                      // the last one that the member has finished (graph/write/erasures.h)
 
   env::Duration recent_fsync() const { return fsync_is_recent ? fsync.value_or(env::Duration(0)) : env::Duration(0); }
 };

@@ -128,6 +128,11 @@ void StatusBoard::set_placement(std::string zone, uint32_t leader_priority) {
   profile_.leader_priority = leader_priority;
 }
 
+void StatusBoard::set_erasure(uint64_t finished) {
+  MutexLock lock(mutex_);
+  profile_.erasure = finished;
+}
+
 void StatusBoard::decline_leadership(env::Duration time) {
   MutexLock lock(mutex_);
   declines_until_ = clock_.monotonic() + time;

@@ -27,10 +27,10 @@ void Checkpointer::poll() {
 
 void Checkpointer::check() {
   GRAFT_CHECK(role_.is_current());
-  if (checkpoint_ || stopping_ || failed_once_) return;
+  if (checkpoint_ || has_stopped()) return;
   Chain::Standing now = chain_.standing();
   // Frees the pages of dropped tables, a slice at a time.
-  now.store->collect_garbage(kCollectPages);
+  now.store->collect_garbage(room_.tight() ? kTightFactor * kCollectPages : kCollectPages);
   if (due(now)) begin(std::move(now));
 }
 
@@ -40,7 +40,10 @@ bool Checkpointer::due(const Chain::Standing& now) {
   const uint64_t log_bytes = log_.bytes();
   log_bytes_at_last_ = std::min(log_bytes_at_last_, log_bytes);
   if (time < not_before_) return false;
-  const bool idle = time - idle_since_ >= options_.interval / kIdleShare;
+  if (requested_) return true;
+  // While writes are refused, the space that a deletion has freed is urgent, and commits are few.
+  const bool is_short = room_.shortage().has_value() && time - last_at_ >= kAgainWithoutRoom / 2;
+  const bool idle = is_short || time - idle_since_ >= options_.interval / kIdleShare;
   if (!releasing_ && (moved_ || (idle && now.store->checkpoint_frees_space()))) return true;
   if (now.applied.index <= now.store->durable_meta().applied_index) return false;
   if (hurries()) return !releasing_;  // a checkpoint would interrupt what frees the memory
@@ -57,6 +60,7 @@ void Checkpointer::begin(Chain::Standing now) {
   last_at_ = clock_.monotonic();
   log_bytes_at_last_ = log_.bytes();
   moved_ = false;
+  serves_request_ = requested_ != nullptr;
   if (!checkpoint.ok()) {
     not_before_ = last_at_ + kAgainWithoutRoom;
     // Nothing is lost: the log still holds everything.
@@ -104,6 +108,7 @@ void Checkpointer::finish() {
   version_ = {};
   options_.metrics->checkpoint.Observe(std::chrono::duration<double>(clock_.monotonic() - last_at_).count());
   durable_(index);
+  if (serves_request_) role_.post(std::exchange(requested_, nullptr));
   if (!releasing_) {
     releasing_ = true;
     role_.post([this] { release(); });
@@ -151,6 +156,7 @@ void Checkpointer::compact() {
 
 void Checkpointer::stop(uint64_t finish_within_bytes, std::function<void()> done) {
   role_.post([this, finish_within_bytes, done = std::move(done)]() mutable {
+    stopped_ = true;
     if (checkpoint_) {
       stopping_ = std::move(done);
       return;

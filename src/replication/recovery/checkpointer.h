@@ -48,6 +48,14 @@ class Checkpointer {
                std::function<void(Error)> failed);
 
   void poll();  // any role; call periodically
+  // Calls back after a checkpoint that begins from now on. A later request replaces this one.
+  void request(std::function<void()> done) {
+    requested_ = std::move(done);
+    serves_request_ = false;
+    check();
+  }
+  bool is_writing() const { return checkpoint_ != nullptr; }
+  bool has_stopped() const { return stopped_ || failed_once_; }
   bool is_at_work() const { return checkpoint_ != nullptr || releasing_; }
   // Stops checkpointing permanently and calls done when none is running. Takes a final checkpoint if it is no larger
   // than finish_within_bytes.
@@ -82,6 +90,9 @@ class Checkpointer {
   raft::LogIndex idle_index_ = 0;
   env::Duration idle_since_{0};
   bool failed_once_ = false;
+  bool stopped_ = false;
+  std::function<void()> requested_;
+  bool serves_request_ = false;     // the checkpoint in progress
   std::function<void()> stopping_;  // not null: stop as soon as possible, then call it
   uint64_t log_bytes_at_last_ = 0;
   env::Duration last_at_{0};

@@ -106,6 +106,7 @@ class MemberFiles {
   bool note_members(const std::vector<Member>& members);
   Status store_members(const std::vector<Member>& list) { return directory_->write_member_list(list); }  // any role
   void release() { directory_->release(); }  // unlocks the directory
+  env::FileSystem& file_system() const { return fs_; }
 
  private:
   MemberFiles(env::FileSystem& fs, const env::TaskRunner& raft_role, const env::TaskRunner& log_role, Options options)

@@ -85,7 +85,8 @@ Map Information::describe(const RunningTransaction& transaction, const replicati
       {"activeLockCount", Value::integer(0)},
       {"elapsedTime", length(now - origin.monotonic)},
       {"waitTime", length(wait.total)},
-      {"estimatedUsedHeapMemory", Value::integer(static_cast<int64_t>(transaction.held_bytes() + query.bytes))},
+      {"estimatedUsedHeapMemory",
+       Value::integer(static_cast<int64_t>(std::max(transaction.held_bytes(), query.bytes)))},
       {"initializationStackTrace", shown_text("")},
   };
   if (query.number == 0) return row;

@@ -8,6 +8,7 @@
 #include "env/clock.h"
 #include "replication/replica.h"
 #include "server/config/config.h"
+#include "server/statement/statement.h"
 #include "server/statement/statement_statistics.h"
 #include "server/statement/transaction_registry.h"
 
@@ -32,6 +33,7 @@ class Information final : public cypher::ServerInformation {
                                     const cypher::ProcedureContext& caller) override;
   std::vector<graph::Map> settings(const cypher::ProcedureContext& caller) override;
   Usage usage(graph::DatabaseNo database) override;
+  env::Duration retention_start() override { return server::retention_start(clock_, replica_); }
   std::optional<IndexUse> index_use(graph::DatabaseNo database, graph::IndexId index) override {
     return statistics_ == nullptr ? std::nullopt : std::optional(statistics_->index_use(database, index));
   }

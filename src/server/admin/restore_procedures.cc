@@ -14,7 +14,8 @@ Status check_only_creates(std::string_view change_set) {
   graph::ChangeReader reader(change_set);
   for (graph::Change c; reader.next(&c);) {
     if (!graph::is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::CreateIndex,
-                          change::CreateConstraint, change::PutSchema, change::DropIndex, change::DropConstraint>(c))
+                          change::CreateConstraint, change::PutSchema, change::DropIndex, change::DropConstraint,
+                          change::AddReceipt>(c))
       return Error{ErrorCode::kArgument, "A restore only creates names, schema, nodes and relationships."};
   }
   return reader.status();

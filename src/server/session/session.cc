@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cypher/runtime/spill_space.h"
 #include "env/trace_limited.h"
 #include "graph/read/hidden_values.h"
 #include "graph/read/stored_format.h"
@@ -336,6 +337,11 @@ void Session::sweep(env::Duration now) {
                      std::chrono::duration_cast<std::chrono::seconds>(limit).count())});
   }
   if (waits_for() != Wait::kNothing && waits_for() != Wait::kClient) last_at_work_ = now;
+  if (entry_ != nullptr && services_.spill != nullptr && services_.spill->must_give_way(entry_->number())) {
+    end_work({ErrorCode::kOutOfMemory,
+              "The transaction was ended, because the disk that holds its temporary files (temp_directory) is nearly "
+              "full. Make room on that disk, and try again."});
+  }
   if (is_idle(now, env::Duration(0))) release_lost_pin();
   if (leader_ != nullptr) go_on([&] { leader_->sweep(now); });
   if (waits_for() == Wait::kVersion) go_on([&] { redirect_late_read(now); });

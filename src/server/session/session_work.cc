@@ -93,7 +93,7 @@ void Session::run_in_transaction(RunRequest& request) {
   statement->run = meter_.begin();
   entry_->query_begins(statement->text, services_.clock.wall(), statement_started_, statement->canceller);
   transaction_->run(std::move(statement), [this](const Result<int64_t>& qid) {
-    entry_->note_memory(transaction_->changes_bytes());
+    entry_->note_memory(transaction_->memory_bytes());
     note_rights(transaction_->rights());
     if (!qid.ok()) return refuse(qid.error());
     answer_run(*transaction_->result(*qid), transaction_->database(), *qid);
@@ -347,7 +347,7 @@ uint64_t Session::reclaimable_bytes(env::Duration now, const Tenant* tenant) con
         (own != nullptr ? own->database() : Tenants::kSystem) != tenant->database())
       return 0;
   } else if (!is_idle(now, env::Duration(0))) {
-    return waits_for() == Wait::kWorker || runs_write() ? entry_->held_bytes() + entry_->query().bytes : 0;
+    return waits_for() == Wait::kWorker || runs_write() ? std::max(entry_->held_bytes(), entry_->query().bytes) : 0;
   }
   return transaction_ != nullptr ? transaction_->memory_bytes() : statement_->memory_bytes();
 }

@@ -115,6 +115,7 @@ class FakeReplica final : public replication::Replica {
   std::vector<replication::ClusterEvent> events() const override { return {}; }
   raft::MemberId leader_hint() const override { return leader; }
   bool routes_may_be_stale() const override { return false; }
+  void erase_deleted(std::unique_ptr<replication::ExplicitTransaction>, std::function<void(Status)>) override {}
   replication::QuorumLatency latency() const override { return {}; }
   std::optional<env::Duration> cluster_time() const override { return std::nullopt; }
   void wait_for_leader(env::Duration, std::function<void(Status)> done) override {

@@ -75,7 +75,7 @@ Status admit_to_tenant(const StatementSetting& setting, Statement* statement) {
       statement->timeout_setting = "the database's option transactionTimeout";
     }
   }
-  if (statement->memory == nullptr || statement->memory->move_to(&tenant.memory())) return {};
+  if (statement->memory == nullptr || statement->memory->move_to(setting.charged_pool())) return {};
   return statement->memory->refusal("parameters of this size, which can be sent in smaller batches");
 }
 

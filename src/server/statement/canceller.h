@@ -18,6 +18,10 @@ class Canceller {
     if (why_ && work_ != nullptr) work_->cancel(*why_);
   }
   void detach() { attach(nullptr); }
+  void detach_if(const cypher::Cancellable* work) {
+    MutexLock lock(mutex_);
+    if (work_.get() == work) work_ = nullptr;
+  }
 
   void cancel(ErrorCode why = ErrorCode::kCancelled) {
     MutexLock lock(mutex_);

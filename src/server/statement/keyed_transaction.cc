@@ -2,9 +2,12 @@
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <set>
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "graph/history/history_table.h"
+#include "graph/read/read_access.h"
 #include "graph/read/stored_format.h"
 #include "replication/members/member_records.h"
 
@@ -67,6 +70,18 @@ uint64_t digest_of_value(const graph::Value& value, uint64_t seed, std::string* 
   return checksum64(*buffer, seed);
 }
 
+bool may_write_anything(const graph::AccessRights* rights) {
+  using enum graph::PrivilegeAction;
+  if (rights == nullptr || rights->unlimited()) return true;
+  return std::ranges::any_of(std::array{kCreateElement, kDeleteElement, kSetLabel, kRemoveLabel, kSetProperty},
+                             [&](graph::PrivilegeAction action) { return rights->is_granted_for_some(action); });
+}
+
+Error answer_withheld(const std::string& why) {
+  return {ErrorCode::kAlreadyCommitted,
+          "The transaction with this idempotency key has been committed. Its answer cannot be given, since " + why};
+}
+
 Error key_used_otherwise() {
   return {ErrorCode::kAlreadyCommitted,
           "A transaction with this idempotency key has been committed, but with other statements or parameters, so "
@@ -107,7 +122,11 @@ Error retryable_with_key(const Error& unknown_outcome) {
 }
 
 KeyedTransaction::KeyedTransaction(const StatementSetting& setting, std::string_view key)
-    : services_(*setting.services), id_(receipt_id(setting.user, key)), value_format_(format_bits(setting.format)) {}
+    : services_(*setting.services),
+      id_(receipt_id(setting.user, key)),
+      value_format_(format_bits(setting.format)),
+      read_rules_(setting.read_access() == nullptr ? 0 : setting.read_access()->id()),
+      may_write_(may_write_anything(setting.rights.get())) {}
 
 bool KeyedTransaction::covers(const cypher::PreparedQuery& query) {
   return query.effects().needs_graph() && query.mode() != cypher::QueryMode::kExplain &&
@@ -121,6 +140,7 @@ KeyedTransaction::First KeyedTransaction::decode(std::string_view content) {
   First first{in.u8(), in.varint(), {}};
   while (in.ok() && !in.done()) {
     Kept kept{in.u64(), {}};
+    if (in.done()) first.read_rules = kept.digest;  // older programs ignore this incomplete last answer
     for (const auto counter : kReceiptCounters) kept.answer.counters.*counter = in.varint();
     kept.answer.whole = in.u8() != 0;
     kept.answer.rows = in.bytes();
@@ -142,10 +162,13 @@ Result<std::optional<FirstAnswer>> KeyedTransaction::first_answer(const graph::G
     if (statements_ != 0) return graph::receipt_conflict();
     first_ = decode(receipt->content);
   }
+  if (first_->statements == 0) return answer_withheld("it has been erased.");
   if (statements_ >= first_->statements) return key_used_otherwise();
   if (statements_ >= first_->kept.size()) return answer_not_kept();
   const Kept& kept = first_->kept[statements_];
   if (kept.digest != digest_) return key_used_otherwise();
+  if (read_rules_ != 0 && read_rules_ != first_->read_rules && !kept.answer.rows.empty())
+    return answer_withheld("the user's privileges for reading have changed.");
   if (first_->value_format == value_format_ || kept.answer.rows.empty()) return std::optional(kept.answer);
   return Error{ErrorCode::kAlreadyCommitted,
                "The transaction with this idempotency key has been committed. Its answer was kept for another kind of "
@@ -167,10 +190,8 @@ void KeyedTransaction::answered(std::shared_ptr<const Told> told, const WriteCou
 
 Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
   if (first_ && statements_ != first_->statements) return key_used_otherwise();
-  if (first_ || statements_ == 0) return std::optional<graph::Receipt>();
-  // A leader whose clock is behind must not shorten the window.
-  const env::Duration now =
-      std::max(services_.clock.wall(), services_.replica.cluster_time().value_or(env::Duration(0)));
+  if (first_ || statements_ == 0 || !may_write_) return std::optional<graph::Receipt>();
+  const env::Duration now = retention_start(services_.clock, services_.replica);
   graph::Receipt receipt{id_, static_cast<uint64_t>(now / std::chrono::milliseconds(1)), {}};
   ByteWriter out(&receipt.content);
   out.u8(kReceiptForm);
@@ -186,7 +207,31 @@ Result<std::optional<graph::Receipt>> KeyedTransaction::receipt() const {
     out.u8(ended && (fits || told.rows.count == 0) ? 1 : 0);
     out.bytes(fits ? std::string_view(*told.kept) : std::string_view());
   }
+  if (read_rules_ != 0) out.u64(read_rules_);
   return std::optional(std::move(receipt));
+}
+
+// A receipt's time is only near that of its commit, so the commits' metadata decides.
+Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, graph::TxId tx) {
+  constexpr uint64_t kClocksDifferMs = 1000;
+  std::set<graph::ReceiptId> later;
+  uint64_t until_ms = UINT64_MAX;
+  graph::HistoryCursor cursor(present.reader());
+  for (bool more = cursor.seek_last(); more && cursor.fragment().tx > tx; more = cursor.previous()) {
+    if (cursor.fragment().first_seq != 0) continue;
+    graph::CommitSummary summary;
+    if (!graph::open_fragment(cursor.fragment(), &summary)) return graph::damaged_history();
+    until_ms = cursor.fragment().time_us / 1000 + kClocksDifferMs;
+    const graph::CommitAuthor author = graph::decode_origin(summary.origin, cursor.fragment().time_us).author;
+    graph::Value metadata;
+    if (std::string_view bytes = author.metadata; !graph::decode_value(&bytes, &metadata)) continue;
+    const graph::Value* key = metadata.type() == graph::ValueType::kMap ? metadata.find(kIdempotencyKey) : nullptr;
+    if (key != nullptr && key->type() == graph::ValueType::kString)
+      later.insert(receipt_id(author.user, key->as_string()));
+  }
+  return graph::ReceiptFilter([later = std::move(later), until_ms](graph::Receipt* receipt) {
+    return receipt->time_ms <= until_ms && !later.contains(receipt->id);
+  });
 }
 
 }  // namespace graft::server

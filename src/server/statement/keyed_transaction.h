@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "graph/write/graph_copy.h"
 #include "graph/write/transaction.h"
 #include "server/statement/result.h"
 #include "server/statement/statement.h"
@@ -55,6 +56,7 @@ class KeyedTransaction {
     uint8_t value_format = 0;
     uint64_t statements = 0;
     std::vector<Kept> kept;  // of the first ones
+    uint64_t read_rules = 0;
   };
 
   static First decode(std::string_view content);
@@ -62,10 +64,15 @@ class KeyedTransaction {
   const StatementServices& services_;
   const graph::ReceiptId id_;
   const uint8_t value_format_;
+  const uint64_t read_rules_;  // a digest of the user's; 0: the user may read everything
+  const bool may_write_;
   std::optional<First> first_;  // set: this is a repetition
   uint64_t statements_ = 0;     // that have been answered
   uint64_t digest_ = 0;         // of the next one
   std::vector<Answered> answered_;
 };
+
+// For a copy of the state after commit `tx`: leaves out the receipts of the later commits in the history of `present`.
+Result<graph::ReceiptFilter> receipts_up_to(const graph::GraphView& present, graph::TxId tx);
 
 }  // namespace graft::server

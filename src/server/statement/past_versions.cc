@@ -30,8 +30,8 @@ class PastBudget {
     if (const StatementSetting::MemoryLimit limit = setting_.memory_limit(); bytes > limit.bytes) {
       return Error{ErrorCode::kQueryMemory,
                    fmt::format("So much has changed since commit {} that its state needs more than the {} MiB of a "
-                               "query ({}), also for a copy. Choose a later moment, raise the limit, or take the later "
-                               "commits back one by one with db.undo.",
+                               "query ({}). Choose a later moment, raise the limit, or read a copy: CREATE DATABASE "
+                               "... AS COPY OF ... AT.",
                                tx_, limit.bytes >> 20, limit.setting)};
     }
     return memory->resize(bytes) ? Status() : memory->refusal("this state of the past");
@@ -211,6 +211,35 @@ PastVersions::View visible_part(PastVersions::View all, const StatementSetting& 
   graph::GraphView part = all->restricted(access);
   const auto both = std::make_shared<std::pair<PastVersions::View, graph::GraphView>>(std::move(all), std::move(part));
   return {both, &both->second};
+}
+
+Result<PastVersions::View> past_for_copy(const StatementSetting& setting, const Statement& statement,
+                                         const storage::VersionRef& present) {
+  struct Rewound {
+    Rewound(const graph::GraphView& present, cypher::MemoryPool* pool)
+        : memory(pool), ids(present), transaction(storage::PrivateVersion::fork(present.version()), ids, nullptr) {}
+    cypher::MemoryShare memory;
+    graph::IdAllocator ids;
+    graph::GraphTransaction transaction;
+  };
+  const StatementServices& services = *setting.services;
+  const graph::GraphView view(present);
+  if (services.spill == nullptr || !graph::has_history(view.reader()))
+    return services.past->at(setting, statement, present);
+  const auto now_us = static_cast<uint64_t>(services.clock.wall() / std::chrono::microseconds(1));
+  GRAFT_TRY_ASSIGN(const graph::TxId tx, graph::commit_at(view, setting.database->moment, now_us));
+  const PastBudget budget(setting, statement, tx);
+  const auto past = std::make_shared<Rewound>(view, budget.pool());
+  graph::GraphTransaction& transaction = past->transaction;
+  GRAFT_TRY(transaction.rewind(view, tx, [&](uint64_t bytes) -> Status {
+    if (!transaction.is_huge() && (bytes > setting.memory_limit().bytes / 2 || !past->memory.resize(bytes)))
+      transaction.spill_to(services.spill->scratch_for(setting.spill_owner(statement.transaction_number)));
+    GRAFT_TRY(transaction.memory_status());
+    return budget.charge(past->memory.bytes(), &past->memory);
+  }));
+  transaction.view().write_pending();
+  GRAFT_TRY(transaction.memory_status());
+  return PastVersions::View(past, &transaction.view());
 }
 
 }  // namespace graft::server

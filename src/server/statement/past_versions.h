@@ -57,4 +57,8 @@ class PastVersions {
 // or a copy of that pointer.
 PastVersions::View visible_part(PastVersions::View all, const StatementSetting& setting);
 
+// The setting's moment of the history, for one thread at a time. Unlike PastVersions::at, this spills to disk.
+Result<PastVersions::View> past_for_copy(const StatementSetting& setting, const Statement& statement,
+                                         const storage::VersionRef& present);
+
 }  // namespace graft::server

@@ -1,17 +1,21 @@
 #include "server/statement/record_buffer.h"
 
+#include "base/codec.h"
 #include "graph/read/entity_reader.h"
 #include "server/bolt/framing.h"
 #include "server/bolt/replies.h"
+#include "server/statement/statement.h"
 
 namespace graft::server {
-Error too_many_rows() {
-  return {ErrorCode::kOutOfMemory,
-          "The statement writes and returns more than 256 MiB of rows, which are kept until it is committed: return "
-          "less."};
-}
+namespace {
 
-Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view) {
+constexpr size_t kChargedUnit = 1 << 10;  // so that most short results never touch the shared pools
+constexpr size_t kSpilledBlockBytes = 64 << 10;
+constexpr size_t kMaxRowsInMemoryBytes = size_t{256} << 20;
+
+}  // namespace
+
+void RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view) {
   std::string message;
   graph::EntityReader entities(view);
   const size_t rows = batch.rows();
@@ -26,7 +30,6 @@ Status RecordBuffer::append(const cypher::RowBatch& batch, const ValueFormat& fo
     append_message(message, &bytes_);
     ends_.push_back(bytes_.size());
   }
-  return charge();
 }
 
 Status RecordBuffer::append_messages(std::string_view rows) {
@@ -39,16 +42,51 @@ Status RecordBuffer::append_messages(std::string_view rows) {
   return charge();
 }
 
-Status RecordBuffer::charge_all() {
-  free_bytes_ = 0;
-  return charge();
+Status RecordBuffer::charge() {
+  if (share_.resize(bytes_.capacity() / kChargedUnit * kChargedUnit)) return {};
+  return share_.refusal("the rows that wait to be read");
 }
 
-Status RecordBuffer::charge() {
-  const size_t held = bytes_.capacity();
-  if (share_->resize(held > free_bytes_ ? held : 0)) return {};
-  clear();
-  return share_->refusal("the rows that wait to be read");
+bool RecordBuffer::try_charge(const StatementSetting& setting) {
+  if (bytes() > kMaxRowsInMemoryBytes) return false;
+  if (bytes() > kSpilledBlockBytes && setting.services->spill != nullptr &&
+      bytes() > std::min(setting.memory_limit().bytes, setting.memory_pool()->fair_share(share_.bytes())) / 4)
+    return false;
+  return charge().ok();
+}
+
+Status RecordBuffer::charge_or_spill(const StatementSetting& setting, uint64_t transaction, bool last) {
+  if ((spilled_ == nullptr || (!last && bytes() < kSpilledBlockBytes)) && try_charge(setting)) return {};
+  if (setting.services->spill == nullptr) {
+    if (bytes() <= kMaxRowsInMemoryBytes) return charge();
+    return Error{ErrorCode::kQueryMemory,
+                 "The rows of a write, and of results that are open during a write, exceed 256 MiB and cannot spill to "
+                 "disk (temp_limit_mb is 0). Return less, or consume open results first."};
+  }
+  while (rows() != 0) {
+    if (spilled_ == nullptr)
+      spilled_ = std::make_unique<Spilled>(*setting.services->spill, setting.spill_owner(transaction));
+    std::string block;
+    for (ByteWriter out(&block); rows() != 0 && block.size() < kSpilledBlockBytes; take(1, SIZE_MAX, nullptr))
+      out.bytes(messages().substr(0, ends_.front() - begin_));
+    GRAFT_TRY(spilled_->file.append(block));
+    spilled_->blocks.push_back(block.size());
+  }
+  return {};
+}
+
+Status RecordBuffer::load_spilled_rows() {
+  std::string block(spilled_->blocks.front(), '\0');
+  GRAFT_TRY(spilled_->file.read_at(spilled_->read, block.data(), block.size()));
+  spilled_->read += block.size();
+  spilled_->blocks.pop_front();
+  if (spilled_->blocks.empty()) spilled_ = nullptr;
+  for (ByteReader in(block); in.ok() && !in.done();) {
+    bytes_ += in.bytes();
+    ends_.push_back(bytes_.size());
+  }
+  share_.force(bytes_.capacity());  // the write may have been committed, so its rows cannot be refused any more
+  return {};
 }
 
 size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, RowDigest* digest) {
@@ -62,16 +100,18 @@ size_t RecordBuffer::take(size_t max_rows, size_t max_bytes, std::string* out, R
   }
   if (out != nullptr) out->append(bytes_, begin_, end - begin_);
   begin_ = end;
-  if (ends_.empty()) clear();
+  if (ends_.empty()) clear_memory();
   return taken;
 }
 
 void RecordBuffer::clear() {
-  if (bytes_.capacity() > free_bytes_) {
-    std::string().swap(bytes_);  // an assignment would keep the memory
-    share_->resize(0);
-  }
-  bytes_.clear();
+  spilled_ = nullptr;
+  clear_memory();
+}
+
+void RecordBuffer::clear_memory() {
+  std::string().swap(bytes_);  // an assignment would keep the memory
+  share_.force(0);
   ends_.clear();
   begin_ = 0;
 }

@@ -8,6 +8,7 @@
 
 #include "base/checksum.h"
 #include "cypher/query.h"
+#include "cypher/runtime/spill_space.h"
 #include "server/bolt/value_codec.h"
 
 namespace graft::server {
@@ -22,23 +23,26 @@ struct RowDigest {
   bool operator==(const RowDigest&) const = default;
 };
 
-// Limit on the bytes of rows that a write buffers until it commits.
-inline constexpr size_t kMaxKeptBytes = size_t{256} << 20;
-Error too_many_rows();
+struct StatementSetting;
 
-// Rows as RECORD messages, ready to send, in order. One thread at a time. Above kFreeBytes, they are charged to the
-// memory pool shared by all statements.
+// Rows as RECORD messages, ready to send, in order. One thread at a time.
 class RecordBuffer {
  public:
-  static constexpr size_t kFreeBytes = size_t{1} << 20;
+  explicit RecordBuffer(cypher::MemoryShare share = cypher::MemoryShare(nullptr)) : share_(std::move(share)) {}
 
-  explicit RecordBuffer(cypher::MemoryPool* pool = nullptr) : share_(std::make_unique<cypher::MemoryShare>(pool)) {}
-  // Encodes the rows; entities are read from `view` now. kOutOfMemory.
-  Status append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view);
+  // Encodes the rows; entities are read from `view` now. Call charge() or charge_or_spill() afterwards.
+  void append(const cypher::RowBatch& batch, const ValueFormat& format, const graph::GraphView& view);
   Status append_messages(std::string_view rows);  // as take() gives them
-  // From now on even a few rows are charged: for a client that has many buffers. kOutOfMemory.
-  Status charge_all();
+  Status charge();                                // kOutOfMemory
 
+  // For the rows of a statement that has to run to its end before they are read, such as a write. They go to a
+  // temporary file beyond a quarter of the statement's limit, or when a pool refuses. last: no rows will follow.
+  bool try_charge(const StatementSetting& setting);
+  Status charge_or_spill(const StatementSetting& setting, uint64_t transaction, bool last);
+  bool has_spilled_rows() const { return spilled_ != nullptr; }
+  Status load_spilled_rows();  // the next few
+
+  // These concern only the rows in memory.
   size_t rows() const { return ends_.size(); }
   size_t bytes() const { return bytes_.size() - begin_; }
   std::string_view messages() const { return std::string_view(bytes_).substr(begin_); }
@@ -48,13 +52,19 @@ class RecordBuffer {
   void clear();
 
  private:
-  Status charge();
+  struct Spilled {
+    Spilled(cypher::SpillSpace& space, cypher::SpillSpace::Owner owner) : file(space, std::move(owner)) {}
+    cypher::SpillSpace::File file;
+    std::deque<size_t> blocks;  // their sizes; a block is a series of rows, each after its length
+    uint64_t read = 0;
+  };
+  void clear_memory();
 
-  size_t free_bytes_ = kFreeBytes;
+  std::unique_ptr<Spilled> spilled_;
   std::string bytes_;
   size_t begin_ = 0;         // earlier bytes have been consumed
   std::deque<size_t> ends_;  // of each row left, in bytes_
-  std::unique_ptr<cypher::MemoryShare> share_;
+  cypher::MemoryShare share_;
 };
 
 }  // namespace graft::server

@@ -30,6 +30,7 @@ void StatementResult::use_sources(const Statement& statement) {
 void StatementResult::execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
                               cypher::ExecutionOptions options) {
   view_ = std::move(view);
+  transaction_number_ = options.transaction_number;
   execution_ = setting_.services->engine.start(prepared_, *view_, transaction, std::move(options));
   canceller_->attach(execution_);
 }
@@ -102,44 +103,25 @@ void StatementResult::batch_committed(cypher::BatchOutcome outcome, const graph:
   if (execution_ != nullptr) execution_->batch_committed(std::move(outcome));
 }
 
-Status StatementResult::run_write(const Statement& statement, graph::GraphTransaction& transaction,
-                                  cypher::MemoryShare* held) {
+void StatementResult::batch_reserved(const Status& status) {
+  if (execution_ != nullptr) execution_->batch_committed(status.ok() ? cypher::BatchOutcome(view_) : status.error());
+}
+
+Status StatementResult::run_write(const Statement& statement, graph::GraphTransaction& transaction) {
   use_sources(statement);
-  const int64_t heap_before = env::thread_heap_bytes();
   transaction.act_for(setting_.limits());
   view_ = std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view());
   const graph::WriteCounters before = transaction.counters();
-  cypher::ExecutionOptions options = execution_options(setting_, statement, *view_, &transaction);
-  options.memory_budget_bytes -= std::min(options.memory_budget_bytes, held->bytes());
-  execute(view_, &transaction, std::move(options));
-  Status status = produce(SIZE_MAX, kMaxKeptBytes);
-  if (status.ok() && !done()) status = too_many_rows();
+  execute(view_, &transaction, execution_options(setting_, statement, *view_, &transaction));
+  GRAFT_TRY(produce_all());
   counters_ = transaction.counters() - before;
-  if (!status.ok()) {
-    abandon();
-    return status;
-  }
-  const int64_t grown = env::thread_heap_bytes() - heap_before;
-  // What a huge transaction frees has gone to disk.
-  const int64_t least = transaction.is_huge() ? -static_cast<int64_t>(held->bytes()) : 0;
-  return keep_account(static_cast<uint64_t>(static_cast<int64_t>(held->bytes()) + std::max(grown, least)), held);
-}
-
-// In steps: most transactions are small.
-Status StatementResult::keep_account(uint64_t bytes, cypher::MemoryShare* held) const {
-  if (const StatementSetting::MemoryLimit limit = setting_.memory_limit(); bytes > limit.bytes) {
-    return Error{ErrorCode::kQueryMemory,
-                 "The transaction needs more memory than its limit of " + std::to_string(limit.bytes >> 20) + " MiB (" +
-                     std::string(limit.setting) + "); split it, for instance with CALL { ... } IN TRANSACTIONS"};
-  }
-  if (held->resize(bytes)) return {};
-  return held->refusal("this transaction");
+  return transaction.memory_status();
 }
 
 void StatementResult::adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile,
                             graph::WriteCounters counters) {
   rows_ = std::move(rows);
-  had_rows_ = rows_.rows() > 0;
+  had_rows_ = rows_.rows() > 0 || rows_.has_spilled_rows();
   plan_ = std::move(profile);
   counters_ = counters;
 }
@@ -168,6 +150,7 @@ size_t StatementResult::tell_rows(size_t max_rows, size_t max_bytes, std::string
 }
 
 Status StatementResult::produce_batch(size_t max_rows) {
+  if (view_->pin_cancelled()) return graph::lost_pin(*view_);
   bool ended = false;
   Result<cypher::RowBatch> next = execution_->next(max_rows, &ended);
   if (view_->pin_cancelled())
@@ -175,7 +158,10 @@ Status StatementResult::produce_batch(size_t max_rows) {
   GRAFT_TRY_ASSIGN(cypher::RowBatch batch, std::move(next));
   batch_ = execution_->batch_to_commit();
   const graph::GraphView& view = execution_->view() != nullptr ? *execution_->view() : *view_;
-  GRAFT_TRY(execution_->run_within([&] { return rows_.append(batch, setting_.format, view); }));
+  GRAFT_TRY(execution_->run_within([&] {
+    rows_.append(batch, setting_.format, view);
+    return Status();
+  }));
   if (view_->pin_cancelled()) return graph::lost_pin(*view_);  // the entities in the rows are read only now
   had_rows_ |= batch.rows() > 0;
   told_->rows_produced += batch.rows();
@@ -195,24 +181,32 @@ Status StatementResult::produce_batch(size_t max_rows) {
 Status StatementResult::produce(size_t max_rows, size_t max_bytes) {
   if (lacks_rest_) return answer_not_kept();
   while (!done() && batch_ == nullptr && rows_.rows() < max_rows && rows_.bytes() < max_bytes) {
-    Status status = view_->pin_cancelled() ? Status(graph::lost_pin(*view_))
-                                           : produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows()));
-    if (status.ok()) continue;
-    abandon();
-    return status;
+    if (rows_.has_spilled_rows()) {
+      GRAFT_TRY(rows_.load_spilled_rows());
+      continue;
+    }
+    GRAFT_TRY(abandon_on_error(produce_batch(std::min(kRowsPerBatch, max_rows - rows_.rows()))));
+    GRAFT_TRY(abandon_on_error(rows_.charge()));
   }
   return {};
 }
 
 Status StatementResult::produce_all(Canceller* also) {
   if (also != nullptr) also->attach(execution_);
-  Status status = produce(SIZE_MAX, kMaxKeptBytes);
+  Status status;
+  while (status.ok() && execution_ != nullptr) {
+    status = produce_batch(kRowsPerBatch);
+    if (status.ok()) status = rows_.charge_or_spill(setting_, transaction_number_, execution_ == nullptr);
+  }
   if (also != nullptr) also->detach();
-  GRAFT_TRY(std::move(status));
-  if (done()) return {};
-  return Error{ErrorCode::kQueryMemory,
-               "A result that is still open has more than 256 MiB of rows, which have to be kept when something is "
-               "written: consume or close it first."};
+  return abandon_on_error(std::move(status));
+}
+
+Status StatementResult::abandon_on_error(Status status) {
+  if (status.ok()) return status;
+  rows_.clear();
+  abandon();
+  return status;
 }
 
 void StatementResult::abandon() {

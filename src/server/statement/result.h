@@ -38,7 +38,11 @@ class StatementResult {
       : setting_(std::move(setting)),
         prepared_(std::move(prepared)),
         canceller_(std::move(canceller)),
-        rows_(setting_.memory_pool()) {}
+        rows_(setting_.new_share()) {}
+  // The canceller outlives a result that was ended for its client, and must not keep the memory and temporary files.
+  ~StatementResult() {
+    if (execution_ != nullptr) canceller_->detach_if(execution_.get());
+  }
 
   // Starts every client read and runs it far enough for the first reply. The result shares ownership of the view. The
   // io role runs only reads that have always been short. It and the control role run them to completion, or return
@@ -54,9 +58,8 @@ class StatementResult {
   // CALL { } IN TRANSACTIONS: reads the version; `batches` begins the transactions that produce() returns with.
   void start_batches(const Statement& statement, std::shared_ptr<const graph::GraphView> view,
                      std::unique_ptr<cypher::BatchTransactions> batches);
-  // Runs a write to its end inside a transaction; the rows are kept. What the transaction holds afterwards is added to
-  // *held, and counts against the memory of one statement. Error: the transaction has to be rolled back.
-  Status run_write(const Statement& statement, graph::GraphTransaction& transaction, cypher::MemoryShare* held);
+  // Runs a write to its end inside a transaction; the rows are kept. Error: the transaction has to be rolled back.
+  Status run_write(const Statement& statement, graph::GraphTransaction& transaction);
   // Takes ownership of rows produced on the lane.
   void adopt(RecordBuffer rows, std::optional<cypher::PlanDescription> profile, graph::WriteCounters counters);
   // Gives that answer again. A client that asks for more than was kept gets answer_not_kept().
@@ -72,7 +75,7 @@ class StatementResult {
   // Runs until about max_rows rows or max_bytes bytes are buffered, or the result ends. A run that fails is freed
   // at once, so that its memory is not in the way of whatever the client does about the error.
   Status produce(size_t max_rows, size_t max_bytes);
-  // Runs to completion; fails if the rows exceed the buffer limit. also: an additional canceller.
+  // Runs to completion; the rows may spill. also: an additional canceller.
   Status produce_all(Canceller* also = nullptr);
   // After produce(): null, or the batch whose commit it waits for. Then batch_committed(), then produce() again.
   std::unique_ptr<cypher::BatchTransaction> take_batch() { return std::move(batch_); }
@@ -80,6 +83,7 @@ class StatementResult {
   static std::shared_ptr<cypher::Execution> share_execution(const std::shared_ptr<const StatementResult>& result);
   void batch_committed(cypher::BatchOutcome outcome, const graph::WriteCounters& written,
                        const replication::Position& position);
+  void batch_reserved(const Status& status);  // instead, if the batch asks for a reservation
   void set_committed(const replication::Position& position) { committed_ = position; }
   // The position of the last batch; nullopt if nothing was committed.
   const std::optional<replication::Position>& committed() const { return committed_; }
@@ -95,7 +99,7 @@ class StatementResult {
   const Prepared& prepared() const { return prepared_; }
   RecordBuffer& rows() { return rows_; }
   bool runs_batches() const { return batches_ != nullptr; }
-  bool done() const { return execution_ == nullptr && !lacks_rest_; }
+  bool done() const { return execution_ == nullptr && !lacks_rest_ && !rows_.has_spilled_rows(); }
   bool exhausted() const { return done() && rows_.rows() == 0; }
   bool had_rows() const { return had_rows_; }
   uint64_t memory_bytes() const;
@@ -110,7 +114,7 @@ class StatementResult {
   void execute(std::shared_ptr<const graph::GraphView> view, graph::GraphTransaction* transaction,
                cypher::ExecutionOptions options);
   Status produce_batch(size_t max_rows);
-  Status keep_account(uint64_t bytes, cypher::MemoryShare* held) const;
+  Status abandon_on_error(Status status);
 
   StatementSetting setting_;
   Prepared prepared_;
@@ -127,6 +131,7 @@ class StatementResult {
   bool had_rows_ = false;
   bool lacks_rest_ = false;  // of a repeated answer
   size_t max_told_bytes_ = 0;
+  uint64_t transaction_number_ = 0;
   graph::WriteCounters counters_;
   std::optional<cypher::PlanDescription> plan_;
 };

@@ -12,6 +12,7 @@
 
 #include "base/mutex.h"
 #include "graph/access/database_records.h"
+#include "graph/write/graph_copy.h"
 
 namespace graft::replication {
 class ClientWrite;
@@ -26,6 +27,7 @@ struct RunningCopy {
   std::shared_ptr<const graph::GraphView> source;
   std::optional<graph::DatabaseNo> root;  // in place of that: see cypher::DatabaseCopy
   std::string source_name;
+  graph::ReceiptFilter receipts;
   graph::DatabaseNo first_possible_target = 0;
   std::atomic<graph::DatabaseNo> target = 0;  // 0: not known yet
   std::atomic<bool> given_up = false;

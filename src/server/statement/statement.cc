@@ -11,9 +11,9 @@ namespace {
 
 constexpr uint64_t kUnchargedPlanBytes = 256 << 10;
 
-Result<Prepared> charged(Prepared plan, cypher::MemoryPool* pool) {
+Result<Prepared> charged(Prepared plan, const StatementSetting& setting) {
   if (plan->memory_bytes() <= kUnchargedPlanBytes) return plan;
-  const auto held = std::make_shared<std::pair<Prepared, cypher::MemoryShare>>(std::move(plan), pool);
+  const auto held = std::make_shared<std::pair<Prepared, cypher::MemoryShare>>(std::move(plan), setting.new_share());
   if (!held->second.resize(held->first->memory_bytes())) return held->second.refusal("the plan of this query");
   return Prepared(held, held->first.get());
 }
@@ -24,11 +24,19 @@ void StatementSetting::choose_tenant(bool is_about_server) {
   about_server = nullptr;
   if (!is_about_server) {
     memory_pool()->set_limit(database->record.options.limits.memory_bytes.value_or(cypher::MemoryPool::kUnlimited));
+    if (account == nullptr || account->parent() != memory_pool())
+      account = cypher::MemoryPool::open_account(memory_pool());
     return;
   }
+  account = nullptr;
   Tenants& tenants = *services->tenants;
   about_server =
       rights == nullptr || rights->is_administrator() ? &tenants.administration() : &tenants.of(Tenants::kSystem);
+}
+
+bool StatementSetting::has_limits() const {
+  const graph::DatabaseOptions& options = database->record.options;
+  return options.max_bytes || options.query_memory_bytes || options.limits.memory_bytes;
 }
 
 StatementSetting::MemoryLimit StatementSetting::memory_limit() const {
@@ -41,6 +49,10 @@ StatementSetting::MemoryLimit StatementSetting::memory_limit() const {
     if (own.bytes < lowest.bytes) lowest = own;
   }
   return lowest;
+}
+
+env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica) {
+  return std::max(clock.wall(), replica.cluster_time().value_or(env::Duration(0)));
 }
 
 replication::Author author_of(const StatementSetting& setting, const Statement& statement) {
@@ -66,8 +78,7 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role, env::Duration time) {
   cypher::QueryEngine& engine = setting.services->engine;
-  cypher::MemoryPool* const pool = setting.memory_pool();
-  if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), pool);
+  if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), setting);
   if (role == RunOn::kIo) return Prepared();
   if (role == RunOn::kControl) time = kTimeOnControl;
   const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
@@ -78,7 +89,7 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
     if (role == RunOn::kControl && error->code == ErrorCode::kTimeout) return Prepared();
     return to_error(*error);
   }
-  return charged(std::get<Prepared>(std::move(prepared)), pool);
+  return charged(std::get<Prepared>(std::move(prepared)), setting);
 }
 
 cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,
@@ -101,6 +112,8 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.memory_budget_bytes = memory.bytes;
   options.memory_setting = memory.setting;
   options.memory_pool = setting.memory_pool();
+  options.account = setting.account;
+  options.shares_temp_space = setting.has_limits();
   options.change_bytes = services.limits.change_bytes;
   options.server = services.information;
   options.imports = services.imports;

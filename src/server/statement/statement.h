@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "cypher/query.h"
+#include "cypher/runtime/spill_space.h"
 #include "env/clock.h"
 #include "env/memory_shortage.h"
 #include "env/random.h"
 #include "env/task_runner.h"
+#include "graph/write/transaction.h"
 #include "replication/replica.h"
 #include "server/auth/user_rights.h"
 #include "server/bolt/messages.h"
@@ -116,9 +118,16 @@ struct StatementSetting {
   Tenant& tenant() const {
     return about_server != nullptr ? *about_server : services->tenants->of(database->graph_root());
   }
-  // Sets about_server, and gives the database's pool the limit that its record has now.
+  // Sets about_server and `account`, and gives the database's pool the limit that its record has now.
   void choose_tenant(bool is_about_server);
   cypher::MemoryPool* memory_pool() const { return &tenant().memory(); }
+  std::shared_ptr<cypher::MemoryPool> account;  // of the transaction; null for a statement about the server
+  std::shared_ptr<cypher::MemoryPool> charged_pool() const { return account ? account : env::unowned(memory_pool()); }
+  cypher::MemoryShare new_share() const { return cypher::MemoryShare::of(charged_pool()); }
+  bool has_limits() const;  // on the size or the memory of its database
+  cypher::SpillSpace::Owner spill_owner(uint64_t transaction) const {
+    return {std::string(database->name()), transaction, has_limits()};
+  }
   struct MemoryLimit {
     uint64_t bytes = 0;
     std::string_view setting;
@@ -155,6 +164,8 @@ struct Statement {
   std::shared_ptr<StatementRun> run;       // null: it is not measured
   mutable std::optional<uint64_t> digest;  // of text and parameters, once a KeyedTransaction has needed it
 };
+
+env::Duration retention_start(const env::Clock& clock, const replication::Replica& replica);  // see ServerInformation
 
 replication::Author author_of(const StatementSetting& setting, const Statement& statement);
 

@@ -53,14 +53,14 @@ TEST_F(TenantsTest, DatabasesInOneBucketStayApart) {
 
 TEST_F(TenantsTest, ARefusalIsLaidToWhoHoldsTheMemory) {
   Tenant &large = tenants_.of(1), &small = tenants_.of(2);
-  ASSERT_TRUE(large.memory().take(1500));
-  EXPECT_FALSE(small.memory().take(500));
+  ASSERT_TRUE(large.memory().try_charge(1500));
+  EXPECT_FALSE(small.memory().try_charge(500));
   EXPECT_THAT(tenants_.causes_of_refusals(), testing::ElementsAre(&large));
   EXPECT_THAT(tenants_.causes_of_refusals(), testing::IsEmpty());
   small.memory().set_limit(10);
-  EXPECT_FALSE(small.memory().take(20));
+  EXPECT_FALSE(small.memory().try_charge(20));
   EXPECT_THAT(tenants_.causes_of_refusals(), testing::ElementsAre(&small));
-  EXPECT_TRUE(tenants_.administration().memory().take(1000));
+  EXPECT_TRUE(tenants_.administration().memory().try_charge(1000));
 }
 
 }  // namespace

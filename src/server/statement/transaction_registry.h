@@ -80,7 +80,7 @@ class RunningTransaction {
     uint64_t bytes = 0;  // memory that it holds
   };
   Query query() const;
-  uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }  // excludes the query's
+  uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }  // after its last statement
 
  private:
   const std::shared_ptr<TransactionRegistry> registry_;

@@ -118,6 +118,14 @@ void AutocommitStatement::commit_batch(std::unique_ptr<cypher::BatchTransaction>
   transaction->author = author_of(setting_, statement_);
   transaction->requester = requester_of(setting_, statement_);
   transaction->requester.statement = 0;  // a batch begins without waiting, so nothing is remembered for it
+  if (batch->asks_for_reservation) {
+    auto reserved = [self = shared_from_this(), then = std::move(then)](const Status& status) {
+      self->result_->batch_reserved(status);
+      then();
+    };
+    return pipeline_->reserve_database(
+        *transaction, flow_.callback<void>(RequestFlow::Wait::kCommit, std::move(reserved), statement_.canceller));
+  }
   std::shared_ptr<RepeatedBatch> again;
   if (batch->repeatable && !result_->done()) {
     again = std::make_shared<RepeatedBatch>(own.setting(), StatementResult::share_execution(result_));

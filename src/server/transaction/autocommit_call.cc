@@ -74,9 +74,7 @@ void AutocommitStatement::answer_call(const cypher::RowBatch& rows, const Commit
   const replication::ReadVersion applied = services_.replica.applied();
   if (!applied.version) return finish(unavailable_error(services_.replica));
   RecordBuffer records;
-  if (Status status = records.append(rows, setting_.format, graph::GraphView(setting_.bound(applied.version)));
-      !status.ok())
-    return finish(std::move(status));
+  records.append(rows, setting_.format, graph::GraphView(setting_.bound(applied.version)));
   committed(outcome, std::move(records));
 }
 

@@ -4,11 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "graph/history/history_table.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
-#include "graph/write/expiry.h"
 #include "graph/write/graph_copy.h"
 #include "server/statement/admission.h"
+#include "server/statement/keyed_transaction.h"
 #include "server/transaction/autocommit_statement.h"
 
 namespace graft::server {
@@ -32,7 +33,7 @@ class CopyStep final : public replication::ClientWrite {
  public:
   CopyStep(std::shared_ptr<const RunningCopy> copy, graph::CopyPosition from, StatementSetting setting,
            replication::Author author)
-      : copy_(std::move(copy)), from_(from), setting_(std::move(setting)), author_(std::move(author)) {}
+      : copy_(std::move(copy)), from_(std::move(from)), setting_(std::move(setting)), author_(std::move(author)) {}
   replication::Author author() const override { return author_; }
   graph::DatabaseNo database() const override { return copy_->target; }
 
@@ -43,7 +44,7 @@ class CopyStep final : public replication::ClientWrite {
     if (is_last()) {
       GRAFT_TRY(open(transaction, rights.get()));
     } else {
-      GRAFT_TRY_ASSIGN(to_, graph::copy_step(*copy_->source, from_, transaction));
+      GRAFT_TRY_ASSIGN(to_, graph::copy_step(*copy_->source, from_, transaction, copy_->receipts));
     }
     return Outcome::kDone;
   }
@@ -56,12 +57,8 @@ class CopyStep final : public replication::ClientWrite {
     const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
     if (!unfinished) return graph::dropped_database();
     graph::DatabaseRecord opened = *unfinished;
-    opened.copying = false;
-    graph::pause_expiry(*copy_->source, &opened.options);
-    if (!opened.name.ends_with(graph::kCopyingSuffix)) {
-      graph::put_database(transaction, opened);
-      return {};
-    }
+    if (!opened.name.ends_with(graph::kCopyingSuffix))
+      return graph::open_with_content(transaction, opened, transaction.view());
     GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
     opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
     GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
@@ -69,9 +66,9 @@ class CopyStep final : public replication::ClientWrite {
       return Error{ErrorCode::kDatabaseNotFound,
                    fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
     }
-    const auto now_ms = static_cast<uint64_t>(setting_.services->clock.wall() / std::chrono::milliseconds(1));
-    graph::swap_in(transaction, *unfinished, std::move(opened), {setting_.user, now_ms});
-    return {};
+    const auto now_ms = static_cast<uint64_t>(retention_start(setting_.services->clock, setting_.services->replica) /
+                                              std::chrono::milliseconds(1));
+    return graph::swap_in(transaction, *unfinished, std::move(opened), transaction.view(), {setting_.user, now_ms});
   }
 
   const std::shared_ptr<const RunningCopy> copy_;
@@ -95,7 +92,9 @@ Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting, const 
     return copy;
   }
   if (source.is_past()) {
-    GRAFT_TRY_ASSIGN(copy->source, setting.services->past->at(setting, statement, setting.bound(version)));
+    GRAFT_TRY_ASSIGN(copy->source, past_for_copy(setting, statement, setting.bound(version)));
+    const graph::TxId moment = graph::read_history_state(copy->source->reader()).last_tx;
+    GRAFT_TRY_ASSIGN(copy->receipts, receipts_up_to(graph::GraphView(setting.bound(version)), moment));
   } else if (graph::may_write_format(graph::GraphView(version), graph::kFormatWithKeptGraphs)) {
     copy->root = source.number();
     return copy;
@@ -115,7 +114,8 @@ Error failed_copy(Error why, bool cleaned) {
             "The copy was interrupted. Unless it was complete, it has changed nothing: copy again. The cause: " +
                 why.message};
   }
-  if (why.code == ErrorCode::kDatabaseFull) why.message = "It is larger than the maxSize in its OPTIONS.";
+  if (why.code == ErrorCode::kDatabaseFull)
+    why.message = "It is larger than the maxSize in its OPTIONS, or that of the database to replace.";
   return {why.code, "The copy has failed, and has changed nothing. " + why.message};
 }
 

@@ -1,5 +1,7 @@
 #include "server/transaction/autocommit_statement.h"
 
+#include <absl/strings/match.h>
+#include <absl/strings/str_replace.h>
 #include "server/cluster/member_wait.h"
 #include "server/statement/admission.h"
 #include "server/statement/refusals.h"
@@ -8,13 +10,20 @@
 namespace graft::server {
 namespace {
 
-// NotALeader promises that a request had no effect, so a forwarding member would send the statement again.
+// Once batches are committed, no error may claim a rollback or invite a retry: a forwarding member or the application
+// would run the batches twice.
 Error error_after_batches(Error error, uint64_t durable) {
-  if (neo4j_status(error.code) != neo4j_status(ErrorCode::kNotLeader)) return error;
-  return {ErrorCode::kUnknownOutcome,
-          "The leader has changed while the statement ran. The batches that it has committed remain, so read before "
-          "running it again. (Transactions committed: at least " +
-              std::to_string(durable) + ")"};
+  const std::string remains =
+      "The batches that the statement has committed remain, so read before running it again. (Transactions committed: "
+      "at least " +
+      std::to_string(durable) + ")";
+  if (neo4j_status(error.code) == neo4j_status(ErrorCode::kNotLeader))
+    return {ErrorCode::kUnknownOutcome, "The leader has changed while the statement ran. " + remains};
+  if (error.code == ErrorCode::kConflict)
+    return {ErrorCode::kUnknownOutcome, "The statement has lost a conflict with another writer. " + remains};
+  absl::StrReplaceAll({{"rolled back", "interrupted"}}, &error.message);
+  if (!absl::StrContains(error.message, "Transactions committed")) error.message += " " + remains;
+  return error;
 }
 
 }  // namespace
@@ -181,6 +190,7 @@ void AutocommitStatement::committed(const Result<replication::CommitOutcome>& ou
 // ---- fetching ----
 
 void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
+  if (pipeline_ != nullptr) pipeline_->set_idle(false);
   auto then = [self = shared_from_this(), rows, bytes, done = std::move(done)](Status status) mutable {
     std::unique_ptr<cypher::BatchTransaction> batch = self->result_->take_batch();
     if (!status.ok() || batch == nullptr) return self->flush_batches(std::move(status), std::move(done));
@@ -195,6 +205,7 @@ void AutocommitStatement::produce(size_t rows, size_t bytes, Done done) {
 // Batches run ahead of their commits. Neither rows nor an error leave before those commits are durable.
 void AutocommitStatement::flush_batches(Status status, Done done) {
   if (pipeline_ == nullptr) return done(std::move(status));
+  pipeline_->set_idle(true);
   auto then = [self = shared_from_this(), status = std::move(status),
                done = std::move(done)](const Result<replication::Position>& position) {
     if (position.ok() && self->has_committed()) self->result_->set_committed(*position);
@@ -215,6 +226,8 @@ std::string AutocommitStatement::bookmark() const {
 }
 
 Error AutocommitStatement::abort_error(Error why) const {
+  if (pipeline_ != nullptr && pipeline_->durable_commits() != 0)
+    return error_after_batches(std::move(why), pipeline_->durable_commits());
   if (!is_committed_) return why;
   return {ErrorCode::kUnknownOutcome,
           "The statement has been committed: do not run it again. The rest of its result was discarded before it was "

@@ -32,7 +32,6 @@ ClientTransaction::ClientTransaction(RequestFlow& flow, StatementSetting setting
       extra_(std::move(extra)),
       limit_(server::time_limit(extra_.timeout, services_.limits.transaction_timeout)),
       linearizable_(extra_.mode == AccessMode::kWrite || extra_.database.find('@') != std::string::npos),
-      changes_(nullptr),
       entries_(services_.audit) {}
 
 // ---- BEGIN ----
@@ -123,6 +122,7 @@ void ClientTransaction::confirm(Status outcome, std::function<void(Status)> done
 // Begins anew in the setting's database, on the same version.
 void ClientTransaction::bind(const StatementSetting& setting) {
   setting_ = setting;
+  setting_.choose_tenant(database().system);
   graph_->past = nullptr;
   keyed_.reset();
   if (graph_->writer != nullptr) {
@@ -169,8 +169,9 @@ void ClientTransaction::set_idle(bool idle) {
 }
 
 void ClientTransaction::drop() {
-  if (!flow_.has_worker()) changes_.resize(0);  // a worker may still be charging it
-  begun_ = nullptr;                             // in begin_again() it holds the statement, which holds this
+  // A worker may still be charging the changes.
+  if (!flow_.has_worker() && graph_ != nullptr && may_write()) graph_->writer->graph().release_charge();
+  begun_ = nullptr;  // in begin_again() it holds the statement, which holds this
   if (std::exchange(awaits_renewal_, false) && graph_ != nullptr) graph_->writer->withdraw();
 }
 
@@ -257,7 +258,7 @@ void ClientTransaction::end(Error why) {
   if (over_) return;
   over_ = std::move(why);
   if (flow_.waits_for() == RequestFlow::Wait::kWorker) return;
-  changes_.resize(0);
+  if (may_write()) graph_->writer->graph().release_charge();
   if (graph_->writer != nullptr) graph_->writer->withdraw();
   services_.worker.post([graph = std::exchange(graph_, nullptr), results = std::exchange(results_, {}),
                          history = std::exchange(history_, nullptr)]() mutable { results.clear(); });
@@ -267,12 +268,6 @@ std::optional<Error> ClientTransaction::over() const {
   if (over_) return over_;
   if (graph_->writer != nullptr && graph_->writer->outlived_term()) return leadership_lost();
   return std::nullopt;
-}
-
-uint64_t ClientTransaction::memory_bytes() const {
-  uint64_t bytes = changes_.bytes() + (history_ == nullptr ? 0 : history_->memory_bytes());
-  for (const auto& [number, result] : results_) bytes += result == nullptr ? 0 : result->memory_bytes();
-  return bytes;
 }
 
 }  // namespace graft::server

@@ -59,8 +59,7 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   void drop();
   // The reason the transaction is no longer usable, if any.
   std::optional<Error> over() const;
-  uint64_t changes_bytes() const { return changes_.bytes(); }
-  uint64_t memory_bytes() const;  // with its results
+  uint64_t memory_bytes() const { return over_ || !setting_.account ? 0 : setting_.account->used(); }
   // Not while a worker has it. Null: it has ended.
   const graph::GraphView* view() const { return over_ ? nullptr : &graph_->present(); }
 
@@ -107,7 +106,6 @@ class ClientTransaction : public std::enable_shared_from_this<ClientTransaction>
   bool linearizable_;                            // the transaction must read a linearizable version
   std::weak_ptr<RunningTransaction> entry_;      // in the registry
   bool used_ = false;                            // USE has chosen the database
-  cypher::MemoryShare changes_;                  // memory held by the writer
   std::shared_ptr<TransactionHistory> history_;  // with a writer
   std::optional<KeyedTransaction> keyed_;        // with a writer and an idempotency key
   std::shared_ptr<Canceller> commit_canceller_;  // set once the writer has its requester

@@ -47,7 +47,7 @@ LaneStatement::LaneStatement(std::shared_ptr<const StatementSetting> setting,
       prepared_(std::move(prepared)),
       catalog_version_(catalog_version),
       idempotency_key_(std::move(idempotency_key)),
-      rows_(setting_->memory_pool()) {}
+      rows_(setting_->new_share()) {}
 
 Result<replication::ClientWrite::Outcome> LaneStatement::run(graph::GraphTransaction& transaction, Budget budget) {
   return with_memory_errors(
@@ -61,7 +61,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_once(graph::GraphTr
   const graph::WriteCounters before = transaction.counters();
   GRAFT_TRY_ASSIGN(const Outcome outcome, run_now(transaction, budget));
   if (outcome != Outcome::kDone) return outcome;
-  auto told = std::make_shared<Told>(Told{.rows = {.count = rows_.rows()}, .ended = true});
+  auto told = std::make_shared<Told>(Told{.rows = {.count = rows_.rows()}, .ended = !rows_.has_spilled_rows()});
   if (rows_.bytes() <= KeyedTransaction::kKeptBytes) told->kept = rows_.messages();
   keyed.answered(std::move(told), transaction.counters() - before);
   GRAFT_TRY_ASSIGN(std::optional<graph::Receipt> receipt, keyed.receipt());
@@ -123,10 +123,19 @@ Result<replication::ClientWrite::Outcome> LaneStatement::drain(cypher::Execution
                                                                graph::GraphTransaction& transaction, size_t max_rows) {
   bool done = false;
   while (!done) {
-    GRAFT_TRY_ASSIGN(const cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
-    GRAFT_TRY(execution.run_within([&] { return rows_.append(batch, setting_->format, transaction.view()); }));
-    if (rows_.rows() > max_rows) return Outcome::kOverBudget;
-    if (rows_.bytes() > kMaxKeptBytes) return too_many_rows();
+    GRAFT_TRY_ASSIGN(cypher::RowBatch batch, execution.next(kRowsPerStep, &done));
+    GRAFT_TRY(execution.run_within([&] {
+      rows_.append(batch, setting_->format, transaction.view());
+      return Status();
+    }));
+    if (transaction.has_own_fork()) GRAFT_TRY(rows_.charge_or_spill(*setting_, statement_->transaction_number, done));
+    else if (rows_.rows() > max_rows || !rows_.try_charge(*setting_)) return Outcome::kOverBudget;
+    // The batch counts as the statement's memory until it is freed within the statement.
+    if (!done)
+      GRAFT_TRY(execution.run_within([&] {
+        batch = {};
+        return Status();
+      }));
   }
   if (prepared_->mode() == cypher::QueryMode::kProfile) profile_ = execution.profile();
   GRAFT_TRY(transaction.check_constraints());

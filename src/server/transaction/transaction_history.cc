@@ -8,7 +8,6 @@ namespace graft::server {
 namespace {
 
 constexpr size_t kEntryBytes = 512;  // about what an entry takes beside its text and parameters
-constexpr size_t kFreeBytes = size_t{64} << 10;
 
 Error told_otherwise() { return {ErrorCode::kConflict, "The statements of the transaction have other results now."}; }
 
@@ -26,8 +25,7 @@ void TransactionHistory::add(std::shared_ptr<const Statement> statement, const S
   bytes_ += kept_bytes(*statement);
   took_ += took;
   changes_records_ |= result.prepared()->effects().changes_records();
-  complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest &&
-              share_.resize(bytes_ > kFreeBytes ? bytes_ : 0);
+  complete_ = statement->sources->complete() && bytes_ <= kMaxBytes && took_ <= kLongest && share_.resize(bytes_);
   if (complete_) {
     entries_.push_back({std::move(statement), result.told(), result.counters(),
                         result.prepared()->type() != cypher::QueryType::kRead});
@@ -44,13 +42,12 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
   if (with_budget && !changes_records_ && took_ > replication::kFirstRunForLane) return Outcome::kOverBudget;
   const env::Duration on_lane = changes_records_ ? replication::kLaneTimeOfRecords : replication::kLaneTime;
   const env::Duration begun = setting_.services->clock.monotonic(), limit = with_budget ? on_lane : 2 * kLongest;
-  cypher::MemoryShare held(setting_.memory_pool());
   StatementSetting setting = setting_;
   GRAFT_TRY(renew_rights(transaction.view(), &setting));
   const graph::ActingFor acting(transaction, setting.limits());
   for (const Entry& entry : entries_) {
     const env::Duration left = limit - (setting_.services->clock.monotonic() - begun);
-    Status status = left > env::Duration(0) ? run_again(setting, entry, left, transaction, &held)
+    Status status = left > env::Duration(0) ? run_again(setting, entry, left, transaction)
                                             : Status(Error{ErrorCode::kTimeout, "no time is left"});
     if (status.ok()) continue;
     if (with_budget && status.error().code == ErrorCode::kTimeout) return Outcome::kOverBudget;
@@ -61,7 +58,7 @@ Result<replication::ClientWrite::Outcome> TransactionHistory::run(graph::GraphTr
 }
 
 Status TransactionHistory::run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
-                                     graph::GraphTransaction& transaction, cypher::MemoryShare* held) {
+                                     graph::GraphTransaction& transaction) {
   Statement statement = *entry.statement;
   statement.canceller = std::make_shared<Canceller>();
   statement.timeout = timeout;
@@ -70,13 +67,16 @@ Status TransactionHistory::run_again(const StatementSetting& setting, const Entr
   GRAFT_TRY_ASSIGN(Prepared prepared, prepare(setting, statement, transaction.view()));
   StatementResult result(setting, std::move(prepared), statement.canceller);
   if (entry.writes) {
-    GRAFT_TRY(result.run_write(statement, transaction, held));
+    GRAFT_TRY(result.run_write(statement, transaction));
   } else {
     result.start(statement, std::shared_ptr<const graph::GraphView>(std::shared_ptr<void>(), &transaction.view()));
     GRAFT_TRY(result.produce(told.ended ? SIZE_MAX : told.rows.count, SIZE_MAX));
   }
   RowDigest rows;
-  result.rows().take(told.rows.count, SIZE_MAX, nullptr, &rows);
+  do {
+    if (result.rows().has_spilled_rows()) GRAFT_TRY(result.rows().load_spilled_rows());
+    result.rows().take(told.rows.count - rows.count, SIZE_MAX, nullptr, &rows);
+  } while (rows.count < told.rows.count && result.rows().has_spilled_rows());
   const bool same = rows == told.rows && (!told.ended || result.exhausted()) && result.counters() == entry.counters;
   result.abandon();
   return same ? Status() : told_otherwise();

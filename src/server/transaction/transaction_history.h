@@ -16,15 +16,13 @@ class TransactionHistory final : public replication::ClientWrite {
   static constexpr size_t kMaxBytes = size_t{4} << 20;                // of statements and parameters
   static constexpr env::Duration kLongest = std::chrono::seconds(1);  // limit on the first run's duration
 
-  explicit TransactionHistory(StatementSetting setting)
-      : setting_(std::move(setting)), share_(setting_.memory_pool()) {}
+  explicit TransactionHistory(StatementSetting setting) : setting_(std::move(setting)), share_(setting_.new_share()) {}
 
   // A statement that is about to be answered. took: how long it has run so far.
   void add(std::shared_ptr<const Statement> statement, const StatementResult& result, env::Duration took);
   void end_with(graph::Receipt receipt) { receipt_ = std::move(receipt); }
   // False: the transaction was too long or too large to run again, and nothing is kept.
   bool complete() const { return complete_; }
-  uint64_t memory_bytes() const { return share_.bytes(); }
 
   // kConflict: the replies differ from those of the first run.
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget budget) override;
@@ -38,7 +36,7 @@ class TransactionHistory final : public replication::ClientWrite {
     bool writes;
   };
   static Status run_again(const StatementSetting& setting, const Entry& entry, env::Duration timeout,
-                          graph::GraphTransaction& transaction, cypher::MemoryShare* held);
+                          graph::GraphTransaction& transaction);
 
   const StatementSetting setting_;
   std::vector<Entry> entries_;

@@ -15,8 +15,6 @@ namespace {
 
 using replication::Claim;
 
-constexpr size_t kUnchargedResults = 4;
-
 Error batches_in_transaction() {
   return {ErrorCode::kTransactionStartFailed,
           "A query with 'CALL { ... } IN TRANSACTIONS' can only be executed in an implicit transaction, but tried to "
@@ -30,8 +28,7 @@ ClientTransaction::Step::Step(std::shared_ptr<ClientTransaction> transaction, st
     : StatementStart(transaction->flow_, transaction->setting_, *statement, transaction->extra_),
       transaction_(std::move(transaction)),
       statement_(std::move(statement)),
-      done_(std::move(done)),
-      changes_before_(transaction_->changes_.bytes()) {
+      done_(std::move(done)) {
   take_time_and_sources();
 }
 
@@ -79,6 +76,7 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
   if (wanted.database->same_as(tx.database())) return {};
   if (is_first() && (effects.needs_graph() || !wanted.database->system)) {
     tx.bind(wanted);
+    wanted.account = tx.setting_.account;
     tx.used_ = true;
   } else if (effects.needs_graph()) {
     GRAFT_TRY(renew_setting(&tx.setting_));  // the name may have gone to a database that replaced this one
@@ -166,7 +164,6 @@ Status ClientTransaction::Step::run_in_transaction() {
     call_.reset();  // a bulk change runs as an ordinary write
     GRAFT_TRY(run_write());
   }
-  if (tx.results_.size() >= kUnchargedResults) GRAFT_TRY(result_->rows().charge_all());
   took_ = services_.clock.monotonic() - attempted_at_;
   claim_ = tx.graph_->writer == nullptr ? Claim::kFirm : tx.graph_->writer->claim();
   return {};
@@ -179,10 +176,7 @@ Status ClientTransaction::Step::run_write() {
   // Open results must not see this write.
   for (auto& [number, open] : tx.results_) GRAFT_TRY(open->produce_all(statement_->canceller.get()));
   GRAFT_TRY(tx.graph_->unrecorded.record(tx.graph_->writer->graph(), *statement_));
-  // A change of users or databases leaves the charge for earlier changes where it is.
-  if ((setting_.about_server == nullptr || tx.changes_.bytes() == 0) && !tx.changes_.move_to(setting_.memory_pool()))
-    return tx.changes_.refusal("this transaction");
-  return result_->run_write(*statement_, tx.graph_->writer->graph(), &tx.changes_);
+  return result_->run_write(*statement_, tx.graph_->writer->graph());
 }
 
 // The rows of a statement that has written count only with the commit, which proves them. Any other answer has to be
@@ -305,7 +299,6 @@ Result<StartAction> ClientTransaction::Step::run_renewed(std::unique_ptr<replica
   tx.position_ = graph->writer->read_position();
   result_ = nullptr;
   tx.graph_ = std::move(graph);
-  tx.changes_.resize(changes_before_);
   return attempt(RunOn::kWorker);
 }
 

@@ -46,7 +46,6 @@ class ClientTransaction::Step final : public StatementStart, public std::enable_
   const std::shared_ptr<ClientTransaction> transaction_;
   const std::shared_ptr<Statement> statement_;
   const std::function<void(Result<int64_t>)> done_;
-  const uint64_t changes_before_;  // bytes
   env::Duration attempted_at_{0}, took_{0};
   replication::Claim claim_ = replication::Claim::kFirm;  // kStale without a result: it has yet to run
   int reruns_ = 0;

@@ -9,6 +9,7 @@
 #include "graph/access/database_records.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/expiry.h"
+#include "graph/write/kept_changes.h"
 #include "replication/members/member_records.h"
 
 namespace graft::tools {
@@ -93,6 +94,14 @@ Result<std::vector<std::string>> SeedBuilder::pause_expiry() {
     if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
     graph::put_database(changes_->in(0), database);
     paused.push_back(database.name);
+  }
+  // The restore may be for the sake of a dropped database or a snapshot whose time has run out since.
+  for (const auto kind : {graph::KeptGraph::Kind::kDropped, graph::KeptGraph::Kind::kSnapshot}) {
+    for (graph::KeptGraph& kept : graph::all_kept(graph::GraphView(version), kind)) {
+      if (std::exchange(kept.expires_ms, 0) == 0) continue;
+      if (!changes_) changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
+      graph::KeptChanges(changes_->in(0)).put(kept);
+    }
   }
   return paused;
 }

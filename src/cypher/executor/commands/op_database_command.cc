@@ -39,8 +39,7 @@ class DatabaseCommandOperator final : public Operator {
     return id.type() == graph::ValueType::kInteger ? std::to_string(id.as_integer()) : text(command_.id);
   }
 
-  graph::DatabaseOptions new_options() {
-    graph::DatabaseOptions options;
+  graph::DatabaseOptions new_options(graph::DatabaseOptions options = {}) {
     if (command_.options == nullptr) return options;
     const graph::Value map = value_of(command_.options);
     if (map.type() != graph::ValueType::kMap) throw_type("Map", map);
@@ -64,7 +63,10 @@ class DatabaseCommandOperator final : public Operator {
     const std::string name = text(command_.name);
     switch (command_.verb) {
       case DatabaseVerb::kCreate:
-        if (command_.source) return editor.create_copy(checked_database_name(name), new_options(), if_there);
+        if (command_.source)
+          return editor.create_copy(
+              checked_database_name(name), [this](graph::DatabaseOptions* kept) { *kept = new_options(*kept); },
+              if_there);
         return editor.create(checked_database_name(name), new_options(), if_there);
       case DatabaseVerb::kDrop: return editor.drop(name, command_.tolerant, command_.cascade, command_.destroy);
       case DatabaseVerb::kUndrop:

@@ -20,7 +20,7 @@ namespace {
 NodeCounts::Options counts_of(const QueryContext& context, SharedStates* shared, const void* owner) {
   constexpr uint64_t kShareOfMemory = 16;
   const uint64_t ids = context.view().id_limit(graph::EntityKind::kNode);
-  const bool fits = ids * NodeCounts::kBytesPerId <= context.options().memory_budget_bytes / kShareOfMemory;
+  const bool fits = ids * NodeCounts::kBytesPerId <= context.memory().budget() / kShareOfMemory;
   return {fits ? ids : 0, shared, owner};
 }
 

@@ -6,7 +6,7 @@
 namespace graft::replication {
 namespace {
 
-class DatabaseGuardTest : public ReplicaTest {
+class CommitAdmissionTest : public ReplicaTest {
  protected:
   using Transaction = graph::GraphTransaction;
   static constexpr graph::NodeId kItems = 3000;
@@ -52,7 +52,7 @@ class DatabaseGuardTest : public ReplicaTest {
   }
 };
 
-TEST_F(DatabaseGuardTest, AFullDatabaseAcceptsWhatOnlyRemoves) {
+TEST_F(CommitAdmissionTest, AFullDatabaseAcceptsWhatOnlyRemoves) {
   set_options({.max_bytes = 1});
   EXPECT_TRUE(is_refused("is full", [](Transaction& t) { t.create_node({}, {}).value(); }));
   EXPECT_TRUE(is_refused("is full", [](Transaction& t) { t.property_key("new"); }));
@@ -63,7 +63,7 @@ TEST_F(DatabaseGuardTest, AFullDatabaseAcceptsWhatOnlyRemoves) {
             "");
 }
 
-TEST_F(DatabaseGuardTest, NamesCountTowardsTheSize) {
+TEST_F(CommitAdmissionTest, NamesCountTowardsTheSize) {
   set_options({.max_bytes = 1 << 20});
   int names = 0;
   const auto add_name = [&](Transaction& t) { t.property_key(std::to_string(names) + std::string(16'000, 'x')); };
@@ -72,7 +72,7 @@ TEST_F(DatabaseGuardTest, NamesCountTowardsTheSize) {
   EXPECT_LT(names, 50);
 }
 
-TEST_F(DatabaseGuardTest, ABuildFailsWhenTheDatabaseIsFull) {
+TEST_F(CommitAdmissionTest, ABuildFailsWhenTheDatabaseIsFull) {
   set_options({.max_bytes = 500'000});
   EXPECT_TRUE(is_refused("is full", create_key));
   EXPECT_TRUE(view().catalog().constraints().empty());
@@ -91,7 +91,7 @@ TEST_F(DatabaseGuardTest, ABuildFailsWhenTheDatabaseIsFull) {
   EXPECT_EQ(refusal([](Transaction& t) { t.create_node({}, {}).value(); }), "");  // its pages are free again
 }
 
-TEST_F(DatabaseGuardTest, ARecordThatRepeatsKeysIsHeldToTheMemoryLimit) {
+TEST_F(CommitAdmissionTest, ARecordThatRepeatsKeysIsHeldToTheMemoryLimit) {
   ASSERT_EQ(refusal(create_key), "");
   set_options({.query_memory_bytes = 100'000, .enrichment = graph::Enrichment::kDiff});
   const auto link = [](int count) {

@@ -1,0 +1,152 @@
+#pragma once
+
+// The changes that a statement can make to a graph. Commits and replay belong to GraphTransaction (transaction.h).
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "base/result.h"
+#include "env/memory_pool.h"
+#include "env/scratch_memory.h"
+#include "graph/catalog/catalog.h"
+#include "graph/read/view.h"
+#include "graph/write/graph_exchange.h"
+
+namespace graft::graph {
+
+class ReadAccess;
+class WriteSet;
+struct Dropping;
+enum class NameKind : uint8_t;
+
+struct WriteCounters {  // the statistics in SUCCESS
+  uint64_t nodes_created = 0, nodes_deleted = 0, relationships_created = 0, relationships_deleted = 0;
+  uint64_t properties_set = 0, labels_added = 0, labels_removed = 0;
+  uint64_t indexes_added = 0, indexes_removed = 0, constraints_added = 0, constraints_removed = 0;
+  uint64_t system_updates = 0;
+  std::vector<SchemaTask> unfinished;  // tasks that new constraints and schemas still have to wait for
+  // For admission, not for clients: the removals among properties_set, the size of new names and rules, new receipts,
+  // and replacements of the whole graph.
+  uint64_t properties_removed = 0, catalog_bytes = 0, receipts_added = 0, graphs_replaced = 0;
+  // Sums and differences of the statistics; the five fields above are left out.
+  WriteCounters& operator+=(const WriteCounters& more);
+  friend WriteCounters operator-(const WriteCounters& now, const WriteCounters& before);
+  bool contains_updates() const;
+  bool operator==(const WriteCounters&) const = default;
+  bool contains_system_updates() const { return system_updates != 0; }
+};
+
+// What a transaction did to a node or relationship. Creating and deleting it also changes its properties.
+struct EntityChange {
+  enum class Kind : uint8_t { kCreated, kDeleted, kProperty, kLabels };
+  Kind kind;
+  EntityKind entity;
+  uint64_t id;
+  PropertyKeyId key = kNoToken;  // kProperty
+};
+
+// Not thread-safe; used by one thread at a time.
+class GraphMutations {
+ public:
+  const GraphView& view() const;  // includes this transaction's own writes
+
+  // From now on view() omits the data that `access` hides (null: nothing), and errors do not reveal it. Writes do not
+  // check visibility: a caller that has an entity's id has seen or created it.
+  void restrict(std::shared_ptr<const ReadAccess> access);
+
+  // Tokens: looked up, or created (and recorded in the change set). kNoToken: name_error() says why; writes that use it
+  // fail.
+  static constexpr size_t kMaxNameCharacters = 16383;  // of a new name, as in Neo4j; replay() takes any
+  LabelId label(std::string_view name);
+  TypeId type(std::string_view name);
+  PropertyKeyId property_key(std::string_view name);
+  Error name_error() const;
+
+  // Uniqueness and typed schemas are checked immediately, existence constraints in check_constraints(). Errors:
+  // kConstraintViolation, kEntityNotFound, kType (not storable); the transaction stays usable.
+  Result<NodeId> create_node(std::span<const LabelId> labels, const PropertyList& properties);
+  Result<RelationshipId> create_relationship(TypeId type, NodeId start, NodeId end, const PropertyList& properties);
+  Status set_node_property(NodeId id, PropertyKeyId key, const Value& value);  // null removes
+  Status set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value);
+  Status add_label(NodeId id, LabelId label);
+  Status remove_label(NodeId id, LabelId label);
+  // The node must have no relationships left when check_constraints() runs (Cypher's DELETE order is free).
+  Status delete_node(NodeId id);
+  Status detach_delete_node(NodeId id);
+  Status delete_relationship(RelationshipId id);
+
+  // Like the creations above, with the numbers that things had before an undo, or have in the source of a copy. Numbers
+  // from another database must be reserved before anything else is created.
+  Status restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
+  Status restore_relationship(RelationshipId id, const RelationshipRecord& record, const PropertyList& properties);
+  void restore_name(NameKind kind, uint32_t id, std::string_view name);
+  void reserve_ids();
+
+  // Schema. With at most kBuiltAtOnce entities, an index is built and a constraint or schema checked immediately; a
+  // duplicate or violation is kConstraintCreationFailed. With more (or when the definition says kPopulating or
+  // validating) this is left to SchemaTasks, over several transactions; new writes must comply from now on. Empty names
+  // are generated.
+  static constexpr uint64_t kBuiltAtOnce = 1000;
+  static constexpr uint64_t kTextBuiltAtOnce = 128 << 10;  // bytes; a full-text index with more is left to a task too
+  Result<IndexId> create_index(IndexDefinition definition);
+  Status drop_index(std::string_view name);
+  Status create_constraint(ConstraintDefinition definition);
+  Status drop_constraint(std::string_view name);
+  Status create_label_schema(LabelSchema schema);
+  Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
+  // Replaces a schema (its primary field stays). New writes must comply; the caller takes care of existing data.
+  Status alter_label_schema(LabelSchema schema);
+  // With `dropping` the former graph stays as a dropped database, where format and options allow that.
+  Status drop_all(const Dropping* dropping = nullptr);       // nodes, relationships, tokens and schema
+  Status drop_entities(const Dropping* dropping = nullptr);  // nodes and relationships only
+
+  // Whole graphs, in constant time (ADR 0028); they need kFormatWithKeptGraphs, and a record for the other root.
+  // to: a new root. whole: with the history.
+  Status copy_graph(DatabaseNo from, DatabaseNo to, bool whole = false);
+  Status exchange_graph(DatabaseNo other, GraphExchange how);  // only before any change of the graph
+  bool has_changed_graph() const;                              // rather than only system records and other roots
+  void read_whole_graph();                                     // any later write of others is a conflict
+
+  void set_system_record(std::string_view key, std::string_view value);  // empty value removes
+  // Makes the commit apply its options to the history, even if it changes nothing else. purge: it drops all records.
+  void trim_history(bool purge);
+
+  // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
+  Status check_constraints();
+
+  // Undoes everything since the savepoint (also in the change set and counters). Savepoints nest.
+  using Savepoint = size_t;
+  // Valid until take_change_set or until a rollback to an older one.
+  Savepoint savepoint();
+  void rollback_to(Savepoint savepoint);
+
+  // For those who derive something from the graph and keep it up to date. A position is valid like a savepoint.
+  size_t change_position() const;
+  // Appends the changes since the position, oldest first. False: anything may have changed.
+  bool changes_since(size_t position, std::vector<EntityChange>* out) const;
+
+  const WriteCounters& counters() const;  // since construction or take_change_set
+  bool has_changes() const;
+  size_t change_bytes() const;        // approximate size of the change set so far
+  const WriteSet& write_set() const;  // so far
+
+  // A transaction on a fork of its own charges its changes to an account. When the account refuses, or the changes
+  // exceed max_bytes, the transaction becomes huge if it may: further changes go to `scratch`, and it conflicts with
+  // every write to its database (ADR 0028). scratch: may be null.
+  bool has_own_fork() const;  // false on the lane
+  const env::MemoryShare& memory() const;
+  void charge_to(std::shared_ptr<env::MemoryPool> account, uint64_t max_bytes, env::ScratchMemory::Source scratch);
+  bool is_huge() const;
+  Status memory_status() const;  // after an error the transaction has to be rolled back
+
+ protected:
+  struct State;
+  explicit GraphMutations(std::unique_ptr<State> state);
+  ~GraphMutations();
+
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace graft::graph

@@ -1,0 +1,91 @@
+#include "replication/commit/commit_admission.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "graph/access/database_records.h"
+#include "graph/read/stored_size.h"
+#include "replication/disk/disk_room.h"
+
+namespace graft::replication {
+namespace {
+
+using graph::catalog_bytes;
+using graph::graph_bytes;
+
+// A removal may bring its receipt, or clients that give keys could not make room.
+bool only_removes(const CommitAdmission::Write& write) {
+  const graph::WriteCounters& c = write.counters;
+  if (write.origin != CommitAdmission::Origin::kClient) return false;
+  if (c.receipts_added != 0 && !c.contains_updates()) return false;
+  return c.properties_set == c.properties_removed &&
+         c.nodes_created + c.relationships_created + c.labels_added + c.catalog_bytes + c.graphs_replaced == 0;
+}
+
+}  // namespace
+
+Status CommitAdmission::admit(const graph::GraphView& records, const Write& write) {
+  if (write.replaces_graph) bounds_.erase(write.database);
+  else if (const auto bound = bounds_.find(write.database); bound != bounds_.end()) bound->second += write.growth;
+  const graph::WriteCounters& counters = write.counters;
+  // Changes of users, databases and snapshots are how an operator frees space or stops a tenant.
+  const bool only_records = counters.contains_system_updates() && !counters.contains_updates() && only_removes(write) &&
+                            !write.replaces_graph;
+  if (write.origin == Origin::kCluster || only_records) return {};
+  const std::optional<graph::DatabaseRecord> database = graph::database_by_number(records, write.database);
+  if (!database) return graph::dropped_database();
+  if (write.origin == Origin::kClient) GRAFT_TRY(graph::check_writable(*database));
+  GRAFT_TRY(check_room(write));
+  if (write.after == nullptr || only_removes(write)) return {};
+  return check_size(*database, *write.after, counters.catalog_bytes);
+}
+
+Status CommitAdmission::check_room(const Write& write) const {
+  constexpr uint64_t kCommandBytes = 1 << 10, kMeasuredBytes = 1 << 20;
+  const uint64_t bytes = 2 * write.log_bytes;  // in the log, and in the page file
+  Status room = board_.check_room();
+  if (room.ok() && write.log_bytes > kMeasuredBytes) {
+    if (const std::optional<std::string> lack = room_.lacks(bytes)) room = no_room_error(*lack);
+  }
+  if (room.ok() || !only_removes(write)) return room;
+  // Dropping a graph, an index or the history costs next to nothing. Deleting entities copies pages first, and may use
+  // half of the space that is held back from other writes.
+  const graph::WriteCounters& c = write.counters;
+  const bool deletes = c.nodes_deleted + c.relationships_deleted + c.properties_removed + c.labels_removed != 0;
+  if (write.log_bytes <= kCommandBytes && (write.replaces_graph || !deletes)) return {};
+  const std::optional<DiskRoom::Level> level = room_.level();
+  return level && level->free >= level->needed / 2 + bytes + write.growth ? Status() : room;
+}
+
+Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const storage::Fork& fork,
+                                   uint64_t new_catalog_bytes) {
+  const std::optional<uint64_t> limit = database.options.max_bytes;
+  if (!limit) return {};
+  if (const auto bound = bounds_.find(fork.root()); bound != bounds_.end() && bound->second <= *limit) return {};
+  const storage::PageReader base = fork.base_version().reader_of(fork.root());
+  const uint64_t grown = graph_bytes(fork.reader()) + new_catalog_bytes;  // a catalog is written at its fork's end
+  const uint64_t bytes = grown + catalog_bytes(base);
+  bounds_[fork.root()] = bytes;
+  if (bytes <= *limit || grown < graph_bytes(base)) return {};
+  return Error{ErrorCode::kDatabaseFull,
+               fmt::format("The database '{0}' is full: with this transaction it would have {1}, and its maxSize is "
+                           "{2}. Delete data, or raise the limit with ALTER DATABASE `{0}` SET OPTION maxSize.",
+                           database.name, readable_bytes(bytes), readable_bytes(*limit))};
+}
+
+Status check_record_size(graph::GraphTransaction& transaction, uint64_t max_bytes) {
+  const std::optional<graph::DatabaseRecord> database = graph::database_of(transaction.view());
+  if (!database || database->copying) return {};
+  const graph::HistoryOptions history = graph::history_options(database->options);
+  if (history.capture == graph::Enrichment::kOff || !history.keeps_records()) return {};
+  const uint64_t limit = std::min(max_bytes, database->options.query_memory_bytes.value_or(max_bytes));
+  if (transaction.draft_record(history.capture, limit)) return {};
+  return Error{ErrorCode::kQueryMemory,
+               fmt::format("The transaction's record for change streams needs more memory than its limit of {} ({}): "
+                           "with txLogEnrichment each event repeats keys, and with FULL all properties. Change fewer "
+                           "nodes and relationships at once, with CALL {{ ... }} IN TRANSACTIONS.",
+                           readable_bytes(limit), limit < max_bytes ? "queryMemory" : "query_memory_mb")};
+}
+
+}  // namespace graft::replication

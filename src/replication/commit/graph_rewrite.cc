@@ -1,0 +1,127 @@
+#include "replication/commit/graph_rewrite.h"
+
+#include <utility>
+
+#include "graph/write/erasures.h"
+#include "replication/commit/write_limits.h"
+
+namespace graft::replication {
+
+namespace {
+
+constexpr size_t kMaxRewriteBacklogBytes = size_t{256} << 20;
+
+Error rewrite_overtaken(const std::string& by) {
+  return {ErrorCode::kConflict, "Nothing was erased, because " + by +
+                                    " while the database was being rewritten. Try again at a quieter time."};
+}
+
+// The key still prevents a second commit. A content of an unknown form counts as an answer that was not kept.
+bool without_answer(graph::Receipt* receipt) {
+  receipt->content.assign(1, '\0');
+  return true;
+}
+
+// The changes of a commit that its database's shadow needs too. Indexes have other ids there, so no change of the
+// schema can be repeated.
+Result<std::string> changes_for_shadow(std::string_view change_set) {
+  using enum graph::ChangeKind;
+  std::string changes;
+  graph::ChangeReader reader(change_set);
+  for (graph::Change change; reader.next(&change);) {
+    switch (static_cast<graph::ChangeKind>(reader.encoded().front())) {
+      case kLabelToken:
+      case kTypeToken:
+      case kKeyToken:
+      case kCreateNode:
+      case kDeleteNode:
+      case kCreateRelationship:
+      case kDeleteRelationship:
+      case kSetNodeProperty:
+      case kSetRelationshipProperty:
+      case kAddLabel:
+      case kRemoveLabel:
+      case kAddReceipt:
+      case kDropReceipt: changes += reader.encoded(); break;
+      case kSystemRecord:
+      case kCommitHeader:
+      case kTrimHistory:
+      case kStagePart:
+      case kDropStaged:
+      case kCopyGraph: break;
+      default: return rewrite_overtaken("the schema changed or a large transaction committed");
+    }
+  }
+  GRAFT_TRY(reader.status());
+  return changes;
+}
+
+}  // namespace
+
+Status GraphRewrite::begin() {
+  origin_ = LaneJob::Origin::kBackground;
+  read_set_ = {};
+  create_shadow(false, [this] { send_next(); });
+  return {};
+}
+
+void GraphRewrite::send_next() {
+  if (copied_.phase != graph::CopyPosition::Phase::kDone || !backlog_.empty())
+    return change_shadow(std::bind_front(&GraphRewrite::make_piece, this), [this] { send_next(); });
+  if (!std::exchange(has_reserved_, true)) {
+    transaction_->reservation()->reserve_database();
+    return transaction_->reservation()->wait([this, self = shared_from_this()](const Status& turn) {
+      turn.ok() ? on_worker([this] { send_next(); }) : on_worker([this, turn] { finish(turn.error()); });
+    });
+  }
+  origin_ = LaneJob::Origin::kCluster;  // the same data may take a little more space, even beyond maxSize
+  const auto collect = [this](const Chain::Batch& batch, LaneJob::Header) -> Result<Ready> {
+    GRAFT_TRY(collect_later_changes());
+    if (!later_.at_head(batch)) return rewrite_overtaken("the leader changed");
+    return Ready();
+  };
+  submit({.root = database_, .ready = collect, .run = std::bind_front(&GraphRewrite::exchange, this)});
+}
+
+Status GraphRewrite::collect_later_changes() {
+  while (true) {
+    GRAFT_TRY_ASSIGN(const std::vector<std::string> change_sets, later_.next(kMaxBatchBytes, true));
+    if (change_sets.empty()) return {};
+    for (const std::string& change_set : change_sets) {
+      GRAFT_TRY_ASSIGN(std::string changes, changes_for_shadow(change_set));
+      backlog_bytes_ += changes.size();
+      if (!changes.empty()) backlog_.push_back(std::move(changes));
+    }
+    if (backlog_bytes_ > kMaxRewriteBacklogBytes) return rewrite_overtaken("more than 256 MiB were written");
+  }
+}
+
+Status GraphRewrite::make_piece(graph::GraphTransaction& shadow, std::string* piece) {
+  GRAFT_TRY(collect_later_changes());
+  if (copied_.phase != graph::CopyPosition::Phase::kDone) {
+    const graph::GraphView source(transaction_->base_point().version);
+    GRAFT_TRY_ASSIGN(copied_, graph::copy_step(source, copied_, shadow, without_answer));
+    if (shadow.has_changes()) piece->append(shadow.take_change_set(), 1);  // without the byte for the format
+    return {};
+  }
+  // More than one batch of the other writers, so that the backlog shrinks.
+  for (; !backlog_.empty() && piece->size() < 2 * kMaxBatchBytes && shadow.replay_cost() < kLaneCost;
+       backlog_.pop_front()) {
+    GRAFT_TRY(replay_in_shadow(shadow, backlog_.front(), piece));
+    backlog_bytes_ -= backlog_.front().size();
+  }
+  return {};
+}
+
+Result<LaneJob::Next> GraphRewrite::exchange(graph::GraphTransaction& transaction) {
+  if (!backlog_.empty()) {
+    on_worker([this] { send_next(); });
+    return LaneJob::Next::kHandedOn;
+  }
+  GRAFT_TRY(exchange_shadow(transaction, graph::GraphExchange::kRestore));
+  transaction.trim_history(true);
+  graph::order_erasure(transaction, static_cast<uint64_t>(deps_.lane.wall() / std::chrono::milliseconds(1)));
+  return LaneJob::Next::kFinish;
+}
+
+}  // namespace graft::replication

@@ -1,0 +1,82 @@
+#include "replication/recovery/file_eraser.h"
+
+#include <absl/strings/numbers.h>
+
+#include "env/trace.h"
+#include "env/trace_limited.h"
+#include "graph/write/erasures.h"
+
+namespace graft::replication {
+
+void FileEraser::poll() {
+  GRAFT_CHECK(deps_.background.is_current());
+  if (erasure_ != 0 || deps_.checkpointer.has_stopped()) return;
+  const Chain::Standing now = deps_.chain.standing();
+  const uint64_t ordered = graph::newest_erasure(graph::GraphView(now.applied.version));
+  if (ordered != 0 && !finished_) {
+    const Result<std::string> text = deps_.files.read_file(path_);
+    uint64_t recorded = 0;
+    finished_ = text.ok() && absl::SimpleAtoi(*text, &recorded) && recorded <= ordered ? recorded : 0;
+    deps_.board.set_erasure(*finished_);
+  }
+  if (ordered == finished_.value_or(0) || deps_.log.last_index() < now.applied.index) return;
+  erasure_ = ordered;
+  store_ = now.store;
+  version_ = now.applied.version.number();
+  deps_.log_role.post([this] {
+    const bool rolled = !deps_.board.halted() && deps_.log.roll_over().ok();
+    if (rolled) log_to_drop_ = deps_.log.last_index();
+    deps_.background.post([this, rolled] {
+      if (rolled) return await_readers();
+      erasure_ = 0;
+    });
+  });
+}
+
+bool FileEraser::must_begin_again() {
+  if (deps_.checkpointer.has_stopped() || store_.lock() != deps_.chain.store()) erasure_ = 0;
+  return erasure_ == 0;
+}
+
+void FileEraser::await_readers() {
+  constexpr env::Duration kPause = std::chrono::milliseconds(50);
+  if (must_begin_again()) return;
+  const raft::LogIndex last_old_entry = std::min(log_to_drop(), deps_.log.last_index());
+  if (deps_.chain.applied().index >= last_old_entry && deps_.chain.store()->has_released_before(version_))
+    return deps_.checkpointer.request([this] { wipe(0); });
+  deps_.background.post_after(kPause, [this] { await_readers(); });
+}
+
+void FileEraser::wipe(uint64_t segment) {
+  constexpr env::Duration kUntilLogIsDropped = std::chrono::milliseconds(200);
+  if (must_begin_again()) return;
+  const env::Duration begun = deps_.clock.monotonic();
+  const std::shared_ptr<storage::Store> store = store_.lock();
+  const Result<bool> more =
+      store == nullptr || deps_.checkpointer.is_writing() ? true : store->wipe_free_space(&segment);
+  if (more.ok() && *more) {
+    deps_.background.post_after(Checkpointer::pause_after(deps_.clock.monotonic() - begun),
+                                [this, segment] { wipe(segment); });
+    return;
+  }
+  deps_.background.post_after(kUntilLogIsDropped + deps_.board.latency().request(), [this, more] {
+    if (must_begin_again()) return;
+    if (const Status done = more.ok() ? record() : Status(more.error()); !done.ok())
+      env::trace_limited(env::TraceLevel::kWarning, "erasure", "the erasure begins again: {}", done.error().message);
+    erasure_ = 0;
+  });
+}
+
+// The file needs no fsync: without it, the member only repeats the work.
+Status FileEraser::record() {
+  if (deps_.log.first_index() <= log_to_drop())
+    return Error{ErrorCode::kUnavailable, "the older Raft log is still in use"};
+  GRAFT_TRY_ASSIGN(const std::unique_ptr<env::File> file, deps_.files.open(path_, env::OpenMode::kCreate));
+  GRAFT_TRY(file->write_at(0, std::to_string(erasure_)));
+  finished_ = erasure_;
+  deps_.board.set_erasure(erasure_);
+  env::trace(env::TraceLevel::kInfo, "erasure", "deleted data has been erased from this member's page file and log");
+  return {};
+}
+
+}  // namespace graft::replication

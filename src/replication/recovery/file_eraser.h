@@ -1,0 +1,53 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "replication/members/status_board.h"
+#include "replication/recovery/checkpointer.h"
+
+namespace graft::replication {
+
+// The second half of an erasure (ADR 0031), which every member does for itself once it has applied the order:
+//
+//   the log begins a new segment ─► readers of older versions end ─► a checkpoint frees their pages and the older log
+//   ─► the free space of the page file is overwritten ─► the file `erased` records the erasure
+//
+// A restart, a received snapshot or an error makes the member begin again. Background role.
+class FileEraser {
+ public:
+  struct Dependencies {
+    Chain& chain;
+    raft::LogFile& log;
+    Checkpointer& checkpointer;
+    StatusBoard& board;
+    env::FileSystem& files;
+    const env::Clock& clock;
+    env::RoleHandle background, log_role;
+  };
+  FileEraser(Dependencies dependencies, const std::string& directory)
+      : deps_(std::move(dependencies)), path_(directory + "/erased") {}
+
+  void poll();  // call periodically
+  // The log has to go up to this entry, even if a follower then needs a snapshot. Any role.
+  raft::LogIndex log_to_drop() const { return log_to_drop_; }
+
+ private:
+  void await_readers();
+  void wipe(uint64_t segment);
+  Status record();
+  bool must_begin_again();
+
+  const Dependencies deps_;
+  const std::string path_;
+  std::optional<uint64_t> finished_;  // the last erasure; nullopt: the file has not been read
+  std::atomic<raft::LogIndex> log_to_drop_{0};
+  // Of the erasure in progress.
+  uint64_t erasure_ = 0;  // 0: none
+  std::weak_ptr<storage::Store> store_;
+  storage::VersionNo version_ = 0;
+};
+
+}  // namespace graft::replication

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <map>
+
+#include "cypher/procedures/registry.h"
+#include "server/statement/statement.h"
+
+namespace graft::server {
+
+// db.erasure.run and db.erasure.status (docs/erasure.md).
+void add_erasure_procedures(cypher::ProcedureRegistry& registry, const replication::Replica& replica);
+
+// After an erasure, drops the statistics and plans of this member, whose statements may quote erased values.
+// seen: the erasures as of the last call.
+void forget_erased_statements(const SharedServices& services, std::map<graph::DatabaseNo, uint64_t>* seen);
+
+}  // namespace graft::server
