@@ -1,8 +1,10 @@
 // The functions gds.*.
 
+#include <absl/container/flat_hash_set.h>
 #include <fmt/format.h>
 
 #include <cmath>
+#include <numeric>
 
 #include "algorithms/similarity.h"
 #include "base/user_text.h"
@@ -126,10 +128,36 @@ Value projected_property(QueryContext& query, Arguments args) {
   return rows.empty() || rows[0].empty() ? Value() : rows[0][0];
 }
 
+// Divides last, as GDS does, so that parallel vectors give exactly 1. A vector of zeros gives NaN.
+double cosine_of(const std::vector<double>& a, const std::vector<double>& b) {
+  const auto dot = [](const auto& x, const auto& y) { return std::inner_product(x.begin(), x.end(), y.begin(), 0.0); };
+  return dot(a, b) / std::sqrt(dot(a, a) * dot(b, b));
+}
+
+double correlation_of(std::vector<double> a, std::vector<double> b) {
+  for (std::vector<double>* list : {&a, &b}) {
+    const double mean = std::accumulate(list->begin(), list->end(), 0.0) / static_cast<double>(list->size());
+    for (double& value : *list) value -= mean;
+  }
+  const double correlation = cosine_of(a, b);
+  return std::isnan(correlation) ? 0 : correlation;
+}
+
+// As in GDS, a repeated value counts once in the intersection, but each time in the length of its list.
+double overlap_of(const std::vector<double>& a, const std::vector<double>& b) {
+  absl::flat_hash_set<double> unmatched;
+  for (const double value : a)
+    if (!std::isnan(value)) unmatched.insert(value);
+  size_t common = 0;
+  for (const double value : b) common += unmatched.erase(value);
+  return common == 0 ? 0 : static_cast<double>(common) / static_cast<double>(std::min(a.size(), b.size()));
+}
+
 // Null counts as 0 in a vector, and is left out of a set.
 template <Metric kMetric>
 double similarity_of(Arguments args) {
   constexpr bool kSets = kMetric == Metric::kJaccard || kMetric == Metric::kOverlap;
+  if (args[0].is_null() || args[1].is_null()) return 0;  // only jaccard is called with null
   std::vector<double> lists[2];
   for (size_t i = 0; i < 2; ++i) {
     const Value list = graph::vector_as_list(args[i]);
@@ -140,6 +168,10 @@ double similarity_of(Arguments args) {
   }
   if (!kSets && (lists[0].size() != lists[1].size() || lists[0].empty()))
     refuse("Vectors must be non-empty and of the same size");
+  if (kMetric == Metric::kCosine) return cosine_of(lists[0], lists[1]);
+  if (kMetric == Metric::kPearson) return correlation_of(std::move(lists[0]), std::move(lists[1]));
+  if (kMetric == Metric::kOverlap) return overlap_of(lists[0], lists[1]);
+  if (lists[0].empty() && lists[1].empty()) return 1;
   return algorithms::similarity(kMetric, std::move(lists[0]), std::move(lists[1]));
 }
 
@@ -149,7 +181,7 @@ void add_similarity(FunctionTable& t, std::string_view name, std::string_view de
       fmt::format("gds.similarity.{}(vector1 :: LIST<NUMBER> | VECTOR, vector2 :: LIST<NUMBER> | VECTOR) :: FLOAT",
                   name),
       "Numeric", [](QueryContext&, Arguments args) { return Value::floating(similarity_of<kMetric>(args)); },
-      description);
+      description, kPure, kMetric == Metric::kJaccard);
 }
 
 Value euclidean_distance(QueryContext&, Arguments args) {
@@ -169,7 +201,7 @@ Value one_hot_encoding(QueryContext&, Arguments args) {
   graph::List bits;
   for (const Value& value : items(args[0])) {
     WorkMeter::steps(selected.size() + 1);
-    const auto same = [&](const Value& other) { return graph::compare_order(value, other) == 0; };
+    const auto same = [&](const Value& other) { return graph::identical(value, other); };
     bits.push_back(Value::integer(std::ranges::any_of(selected, same) ? 1 : 0));
   }
   return Value::list(std::move(bits));

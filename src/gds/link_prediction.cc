@@ -27,7 +27,15 @@ class NodePair {
     constexpr graph::Direction kChoices[] = {graph::Direction::kBoth, graph::Direction::kOutgoing,
                                              graph::Direction::kIncoming};
     Config config(args.size() > 2 ? args[2] : Value());
-    direction_ = kChoices[config.choice("direction", {"BOTH", "OUTGOING", "INCOMING"})];
+    const auto given = [&](std::string_view key) {
+      return args.size() > 2 && args[2].type() == ValueType::kMap ? args[2].find(key) : nullptr;
+    };
+    const auto is_empty = [](const Value* value) { return value != nullptr && identical(*value, Value::string("")); };
+    // In GDS a null or empty direction means OUTGOING, and no relationship has the empty type.
+    const Value* direction = given("direction");
+    if (direction != nullptr && (direction->is_null() || is_empty(direction))) direction_ = graph::Direction::kOutgoing;
+    else direction_ = kChoices[config.choice("direction", {"BOTH", "OUTGOING", "INCOMING"})];
+    unknown_type_ = is_empty(given("relationshipQuery"));
     if (const std::string name = config.text("relationshipQuery"); !name.empty()) {
       const std::optional<graph::TypeId> type = view_.catalog().type(name);
       if (type) types_.push_back(*type);
@@ -106,7 +114,7 @@ void add_link_score(FunctionTable& table, std::string_view name, std::string_vie
 }
 
 Value same_community(QueryContext& query, Arguments args) {
-  if (args[0].is_null() || args[1].is_null()) return {};
+  if (args[0].is_null() || args[1].is_null()) return Value::floating(0);
   const graph::GraphView& view = query.view();
   const graph::NodeId a = node_to_link(args[0]), b = node_to_link(args[1]);
   const auto key =

@@ -47,6 +47,18 @@ std::optional<double> parse_float(std::string_view text) {
   return error == std::errc() ? std::optional<double>(v) : std::nullopt;
 }
 
+// Neo4j's toFloat() also reads Java's literals: a suffix as in 1.5f, and hexadecimal digits as in 0x1p3.
+std::optional<double> parse_java_float(std::string_view text) {
+  if (const std::optional<double> plain = parse_float(text)) return plain;
+  std::string number(trimmed(text));
+  if (!number.empty() && std::string_view("fFdD").find(number.back()) != std::string_view::npos) number.pop_back();
+  const auto has_any = [&](const char* letters) { return number.find_first_of(letters) != std::string::npos; };
+  if (number.empty() || has_any("nN") || has_any("xX") != has_any("pP")) return std::nullopt;  // n: inf and nan
+  char* end = nullptr;
+  const double value = std::strtod(number.c_str(), &end);
+  return end == number.c_str() + number.size() ? std::optional(value) : std::nullopt;
+}
+
 Value integer_from_float(double v) {
   if (std::isnan(v)) return Value::integer(0);
   if (v >= 9.2233720368547758e18) return Value::integer(INT64_MAX);
@@ -85,7 +97,7 @@ std::optional<Value> convert_float(const Value& v) {
     case ValueType::kInteger:
     case ValueType::kFloat: return Value::floating(v.as_number());
     case ValueType::kString: {
-      std::optional<double> f = parse_float(v.as_string());
+      std::optional<double> f = parse_java_float(v.as_string());
       return f ? Value::floating(*f) : Value();
     }
     default: return std::nullopt;

@@ -79,7 +79,8 @@ int64_t integer_field(std::string_view key, const Value& v) {
 bool set_number(MapFields* out, std::string_view key, const Value& v) {
   for (int f = 0; f < kFieldCount; ++f) {
     if (!names_field(key, kFields[f].key) && !(f == kDayOfWeek && names_field(key, "weekDay"))) continue;
-    int64_t n = integer_field(key, v);
+    // As in Neo4j, null stands for the field's default.
+    int64_t n = v.is_null() ? std::max<int64_t>(kFields[f].low, 0) : integer_field(key, v);
     if (n < kFields[f].low || n > kFields[f].high) {
       bad_argument("Invalid value for " + std::string(key) + ": " + std::to_string(n) + " (it must be " +
                    std::to_string(kFields[f].low) + " to " + std::to_string(kFields[f].high) + ")");
@@ -104,11 +105,11 @@ const Value* temporal_field(std::string_view key, const Value& v, bool date_want
   return &v;
 }
 
-// false: an entry is null.
+// Returns false if an entry that has no default is null.
 bool read_map(ValueType type, const Map& map, MapFields* out) {
   bool date = has_date(type), time = has_time(type);
   for (const auto& [key, value] : map) {
-    if (value.is_null()) return false;
+    if (value.is_null() && !set_number(out, key, value)) return false;
     bool known = true;
     if (names_field(key, "timezone") && has_zone(type)) {
       set_zone(out, value);
@@ -241,7 +242,7 @@ void change_zone(TemporalParts* parts, const Zone& to) {
   parts->zone = to;
 }
 
-// An explicit fraction of the second replaces the milliseconds.
+// Other fields replace those of the instant, in its time zone.
 TemporalParts from_epoch(const MapFields& f) {
   if (f.epoch_seconds && f.epoch_millis) bad_argument("'epochMillis' cannot be given together with 'epochSeconds'");
   int64_t seconds = f.epoch_seconds.value_or(0), nanos = 0;
@@ -249,9 +250,11 @@ TemporalParts from_epoch(const MapFields& f) {
     seconds = floor_div(*f.epoch_millis, 1000);
     nanos = floor_mod(*f.epoch_millis, 1000) * 1'000'000;
   }
-  nanos = f.any(kMillisecond, kNanosecond) ? subsecond(f, 0) : nanos;
   DateTime t = at_instant(f.zone.value_or(Zone{}), seconds, static_cast<int32_t>(nanos));
-  return take_apart(Value::date_time(t));
+  TemporalParts parts = take_apart(Value::date_time(t));
+  if (f.any(kYear, kDay)) parts.days = date_from_fields(f, parts.days);
+  parts.nanos_of_day = time_from_fields(f, parts.nanos_of_day);
+  return parts;
 }
 
 }  // namespace
