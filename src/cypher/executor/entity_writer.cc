@@ -14,10 +14,16 @@ using graph::ValueType;
 
 namespace {
 
+bool is_deleted_by_statement(const QueryContext& context, const Value& entity) {
+  if (!context.has_deleted()) return false;
+  return entity.type() == ValueType::kNode ? context.is_deleted_node(entity.as_node())
+                                           : context.is_deleted_relationship(entity.as_relationship());
+}
+
 // The rows of CALL { } IN TRANSACTIONS come from the version at the start of the statement. An earlier batch, or
 // another client, may since have deleted their entities; there is nothing left to change then.
 bool is_deleted_between_batches(const QueryContext& context, const Value& entity) {
-  if (context.options().batches == nullptr) return false;
+  if (context.options().batches == nullptr || is_deleted_by_statement(context, entity)) return false;
   const graph::GraphView& all = context.view().everything();
   return entity.type() == ValueType::kNode ? !all.node_exists(entity.as_node())
                                            : all.relationship(entity.as_relationship()).type == graph::kNoToken;
@@ -163,8 +169,8 @@ void SetWriter::apply(const Batch& batch, uint32_t row) {
     if (entity.is_null()) continue;
     if (entity.type() != ValueType::kNode && entity.type() != ValueType::kRelationship)
       throw_type("Node or Relationship", entity);
-    entity.type() == ValueType::kNode ? require_node(context_, entity.as_node())
-                                      : require_relationship(context_, entity.as_relationship());
+    if (item.item->kind == SetItemKind::kLabels && entity.type() == ValueType::kNode)
+      require_node(context_, entity.as_node());
     if (is_deleted_between_batches(context_, entity)) continue;
     switch (item.item->kind) {
       case SetItemKind::kProperty:
@@ -208,6 +214,7 @@ void SetWriter::set_dynamic(const Value& entity, const Value& key, const Value& 
 
 void SetWriter::write(const Value& entity, graph::PropertyKeyId key, const Value& value) {
   context_.tick();
+  if (is_deleted_by_statement(context_, entity)) return;  // as in Neo4j, the value was computed but is not stored
   if (entity.type() == ValueType::kNode) {
     unwrap(context_.writer().set_node_property(entity.as_node(), key, value));
   } else {

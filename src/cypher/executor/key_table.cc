@@ -67,7 +67,7 @@ bool KeyTable::is_member(uint64_t id) const {
 
 // Values that are equal get the same hash; a byte array equals the list of its numbers.
 uint64_t KeyTable::combine(uint64_t hash, const graph::Value& value) const {
-  return (hash ^ hash_equivalent(bytes_as_list(context_, value))) * 0x9E3779B97F4A7C15ull + (hash >> 29);
+  return (hash ^ hash_equivalent(value)) * 0x9E3779B97F4A7C15ull + (hash >> 29);
 }
 
 std::optional<uint64_t> KeyTable::hash_of_entity(uint64_t id) const {

@@ -33,6 +33,7 @@ TEST_F(Bytes, AreReadAsAList) {
 
 TEST_F(Bytes, AreComparedJoinedAndNamedAsAList) {
   EXPECT_EQ(of("[$b = $b, $b = [1, 2, -1], [1, 2, -1] = $b, $b <> [1]]"), "[true, true, true, true]");
+  EXPECT_EQ(of("[$b IN [[1, 2, -1]], {a: $b} = {a: [1, 2, -1]}, $b = [1, 2, null]]"), "[true, true, null]");
   EXPECT_EQ(of("$b + 1"), "[1, 2, -1, 1]");
   EXPECT_EQ(of("[0] + $b"), "[0, 1, 2, -1]");
   EXPECT_EQ(of("$b || $b"), "[1, 2, -1, 1, 2, -1]");

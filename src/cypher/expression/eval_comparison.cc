@@ -16,17 +16,10 @@ using graph::Value;
 
 namespace {
 
-int equality(const Value& a, const Value& b) {
-  using graph::ValueType;
-  if (a.type() == ValueType::kBytes && b.type() == ValueType::kList) return equal_to_list(a, b);
-  if (a.type() == ValueType::kList && b.type() == ValueType::kBytes) return equal_to_list(b, a);
-  return compare_equal(a, b);
-}
-
-Value equal(const Value& a, const Value& b) { return from_truth(equality(a, b)); }
+Value equal(const Value& a, const Value& b) { return from_truth(compare_equal(a, b)); }
 
 Value not_equal(const Value& a, const Value& b) {
-  int c = equality(a, b);
+  int c = compare_equal(a, b);
   return c < 0 ? Value() : Value::boolean(c == 0);
 }
 
@@ -46,9 +39,6 @@ template <bool kLess>
 Value strictly(const Value& a, const Value& b) {
   Value v = ordered<kLess, false>(a, b);
   switch (a.type()) {
-    case graph::ValueType::kNode:
-    case graph::ValueType::kRelationship:
-    case graph::ValueType::kPath:
     case graph::ValueType::kPoint:
     case graph::ValueType::kDuration: return {};
     default: return v;

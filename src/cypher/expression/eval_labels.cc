@@ -93,7 +93,7 @@ int LabelTest::node_holds(const Frame& frame, Node& test, graph::NodeId id) {
 
 int LabelTest::type_holds(const Frame& frame, Node& test, graph::TypeId type) {
   switch (test.kind) {
-    case LabelExprKind::kName: return test.type.find(frame.context) == type ? 1 : 0;
+    case LabelExprKind::kName: return type != graph::kNoToken && test.type.find(frame.context) == type ? 1 : 0;
     case LabelExprKind::kWildcard: return 1;
     case LabelExprKind::kDynamicAll:
     case LabelExprKind::kDynamicAny:
@@ -110,11 +110,9 @@ int LabelTest::type_holds(const Frame& frame, Node& test, graph::TypeId type) {
 int LabelTest::holds(const Frame& frame, const Value& entity) const {
   switch (entity.type()) {
     case ValueType::kNull: return -1;
-    case ValueType::kNode:
-      require_node(frame.context, entity.as_node());
-      return node_holds(frame, *root_, entity.as_node());
+    case ValueType::kNode: return node_holds(frame, *root_, entity.as_node());
     case ValueType::kRelationship:
-      return type_holds(frame, *root_, relationship_record(frame.context, entity.as_relationship()).type);
+      return type_holds(frame, *root_, frame.context.view().relationship(entity.as_relationship()).type);
     default: throw_type("Node or Relationship", entity);
   }
 }

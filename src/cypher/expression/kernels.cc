@@ -192,9 +192,9 @@ bool short_text_contains(std::string_view text, std::string_view part) {
 }
 
 bool compare_ids(ExprKind kind, Column* left, const Column& right) {
-  if (kind != ExprKind::kEqual && kind != ExprKind::kNotEqual) return false;
   for (size_t i = 0; i < left->size(); ++i) {
-    if (left->words()[i] == graph::kNoId || right.words()[i] == graph::kNoId) return false;
+    // Null (kNoId) and the ids of virtual entities would compare as negative numbers.
+    if (static_cast<int64_t>(left->words()[i] | right.words()[i]) < 0) return false;
   }
   compare_numbers(kind, false, left->words(), right.words(), left->size());
   return true;

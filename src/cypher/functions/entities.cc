@@ -92,12 +92,12 @@ Value relationship_property(QueryContext& context, graph::RelationshipId id, gra
 }
 
 Value node_properties(QueryContext& context, graph::NodeId id) {
-  require_node(context, id);
+  if (context.is_deleted_node(id)) return Value::map({});
   return property_map(context, graph::EntityKind::kNode, id);
 }
 
 Value relationship_properties(QueryContext& context, graph::RelationshipId id) {
-  require_relationship(context, id);
+  if (context.is_deleted_relationship(id)) return Value::map({});
   return property_map(context, graph::EntityKind::kRelationship, id);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
-// Reads entities by Cypher's rules: reading an entity that the statement itself has deleted is an error.
+// Reads entities by Cypher's rules: an entity that the statement has deleted has an empty map of properties, and
+// reading a single property, the labels or the ends of such an entity is an error.
 
 #include <string>
 #include <string_view>

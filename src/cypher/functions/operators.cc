@@ -240,17 +240,6 @@ Value bytes_as_list(QueryContext& context, Value value) {
   return Value::list(std::move(items));
 }
 
-int equal_to_list(const Value& bytes, const Value& list) {
-  const std::string_view numbers = bytes.as_bytes();
-  if (numbers.size() != list.list_size()) return 0;
-  int out = 1;
-  for (size_t i = 0; i < numbers.size() && out != 0; ++i) {
-    const int equal = compare_equal(Value::integer(static_cast<signed char>(numbers[i])), list.list_item(i));
-    out = equal == 1 ? out : equal;
-  }
-  return out;
-}
-
 // As in Neo4j, the result is null for anything but strings.
 Value starts_with(const Value& a, const Value& b) {
   if (a.type() != ValueType::kString || b.type() != ValueType::kString) return {};

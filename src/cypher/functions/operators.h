@@ -32,7 +32,6 @@ graph::Value contains(const graph::Value& a, const graph::Value& b);
 graph::Value bytes_as_list(QueryContext& context, graph::Value value);
 // What IN, comprehensions and FOREACH go through: a single value is a list of one. Null stays null.
 graph::Value coerce_to_list(QueryContext& context, graph::Value value);
-int equal_to_list(const graph::Value& bytes, const graph::Value& list);  // 1, 0, or -1: unknown
 
 // Throws for a list that would nest more deeply than Value allows.
 graph::Value make_list(graph::List items);

@@ -42,7 +42,7 @@ RelationshipId find_in_pair(const GraphView& view, const IndexDefinition& index,
   std::vector<RelationshipId> parallel;
   view.relationships_between(start, end, Direction::kOutgoing, type, &parallel);
   for (const RelationshipId id : parallel)
-    if (id != except && equivalent(view.relationship_property(id, index.keys[0]), value)) return id;
+    if (id != except && compare_order(view.relationship_property(id, index.keys[0]), value) == 0) return id;
   return kNoId;
 }
 

@@ -175,6 +175,20 @@ int equal_lists(Items a, Items b) {
   return result;
 }
 
+Value byte_number(char byte) { return Value::integer(static_cast<signed char>(byte)); }
+
+// `=` of values of different types, not both numbers. A byte array equals the list of its numbers.
+int equal_across_types(const Value& a, const Value& b) {
+  if (b.type() == ValueType::kBytes) return equal_across_types(b, a);
+  if (a.type() != ValueType::kBytes || b.type() != ValueType::kList || a.as_bytes().size() != b.list_size()) return 0;
+  const std::string_view bytes = a.as_bytes();
+  WorkMeter::steps(bytes.size());
+  int result = 1;
+  for (size_t i = 0; i < bytes.size() && result != 0; ++i)
+    if (const int c = compare_equal(byte_number(bytes[i]), b.list_item(i)); c != 1) result = c;
+  return result;
+}
+
 int equal_maps(const Map& a, const Map& b) {
   if (a.size() != b.size()) return 0;
   auto left = sorted_entries(a), right = sorted_entries(b);
@@ -323,7 +337,7 @@ bool identical(const Value& a, const Value& b) {
 
 bool equivalent(const Value& a, const Value& b) {
   if (a.is_number() && b.is_number()) return order_numbers(a, b) == 0;
-  if (a.type() != b.type()) return false;
+  if (a.type() != b.type()) return equal_across_types(a, b) == 1;
   if (are_copies(a, b)) return true;
   switch (a.type()) {
     case ValueType::kList: return same_lists(a.items(), b.items(), equivalent);
@@ -341,7 +355,12 @@ uint64_t compute_hash(const Value& v) {
     case ValueType::kInteger: return mix(1, static_cast<uint64_t>(v.as_integer()));
     case ValueType::kFloat: return hash_float(v.as_float());
     case ValueType::kString: return checksum64(v.as_string());
-    case ValueType::kBytes: return checksum64(v.as_bytes(), 1);
+    case ValueType::kBytes: {  // like the equal list
+      WorkMeter::steps(v.as_bytes().size() / 8);
+      uint64_t h = 7;
+      for (const char byte : v.as_bytes()) h = mix(h, mix(1, static_cast<uint64_t>(byte_number(byte).as_integer())));
+      return h;
+    }
     case ValueType::kUuid: return checksum64(v.as_uuid(), 2);
     case ValueType::kVector: return hash_equivalent(vector_as_list(v));
     case ValueType::kList: {
@@ -402,7 +421,7 @@ int compare_equal(const Value& a, const Value& b) {
     if (is_nan(a) || is_nan(b)) return 0;
     return order_numbers(a, b) == 0 ? 1 : 0;
   }
-  if (a.type() != b.type()) return 0;
+  if (a.type() != b.type()) return equal_across_types(a, b);
   switch (a.type()) {
     case ValueType::kList: return equal_lists(a.items(), b.items());
     case ValueType::kMap: return equal_maps(a.as_map(), b.as_map());
@@ -422,9 +441,6 @@ Comparison compare(const Value& a, const Value& b) {
   switch (a.type()) {
     case ValueType::kList: return compare_lists(a.items(), b.items());
     case ValueType::kMap: return compare_maps(a.as_map(), b.as_map());
-    case ValueType::kNode:
-    case ValueType::kRelationship:
-    case ValueType::kPath:
     case ValueType::kPoint:
     case ValueType::kDuration: return compare_equal(a, b) == 1 ? Comparison::kEqual : Comparison::kNull;
     default: return to_comparison(order_same_rank(a, b));

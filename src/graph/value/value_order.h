@@ -1,6 +1,6 @@
 #pragma once
 
-// Shared by the ordering of values and their index keys. For value_*.cc only.
+// Shared by the ordering of values and their index keys.
 
 #include "graph/value/value.h"
 
