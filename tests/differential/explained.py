@@ -30,14 +30,6 @@ def _rows_that_are_not_kept(text, peer, graft):
     return graft.failed and not peer.failed and not peer.rows and "(line " not in graft.message
 
 
-def _null_of_a_map(text, peer, graft):
-    """Every row that only Graft returns contains a null, and the query makes temporals from maps."""
-    if peer.failed or graft.failed or not re.search(r"(date|time)\(\{", text) or len(peer.rows) != len(graft.rows):
-        return False
-    theirs = [repr(row) for row in peer.rows]
-    return all(None in row for row in graft.rows if repr(row) not in theirs)
-
-
 def _without_nanoseconds(answer):
     def rounded(match):
         hours, minutes, seconds, of_duration = match.groups()
@@ -148,7 +140,12 @@ def _not_of_equality(text):
 
 
 def _eager_after_set(text):
-    """Makes the first SET finish all rows before the next update begins."""
+    """Makes a SET that reads relationships finish all rows before the next update begins. Batches have no such SET."""
+    if (
+        not re.search(r"\bSET .*(COUNT \{|EXISTS \{|-->|<--|-\[|--\().* (CREATE|MERGE|DELETE) ", text)
+        or " AS e " in text
+    ):
+        return text
     return re.sub(
         r"((?<!CREATE )(?<!MATCH )\bSET .*?) (CREATE|MERGE|FOREACH|CALL|DETACH|DELETE|REMOVE|SET) ",
         r"\1 WITH *, count(*) AS z UNWIND range(1, z) AS z1 \2 ",
@@ -176,7 +173,7 @@ EXPLAINED = [
     ),
     (
         "null in a temporal map",
-        "null in Graft; Neo4j uses a default, fails or breaks the result, depending on the field",
+        "null in Graft where the field has no default; Neo4j fails",
         _only_peer_fails(
             r"was a NoValue|Cannot construct|At least one temporal unit|NO_VALUE|50N42|Builder state empty|"
             r"must be specified|Cannot assign"
@@ -192,7 +189,6 @@ EXPLAINED = [
         "midnight in Graft, refused by Neo4j",
         _only_peer_fails(r"^Cannot (select datetime from|get the time of)"),
     ),
-    ("null in a temporal map", "as above, where Neo4j continues with some value", _null_of_a_map),
     (
         "strings joined with temporals",
         "a string in Graft, as for numbers",

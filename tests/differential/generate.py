@@ -5,6 +5,7 @@ import re
 
 import neo4j.time
 
+import batches
 import grammar
 
 HOLE = re.compile(r"\{([a-z]+)\}")
@@ -445,6 +446,9 @@ class Query:
         return self.random.choice(choices)()
 
     def build(self):
+        if self.maybe(0.1):
+            self.writes = True
+            return batches.random_batch(self.random)
         clauses = self.reading(self.random.choice([0, 1, 1, 2, 2, 3]))
         if self.maybe(0.2):
             clauses.append(self.updating())

@@ -445,6 +445,7 @@ NODE_TEMPLATES = {
         "(V:A|B)",
         "(V:A&!B)",
         "(V:%)",
+        "EXISTS { (V)--(x) WHERE (V < x) = (id(V) < id(x)) }",
         "EXISTS { (V)-->(:A) }",
         "EXISTS { MATCH (V)--(x) WHERE x.n {cmp} {idx} }",
         "EXISTS { (V)-[:R|S*1..2]->() }",

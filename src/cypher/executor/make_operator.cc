@@ -40,6 +40,7 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kUnwind: return make_unwind(executor, plan);
     case PlanOp::kOptional: return make_optional(executor, plan);
     case PlanOp::kEager: return make_eager(executor, plan);
+    case PlanOp::kRowByRow: return make_row_by_row(executor, plan);
     case PlanOp::kLoadCsv: return make_load_csv(executor, plan);
     case PlanOp::kProcedureCall: return make_procedure_call(executor, plan);
     case PlanOp::kProduceResults:

@@ -54,7 +54,7 @@ class Merge final : public Operator {
     given_ = 0;
   }
 
-  // A batch may have the results of several left rows.
+  // A batch may have the results of several left rows, unless they have to go on row by row.
   Batch* next() override {
     out_.clear_all();
     sought_from_ = kNotSought;  // the operators above may have begun another transaction
@@ -64,6 +64,7 @@ class Merge final : public Operator {
         continue;
       }
       if (in_ == nullptr) {
+        if (out_.size > 0 && merge_.left->op == PlanOp::kRowByRow) break;
         in_ = left().pull();
         ended_ = in_ == nullptr;
         position_ = 0;

@@ -30,6 +30,7 @@ OperatorPtr make_limit_with_ties(Executor& executor, const PlanNode& plan);
 OperatorPtr make_limit(Executor& executor, const PlanNode& plan);
 OperatorPtr make_unwind(Executor& executor, const PlanNode& plan);
 OperatorPtr make_optional(Executor& executor, const PlanNode& plan);
+OperatorPtr make_row_by_row(Executor& executor, const PlanNode& plan);
 OperatorPtr make_eager(Executor& executor, const PlanNode& plan);
 OperatorPtr make_load_csv(Executor& executor, const PlanNode& plan);
 OperatorPtr make_procedure_call(Executor& executor, const PlanNode& plan);

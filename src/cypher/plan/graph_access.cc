@@ -102,9 +102,11 @@ bool wants_deleted(const GraphWrites& writes, const GraphWrites& deletes) {
 
 }  // namespace
 
-bool collide(const GraphWrites& a, const GraphWrites& b) {
-  return wants_deleted(a, b) || wants_deleted(b, a) || a.labels.meets(b.labels) ||
-         a.node_properties.meets(b.node_properties) || a.relationship_properties.meets(b.relationship_properties);
+bool collide(const GraphWrites& a, const GraphWrites& b) { return wants_deleted(a, b) || wants_deleted(b, a); }
+
+bool overwrite_each_other(const GraphWrites& a, const GraphWrites& b) {
+  return a.labels.meets(b.labels) || a.node_properties.meets(b.node_properties) ||
+         a.relationship_properties.meets(b.relationship_properties);
 }
 
 // ---- Expressions --------------------------------------------------------------------------------------------------
@@ -129,6 +131,14 @@ class AccessReader::Collector {
     if (e->kind == ExprKind::kVariable) return subject(e->slot);
     const bool entity = !reader_.is_value(e);
     return {kNoSlot, entity, entity};
+  }
+  // The x of x.key or x[key].
+  Subject keyed_subject(const Expr* e) const {
+    const Subject of = subject(e);
+    const bool assumed = reader_.assumes_entities_ && !of.may_be_node && !of.may_be_relationship &&
+                         e->kind != ExprKind::kMap && e->kind != ExprKind::kList &&
+                         !reader_.evident_maps_.contains(of.slot);
+    return assumed ? Subject{} : of;
   }
   bool is_own(Slot slot) const { return slot != kNoSlot && slot == entity_; }
   GraphReads& reads(Slot slot) { return is_own(slot) ? out_.own.reads : out_.other.reads; }
@@ -177,7 +187,7 @@ void AccessReader::Collector::expression(const Expr* e) {
   if (e->plan != nullptr) return tree(e->plan);
   switch (e->kind) {
     case ExprKind::kProperty: {
-      const Subject of = subject(e->children[0]);
+      const Subject of = keyed_subject(e->children[0]);
       properties(of, reads(of.slot), [&](NameSet& names) { names.add(e->name); });
       break;
     }
@@ -196,7 +206,7 @@ void AccessReader::Collector::expression(const Expr* e) {
 }
 
 void AccessReader::Collector::index(const Expr* e) {
-  const Subject of = subject(e->children[0]);
+  const Subject of = keyed_subject(e->children[0]);
   const Expr* key = e->children[1];
   if (key->kind != ExprKind::kLiteral) return read_all(of);
   if (key->literal.type() != graph::ValueType::kString) return;  // of a list
@@ -448,11 +458,13 @@ void AccessReader::note_values(const PlanNode& op) {
   const auto note = [&](const std::vector<SlotExpr>& items) {
     for (const SlotExpr& item : items) {
       if (is_value(item.expression)) values_.insert(item.slot);
+      if (item.expression->kind == ExprKind::kMap) evident_maps_.insert(item.slot);
     }
   };
   switch (op.op) {
     case PlanOp::kLoadCsv: {
       const auto& load = node_as<PlanLoadCsv>(op);
+      evident_maps_.insert(load.slot);
       values_.insert({load.slot, load.line_slot, load.file_slot});
       return;
     }

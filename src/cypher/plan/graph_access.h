@@ -67,8 +67,10 @@ bool are_set_together(const SetItem& item, const SetItem& next);
 
 // Whether `reads` may see the effects of `writes`.
 bool sees(const GraphReads& reads, const GraphWrites& writes);
-// Whether the order of the two matters.
+// Whether one of the two may delete an entity that the other needs.
 bool collide(const GraphWrites& a, const GraphWrites& b);
+// Whether both may set or remove the same property or label, so that the later one wins.
+bool overwrite_each_other(const GraphWrites& a, const GraphWrites& b);
 
 // The accesses of an operator and of its expressions, without those of its children.
 struct OperatorAccess {
@@ -84,6 +86,9 @@ class AccessReader {
       : slots_(slots), entity_parameters_(entity_parameters) {}
   // entity: the slot whose accesses go to `own`; kNoSlot: none.
   OperatorAccess of(const PlanNode& op, Slot entity);
+  // From now on `row.key` counts as a read of the property `key` even if `row` cannot be an entity, unless `row` is a
+  // map literal or a line of a CSV file. Neo4j knows no more than that.
+  void assume_entities_in_values() { assumes_entities_ = true; }
 
  private:
   class Collector;
@@ -95,6 +100,8 @@ class AccessReader {
   const bool entity_parameters_;
   // Slots whose values contain no entities, such as rows of a parameter or a file.
   absl::flat_hash_set<Slot> values_;
+  absl::flat_hash_set<Slot> evident_maps_;
+  bool assumes_entities_ = false;
 };
 
 }  // namespace graft::cypher

@@ -40,6 +40,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kUnwind: return {"Unwind", kStreams};
     case PlanOp::kOptional: return {"Optional", kNarrows | kMapsRows | kNoRepeat};
     case PlanOp::kEager: return {"Eager", kNarrows | kKeepsOrder | kNoRepeat | kDrains};
+    case PlanOp::kRowByRow: return {"RowByRow", kNarrows | kKeepsOrder | kNoRepeat};
     case PlanOp::kLoadCsv: return {"LoadCSV", kExternal};
     case PlanOp::kProcedureCall: return {"ProcedureCall", kExternal};
     case PlanOp::kProduceResults: return {"ProduceResults", kNarrows | kNoRepeat | kRowsOnly};

@@ -62,6 +62,7 @@ enum class PlanOp : uint8_t {
   kUnwind,
   kOptional,
   kEager,
+  kRowByRow,  // passes its input on one row at a time
   kLoadCsv,
   kProcedureCall,
   kProduceResults,
@@ -137,7 +138,7 @@ enum class SeekKind : uint8_t {
   kPrefix /* lower */,
   kExists,
   kContains /* lower */,
-  kEndsWith /* lower */,  // checks all strings of the index
+  kEndsWith /* lower */,
   kBox /* corners lower, upper */,
   kDistance /* centre lower, upper */,  // finds points outside too, which have to be filtered
 };
@@ -182,6 +183,7 @@ struct PlanIndexSeek : PlanNode {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   std::vector<SeekKey> keys;
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
+  bool merges_list = false;  // with `ordered`: the order is that of the keys behind the only kIn, across all its values
   SeekFallback fallback;
   Slot from = kNoSlot, to = kNoSlot;
   bool directed = true;

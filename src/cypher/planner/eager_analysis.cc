@@ -82,6 +82,51 @@ const char* why_apart(const GraphAccess& below, const GraphAccess& above) {
   return collide(below.writes, above.writes) ? "updates must follow one another" : nullptr;
 }
 
+// Whether every batch of the operator has one row.
+bool returns_single_rows(const PlanNode* op) {
+  while (has_trait(*op, OperatorTraits::kNoRepeat) && has_trait(*op, OperatorTraits::kPerRow)) op = op->left;
+  return op->op == PlanOp::kRowByRow || op->op == PlanOp::kArgument;
+}
+
+bool overwrites(const OperatorAccess& above, const GraphAccess& below, const GraphAccess& below_on_entity) {
+  return overwrite_each_other(below.writes, above.other.writes) ||
+         overwrite_each_other(below.writes, above.own.writes) ||
+         overwrite_each_other(below_on_entity.writes, above.other.writes);
+}
+
+bool may_be_overwritten(const GraphAccess& access) { return overwrite_each_other(access.writes, access.writes); }
+
+// Divides the items of a SET into those that take effect together.
+std::vector<std::vector<SetItem>> steps_of_set(const std::vector<SetItem>& items) {
+  std::vector<std::vector<SetItem>> steps;
+  for (const SetItem& item : items) {
+    if (steps.empty() || !are_set_together(steps.back()[0], item)) steps.emplace_back();
+    steps.back().push_back(item);
+  }
+  return steps;
+}
+
+// Whether an update of the plan may overwrite another one, or one in *seen. Adds the updates to *seen.
+bool has_competing_updates(const PlanNode* plan, AccessReader* reader, GraphWrites* seen) {
+  const auto competes = [&](const PlanNode& update) {
+    const GraphWrites writes = reader->of(update, kNoSlot).other.writes;
+    const bool overwritten = overwrite_each_other(writes, *seen);
+    seen->add(writes);
+    return overwritten;
+  };
+  for (const PlanNode* op = plan; op != nullptr; op = op->left) {
+    if (has_competing_updates(op->right, reader, seen)) return true;
+    if ((op->op == PlanOp::kRemove || op->op == PlanOp::kMerge) && competes(*op)) return true;
+    if (op->op != PlanOp::kSetProperties) continue;
+    PlanSet step(op->op);
+    for (std::vector<SetItem>& items : steps_of_set(static_cast<const PlanSet*>(op)->items)) {
+      step.items = std::move(items);
+      if (competes(step)) return true;
+    }
+  }
+  return false;
+}
+
 // Inserts `op` as the new input of `above`.
 void put_between(PlanNode* op, PlanNode* above) {
   op->left = above->left;
@@ -95,7 +140,10 @@ void put_between(PlanNode* op, PlanNode* above) {
 }  // namespace
 
 void EagerAnalysis::run() {
-  if (may_write(*plan_.root)) stream_of(plan_.root, kNoSlot);
+  if (!may_write(*plan_.root)) return;
+  // Barriers decide which of two competing updates wins, so such a plan also needs Neo4j's unnecessary barriers.
+  if (GraphWrites seen; has_competing_updates(plan_.root, &access_, &seen)) access_.assume_entities_in_values();
+  stream_of(plan_.root, kNoSlot);
 }
 
 std::unique_ptr<EagerAnalysis::Stream> EagerAnalysis::stream_of(PlanNode* top, Slot outer_entity) {
@@ -107,6 +155,9 @@ std::unique_ptr<EagerAnalysis::Stream> EagerAnalysis::stream_of(PlanNode* top, S
     const std::unique_ptr<Stream> right = chain[i]->right ? stream_of(chain[i]->right, stream->entity) : nullptr;
     if (chain[i]->op == PlanOp::kSetProperties) put_set_on(static_cast<PlanSet*>(chain[i]), stream.get());
     else put_on(chain[i], right.get(), stream.get());
+    if (!may_be_overwritten(stream->running) && !may_be_overwritten(stream->running_on_entity))
+      stream->batched_update = nullptr;
+    else if (stream->batched_update == nullptr) stream->batched_update = chain[i];
     chain[i]->depth = 1 + std::max(chain[i]->left != nullptr ? chain[i]->left->depth : 0,
                                    chain[i]->right != nullptr ? chain[i]->right->depth : 0);
   }
@@ -169,34 +220,20 @@ void EagerAnalysis::note_running(const PlanNode& op, const OperatorAccess& acces
 }
 
 // The items of a SET take effect one after another, like clauses, unless their values are computed together. They share
-// an operator as long as no value depends on what an earlier item changes for other rows.
+// an operator, which applies them row by row, as long as they need no barrier between them.
 void EagerAnalysis::put_set_on(PlanSet* set, Stream* s) {
-  put_on(set, nullptr, s);
-  if (s->one_row || set->items.size() < 2) return;
-  OperatorAccess since_barrier;
-  bool divided = false;
-  std::vector<SetItem> items = std::move(set->items), ready;
-  for (size_t i = 0; i < items.size();) {
-    set->items.clear();
-    set->items.push_back(std::move(items[i++]));
-    while (i < items.size() && are_set_together(set->items[0], items[i])) set->items.push_back(std::move(items[i++]));
-    const OperatorAccess access = access_.of(*set, s->entity);
-    const GraphWrites &written = since_barrier.other.writes, &written_on_entity = since_barrier.own.writes;
-    if (sees(access.other.reads, written) || sees(access.own.reads, written) ||
-        sees(access.other.reads, written_on_entity)) {
+  std::vector<SetItem> ready;
+  for (std::vector<SetItem>& step : steps_of_set(set->items)) {
+    set->items = std::move(step);
+    if (!ready.empty() && barrier_reason(access_.of(*set, s->entity), *s) != nullptr) {
       PlanSet* before = plan_.arena->make<PlanSet>(set->op);
       before->items = std::exchange(ready, {});
       put_between(before, set);
-      add_barrier(set, kUpdatesBefore, s);
-      since_barrier = {};
-      divided = true;
     }
-    since_barrier.other.add(access.other);
-    since_barrier.own.add(access.own);
+    put_on(set, nullptr, s);
     ready.insert(ready.end(), std::make_move_iterator(set->items.begin()), std::make_move_iterator(set->items.end()));
   }
   set->items = std::move(ready);
-  if (divided) note_running(*set, since_barrier, nullptr, s);
 }
 
 // Both sides start from the same argument.
@@ -233,16 +270,42 @@ void EagerAnalysis::keep_apart(PlanNode* op, const OperatorAccess& access, Strea
       add_barrier(op, kUpdatesBefore, s);
     return;
   }
-  const char* reason = why_apart(s->running, access.other);
-  if (reason == nullptr) reason = why_apart(s->running, access.own);
-  if (reason == nullptr) reason = why_apart(s->running_on_entity, access.other);
-  if (reason != nullptr) add_barrier(op, reason, s);
+  if (const char* reason = barrier_reason(access, *s)) return add_barrier(op, reason, s);
+  if (s->batched_update != nullptr && overwrites(access, s->running, s->running_on_entity))
+    run_row_by_row(op->left, std::exchange(s->batched_update, nullptr));
+}
+
+const char* EagerAnalysis::barrier_reason(const OperatorAccess& access, const Stream& s) {
+  const char* reason = why_apart(s.running, access.other);
+  if (reason == nullptr) reason = why_apart(s.running, access.own);
+  if (reason == nullptr) reason = why_apart(s.running_on_entity, access.other);
+  if (reason == nullptr && s.in_batches && overwrites(access, s.running, s.running_on_entity))
+    reason = "updates must follow the batches before them";
+  return reason;
+}
+
+// Keeps the running updates from `top` down to `lowest` (null: all) from getting ahead of the row that they pass on.
+void EagerAnalysis::run_row_by_row(PlanNode* top, const PlanNode* lowest) {
+  std::vector<PlanNode*> updates;
+  for (PlanNode* op = top; op->left != nullptr && !has_trait(*op, OperatorTraits::kDrains); op = op->left) {
+    if (writes_itself(*op)) updates.push_back(op);
+    else if (op->right != nullptr) run_row_by_row(op->right, nullptr);
+    if (op->op == PlanOp::kUnion) lowest = nullptr;
+    if (op == lowest) break;
+  }
+  for (; !updates.empty(); updates.pop_back()) {
+    PlanNode* update = updates.back();
+    // Merge gathers the results of several batches unless a RowByRow is directly below it.
+    if (update->op == PlanOp::kMerge ? update->left->op != PlanOp::kRowByRow : !returns_single_rows(update->left))
+      put_between(plan_.arena->make<PlanNode>(PlanOp::kRowByRow), update);
+  }
 }
 
 void EagerAnalysis::add_barrier(PlanNode* op, const char* reason, Stream* s) {
   PlanEager* barrier = plan_.arena->make<PlanEager>();
   barrier->reason = reason;
   put_between(barrier, op);
+  s->batched_update = nullptr;
   s->running = s->running_on_entity = {};
   s->in_batches = false;
 }

@@ -3,6 +3,7 @@
 // Barriers. A clause must see the graph as the clause before it left it, after all of its rows. But operators pass rows
 // on in batches, so the operators of several clauses run at the same time. Where one of them could see another's
 // changes too early or too late, an Eager between them lets the lower one finish first.
+// Updates that only overwrite each other get no barrier. As in Neo4j they run row by row, so the last row wins.
 //
 // This is the last pass over a plan, after every rewrite: it considers the operators that will run, not the clauses
 // they came from, so no rewrite can lose a barrier. See docs/adr/0012-barriers.md.
@@ -28,9 +29,10 @@ class EagerAnalysis {
     // through the same slot cannot come too early or too late.
     Slot entity = kNoSlot;
     GraphAccess running_on_entity;
-    bool entity_once = false;  // still true of the rows returned
-    bool one_row = false;      // at most one
-    bool in_batches = false;   // CALL { } IN TRANSACTIONS is still running
+    bool entity_once = false;                  // still true of the rows returned
+    bool one_row = false;                      // at most one
+    bool in_batches = false;                   // CALL { } IN TRANSACTIONS is still running
+    const PlanNode* batched_update = nullptr;  // the lowest running update that may still take several rows at once
     // All accesses of a run. On the right side of an Apply, `entity` may be the outer one; accesses to that are kept
     // apart.
     GraphAccess all, all_on_outer_entity;
@@ -44,7 +46,9 @@ class EagerAnalysis {
   void put_set_on(PlanSet* set, Stream* s);
   void put_join_on(PlanNode* op, const Stream& right, Stream* s);
   void note_running(const PlanNode& op, const OperatorAccess& access, const Stream* right, Stream* s);
+  static const char* barrier_reason(const OperatorAccess& access, const Stream& s);
   void keep_apart(PlanNode* op, const OperatorAccess& access, Stream* s);
+  void run_row_by_row(PlanNode* top, const PlanNode* lowest);
   void add_barrier(PlanNode* op, const char* reason, Stream* s);
 
   Plan& plan_;

@@ -140,7 +140,10 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   start.runs = std::max(s->runs, 1.0);
   lift_step_predicates(graph, start.bound, &draft_);
   choose_known_ends(graph, start);
-  JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options_, {hints, builder_.few_rows_wanted()});
+  PlannerOptions options = options_;
+  // A join would finish the earlier updates for all rows before the later updates begin.
+  if (builder_.between_updates()) options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
+  JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options, {hints, builder_.few_rows_wanted()});
   const MatchState chosen = order.choose(*graph, start);
   const auto ordered = wanted.keys.empty() ? std::nullopt : order.choose_ordered(*graph, start, wanted, chosen);
   const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
@@ -301,7 +304,7 @@ bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<b
   const LeafChoice& leaf = step.leaf;
   const bool scan = leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
   if (!options_.uses(Optimisation::kHashJoins) || !scan || leaf.edge >= 0 || !s->top || builder_.few_rows_wanted() ||
-      s->rows * leaf.rows < 1000)
+      builder_.between_updates() || s->rows * leaf.rows < 1000)
     return false;
   std::vector<bool> done = *predicate_done;
   if (take_equalities(*g, s->bound, {leaf.node}, &done).empty()) return false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/work_meter.h"
+#include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
@@ -20,6 +21,13 @@ bool limits(const Clause& c) {
   return p.limit && p.order.empty() && !p.distinct &&
          std::none_of(p.items.begin(), p.items.end(),
                       [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
+}
+
+// Whether the clause may change the properties or labels of existing entities.
+bool may_overwrite(const Clause* c) {
+  if (c->kind == ClauseKind::kMerge) return !static_cast<const MergeClause*>(c)->on_match.empty();
+  return c->kind == ClauseKind::kSet || c->kind == ClauseKind::kRemove || c->kind == ClauseKind::kForeach ||
+         c->kind == ClauseKind::kCallSubquery;
 }
 
 }  // namespace
@@ -104,7 +112,13 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
   s.top = nullptr;
   s.rows = 1;
   const bool before = few_rows_wanted_;
+  const bool outer_between_updates = between_updates_;
+  auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
+  const auto all_updates = updates_left;
   for (size_t i = 0; i < part.clauses.size(); ++i) {
+    between_updates_ = updates_left > 0 && updates_left < all_updates && s.top != nullptr && may_write(*s.top) &&
+                       part.clauses[i]->kind == ClauseKind::kMatch;
+    updates_left -= may_overwrite(part.clauses[i]) ? 1 : 0;
     few_rows_wanted_ = before || (i + 1 < part.clauses.size() && limits(*part.clauses[i + 1]));
     if (estimates_.fixed_graph() && draft_.uses(Optimisation::kJoinOrder))
       merge_matches(std::span(part.clauses).subspan(i), &draft_);
@@ -114,6 +128,7 @@ PlanStream PlanBuilder::single_query(const SingleQuery& part, PlanStream s, cons
     clause(*part.clauses[i], &s, fixed);
   }
   few_rows_wanted_ = before;
+  between_updates_ = outer_between_updates;
   return s;
 }
 

@@ -80,6 +80,17 @@ std::unique_ptr<InProcessDatabase> filled_database(int seed) {
   return database;
 }
 
+bool has_row_by_row(const PlanDescription& plan) {
+  return plan.operator_name == "RowByRow" || std::ranges::any_of(plan.children, has_row_by_row);
+}
+
+bool runs_row_by_row(InProcessDatabase& database, const std::string& text) {
+  database.begin();
+  const auto answer = database.run("PROFILE " + text);
+  database.rollback();
+  return answer.ok() && has_row_by_row(answer->profile.value_or(PlanDescription()));
+}
+
 constexpr int kPerDatabase = 100;
 
 TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
@@ -91,10 +102,43 @@ TEST(RandomWrites, ClausesThatRunTogetherDoAsClausesApart) {
     RandomStatements random(static_cast<uint32_t>(seed));
     for (int i = 0; i < kPerDatabase && n < wanted; ++i, ++n) {
       const RandomStatements::Pair pair = random.next();
+      if (runs_row_by_row(*database, pair.plain)) continue;  // there a barrier changes which update wins
       different += same_outcome(*database, pair.plain, *database, pair.apart, &ran) ? 0 : 1;
     }
   }
   EXPECT_GT(ran, wanted / 2);
+}
+
+TEST(RandomWrites, UpdatesThatOverwriteEachOtherDoAsOneRowAfterAnother) {
+  const std::vector<std::string> clauses = {
+      "SET a.x = i",
+      "SET b.x = -i",
+      "REMOVE b.x",
+      "SET a:C",
+      "REMOVE b:C",
+      "SET b += {x: 0.5}, a:C",
+      "FOREACH (j IN range(1, i % 2) | SET b.x = 'odd')",
+      "WITH * CALL (a) { REMOVE a.x }",
+      "MERGE (a)-[:T#]->(b) ON MATCH SET b.x = 'again'",
+      "WITH * WHERE i % 5 > 0 SET a.y = i",
+      "WITH * MATCH (c#:B {u: 40 + i % 3}) SET c#.x = #",
+      "WITH * CALL (a, i) { SET a.x = [i] RETURN 1 AS c# UNION ALL RETURN 2 AS c# } SET b.y = c#"};
+  std::mt19937 random(1);
+  int ran = 0;
+  for (int seed = 0; seed < 3; ++seed) {
+    const auto database = filled_database(seed);
+    for (int n = 0; n < 50; ++n) {
+      std::string updates;
+      for (const char number : {'1', '2', '3', '4'}) {
+        updates += clauses[random() % clauses.size()] + " ";
+        std::ranges::replace(updates, '#', number);
+      }
+      const std::string rows =
+          "UNWIND range(0, 39) AS i MATCH (a:B {u: 40 + i % 4}), (b:B {u: 40 + i * i % 7}) WITH * ORDER BY i ";
+      ASSERT_TRUE(same_outcome(*database, rows + updates, *database, rows + "CALL (*) { " + updates + "}", &ran));
+    }
+  }
+  EXPECT_EQ(ran, 150);
 }
 
 TEST(RandomWrites, LookupsByKeyDoAsThePlainPlan) {
