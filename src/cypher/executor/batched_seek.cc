@@ -6,6 +6,7 @@
 #include "cypher/executor/index_reader.h"
 #include "cypher/expression/data_error.h"
 #include "cypher/plan/repeatable.h"
+#include "graph/read/equal_seek.h"
 #include "graph/read/read_set.h"
 
 namespace graft::cypher {
@@ -33,7 +34,7 @@ bool BatchedSeek::evaluate(const Batch& batch, uint32_t row, std::vector<graph::
   const bool evaluated = HeldError().attempt([&] {
     for (const EvaluatorPtr& key : keys_) {
       out->push_back(storable_equal(key->eval(frame)));
-      fits = fits && out->back().heap_bytes() <= kMaxKeyBytes;
+      fits = fits && out->back().heap_bytes() <= kMaxKeyBytes && graph::other_stored_form(out->back()).is_null();
     }
   });
   if (!evaluated || !fits) out->resize(before);

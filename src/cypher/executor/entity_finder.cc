@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "cypher/expression/data_error.h"
+#include "graph/read/equal_seek.h"
 
 namespace graft::cypher {
 
@@ -103,7 +104,7 @@ const graph::IndexDefinition* EntityFinder::best_index() const {
   // An index does not find [1.0, 2.0] by [1, 2.0], nor a list by a byte array.
   const auto has_value = [&](graph::PropertyKeyId key) {
     const auto at = static_cast<size_t>(std::ranges::find(keys_, key) - keys_.begin());
-    return at < keys_.size() && values_[at].type() != ValueType::kBytes && is_storable(values_[at]);
+    return at < keys_.size() && is_storable(values_[at]);
   };
   const graph::IndexDefinition* best = nullptr;
   for (const graph::IndexDefinition* index : context_.view().planning_catalog().indexes_on(entity_, names_)) {
@@ -122,7 +123,7 @@ bool EntityFinder::find_in_index(const graph::IndexDefinition& index, uint64_t m
   for (const graph::PropertyKeyId key : index.keys)
     values.push_back(values_[static_cast<size_t>(std::ranges::find(keys_, key) - keys_.begin())]);
   context_.note_index_read(index.id);
-  const std::unique_ptr<graph::NodeCursor> cursor = context_.view().index_seek(index.id, values);
+  const std::unique_ptr<graph::NodeCursor> cursor = graph::seek_equal(context_.view(), index.id, values);
   while (found_.size() <= most) {
     context_.tick();
     const size_t before = found_.size();

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
-#include <limits>
 #include <string>
 #include <utility>
 
+#include "cypher/executor/search_area.h"
 #include "cypher/functions/operators.h"
+#include "graph/read/equal_seek.h"
 
 namespace graft::cypher {
 
@@ -26,17 +26,6 @@ Value end_of_prefix(std::string prefix) {
   if (prefix.empty()) return {};
   prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
   return Value::string(prefix);
-}
-
-bool is_geographic(uint32_t srid) { return srid == 4326 || srid == 4979; }
-
-// How far a circle of this radius extends along x; in degrees of longitude for geographic points.
-double reach_along_x(const graph::Point& centre, double radius) {
-  if (!is_geographic(centre.srid)) return radius;
-  constexpr double kEarthRadius = 6'378'140, kDegree = 3.14159265358979323846 / 180;
-  const double angle = radius / kEarthRadius, latitude = std::abs(centre.y) * kDegree;
-  if (!(angle >= 0) || latitude + angle >= 90 * kDegree) return 360;  // the circle includes a pole
-  return std::asin(std::sin(angle) / std::cos(latitude)) / kDegree * 1.000001 + 1e-9;
 }
 
 class RelationshipIdCursor final : public graph::NodeCursor {
@@ -86,12 +75,15 @@ void IndexReader::open(const Frame& frame) {
   context_.note_index_read(seek_.index);
   cursor_ = nullptr;
   more_ = false;
+  runs_.clear();
+  merges_ = seek_.merges_list;
   for (size_t key = 0; key < choices_.size(); ++key) {
     if (!evaluate_values(key, frame)) return;
   }
   if (has_bounds() && !evaluate_bounds(frame)) return;
   chosen_.assign(choices_.size(), 0);
   more_ = index_holds_matches();
+  if (more_ && merges_) return open_runs();
   if (more_) return;
   exact_keys_ = 0;
   if (nodes_) cursor_ = context_.view().scan_nodes(seek_.label_or_type.id);
@@ -103,18 +95,20 @@ bool IndexReader::evaluate_values(size_t key, const Frame& frame) {
   values.clear();
   const auto add = [&](Value value) {
     context_.tick();
+    if (Value other = graph::other_stored_form(value); !other.is_null()) values.push_back(std::move(other));
     if (!value.is_null()) values.push_back(std::move(value));
   };
   const Value sought = keys_[key].lower->eval(frame);
   if (seek_.keys[key].kind == SeekKind::kEqual) {
     add(storable_equal(sought));
+    merges_ |= seek_.ordered && values.size() > 1;
   } else if (const Value list = coerce_to_list(context_, sought); !list.is_null()) {
     for (const Value& item : list.items()) add(storable_equal(item));
   }
   std::sort(values.begin(), values.end(), sorts_before);
-  values.erase(
-      std::unique(values.begin(), values.end(), [](const Value& a, const Value& b) { return equivalent(a, b); }),
-      values.end());
+  values.erase(std::unique(values.begin(), values.end(),
+                           [](const Value& a, const Value& b) { return compare_order(a, b) == 0; }),
+               values.end());
   return !values.empty();
 }
 
@@ -153,12 +147,44 @@ bool IndexReader::index_holds_matches() const {
 size_t IndexReader::read(size_t most, std::vector<uint64_t>* ids) {
   for (size_t entries = 0;; open_next_cursor()) {
     ids->resize(most);
-    if (cursor_ != nullptr) entries = cursor_->next(*ids);
+    if (merges_) entries = read_merged(*ids);
+    else if (cursor_ != nullptr) entries = cursor_->next(*ids);
     ids->resize(entries);
     for (size_t key = exact_keys_; key < keys_.size(); ++key)
       std::erase_if(*ids, [&](uint64_t id) { return !matches(key, id); });
     if (entries > 0 || !more_) return entries;
   }
+}
+
+void IndexReader::open_runs() {
+  while (more_) {
+    open_next_cursor();
+    advance_run({.cursor = std::move(cursor_)});
+  }
+}
+
+// Puts the run on the heap with its next entry, unless the run has ended.
+void IndexReader::advance_run(Run run) {
+  if (run.cursor->next({&run.id, 1}) == 0) return;
+  run.sort_key.clear();
+  for (size_t key = 0; key < seek_.properties.size(); ++key) {
+    const bool sorts = key >= choices_.size() || (seek_.keys[key].kind == SeekKind::kIn && !seek_.merges_list);
+    if (sorts) encode_index_key(stored_value_of(key, run.id), &run.sort_key);
+  }
+  runs_.push_back(std::move(run));
+  std::ranges::push_heap(runs_, ComesLater{seek_.descending});
+}
+
+size_t IndexReader::read_merged(std::span<uint64_t> out) {
+  size_t count = 0;
+  while (count < out.size() && !runs_.empty()) {
+    std::ranges::pop_heap(runs_, ComesLater{seek_.descending});
+    Run first = std::move(runs_.back());
+    runs_.pop_back();
+    out[count++] = first.id;
+    advance_run(std::move(first));
+  }
+  return count;
 }
 
 void IndexReader::open_next_cursor() {
@@ -173,7 +199,8 @@ void IndexReader::open_next_cursor() {
     cursor_ = points_nearby();
     ++exact_keys_;  // the predicate is a filter above
   } else if (kind == SeekKind::kContains || kind == SeekKind::kEndsWith) {
-    cursor_ = context_.view().index_prefix(seek_.index, "");
+    cursor_ = graph::substring_candidates(context_.view(), seek_.index, lower_.value.as_string(),
+                                          kind == SeekKind::kEndsWith);
   } else {
     cursor_ = within_bounds();
     if (kind == SeekKind::kPrefix) ++exact_keys_;
@@ -187,7 +214,7 @@ void IndexReader::open_next_cursor() {
 // lists may far outnumber the entries.
 bool IndexReader::has_fewer_entries_than_seeks() const {
   constexpr size_t kFewSeeks = 16;
-  if (prefix_.empty()) return false;
+  if (prefix_.empty() || merges_) return false;
   double seeks = 1;
   for (size_t key = prefix_.size(); key < choices_.size(); ++key) {
     if (chosen_[key] != 0) return false;  // it was decided at the first combination
@@ -225,36 +252,19 @@ std::unique_ptr<graph::NodeCursor> IndexReader::within_bounds() const {
                                      upper.values.empty() ? nullptr : &upper, seek_.descending);
 }
 
-// Points whose x may match. Null: none can.
+// Null: no point can match.
 std::unique_ptr<graph::NodeCursor> IndexReader::points_nearby() const {
-  if (lower_.value.type() != ValueType::kPoint) return nullptr;
-  const graph::Point a = lower_.value.as_point();
-  double low, high;
-  if (seek_.keys.back().kind == SeekKind::kBox) {
-    if (upper_.value.type() != ValueType::kPoint || upper_.value.as_point().srid != a.srid) return nullptr;
-    low = a.x;
-    high = upper_.value.as_point().x;
-  } else {
-    if (!upper_.value.is_number()) return nullptr;
-    const double reach = reach_along_x(a, upper_.value.as_number());
-    low = a.x - reach;
-    high = a.x + reach;
-  }
-  const bool wraps = is_geographic(a.srid) && (low > high || low < -180 || high > 180);
-  constexpr double kInfinity = std::numeric_limits<double>::infinity();
-  if (wraps || std::isnan(low) || std::isnan(high)) {
-    low = -kInfinity;
-    high = kInfinity;
-  }
-  IndexBound lower{{Value::point({a.srid, low, -kInfinity, -kInfinity})}, true},
-      upper{{Value::point({a.srid, high, kInfinity, kInfinity})}, true};
-  return context_.view().index_range(seek_.index, &lower, &upper, false);
+  const auto boxes = seek_.keys.back().kind == SeekKind::kBox ? boxes_between : boxes_around;
+  return graph::area_candidates(context_.view(), seek_.index, boxes(lower_.value, upper_.value));
+}
+
+Value IndexReader::stored_value_of(size_t key, uint64_t id) const {
+  const graph::PropertyKeyId property = seek_.properties[key].id;
+  return nodes_ ? context_.view().node_property(id, property) : context_.view().relationship_property(id, property);
 }
 
 bool IndexReader::matches(size_t key, uint64_t id) const {
-  const graph::GraphView& view = context_.view();
-  const graph::PropertyKeyId property = seek_.properties[key].id;
-  const Value v = nodes_ ? view.node_property(id, property) : view.relationship_property(id, property);
+  const Value v = stored_value_of(key, id);
   if (key < choices_.size()) return std::binary_search(choices_[key].begin(), choices_[key].end(), v, sorts_before);
   const SeekKind kind = seek_.keys[key].kind;
   if (kind == SeekKind::kContains || kind == SeekKind::kEndsWith) {

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cypher/expression/evaluator.h"
@@ -35,6 +36,18 @@ class IndexReader {
     graph::Value value;  // null: open
     bool inclusive = true;
   };
+  // The entries of one combination of sought values, in a k-way merge.
+  struct Run {
+    std::unique_ptr<graph::NodeCursor> cursor;
+    uint64_t id = graph::kNoId;  // of the next entry
+    std::string sort_key;
+  };
+  struct ComesLater {
+    bool descending;
+    bool operator()(const Run& a, const Run& b) const {
+      return descending ? a.sort_key < b.sort_key : a.sort_key > b.sort_key;
+    }
+  };
 
   // False: nothing can match.
   bool evaluate_values(size_t key, const Frame& frame);
@@ -42,11 +55,16 @@ class IndexReader {
   bool has_bounds() const { return choices_.size() < keys_.size(); }
   bool index_holds_matches() const;
 
+  void open_runs();
+  void advance_run(Run run);
+  size_t read_merged(std::span<uint64_t> out);
+
   void open_next_cursor();
   bool has_fewer_entries_than_seeks() const;
   std::unique_ptr<graph::NodeCursor> all_with_prefix() const;
   std::unique_ptr<graph::NodeCursor> within_bounds() const;
   std::unique_ptr<graph::NodeCursor> points_nearby() const;
+  graph::Value stored_value_of(size_t key, uint64_t id) const;
   bool matches(size_t key, uint64_t id) const;
 
   QueryContext& context_;
@@ -60,6 +78,8 @@ class IndexReader {
   graph::List prefix_;
   std::unique_ptr<graph::NodeCursor> cursor_;
   size_t exact_keys_ = 0;  // the cursor's entries match in so many keys
+  bool merges_ = false;    // the entries come from runs_ instead of cursor_
+  std::vector<Run> runs_;  // a heap
 };
 
 }  // namespace graft::cypher

@@ -228,15 +228,22 @@ class TextSearch {
     float idf = 0;                      // the sum over the tokens
   };
 
-  // The entities with all the tokens, ascending. Adds up their inverse frequencies.
+  // The entities with all the tokens, ascending. Adds up their inverse frequencies. Only the rarest term's entities are
+  // listed; the other terms are looked up for those entities.
   std::vector<uint64_t> having_all(const std::vector<TextToken>& tokens, uint8_t field, float* idf) {
-    std::vector<uint64_t> common;
+    std::vector<std::pair<uint64_t, std::string_view>> by_rarity;
     for (const TextToken& token : tokens) {
-      const graph::TermPostings postings = reader_.term_postings(field, token.term);
-      *idf += Bm25::inverse_frequency(statistics(field).documents, postings.count());
-      std::vector<uint64_t> ids = ids_of(postings), both;
-      std::ranges::set_intersection(common, ids, std::back_inserter(both));
-      common.swap(&token == tokens.data() ? ids : both);
+      by_rarity.emplace_back(reader_.document_frequency(field, token.term), token.term);
+      *idf += Bm25::inverse_frequency(statistics(field).documents, by_rarity.back().first);
+    }
+    if (tokens.empty()) return {};
+    std::ranges::sort(by_rarity);
+    std::vector<uint64_t> common = ids_of(reader_.term_postings(field, by_rarity[0].second));
+    for (const auto& [documents, term] : std::span(by_rarity).subspan(1)) {
+      std::vector<uint64_t> kept(common.size(), graph::kNoId);
+      reader_.postings_among(field, term, common, [&](size_t place, const FulltextPosting& p) { kept[place] = p.id; });
+      std::erase(kept, graph::kNoId);
+      common = std::move(kept);
     }
     return common;
   }
@@ -252,14 +259,10 @@ class TextSearch {
     MemoryAccount held(context_);
     std::vector<Candidate> candidates(ids.size());
     for (const TextToken& token : tokens) {
-      size_t next = 0;
-      reader_.postings(field, token.term, true, [&](const FulltextPosting& p) {
-        WorkMeter::steps(1);
-        if (p.id != ids[next]) return true;
+      reader_.postings_among(field, token.term, ids, [&](size_t place, const FulltextPosting& p) {
         held.charge(64 + p.positions.size() * 4);
-        candidates[next].length = p.length;
-        candidates[next].positions.push_back(p.positions);
-        return ++next < ids.size();
+        candidates[place].length = p.length;
+        candidates[place].positions.push_back(p.positions);
       });
     }
     for (size_t i = 0; i < ids.size(); ++i) {

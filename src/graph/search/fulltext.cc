@@ -209,6 +209,21 @@ TermPostings PostingSource::term_postings(uint8_t field, std::string_view term) 
   return out;
 }
 
+uint64_t PostingSource::document_frequency(uint8_t field, std::string_view term) const {
+  return term_postings(field, term).count();
+}
+
+void PostingSource::postings_among(uint8_t field, std::string_view term, std::span<const uint64_t> ids,
+                                   PostingVisitor visit) const {
+  size_t place = 0;
+  postings(field, term, true, [&](const FulltextPosting& posting) {
+    WorkMeter::steps(1);
+    while (place < ids.size() && ids[place] < posting.id) ++place;
+    if (place < ids.size() && ids[place] == posting.id) visit(place, posting);
+    return place < ids.size();
+  });
+}
+
 void PostingSource::documents_with(uint8_t field, std::string_view from,
                                    const std::function<Choice(std::string_view)>& choose,
                                    const std::function<void(uint64_t)>& visit) const {

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -84,6 +85,12 @@ class PostingSource {
   virtual ~PostingSource() = default;
   virtual FulltextStatistics statistics(uint8_t field) const = 0;
   virtual TermPostings term_postings(uint8_t field, std::string_view term) const;
+  virtual uint64_t document_frequency(uint8_t field, std::string_view term) const;
+  // Visits the term's postings, with positions, of those entities that are in `ids`. The ids must be ascending; the
+  // postings come in any order.
+  using PostingVisitor = absl::FunctionRef<void(size_t place_in_ids, const FulltextPosting&)>;
+  virtual void postings_among(uint8_t field, std::string_view term, std::span<const uint64_t> ids,
+                              PostingVisitor visit) const;
   // These two in order of ids, until visit returns false.
   virtual void postings(uint8_t field, std::string_view term, bool positions,
                         const std::function<bool(const FulltextPosting&)>& visit) const = 0;

@@ -72,6 +72,17 @@ class TermWalk {
   std::vector<uint64_t> tail_ids_;
 };
 
+const FulltextPosting& unpack_posting(const PackedPosting& packed, bool positions, FulltextPosting* out) {
+  out->id = packed.id;
+  out->frequency = packed.frequency;
+  out->length = packed.length;
+  out->positions.clear();
+  ByteReader in(packed.positions);
+  for (uint32_t last = 0; positions && in.ok() && !in.done();)
+    out->positions.push_back(last += static_cast<uint32_t>(in.varint()));
+  return *out;
+}
+
 }  // namespace
 
 PackedTextReader::PackedTextReader(const GraphView& view, const IndexDefinition& index)
@@ -157,15 +168,62 @@ void PackedTextReader::postings(uint8_t number, std::string_view term, bool posi
   if (!std::ranges::is_sorted(all, {}, &PackedPosting::id)) std::ranges::stable_sort(all, {}, &PackedPosting::id);
 
   FulltextPosting posting;
-  for (const PackedPosting& packed : all) {
-    posting.id = packed.id;
-    posting.frequency = packed.frequency;
-    posting.length = packed.length;
-    posting.positions.clear();
-    ByteReader in(packed.positions);
-    for (uint32_t last = 0; positions && in.ok() && !in.done();)
-      posting.positions.push_back(last += static_cast<uint32_t>(in.varint()));
-    if (!visit(posting)) return;
+  for (const PackedPosting& packed : all)
+    if (!visit(unpack_posting(packed, positions, &posting))) return;
+}
+
+uint64_t PackedTextReader::document_frequency(uint8_t number, std::string_view term) const {
+  const Field& field = field_at(number);
+  uint64_t count = 0;
+  for (const TextSegment& segment : field.manifest.segments) {
+    if (!segment.is_searched()) continue;
+    SegmentCursor cursor(field.pages, segment);
+    cursor.seek(term);
+    if (!cursor.valid() || cursor.term().text != term) continue;
+    for (const SortedTerm stored = cursor.term(); cursor.valid() && cursor.term() == stored; cursor.next()) {
+      if (segment.deleted == 0 && !is_restricted()) count += PostingBlock::count_of(cursor.encoded());
+      else if (const auto block = visible_block(field, cursor))
+        count += block->postings.count() - block->hidden.count();
+    }
+  }
+  const uint32_t hash = TailText::hash_of(term);
+  for (const TailText& text : field.tail) count += text.find(term, hash, nullptr) > 0 ? 1 : 0;
+  WorkMeter::steps(field.tail.size() + count / kBlockPostings);
+  return count;
+}
+
+void PackedTextReader::postings_among(uint8_t number, std::string_view term, std::span<const uint64_t> ids,
+                                      PostingVisitor visit) const {
+  const Field& field = field_at(number);
+  FulltextPosting posting;
+  const auto place_of = [&](uint64_t id) {
+    return static_cast<size_t>(std::ranges::lower_bound(ids, id) - ids.begin());
+  };
+  for (const TextSegment& segment : field.manifest.segments) {
+    SegmentCursor cursor(field.pages, segment);
+    for (size_t place = 0; segment.is_searched() && place < ids.size();) {
+      cursor.seek(term, ids[place]);
+      if (!cursor.valid() || cursor.term().text != term) break;
+      const PostingBlock block(cursor.encoded());
+      WorkMeter::steps(block.count());
+      const char* at = block.positions().data();
+      uint32_t i = 0;
+      for (place = place_of(block.first_id()); place < ids.size() && ids[place] <= block.last_id(); ++place) {
+        const uint64_t id = ids[place];
+        while (block.id(i) < id) at += block.position_bytes(i++);
+        if (block.id(i) != id || !field.live.has(segment, id) || !sees(number, id)) continue;
+        const PackedPosting packed{id, block.frequency(i), block.length(i), {at, block.position_bytes(i)}};
+        visit(place, unpack_posting(packed, true, &posting));
+      }
+    }
+  }
+  const uint32_t hash = TailText::hash_of(term);
+  for (const TailText& text : field.tail) {
+    const size_t place = place_of(text.id());
+    if (place == ids.size() || ids[place] != text.id()) continue;
+    std::string positions;
+    if (const uint32_t frequency = text.find(term, hash, &positions); frequency > 0)
+      visit(place, unpack_posting({text.id(), frequency, text.length(), positions}, true, &posting));
   }
 }
 

@@ -15,6 +15,9 @@ class PackedTextReader final : public FulltextReader {
   PackedTextReader(const GraphView& view, const IndexDefinition& index);
 
   TermPostings term_postings(uint8_t field, std::string_view term) const override;
+  uint64_t document_frequency(uint8_t field, std::string_view term) const override;
+  void postings_among(uint8_t field, std::string_view term, std::span<const uint64_t> ids,
+                      PostingVisitor visit) const override;
   void postings(uint8_t field, std::string_view term, bool positions,
                 const std::function<bool(const FulltextPosting&)>& visit) const override;
   void terms(uint8_t field, std::string_view from,

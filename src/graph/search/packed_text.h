@@ -82,7 +82,7 @@ struct FieldPages {
   storage::PageNo tail(uint64_t i) const { return even(1 + i); }
   storage::PageNo documents(uint64_t id) const { return even(1 + kTailPages + id / DocumentPage::kEntities); }
   storage::PageNo segment(uint32_t slot, uint32_t page) const {
-    return 2 * ((1 + uint64_t{slot} * fields + field) << kSegmentPageBits | page) + 1;
+    return first_page + 2 * ((1 + uint64_t{slot} * fields + field) << kSegmentPageBits | page) + 1;
   }
 
   storage::PageView read(storage::PageNo no) const { return reader.page(table, no); }
@@ -94,9 +94,10 @@ struct FieldPages {
   storage::PageReader reader;
   storage::TableId table = 0;
   uint8_t field = 0, fields = 1;
+  storage::PageNo first_page = 0;  // above 0 where the table also holds a tree
 
  private:
-  storage::PageNo even(uint64_t n) const { return 2 * (1 + n * fields + field); }
+  storage::PageNo even(uint64_t n) const { return first_page + 2 * (1 + n * fields + field); }
 };
 
 inline TextManifest FieldPages::read_manifest() const {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "graph/search/search_options.h"
+#include "graph/search/search_terms.h"
 #include "graph/search/segment_merge.h"
 #include "graph/search/text_tail.h"
 
@@ -20,14 +20,14 @@ PackedTextWriter::PackedTextWriter(storage::Fork& fork, storage::TableId table, 
                                    uint8_t field)
     : fork_(fork),
       index_(index),
-      pages_{fork.reader(), table, field, static_cast<uint8_t>(index.keys.size())},
+      pages_(posting_pages(fork.reader(), table, index, field)),
       manifest_(pages_.read_manifest()) {}
 
 bool PackedTextWriter::add(uint64_t id, const Value& text) {
   const uint64_t slot = id % DocumentPage::kEntities;
   const DocumentPage* stored = pages_.read_documents(id);
   if (stored != nullptr && stored->serials[slot] != 0) return false;
-  const std::string encoded = TailText::encode(id, analyzer_of(index_), text);
+  const std::string encoded = TailText::encode(id, index_, text);
   const uint32_t length = TailText(encoded).length();
   TextManifest::Head& head = manifest_.head;
 

@@ -51,6 +51,7 @@ class PostingBlock {
   PostingBlock() = default;
   explicit PostingBlock(const char* encoded);
 
+  static uint32_t count_of(const char* encoded) { return static_cast<uint8_t>(*encoded); }  // without decoding
   uint32_t count() const { return count_; }
   uint64_t first_id() const { return first_id_; }
   uint64_t last_id() const { return last_id_; }

@@ -43,14 +43,18 @@ uint32_t count_leading(uint32_t end, const F& holds) {
 
 }  // namespace
 
-void SegmentCursor::seek(std::string_view term) {
+void SegmentCursor::seek(std::string_view term, uint64_t id) {
+  const auto is_before = [&](std::string_view stored) {
+    const int order = stored.compare(term);
+    return order < 0 || (order == 0 && id > 0 && PostingBlock(stored.data() + stored.size()).last_id() < id);
+  };
   const uint32_t earlier_pages = count_leading(segment_->pages, [&](uint32_t no) {
     const storage::PageView page = pages_->read(pages_->segment(segment_->slot, no));
-    return page.data() != nullptr && term_at(page, 0) < term;
+    return page.data() != nullptr && is_before(term_at(page, 0));
   });
   go_to(std::max(earlier_pages, 1u) - 1, 0);
   if (!valid()) return;
-  block_ = count_leading(blocks_, [&](uint32_t i) { return term_of_block(page_, blocks_, i) < term; });
+  block_ = count_leading(blocks_, [&](uint32_t i) { return is_before(term_of_block(page_, blocks_, i)); });
   if (block_ < blocks_) read_block();
   else go_to(page_no_ + 1, 0);
 }

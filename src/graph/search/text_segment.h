@@ -39,7 +39,8 @@ class SegmentCursor {
  public:
   SegmentCursor(const FieldPages& pages, const TextSegment& segment) : pages_(&pages), segment_(&segment) {}
 
-  void seek(std::string_view term);  // the first block whose term is not less
+  // Goes to the first block that has a greater term, or this term with an id that is not less.
+  void seek(std::string_view term, uint64_t id = 0);
   void go_to(uint32_t page, uint32_t block);
   void next() {
     if (++block_ < blocks_) read_block();

@@ -7,6 +7,8 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "graph/search/dictionary_words.h"
+#include "graph/search/search_options.h"
+#include "graph/search/search_terms.h"
 
 namespace graft::graph {
 
@@ -116,7 +118,7 @@ class InvertedTexts {
 
 uint32_t TailText::hash_of(std::string_view term) { return static_cast<uint32_t>(checksum64(term)); }
 
-std::string TailText::encode(uint64_t id, const TextAnalyzer& analyzer, const Value& text) {
+std::string TailText::encode(uint64_t id, const IndexDefinition& index, const Value& text) {
   struct Word {
     uint32_t hash, position, end;
   };
@@ -125,16 +127,27 @@ std::string TailText::encode(uint64_t id, const TextAnalyzer& analyzer, const Va
   std::string terms;
   terms.reserve(std::min(text.heap_bytes(), kUsualBytes));
   words.reserve(terms.capacity() / kBytesPerWord);
-  WordCount length(analyzer);
-  for_each_token(analyzer, text, [&](std::string_view term, uint32_t position) {
-    length.add(term);
+  const auto add = [&](std::string_view term, uint32_t position) {
     if (term.size() > kMaxTermBytes) return;
     terms.append(term);
     words.push_back({hash_of(term), position, static_cast<uint32_t>(terms.size())});
-  });
+  };
+  uint32_t length = 0;
+  if (takes_search_terms(index)) {
+    for_each_search_term(text, add);
+    length = static_cast<uint32_t>(words.size());
+  } else {
+    const TextAnalyzer& analyzer = analyzer_of(index);
+    WordCount count(analyzer);
+    for_each_token(analyzer, text, [&](std::string_view term, uint32_t position) {
+      count.add(term);
+      add(term, position);
+    });
+    length = count.of(text);
+  }
   GRAFT_CHECK(terms.size() <= UINT32_MAX);
   const size_t n = words.size();
-  const Head head{id, length.of(text), static_cast<uint32_t>(n)};
+  const Head head{id, length, static_cast<uint32_t>(n)};
   std::string out(sizeof(head) + n * sizeof(Word) + terms.size() + sizeof(SortedTerm::head), '\0');
   std::memcpy(out.data(), &head, sizeof(head));
   auto* columns = reinterpret_cast<uint32_t*>(out.data() + sizeof(head));

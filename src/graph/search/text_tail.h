@@ -19,7 +19,7 @@ namespace graft::graph {
 
 class TailText {
  public:
-  static std::string encode(uint64_t id, const TextAnalyzer& analyzer, const Value& text);
+  static std::string encode(uint64_t id, const IndexDefinition& index, const Value& text);
   static uint32_t hash_of(std::string_view term);
 
   explicit TailText(std::string_view encoded);
@@ -34,6 +34,7 @@ class TailText {
     const uint32_t begin = word == 0 ? 0 : ends[word - 1];
     return {reinterpret_cast<const char*>(ends + words()) + begin, ends[word] - begin};
   }
+  std::string_view joined_terms() const { return {term(0).begin(), term(words() - 1).end()}; }  // needs words() > 0
   // How often it has the term. Appends the positions as PackedPosting has them, unless that is null.
   uint32_t find(std::string_view term, uint32_t hash, std::string* positions) const;
 

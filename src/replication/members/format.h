@@ -9,7 +9,7 @@
 //   3  full-text indexes record the version of their analysis and are rebuilt in place; text indexes take long strings;
 //      there are several databases
 //   4  the history tells indexes apart by their options too
-//   5  text indexes hold trigrams, and point indexes hold positions on a space-filling curve
+//   5  text and point indexes hold search terms (graph/search/search_terms.h)
 
 #include <cstdint>
 

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "cypher/planner/join_order/access_paths.h"
+#include "graph/search/search_terms.h"
 
 namespace graft::cypher {
 
@@ -91,7 +92,9 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
   }
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
   leaf->rows = std::min(sampled_rows(g, *leaf), entries);
-  const bool scans = leaf->keys.back().kind == SeekKind::kContains || leaf->keys.back().kind == SeekKind::kEndsWith;
+  const SeekKind last = leaf->keys.back().kind;
+  const bool scans = (last == SeekKind::kContains || last == SeekKind::kEndsWith) &&
+                     graph::search_terms_of(index) != graph::SearchTerms::kComplete;
   // Of equal costs a range index wins: it provides an order too.
   leaf->cost = (scans ? entries : leaf->rows) + (index.kind == graph::IndexKind::kRange ? 0.5 : 0.75);
 }

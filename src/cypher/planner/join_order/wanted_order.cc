@@ -55,12 +55,20 @@ ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> k
     while (out.index_keys < seek.keys.size() && seek.keys[out.index_keys].kind == SeekKind::kEqual) ++out.index_keys;
   };
   pass_constants();
+  const auto is_list = [&](size_t key) { return key < seek.keys.size() && seek.keys[key].kind == SeekKind::kIn; };
   bool directed = false;
   for (const OrderKey& key : keys) {
     if (key.slot != seek.entity || key.access == nullptr || key.access->kind != ExprKind::kProperty) break;
     const auto at = static_cast<size_t>(std::ranges::find(seek.properties, key.access->name, &Token::name) -
                                         seek.properties.begin());
-    if (at == seek.properties.size() || at > out.index_keys) break;
+    if (at == seek.properties.size()) break;
+    if (!directed && at > out.index_keys && is_list(out.index_keys) &&
+        std::ranges::count(seek.keys, SeekKind::kIn, &SeekKey::kind) == 1) {
+      out.merges_list = true;
+      ++out.index_keys;
+      pass_constants();
+    }
+    if (at > out.index_keys || (out.merges_list && is_list(at))) break;
     if (at == out.index_keys) {  // an earlier one is the same in all rows that tie so far
       if (directed && key.descending != out.descending) break;
       directed = true;

@@ -35,6 +35,7 @@ struct ServedOrder {
   size_t keys = 0;        // so many leading keys of the ORDER BY
   size_t index_keys = 0;  // rows that tie in those agree in so many keys of the index
   bool descending = false;
+  bool merges_list = false;  // as in PlanIndexSeek
 };
 ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> keys);
 ServedOrder order_of_node_scan(Slot node, std::span<const OrderKey> keys);

@@ -59,13 +59,17 @@ Expr* first_id_of(const PlanNodeScan& scan, const PlanFilter& filter) {
   return nullptr;
 }
 
-// False: the leaf already serves the opposite order.
+// False: the leaf already serves another order.
 bool impose_order(const OrderSource& source) {
   const auto direct = [&](auto* leaf) {
     if (!std::exchange(leaf->ordered, true)) leaf->descending = source.served.descending;
     return leaf->descending == source.served.descending;
   };
-  if (!is_node_scan(*source.leaf)) return direct(static_cast<PlanIndexSeek*>(source.leaf));
+  if (!is_node_scan(*source.leaf)) {
+    auto* seek = static_cast<PlanIndexSeek*>(source.leaf);
+    if (!seek->ordered) seek->merges_list = source.served.merges_list;
+    return direct(seek) && seek->merges_list == source.served.merges_list;
+  }
   auto* scan = static_cast<PlanNodeScan*>(source.leaf);
   if (!direct(scan)) return false;
   scan->hinted = true;  // no multiway join may start elsewhere
@@ -166,7 +170,7 @@ void PlanRewriter::serve_order(PlanNode** link) {
   const bool scan = is_node_scan(*source.leaf), ties = grouped != nullptr || source.served.keys < sort->keys.size();
   const Slot gave_up = scan ? kNoSlot : static_cast<const PlanIndexSeek*>(source.leaf)->fallback.gave_up;
   const bool still_sorts = ties || gave_up != kNoSlot;
-  if ((sort->limit == nullptr && (still_sorts || scan)) || !impose_order(source)) return;
+  if ((sort->limit == nullptr && (still_sorts || scan || source.served.merges_list)) || !impose_order(source)) return;
   expect_fewer_runs(*input, (sort->estimated_rows + 1) / (sort->left->estimated_rows + 1));
   if (still_sorts) {
     if (grouped != nullptr) count_below(&grouped, {});  // while nothing stands between it and the pattern

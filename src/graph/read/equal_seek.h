@@ -1,0 +1,18 @@
+#pragma once
+
+// A byte array equals the list of its numbers, but the two have different index keys. A seek has to try both.
+
+#include <memory>
+#include <vector>
+
+#include "graph/read/view.h"
+
+namespace graft::graph {
+
+// The list that equals a byte array, or the byte array that equals a list. Null if there is none.
+Value other_stored_form(const Value& value);
+
+// Like GraphView::index_seek, but finds each value in both forms.
+std::unique_ptr<NodeCursor> seek_equal(const GraphView& view, IndexId index, const std::vector<Value>& values);
+
+}  // namespace graft::graph
