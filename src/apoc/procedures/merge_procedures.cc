@@ -6,6 +6,7 @@
 #include "cypher/functions/stored_values.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
+#include "graph/read/equal_seek.h"
 
 namespace graft::cypher {
 namespace {
@@ -69,7 +70,7 @@ std::unique_ptr<graph::NodeCursor> candidates(const GraphView& view, const std::
     best = index->id;
     key = std::move(values);
   }
-  if (!key.empty()) return view.index_seek(best, key);
+  if (!key.empty()) return graph::seek_equal(view, best, key);
   if (labels.empty()) return view.scan_nodes();
   return view.scan_nodes(*std::min_element(labels.begin(), labels.end(), [&](graph::LabelId a, graph::LabelId b) {
     return view.everything().node_count(a) < view.everything().node_count(b);

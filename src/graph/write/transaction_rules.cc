@@ -6,8 +6,10 @@
 
 #include "graph/catalog/schema_check.h"
 #include "graph/pages/btree.h"
+#include "graph/read/equal_seek.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/restricted_reads.h"
+#include "graph/value/value_order.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/transaction_state.h"
 
@@ -28,6 +30,28 @@ uint64_t bytes_with_items(const Value& value) {
   if (value.type() == ValueType::kList && value.list_size() != 0 && value.list_item(0).heap_bytes() != 0)
     for (const Value& item : value.items()) bytes += item.heap_bytes();
   return bytes;
+}
+
+bool has_list_or_bytes(const IndexKey& key) {
+  size_t begin = 0;
+  return std::ranges::any_of(key.lengths, [&](size_t end) {
+    const int tag = static_cast<uint8_t>(key.bytes[std::exchange(begin, end)]);
+    return tag == order_rank(ValueType::kList) || tag == order_rank(ValueType::kBytes);
+  });
+}
+
+// Another entity whose values equal those of `id` in either stored form, or kNoId. The property `key` counts as
+// `value`.
+uint64_t other_with_equal_values(const GraphWriter& writer, const IndexDefinition& index, uint64_t id,
+                                 PropertyKeyId key, const Value& value) {
+  std::vector<Value> values;
+  values.reserve(index.keys.size());
+  for (const PropertyKeyId k : index.keys) values.push_back(k == key ? value : writer.property(index.entity, id, k));
+  const GraphView all(writer.graph(), nullptr);  // no read set is needed, since a commit checks again
+  const std::unique_ptr<NodeCursor> equal = seek_equal(all, index.id, values);
+  for (uint64_t other = kNoId; equal->next({&other, 1}) > 0;)
+    if (other != id) return other;
+  return kNoId;
 }
 
 }  // namespace
@@ -119,7 +143,8 @@ Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, Prope
     GRAFT_TRY(check_pair_unique(index, id, value));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
-    uint64_t other = writer.other_with_key(index, found.bytes, id);
+    uint64_t other = has_list_or_bytes(found) ? other_with_equal_values(writer, index, id, key, value)
+                                              : writer.other_with_key(index, found.bytes, id);
     if (other != kNoId) return duplicate(index, other);
   }
   return {};
@@ -150,7 +175,8 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
     GRAFT_TRY(check_key_size(index, key));
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);
-    uint64_t other = writer.other_with_key(index, key.bytes, id);
+    uint64_t other = has_list_or_bytes(key) ? other_with_equal_values(writer, index, id, kNoToken, {})
+                                            : writer.other_with_key(index, key.bytes, id);
     if (other != kNoId) return duplicate(index, other);
   }
   for (const ConstraintDefinition* on_label : catalog.lookup().constraints_on(EntityKind::kNode, label)) {
