@@ -64,6 +64,52 @@ TEST_F(IndexWork, ListsOfMixedNumbersAreFound) {
     expect("MATCH (p:Place) WHERE p.at " + test + " RETURN count(p)", "[1]");
 }
 
+TEST_F(IndexWork, SubstringsAreFoundWithoutReadingOtherStrings) {
+  add_messages("TEXT INDEX FOR (m:Msg) ON (m.path)");
+  expect("MATCH (m:Msg) WHERE m.path CONTAINS '12345' RETURN m.id", "[2345]", 5);
+  expect("MATCH (m:Msg) WHERE m.path CONTAINS '/p13999' RETURN m.id", "[3999]", 5);
+  expect("MATCH (m:Msg) WHERE m.path ENDS WITH '123' RETURN m.id ORDER BY m.id", "[123, 1123, 2123, 3123]", 10);
+  expect("MATCH (m:Msg) WHERE m.path CONTAINS '1' RETURN count(*)", "[4000]", 4000);
+}
+
+TEST_F(IndexWork, AreasAreFoundWithoutReadingAStrip) {
+  run("CREATE POINT INDEX FOR (p:P) ON (p.at)");
+  run("UNWIND range(-800, 800) AS i UNWIND [-179.99, 179.99] AS x "
+      "CREATE (:P {at: point({longitude: x, latitude: i / 10.0})})");
+  const std::string match = "MATCH (p:P) WHERE point.", count = " RETURN count(*)";
+  expect(match + "distance(p.at, point({longitude: 180, latitude: 0})) < 12000" + count, "[6]", 10);
+  expect(
+      match + "withinBBox(p.at, point({longitude: 179, latitude: 1}), point({longitude: -179, latitude: 1.1}))" + count,
+      "[4]", 10);
+  expect(match + "distance(p.at, point({longitude: 0, latitude: 90})) < 1120000" + count, "[2]", 10);
+  // Far below the surface, a degree is shorter.
+  run("CREATE (:P {at: point({longitude: 1, latitude: 0, height: -3000000})})");
+  expect(match + "distance(p.at, point({longitude: 0, latitude: 0, height: -3000000})) < 60000" + count, "[1]", 10);
+}
+
+TEST_F(IndexWork, PagesOfSeveralSoughtValuesStopEarly) {
+  add_messages("INDEX FOR (m:Msg) ON (m.room, m.at)");
+  const std::string match = "MATCH (m:Msg) WHERE m.room IN [1, 7, 0] ";
+  expect(match + "RETURN m.id ORDER BY m.room, m.at LIMIT 3", "[0, 2, 4]");
+  expect(match + "RETURN m.id ORDER BY m.at DESC LIMIT 3", "[3999, 3998, 3997]");
+  expect(match + "AND m.at > 10 RETURN m.id ORDER BY m.at, m.room SKIP 1 LIMIT 3", "[12, 13, 14]");
+}
+
+TEST_F(IndexWork, BytesAndTheirListFindEachOther) {
+  parameters_.emplace_back("b", graph::Value::bytes("\x01\xff"));
+  run("CREATE INDEX FOR (n:B) ON (n.k, n.i)");
+  run("UNWIND range(0, 299) AS i CREATE (:B {k: [$b, [1, -1], [1, 255]][i % 3], i: i})");
+  for (const std::string test : {"= $b", "= [1, -1]", "= [1.0, -1.0]", "IN [$b, [1, -1]]"})
+    expect("MATCH (n:B) WHERE n.k " + test + " AND n.i >= 0 RETURN n.i ORDER BY n.i LIMIT 4", "[0, 1, 3, 4]");
+  expect("UNWIND [0, 1, 2] AS i MATCH (n:B {k: $b, i: i}) RETURN i", "[0, 1]");
+  expect("UNWIND [0, 1, 2] AS i MATCH (n:$(toUpper('b' + left('', i))) {k: [1, -1], i: i}) RETURN i", "[0, 1]", 1000);
+  expect("MATCH (n:B) RETURN count(DISTINCT n.k)", "[2]", 1000);
+  run("CREATE CONSTRAINT FOR (n:U) REQUIRE n.k IS UNIQUE");
+  expect("UNWIND [$b, [1, -1]] AS k MERGE (n:U {k: k}) RETURN count(DISTINCT n)", "[1]");
+  EXPECT_FALSE(db_.run("CREATE (:U {k: [1, -1]})").ok());
+  EXPECT_FALSE(db_.run("CREATE (n {k: [1, -1]}) SET n:U").ok());
+}
+
 TEST_F(IndexWork, HashJoinsKeepTheOrderOfTheirInput) {
   run("UNWIND range(0, 1999) AS i CREATE (:Item {id: i, odd: i % 2})");
   run("UNWIND range(1, 5) AS i CREATE (:Score {item: i * 100, points: i})");

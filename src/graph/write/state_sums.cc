@@ -11,6 +11,7 @@
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/packed_reader.h"
+#include "graph/search/search_terms.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/recount.h"
 #include "graph/write/writer.h"
@@ -94,8 +95,7 @@ Part tree_part(const GraphView& view, const IndexDefinition& index, Sum128* sum)
 }
 
 Part packed_text_part(const GraphView& view, const IndexDefinition& index, Sum128* sum) {
-  FieldPages pages{view.reader(), index_table(view.meta().generation, index.id), 0,
-                   static_cast<uint8_t>(index.keys.size())};
+  FieldPages pages = posting_pages(view.reader(), index_table(view.meta().generation, index.id), index);
   return [id = index.id, pages, sum, from = uint64_t{0}](size_t most) mutable {
     for_each_packed_document(pages, from, [&](uint64_t entity, uint64_t) {
       *sum += index_item(id, summed_document(pages.field, entity));
@@ -223,6 +223,8 @@ StateSumsRecount::StateSumsRecount(GraphView view, std::optional<uint64_t> turn)
       if (has_pages(index)) parts_.push_back(vectors_part(view_, index, &sums_.indexes));
     } else if (has_pages(index)) {
       parts_.push_back(entries_part(view_, index, &sums_.indexes));
+      if (search_terms_of(index) != SearchTerms::kAbsent)
+        parts_.push_back(packed_text_part(view_, index, &sums_.indexes));
     }
     sums_.indexes += index_progress_item(index.id, view_.index_progress(index.id));
     if (const std::optional<IndexDefinition> successor = successor_of(index)) {

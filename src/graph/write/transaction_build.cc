@@ -8,6 +8,7 @@
 #include "graph/read/block_sequence.h"
 #include "graph/read/hidden_values.h"
 #include "graph/read/pair_unique.h"
+#include "graph/search/search_terms.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -23,6 +24,11 @@ std::string joined(const CatalogData& catalog, const std::vector<PropertyKeyId>&
 // Less than is built at once, because one slice follows another.
 constexpr uint64_t kSliceTextBytes = GraphTransaction::kTextBuiltAtOnce / 16;
 
+// Whether the cost of indexing a value grows with its length.
+bool splits_text(const IndexDefinition& index) {
+  return index.kind == IndexKind::kFulltext || index.kind == IndexKind::kText;
+}
+
 Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much text would exceed the time limit"}; }
 
 }  // namespace
@@ -37,7 +43,7 @@ bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint
 
 uint64_t GraphTransaction::State::entities_within_text(const IndexDefinition& index, uint64_t from,
                                                        uint64_t max_entities, uint64_t max_bytes) const {
-  if (index.kind != IndexKind::kFulltext) return max_entities;
+  if (!splits_text(index)) return max_entities;
   const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
   uint64_t entities = 0, bytes = 0;
   const Status all = walk_entities(view, index.entity, token, max_entities, &from, [&](uint64_t id) -> Status {
@@ -52,7 +58,7 @@ Status GraphTransaction::State::charge_text_of_label(NodeId id, LabelId label) {
   if (!recording) return {};
   uint64_t bytes = 0;
   for (const IndexDefinition* index : writer.catalog().lookup().indexes_on(EntityKind::kNode, label)) {
-    if (index->kind != IndexKind::kFulltext) continue;
+    if (!splits_text(*index)) continue;
     for (PropertyKeyId indexed : index->keys) bytes += writer.property(EntityKind::kNode, id, indexed).heap_bytes();
   }
   return charge(bytes * kCostOfTextByte);
@@ -63,7 +69,7 @@ Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id
   if (!recording) return {};
   uint64_t bytes = 0;
   for (const IndexDefinition* index : writer.indexes_of(kind, id, key)) {
-    if (index->kind != IndexKind::kFulltext) continue;
+    if (!splits_text(*index)) continue;
     for (PropertyKeyId indexed : index->keys) {
       if (key == kNoToken || key == indexed)
         bytes += writer.property(kind, id, indexed).heap_bytes() + added.heap_bytes();
@@ -75,16 +81,18 @@ Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id
 // Adds the entity's entries to the index. Writes have left them to the build.
 Status GraphTransaction::State::index_existing(const IndexDefinition& index, uint64_t id) {
   if (!writer.covers(index, id)) return {};
+  const SearchTerms search_terms = search_terms_of(index);
+  const bool backfills = search_terms == SearchTerms::kBackfilling && index.state == IndexState::kOnline;
   // An index that is built at once is undone as a whole.
   auto added = [&](uint32_t key) {
-    if (index.state == IndexState::kPopulating)
+    if (index.state == IndexState::kPopulating || backfills)
       remember({.kind = UndoRecord::Kind::kIndexEntry, .token = index.id, .id = id, .start = key});
   };
-  if (has_search_pages(index)) {
+  if (has_search_pages(index) || backfills || search_terms == SearchTerms::kComplete) {
     for (PropertyKeyId key : index.keys)
       if (writer.change_search_entry(index, id, key, writer.property(index.entity, id, key), true)) added(key);
-    return {};
   }
+  if (!has_tree(index) || backfills) return {};
   IndexKey key;
   if (!writer.index_key(index, id, &key)) {
     if (key.lengths.size() < index.keys.size()) return {};
@@ -160,7 +168,12 @@ Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entit
   const IndexDefinition* found = writer.catalog().index(id);
   if (found == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
   IndexDefinition index = successor_of(*found).value_or(*found);
-  if (index.state != IndexState::kPopulating || !has_pages(index)) return false;
+  const bool backfills = needs_backfill(GraphView(writer.graph(), nullptr), index);
+  if (!backfills && (index.state != IndexState::kPopulating || !has_pages(index))) return false;
+  if (backfills && search_terms_of(index) == SearchTerms::kAbsent) {
+    set_search_terms(SearchTerms::kBackfilling, &index);
+    change_index(index);
+  }
   record(ChangeKind::kBuildIndexSlice, [&](ByteWriter& w) {
     w.varint(id);
     w.varint(max_entities);
@@ -178,6 +191,7 @@ Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entit
   change_progress(index.id, next == kNoId ? 0 : next);
   if (next != kNoId) return true;
   index.state = IndexState::kOnline;
+  if (backfills) set_search_terms(SearchTerms::kComplete, &index);
   if (index.id == id) change_index(index);
   else finish_rebuild(id, index);
   return false;

@@ -9,6 +9,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/search_options.h"
+#include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/expiry.h"
 #include "graph/write/transaction_state.h"
@@ -38,6 +39,8 @@ Status check_shape(const IndexDefinition& definition) {
   if (definition.labels_or_types.empty() || definition.keys.empty() ||
       (!several && definition.kind != IndexKind::kVector && definition.labels_or_types.size() != 1))
     return Error{ErrorCode::kInvalidArgument, "an index needs one label or relationship type, and property keys"};
+  if (search_terms_of(definition) != SearchTerms::kAbsent && definition.keys.size() != 1)
+    return Error{ErrorCode::kInvalidArgument, "a text or point index has exactly one property"};
   if (several && definition.keys.size() > kMaxFulltextFields)
     return Error{ErrorCode::kInvalidArgument,
                  "a full text index may have " + std::to_string(kMaxFulltextFields) + " properties"};
@@ -64,6 +67,10 @@ Status GraphTransaction::State::check_tokens(EntityKind entity, const std::vecto
 Status GraphTransaction::State::apply_create_index(IndexDefinition definition) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
+  if (search_terms_of(definition) != SearchTerms::kAbsent) {
+    GRAFT_TRY(check_format(kFormatWithSearchTerms, "An index with search terms"));
+    set_search_terms(SearchTerms::kComplete, &definition);  // the history may bring back an unfinished backfill
+  }
   for (const IndexDefinition& d : writer.catalog().indexes()) {
     if (d.name == definition.name || d.id == definition.id)
       return Error{ErrorCode::kIndexAlreadyExists, "There already exists an index called `" + d.name + "`"};
@@ -291,6 +298,10 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
   definition.id = state_->ids.index();
   if (definition.kind == IndexKind::kFulltext)
     set_analysis(cluster_analysis(GraphView(state_->writer.graph(), nullptr)), &definition);
+  if (takes_search_terms(definition)) {
+    const bool allowed = may_write_format(GraphView(state_->writer.graph(), nullptr), kFormatWithSearchTerms);
+    set_search_terms(allowed ? SearchTerms::kComplete : SearchTerms::kAbsent, &definition);
+  }
   if (has_pages(definition) && (state_->is_large(definition.entity, definition.labels_or_types) ||
                                 state_->entities_within_text(definition, 0, kNoId, kTextBuiltAtOnce) != kNoId))
     definition.state = IndexState::kPopulating;

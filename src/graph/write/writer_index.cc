@@ -7,6 +7,7 @@
 #include "graph/pages/btree.h"
 #include "graph/pages/column.h"
 #include "graph/read/stored_format.h"
+#include "graph/search/search_terms.h"
 #include "graph/write/writer.h"
 
 namespace graft::graph {
@@ -17,6 +18,13 @@ namespace {
 // would add an entry that had not existed.)
 bool is_built(const GraphWriter& writer, const IndexDefinition& index, uint64_t id) {
   return index.state == IndexState::kOnline || id < writer.index_progress(index.id);
+}
+
+// For an entity that is_built(). A backfill, too, adds the entities that it has not reached yet by itself.
+bool keeps_search_terms(const GraphWriter& writer, const IndexDefinition& index, uint64_t id) {
+  const SearchTerms terms = search_terms_of(index);
+  return terms == SearchTerms::kComplete || (terms == SearchTerms::kBackfilling && index.state == IndexState::kOnline &&
+                                             id < writer.index_progress(index.id));
 }
 
 }  // namespace
@@ -122,6 +130,10 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
       continue;
     }
     if (!is_built(*this, index, id)) continue;
+    if (keeps_search_terms(*this, index, id) && !identical(old, value)) {
+      change_search_entry(index, id, key, old, false);
+      change_search_entry(index, id, key, value, true);
+    }
     bool had = !old.is_null() && index_key_with(index, id, key, old, &before);
     bool has = !value.is_null() && index_key_with(index, id, key, value, &after);
     if (had && has && before.bytes == after.bytes) continue;
@@ -133,8 +145,10 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
 void GraphWriter::update_label_indexes(NodeId id, LabelId label, bool added) {
   IndexKey key;
   for (const IndexDefinition* index : catalog().lookup().indexes_on(EntityKind::kNode, label)) {
-    if (has_tree(*index) && is_built(*this, *index, id) && index_key(*index, id, &key))
-      change_index_entry(*index, key, id, added);
+    if (!has_tree(*index) || !is_built(*this, *index, id) || !index_key(*index, id, &key)) continue;
+    change_index_entry(*index, key, id, added);
+    if (keeps_search_terms(*this, *index, id))
+      change_search_entry(*index, id, index->keys[0], property(EntityKind::kNode, id, index->keys[0]), added);
   }
 }
 

@@ -1,4 +1,4 @@
-// Entries of full text and vector indexes, derived from changes of entities.
+// Entries of full text and vector indexes, and search terms, derived from changes of entities.
 
 #include <algorithm>
 
@@ -7,6 +7,7 @@
 #include "graph/search/analysis_version.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/packed_writer.h"
+#include "graph/search/search_terms.h"
 #include "graph/search/vector_pages.h"
 #include "graph/write/writer.h"
 
@@ -31,6 +32,11 @@ void with_successor(const GraphWriter& writer, const IndexDefinition& index, uin
   if (is_kept(writer, index, id)) update(index);
   const std::optional<IndexDefinition> successor = successor_of(index);
   if (successor && is_kept(writer, *successor, id)) update(*successor);
+}
+
+bool has_terms_in(const IndexDefinition& index, const Value& value) {
+  if (index.kind == IndexKind::kFulltext) return is_text(value);
+  return value.type() == (index.kind == IndexKind::kText ? ValueType::kString : ValueType::kPoint);
 }
 
 // These two return the state sum of what they have added or removed.
@@ -79,10 +85,10 @@ bool GraphWriter::change_search_entry(const IndexDefinition& index, uint64_t id,
 }
 
 bool GraphWriter::change_text(const IndexDefinition& index, uint8_t field, uint64_t id, const Value& value, bool add) {
-  if (!is_text(value)) return false;
+  if (!has_terms_in(index, value)) return false;
   storage::TableId table = index_table(graph_.meta.generation, index.id);
-  const Sum128 sum =
-      (is_packed(index) ? change_packed_text : change_tree_text)(*graph_.fork, table, index, field, id, value, add);
+  const Sum128 sum = (takes_search_terms(index) || is_packed(index) ? change_packed_text : change_tree_text)(
+      *graph_.fork, table, index, field, id, value, add);
   TreeWriter header(*graph_.fork, table, false);
   if (add) header.add_to_sum(sum);
   else header.subtract_from_sum(sum);

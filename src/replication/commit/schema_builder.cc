@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "env/trace.h"
+#include "graph/access/database_records.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/analysis_version.h"
+#include "graph/search/search_terms.h"
 #include "replication/commit/lane_jobs.h"
 #include "replication/members/member_records.h"
 
@@ -30,6 +32,12 @@ std::string failure_key(const SchemaTask& task) {
   return task.database == 0 ? task_name(task) : task_name(task) + " of database " + std::to_string(task.database);
 }
 
+// A restore compares the state sums after each of its steps, so no backfill may change them meanwhile.
+bool is_being_filled(const graph::GraphView& records, graph::DatabaseNo database) {
+  const std::optional<graph::DatabaseRecord> record = graph::database_by_number(records, database);
+  return record && record->copying;
+}
+
 // Rebuilds come last: nobody waits for them.
 std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
   std::vector<SchemaTask> tasks = graph::schema_tasks(view.catalog());
@@ -38,6 +46,10 @@ std::vector<SchemaTask> tasks_left(const graph::GraphView& view) {
     for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(graph::IndexKind::kFulltext))
       if (graph::successor_of(*index) || graph::needs_successor(*index, wanted)) tasks.push_back({.index = index->id});
   }
+  for (const graph::IndexKind kind : {graph::IndexKind::kText, graph::IndexKind::kPoint})
+    for (const graph::IndexDefinition* index : view.catalog().indexes_of_kind(kind))
+      if (graph::needs_backfill(view, *index) && !is_being_filled(view, view.database()))
+        tasks.push_back({.index = index->id});
   for (SchemaTask& task : tasks) task.database = view.database();
   return tasks;
 }
@@ -62,7 +74,8 @@ class SchemaBuilder::SliceJob final : public LaneJob {
     rebuilt_ = online && transaction.view().catalog_data().index(task_.index) == nullptr ? name : std::string();
     // The builder looks for work in the applied version, so it has to wait for the slice that ends a build.
     index = transaction.view().catalog_data().index(task_.index);
-    pipelined = index != nullptr && index->state == graph::IndexState::kPopulating;
+    pipelined = index != nullptr &&
+                (index->state == graph::IndexState::kPopulating || graph::needs_backfill(transaction.view(), *index));
     took_ = builder_.clock_.monotonic() - begun;
     return Next::kFinish;
   }
@@ -115,6 +128,10 @@ void SchemaBuilder::on_applied(const AppliedPoint& point) {
   }
   bool changed = false;
   for (const graph::DatabaseNo database : databases) changed |= look_at(view, point.version.in(database), all);
+  for (const graph::DatabaseNo database : std::exchange(being_filled_, {})) {
+    if (is_being_filled(view, database)) being_filled_.insert(database);
+    else changed |= look_at(view, point.version.in(database), true);
+  }
   if (changed) settle(point.version);
   bool work_left = false;
   {
@@ -130,6 +147,7 @@ bool SchemaBuilder::look_at(const graph::GraphView& records, const storage::Vers
   const bool kept = graph::is_kept(records, version.root());  // nothing is built in it, until it comes back
   const Sum128 hash = kept ? Sum128{} : graph::read_meta(version.reader()).sums.catalog;
   if (!anyway && hash == (seen == seen_catalogs_.end() ? Sum128{} : seen->second)) return false;
+  if (is_being_filled(records, version.root())) being_filled_.insert(version.root());
   if (hash == Sum128{}) seen_catalogs_.erase(version.root());
   else seen_catalogs_[version.root()] = hash;
   const bool has_work = !kept && !tasks_left(graph::GraphView(version)).empty();

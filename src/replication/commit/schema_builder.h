@@ -93,7 +93,8 @@ class SchemaBuilder {
   // apply role
   storage::RootMap seen_roots_;
   std::unordered_map<graph::DatabaseNo, Sum128> seen_catalogs_;  // their hashes; absent: an empty one
-  std::string seen_analysis_;                                    // the records on which rebuilds depend
+  std::set<graph::DatabaseNo> being_filled_;  // unfinished copies and restores, whose backfills have to wait
+  std::string seen_analysis_;                 // the records on which rebuilds depend
 
   mutable Mutex mutex_;
   std::set<graph::DatabaseNo> with_work_ ABSL_GUARDED_BY(mutex_);

@@ -5,6 +5,7 @@
 #include "cypher/procedures/restore.h"
 #include "env/ordered_tasks.h"
 #include "env/posix/thread_runner.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/database_changes.h"
 #include "graph/write/graph_copy.h"
 #include "replication/commit/fork_writer.h"
@@ -23,10 +24,11 @@ Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, gr
 
 uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_count + view.meta().relationship_count; }
 
-// The copy's indexes must be those that the cluster would make, however old the backup is.
-Status raise_scratch_format(replication::SeedWriter& scratch) {
+// The copy's indexes must be those that the cluster would make, however old the backup is. They get no search
+// terms, because the cluster may hold an earlier format. The cluster backfills the terms as soon as it may.
+Status set_scratch_format(replication::SeedWriter& scratch) {
   replication::ForkWriter writer(scratch.fork());
-  replication::set_cluster_format(writer.in(0), replication::kNewestFormat);
+  replication::set_cluster_format(writer.in(0), graph::kFormatWithSearchTerms - 1);
   return scratch.commit(writer.release_fork());
 }
 
@@ -72,7 +74,7 @@ Status DatabaseRestore::learn_names(const std::string& given) {
 }
 
 Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo source) {
-  GRAFT_TRY(raise_scratch_format(scratch));
+  GRAFT_TRY(set_scratch_format(scratch));
   const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
   graph::IdAllocator ids(view_of(copy));

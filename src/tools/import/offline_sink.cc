@@ -7,6 +7,7 @@
 #include "env/posix/random.h"
 #include "graph/access/database_records.h"
 #include "graph/search/analysis_version.h"
+#include "graph/search/search_terms.h"
 #include "graph/write/bulk_loader.h"
 #include "libraries/libraries.h"
 #include "replication/members/member_records.h"
@@ -143,9 +144,11 @@ class OfflineSink final : public DirectorySink {
 
   // System records are the users and the members, which are not exported. An index that was being built is whole now.
   Status compare_sums() const {
-    const bool settled = graph::schema_tasks(*exported_catalog_).empty() &&
-                         std::ranges::none_of(exported_catalog_->indexes(),
-                                              [](const auto& index) { return graph::successor_of(index).has_value(); });
+    const bool settled =
+        graph::schema_tasks(*exported_catalog_).empty() &&
+        std::ranges::none_of(exported_catalog_->indexes(), [](const auto& index) {
+          return graph::successor_of(index) || graph::search_terms_of(index) == graph::SearchTerms::kBackfilling;
+        });
     const std::string sums = graph::state_sums(view()).to_string();
     if (!exported_sums_.starts_with(sums.substr(0, sums.find(settled ? " system=" : " indexes="))))
       return bad_input(
