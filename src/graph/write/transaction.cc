@@ -69,7 +69,7 @@ void GraphMutations::restrict(std::shared_ptr<const ReadAccess> access) {
   if (access != nullptr) state_->restricted.emplace(state_->view.restricted(std::move(access)));
 }
 
-bool GraphTransaction::State::add_token(ChangeKind kind, uint32_t id, std::string_view name) {
+bool GraphMutations::State::add_token(ChangeKind kind, uint32_t id, std::string_view name) {
   CatalogData& catalog = writer.edit_catalog();
   Meta& meta = writer.edit_meta();
   bool label = kind == ChangeKind::kLabelToken, type = kind == ChangeKind::kTypeToken;
@@ -88,7 +88,7 @@ bool GraphTransaction::State::add_token(ChangeKind kind, uint32_t id, std::strin
 }
 
 // Not recorded in the read set: concurrent transactions that create the same name get the same number.
-uint32_t GraphTransaction::State::token(ChangeKind kind, std::string_view name) {
+uint32_t GraphMutations::State::token(ChangeKind kind, std::string_view name) {
   const CatalogData& catalog = writer.catalog();
   bool label = kind == ChangeKind::kLabelToken, type = kind == ChangeKind::kTypeToken;
   const TokenTable& tokens = label ? catalog.label_tokens() : type ? catalog.type_tokens() : catalog.key_tokens();
@@ -114,7 +114,7 @@ LabelId GraphMutations::label(std::string_view name) { return state_->token(Chan
 TypeId GraphMutations::type(std::string_view name) { return state_->token(ChangeKind::kTypeToken, name); }
 PropertyKeyId GraphMutations::property_key(std::string_view name) { return state_->token(ChangeKind::kKeyToken, name); }
 
-NodeId GraphTransaction::State::node_id(const std::vector<LabelId>& labels) {
+NodeId GraphMutations::State::node_id(const std::vector<LabelId>& labels) {
   uint64_t key = checksum64({reinterpret_cast<const char*>(labels.data()), labels.size() * sizeof(LabelId)});
   const std::optional<NodeId> again = repeated != nullptr ? repeated->nodes.take(key, &next_node) : std::nullopt;
   const NodeId id = again ? *again : ids.allocate_node(labels);
@@ -122,7 +122,7 @@ NodeId GraphTransaction::State::node_id(const std::vector<LabelId>& labels) {
   return id;
 }
 
-RelationshipId GraphTransaction::State::relationship_id(TypeId type) {
+RelationshipId GraphMutations::State::relationship_id(TypeId type) {
   const std::optional<RelationshipId> again =
       repeated != nullptr ? repeated->relationships.take(type, &next_relationship) : std::nullopt;
   const RelationshipId id = again ? *again : ids.allocate_relationship(type);

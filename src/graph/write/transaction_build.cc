@@ -33,7 +33,7 @@ Status too_much_text() { return Error{ErrorCode::kTimeout, "Indexing this much t
 
 }  // namespace
 
-bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
+bool GraphMutations::State::is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const {
   bool nodes = entity == EntityKind::kNode;
   GraphView everything(writer.graph(), nullptr);
   uint64_t all = nodes ? everything.node_count() : everything.relationship_count();
@@ -41,8 +41,8 @@ bool GraphTransaction::State::is_large(EntityKind entity, const std::vector<uint
   return (nodes ? everything.node_count(tokens[0]) : everything.relationship_count(tokens[0])) > kBuiltAtOnce;
 }
 
-uint64_t GraphTransaction::State::entities_within_text(const IndexDefinition& index, uint64_t from,
-                                                       uint64_t max_entities, uint64_t max_bytes) const {
+uint64_t GraphMutations::State::entities_within_text(const IndexDefinition& index, uint64_t from, uint64_t max_entities,
+                                                     uint64_t max_bytes) const {
   if (!splits_text(index)) return max_entities;
   const uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
   uint64_t entities = 0, bytes = 0;
@@ -54,7 +54,7 @@ uint64_t GraphTransaction::State::entities_within_text(const IndexDefinition& in
   return all.ok() ? max_entities : entities;
 }
 
-Status GraphTransaction::State::charge_text_of_label(NodeId id, LabelId label) {
+Status GraphMutations::State::charge_text_of_label(NodeId id, LabelId label) {
   if (!recording) return {};
   uint64_t bytes = 0;
   for (const IndexDefinition* index : writer.catalog().lookup().indexes_on(EntityKind::kNode, label)) {
@@ -64,8 +64,7 @@ Status GraphTransaction::State::charge_text_of_label(NodeId id, LabelId label) {
   return charge(bytes * kCostOfTextByte);
 }
 
-Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key,
-                                                    const Value& added) {
+Status GraphMutations::State::charge_indexed_text(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& added) {
   if (!recording) return {};
   uint64_t bytes = 0;
   for (const IndexDefinition* index : writer.indexes_of(kind, id, key)) {
@@ -79,7 +78,7 @@ Status GraphTransaction::State::charge_indexed_text(EntityKind kind, uint64_t id
 }
 
 // Adds the entity's entries to the index. Writes have left them to the build.
-Status GraphTransaction::State::index_existing(const IndexDefinition& index, uint64_t id) {
+Status GraphMutations::State::index_existing(const IndexDefinition& index, uint64_t id) {
   if (!writer.covers(index, id)) return {};
   const SearchTerms search_terms = search_terms_of(index);
   const bool backfills = search_terms == SearchTerms::kBackfilling && index.state == IndexState::kOnline;
@@ -109,7 +108,7 @@ Status GraphTransaction::State::index_existing(const IndexDefinition& index, uin
   return {};
 }
 
-Status GraphTransaction::State::build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next) {
+Status GraphMutations::State::build_range(const IndexDefinition& index, uint64_t max_entities, uint64_t* next) {
   uint32_t token = index.labels_or_types.size() == 1 ? index.labels_or_types[0] : kNoToken;
   writer.note_writes_in(nullptr);  // covered by the term for rules
   Status status = walk_entities(view, index.entity, token, max_entities, next,
@@ -118,20 +117,20 @@ Status GraphTransaction::State::build_range(const IndexDefinition& index, uint64
   return status;
 }
 
-Status GraphTransaction::State::build_whole(const IndexDefinition& index) {
+Status GraphMutations::State::build_whole(const IndexDefinition& index) {
   uint64_t next = 0;
   return build_range(index, kNoId, &next);
 }
 
 // A change that does not concern readers of the catalog: the index serves them as before, or not yet.
-void GraphTransaction::State::change_index(const IndexDefinition& changed) {
+void GraphMutations::State::change_index(const IndexDefinition& changed) {
   remember_catalog();
   CatalogData& catalog = writer.edit_catalog();
   for (IndexDefinition& d : catalog.edit_indexes())
     if (d.id == changed.id) d = changed;
 }
 
-void GraphTransaction::State::change_progress(IndexId index, uint64_t next) {
+void GraphMutations::State::change_progress(IndexId index, uint64_t next) {
   uint64_t before = writer.index_progress(index);
   if (before == next) return;
   remember({.kind = UndoRecord::Kind::kIndexProgress, .token = index, .id = before});
@@ -140,7 +139,7 @@ void GraphTransaction::State::change_progress(IndexId index, uint64_t next) {
 
 // The index of a constraint is removed with it, and with the schema if it backs that schema's primary key; any other
 // index stays, so that people can see why it failed.
-void GraphTransaction::State::fail_index(const IndexDefinition& index, const std::string& why) {
+void GraphMutations::State::fail_index(const IndexDefinition& index, const std::string& why) {
   change_progress(index.id, 0);
   remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = index.id});
   writer.forget_index(index.id);
@@ -164,7 +163,7 @@ void GraphTransaction::State::fail_index(const IndexDefinition& index, const std
   }
 }
 
-Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entities, std::string* failure) {
+Result<bool> GraphMutations::State::build_slice(IndexId id, uint64_t max_entities, std::string* failure) {
   const IndexDefinition* found = writer.catalog().index(id);
   if (found == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
   IndexDefinition index = successor_of(*found).value_or(*found);
@@ -197,7 +196,7 @@ Result<bool> GraphTransaction::State::build_slice(IndexId id, uint64_t max_entit
   return false;
 }
 
-Error GraphTransaction::State::creation_failed(const ConstraintDefinition& c, const std::string& why) const {
+Error GraphMutations::State::creation_failed(const ConstraintDefinition& c, const std::string& why) const {
   static constexpr std::string_view kNames[] = {"UNIQUENESS", "KEY", "PROPERTY EXISTENCE", "PROPERTY TYPE"};
   const CatalogData& catalog = writer.catalog();
   bool node = c.entity == EntityKind::kNode;
@@ -210,7 +209,7 @@ Error GraphTransaction::State::creation_failed(const ConstraintDefinition& c, co
           "Unable to create Constraint( name='" + c.name + "', type='" + type + "', schema=" + schema + " ):\n" + why};
 }
 
-Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
+Status GraphMutations::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
   if (!absl::c_linear_search(writer.labels_or_type(c.entity, id), c.label_or_type)) return {};
   for (PropertyKeyId key : c.keys) {
     const bool of_type = c.kind == ConstraintKind::kPropertyType;
@@ -229,7 +228,7 @@ Status GraphTransaction::State::check_entity(const ConstraintDefinition& c, uint
   return {};
 }
 
-Status GraphTransaction::State::check_entity(const LabelSchema& schema, uint64_t id) {
+Status GraphMutations::State::check_entity(const LabelSchema& schema, uint64_t id) {
   if (!absl::c_linear_search(writer.labels_or_type(schema.entity, id), schema.label_or_type)) return {};
   GRAFT_TRY(check_present(schema.entity, id));
   for (PropertyKeyId key : writer.property_keys(schema.entity, id)) {
@@ -245,7 +244,7 @@ Status GraphTransaction::State::check_entity(const LabelSchema& schema, uint64_t
   return {};
 }
 
-Result<uint64_t> GraphTransaction::State::check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities) {
+Result<uint64_t> GraphMutations::State::check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities) {
   const CatalogData& catalog = writer.catalog();
   uint64_t next = from;
   std::shared_ptr<ReadSet> paused = std::exchange(read_set, nullptr);  // covered by the term for rules
@@ -271,7 +270,7 @@ Result<uint64_t> GraphTransaction::State::check_range(const SchemaTask& task, ui
   return next;
 }
 
-Status GraphTransaction::State::finish_check(const SchemaTask& task) {
+Status GraphMutations::State::finish_check(const SchemaTask& task) {
   const CatalogData& before = writer.catalog();
   bool constraint = task.kind == SchemaTask::Kind::kCheckConstraint;
   if (constraint && before.constraint(task.constraint) == nullptr)

@@ -156,7 +156,7 @@ void add_relationships_of(NodeId node, const GraphView& view, const EntitySet& a
 
 }  // namespace
 
-bool GraphTransaction::State::draft_events(Enrichment mode, uint64_t max_bytes) {
+bool GraphMutations::State::draft_events(Enrichment mode, uint64_t max_bytes) {
   if (drafted == undo.end() && events.mode() == mode) return events.bytes() <= max_bytes;
   drafted.reset();
   events.reset(mode);
@@ -174,7 +174,7 @@ bool GraphTransaction::State::draft_events(Enrichment mode, uint64_t max_bytes) 
 }
 
 // Uses up the undo log.
-void GraphTransaction::State::capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header) {
+void GraphMutations::State::capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header) {
   if (!effects.concerns_history()) return;
   if (!header) return record_gap(writer.fork());
   if (effects.needs_events(header->options)) draft_events(header->options.capture);
@@ -183,18 +183,18 @@ void GraphTransaction::State::capture(const CommitEffects& effects, const std::o
   record_commit(writer.fork(), *header, effects, events, after, after);
 }
 
-void GraphTransaction::State::capture_replayed() {
+void GraphMutations::State::capture_replayed() {
   capture(effects_of(undo, writer), replayed_header);
   forget_undo_log();
 }
 
-void GraphTransaction::State::forget_undo_log() {
+void GraphMutations::State::forget_undo_log() {
   undo.clear();
   drafted.reset();
   events.reset(Enrichment::kOff);
 }
 
-void GraphTransaction::State::forget_changes() {
+void GraphMutations::State::forget_changes() {
   forget_undo_log();
   writer.release_dropped_graphs();
   marks.clear();
@@ -203,7 +203,7 @@ void GraphTransaction::State::forget_changes() {
   changes.clear();
 }
 
-void GraphTransaction::State::trim_history(bool purge) {
+void GraphMutations::State::trim_history(bool purge) {
   if (recording && purge) terms.write_history();  // a shadow that is being filled has the old history
   remember({.kind = UndoRecord::Kind::kTrimHistory, .token = purge ? 1u : 0u});
   record(ChangeKind::kTrimHistory, [&](ByteWriter& w) { w.varint(purge ? 1 : 0); });
@@ -265,14 +265,14 @@ GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHead
 
 // ---- a commit that others overtake
 
-void GraphTransaction::State::HeldCommit::note(const ChangeTarget& written, const CatalogData& catalog) {
+void GraphMutations::State::HeldCommit::note(const ChangeTarget& written, const CatalogData& catalog) {
   if (entities.contains(written.entity)) stale.insert(written.entity);
   if (events.mode() == Enrichment::kOff || !written.entity.is_node()) return;
   if (written.is_label || catalog.lookup().is_constrained(EntityKind::kNode, written.token))
     stale_ends.insert(written.entity.id());
 }
 
-void GraphTransaction::State::HeldCommit::note(const UndoLog& undo, const CatalogData& catalog) {
+void GraphMutations::State::HeldCommit::note(const UndoLog& undo, const CatalogData& catalog) {
   UndoRecord r;
   for (UndoLog::Position at = 0; undo.next(&at, &r);) {
     if (r.kind == UndoRecord::Kind::kProperty) note({{r.entity, r.id}, false, r.token}, catalog);
@@ -313,7 +313,7 @@ bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTarg
 }
 
 // The fork is the head plus this commit, so the event of any entity is its difference between the two.
-void GraphTransaction::State::refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after) {
+void GraphMutations::State::refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after) {
   held->note(undo, writer.catalog());
   std::vector<EntityRef> stale(held->stale.begin(), held->stale.end());
   for (const NodeId node : held->stale_ends) {

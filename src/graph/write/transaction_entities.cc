@@ -37,7 +37,7 @@ Status check_degrees(const GraphWriter& writer, NodeId start, NodeId end) {
 
 }  // namespace
 
-Error GraphTransaction::State::unknown_token(const char* what, uint32_t most) const {
+Error GraphMutations::State::unknown_token(const char* what, uint32_t most) const {
   if (refused_name) return *refused_name;
   return {ErrorCode::kInvalidArgument, std::string("unknown ") + what + ", or one more than the " +
                                            std::to_string(most) +
@@ -45,17 +45,17 @@ Error GraphTransaction::State::unknown_token(const char* what, uint32_t most) co
                                            "names, or load the data into a new database"};
 }
 
-Status GraphTransaction::State::missing(EntityKind kind, uint64_t id) const {
+Status GraphMutations::State::missing(EntityKind kind, uint64_t id) const {
   const char* what = kind == EntityKind::kNode ? "Node " : "Relationship ";
   return Error{ErrorCode::kEntityNotFound, what + std::to_string(id) + " does not exist; it may have been deleted"};
 }
 
-void GraphTransaction::State::put_properties(const PropertyList& properties, ByteWriter& w) {
+void GraphMutations::State::put_properties(const PropertyList& properties, ByteWriter& w) {
   w.varint(properties.size());
   for (const auto& [key, value] : properties) put_property(key, value, w);
 }
 
-void GraphTransaction::State::put_property(PropertyKeyId key, const Value& value, ByteWriter& w) {
+void GraphMutations::State::put_property(PropertyKeyId key, const Value& value, ByteWriter& w) {
   constexpr size_t kKeptBytes = 4096;
   w.varint(key);
   value_bytes.clear();
@@ -64,7 +64,7 @@ void GraphTransaction::State::put_property(PropertyKeyId key, const Value& value
   if (value_bytes.capacity() > kKeptBytes) std::string().swap(value_bytes);
 }
 
-void GraphTransaction::State::label_terms(NodeId id, LabelSetId set) {
+void GraphMutations::State::label_terms(NodeId id, LabelSetId set) {
   if (!recording) return;
   terms.write_entity(id, false);
   terms.write_labels(id);
@@ -72,7 +72,7 @@ void GraphTransaction::State::label_terms(NodeId id, LabelSetId set) {
   for (LabelId label : writer.label_sets().set(set)) terms.write_label_membership(label);
 }
 
-Status GraphTransaction::State::create_node(NodeId id, std::vector<LabelId> labels, const PropertyList& properties) {
+Status GraphMutations::State::create_node(NodeId id, std::vector<LabelId> labels, const PropertyList& properties) {
   if (reads() != nullptr) reads()->read_rules();
   for (LabelId label : labels)
     if (!writer.catalog().label_tokens().has(label)) return unknown_token("label", kMaxTokens);
@@ -103,8 +103,8 @@ Status GraphTransaction::State::create_node(NodeId id, std::vector<LabelId> labe
   return {};
 }
 
-Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end,
-                                                    const PropertyList& properties) {
+Status GraphMutations::State::create_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end,
+                                                  const PropertyList& properties) {
   if (reads() != nullptr) {
     reads()->read_rules();
     reads()->read_entity(start, false);
@@ -146,19 +146,19 @@ Status GraphTransaction::State::create_relationship(RelationshipId id, TypeId ty
   return {};
 }
 
-Status GraphTransaction::State::charge(ReplayCost cost) {
+Status GraphMutations::State::charge(ReplayCost cost) {
   writer.add_cost(cost);
   if (writer.cost() <= max_cost) return {};
   return Error{ErrorCode::kTimeout, "too much to change while others wait"};
 }
 
-Status GraphTransaction::State::charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
+Status GraphMutations::State::charge_replaced(EntityKind kind, uint64_t id, PropertyKeyId key) {
   return recording ? charge(kCostOfChange + writer.long_value_bytes(kind, id, key) * kCostOfByte) : Status();
 }
 
 // Nulls are skipped; the last value of a repeated key wins.
-Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
-                                                 PropertyList* written) {
+Status GraphMutations::State::write_properties(EntityKind kind, uint64_t id, const PropertyList& properties,
+                                               PropertyList* written) {
   GRAFT_TRY(charge((1 + properties.size()) * kCostOfChange));  // and the new entity
   // A new entity's record needs no old values, unless the same commit may have deleted it before.
   const bool captured = capturing;
@@ -175,7 +175,7 @@ Status GraphTransaction::State::write_properties(EntityKind kind, uint64_t id, c
 }
 
 // Checks and writes; *value becomes the stored value.
-Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
+Status GraphMutations::State::write_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
   if (!writer.catalog().key_tokens().has(key)) return unknown_token("property key", kMaxPropertyKeys);
   if (recording) {
     GRAFT_TRY(check_value(kind, id, key, value));
@@ -195,7 +195,7 @@ Status GraphTransaction::State::write_property(EntityKind kind, uint64_t id, Pro
   return {};
 }
 
-Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value value, bool count) {
+Status GraphMutations::State::set_property(EntityKind kind, uint64_t id, PropertyKeyId key, Value value, bool count) {
   bool relationship = kind == EntityKind::kRelationship;
   if (reads() != nullptr) {
     reads()->read_rules();
@@ -220,7 +220,7 @@ Status GraphTransaction::State::set_property(EntityKind kind, uint64_t id, Prope
   return {};
 }
 
-Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add) {
+Status GraphMutations::State::change_label(NodeId id, LabelId label, bool add) {
   if (reads() != nullptr) {
     reads()->read_rules();
     reads()->read_entity(id, false);
@@ -251,7 +251,7 @@ Status GraphTransaction::State::change_label(NodeId id, LabelId label, bool add)
   return {};
 }
 
-Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) {
+Status GraphMutations::State::remove_properties(EntityKind kind, uint64_t id) {
   const std::vector<PropertyKeyId> keys = writer.property_keys(kind, id);
   GRAFT_TRY(charge(kCostOfChange));  // the deleted entity
   for (PropertyKeyId key : keys) GRAFT_TRY(charge_replaced(kind, id, key));
@@ -264,7 +264,7 @@ Status GraphTransaction::State::remove_properties(EntityKind kind, uint64_t id) 
   return {};
 }
 
-Status GraphTransaction::State::delete_node(NodeId id) {
+Status GraphMutations::State::delete_node(NodeId id) {
   if (reads() != nullptr) {
     reads()->read_entity(id, false);
     reads()->read_labels(id);
@@ -283,7 +283,7 @@ Status GraphTransaction::State::delete_node(NodeId id) {
   return {};
 }
 
-Status GraphTransaction::State::delete_relationship(RelationshipId id) {
+Status GraphMutations::State::delete_relationship(RelationshipId id) {
   if (reads() != nullptr) reads()->read_entity(id, true);
   if (id > kMaxEntityId || !writer.relationship_exists(id)) return missing(EntityKind::kRelationship, id);
   const RelationshipRecord r = writer.relationship(id);

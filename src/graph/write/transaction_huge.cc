@@ -7,14 +7,14 @@
 
 namespace graft::graph {
 
-GraphTransaction::State::Huge::Huge(env::ScratchMemory::Source source)
+GraphMutations::State::Huge::Huge(env::ScratchMemory::Source source)
     : scratch([this, source = std::move(source)](uint64_t bytes) {
         Result<env::ScratchMemory::Segment> segment = source(bytes);
         if (segment.ok()) env::watch_scratch_mapping(*segment, &detached);
         return segment;
       }) {}
 
-Status GraphTransaction::State::Huge::status() const {
+Status GraphMutations::State::Huge::status() const {
   if (!detached) return scratch.status();
   return Error{ErrorCode::kQueryMemory,
                "The transaction's changes do not fit into its memory (query_memory_mb), and the disk for temporary "
@@ -52,7 +52,7 @@ Status GraphMutations::memory_status() const {
 const storage::Fork& GraphTransaction::fork() const { return state_->writer.fork(); }
 
 // Called between two changes, and often, since a change of a few bytes may copy several pages.
-void GraphTransaction::State::charge_or_spill() {
+void GraphMutations::State::charge_or_spill() {
   constexpr size_t kBytesBetweenCharges = 512, kSpilledAtOnce = 256 << 10, kCopiesOfAName = 2;
   constexpr uint64_t kWorthSpilling = 1 << 20;  // a smaller transaction had better be retried than block its database
   if (huge == nullptr) {
@@ -79,7 +79,7 @@ void GraphTransaction::spill_to(env::ScratchMemory::Source scratch) {
   state_->become_huge();
 }
 
-void GraphTransaction::State::become_huge() {
+void GraphMutations::State::become_huge() {
   huge = std::make_unique<Huge>(std::move(scratch_source));
   writer.fork().spill_to(&huge->scratch);
   undo.spill_to(&huge->scratch);
@@ -90,7 +90,7 @@ void GraphTransaction::State::become_huge() {
   given = nullptr;
 }
 
-void GraphTransaction::State::spill_changes() {
+void GraphMutations::State::spill_changes() {
   if (changes.empty()) return;
   char* const change_set = huge->scratch.allocate(1 + changes.size());
   change_set[0] = static_cast<char>(kChangeSetFormat);
@@ -100,7 +100,7 @@ void GraphTransaction::State::spill_changes() {
   changes.clear();
 }
 
-void GraphTransaction::State::truncate_changes(size_t bytes) {
+void GraphMutations::State::truncate_changes(size_t bytes) {
   if (huge == nullptr) return changes.resize(bytes);
   for (; huge->change_bytes > bytes; huge->change_sets.pop_back()) {
     const std::string_view last = huge->change_sets.back();

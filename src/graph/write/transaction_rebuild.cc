@@ -9,14 +9,14 @@
 namespace graft::graph {
 
 // Only where change sets are made: the wanted version may depend on this process's libraries.
-Status GraphTransaction::State::rebuild_if_outdated(IndexId id) {
+Status GraphMutations::State::rebuild_if_outdated(IndexId id) {
   const IndexDefinition* index = writer.catalog().index(id);
   if (index == nullptr || index->kind != IndexKind::kFulltext) return {};
   const AnalysisVersion wanted = cluster_analysis(GraphView(writer.graph(), nullptr));
   return needs_successor(*index, wanted) ? begin_rebuild(id, ids.index(), wanted) : Status();
 }
 
-Status GraphTransaction::State::begin_rebuild(IndexId id, IndexId successor, const AnalysisVersion& version) {
+Status GraphMutations::State::begin_rebuild(IndexId id, IndexId successor, const AnalysisVersion& version) {
   const IndexDefinition* found = writer.catalog().index(id);
   if (found == nullptr || found->kind != IndexKind::kFulltext || found->state != IndexState::kOnline)
     return Error{ErrorCode::kIndexNotFound, "no online full-text index " + std::to_string(id)};
@@ -35,7 +35,7 @@ Status GraphTransaction::State::begin_rebuild(IndexId id, IndexId successor, con
   return {};
 }
 
-void GraphTransaction::State::finish_rebuild(IndexId id, const IndexDefinition& successor) {
+void GraphMutations::State::finish_rebuild(IndexId id, const IndexDefinition& successor) {
   remember_catalog();
   if (recording) terms.write_dropped_index(id);
   remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = id});
@@ -47,7 +47,7 @@ void GraphTransaction::State::finish_rebuild(IndexId id, const IndexDefinition& 
 }
 
 // Drops its pages. The caller changes or removes the definition.
-void GraphTransaction::State::drop_successor(const IndexDefinition& index) {
+void GraphMutations::State::drop_successor(const IndexDefinition& index) {
   const std::optional<IndexDefinition> successor = successor_of(index);
   if (!successor) return;
   change_progress(successor->id, 0);
@@ -55,7 +55,7 @@ void GraphTransaction::State::drop_successor(const IndexDefinition& index) {
   writer.forget_index(successor->id);
 }
 
-std::optional<IndexDefinition> GraphTransaction::State::maintained_index(IndexId id) const {
+std::optional<IndexDefinition> GraphMutations::State::maintained_index(IndexId id) const {
   for (const IndexDefinition& index : writer.catalog().indexes()) {
     if (index.id == id) return index;
     if (std::optional<IndexDefinition> successor = successor_of(index); successor && successor->id == id)

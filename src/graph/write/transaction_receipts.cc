@@ -5,7 +5,7 @@
 
 namespace graft::graph {
 
-Status GraphTransaction::State::add_receipt(Receipt receipt) {
+Status GraphMutations::State::add_receipt(Receipt receipt) {
   const std::string_view id(receipt.id.data(), receipt.id.size());
   if (reads() != nullptr) reads()->read_receipt(id);
   if (ReceiptReader(writer.reader(), writer.meta()).find(receipt.id)) return receipt_conflict();
@@ -21,7 +21,7 @@ Status GraphTransaction::State::add_receipt(Receipt receipt) {
   return {};
 }
 
-void GraphTransaction::State::drop_receipt(const ReceiptId& id) {
+void GraphMutations::State::drop_receipt(const ReceiptId& id) {
   std::optional<Receipt> receipt = ReceiptReader(writer.reader(), writer.meta()).find(id);
   if (!receipt) return;
   erase_receipt(writer.fork(), writer.meta(), *receipt);

@@ -5,7 +5,7 @@
 
 namespace graft::graph {
 
-struct GraphTransaction::State::Replayer {
+struct GraphMutations::State::Replayer {
   State& s;
 
   static Error malformed_value() { return {ErrorCode::kCorruption, "change set: malformed property value"}; }
@@ -106,7 +106,7 @@ struct GraphTransaction::State::Replayer {
   }
 };
 
-Status GraphTransaction::State::replay_changes(ChangeReader* reader) {
+Status GraphMutations::State::replay_changes(ChangeReader* reader) {
   for (Change change; reader->next(&change);) GRAFT_TRY(std::visit(Replayer{*this}, change));
   return {};
 }

@@ -6,7 +6,7 @@
 namespace graft::graph {
 
 // The writer takes a commit's events in any order: it lets relationships be without their nodes for a while.
-Status GraphTransaction::State::rewind_event(const Event& event) {
+Status GraphMutations::State::rewind_event(const Event& event) {
   const EntityKind kind = event.entity.kind();
   const uint64_t id = event.entity.id();
   const bool node = event.entity.is_node();
@@ -25,7 +25,7 @@ Status GraphTransaction::State::rewind_event(const Event& event) {
   return {};
 }
 
-Status GraphTransaction::State::rewind_schema(std::string_view encoded) {
+Status GraphMutations::State::rewind_schema(std::string_view encoded) {
   std::optional<SchemaChanges> reverted = decode_schema_changes(encoded);
   if (!reverted) return damaged_history();
   for (const LabelSchema& schema : reverted->added.schemas) apply_drop_schema(schema.entity, schema.label_or_type);

@@ -10,7 +10,7 @@ void GraphTransaction::act_for(std::shared_ptr<const AccessRights> rights) {
 }
 
 // There is no name to return, so the refusal is reported by the operation that would have used it.
-bool GraphTransaction::State::may_name(PrivilegeAction action) {
+bool GraphMutations::State::may_name(PrivilegeAction action) {
   Status allowed = rights->check_new_name(action);
   if (allowed.ok()) return true;
   refused_name = allowed.error();
@@ -22,13 +22,13 @@ Error GraphMutations::name_error() const {
   return {ErrorCode::kInvalidArgument, "The graph has as many labels, relationship types or property keys as it can."};
 }
 
-Status GraphTransaction::State::check_names() {
+Status GraphMutations::State::check_names() {
   if (!refused_name) return {};
   return *std::exchange(refused_name, std::nullopt);
 }
 
-std::vector<std::string_view> GraphTransaction::State::names_of(EntityKind kind,
-                                                                std::span<const uint32_t> labels_or_type) const {
+std::vector<std::string_view> GraphMutations::State::names_of(EntityKind kind,
+                                                              std::span<const uint32_t> labels_or_type) const {
   const CatalogData& catalog = writer.catalog();
   const TokenTable& tokens = kind == EntityKind::kNode ? catalog.label_tokens() : catalog.type_tokens();
   std::vector<std::string_view> names;
@@ -38,8 +38,8 @@ std::vector<std::string_view> GraphTransaction::State::names_of(EntityKind kind,
   return names;
 }
 
-Status GraphTransaction::State::may_create(EntityKind kind, std::span<const uint32_t> labels_or_type,
-                                           const PropertyList& properties) {
+Status GraphMutations::State::may_create(EntityKind kind, std::span<const uint32_t> labels_or_type,
+                                         const PropertyList& properties) {
   GRAFT_TRY(check_names());
   const std::vector<std::string_view> names = names_of(kind, labels_or_type);
   GRAFT_TRY(rights->check_create(kind, names));
@@ -50,14 +50,14 @@ Status GraphTransaction::State::may_create(EntityKind kind, std::span<const uint
   return {};
 }
 
-Status GraphTransaction::State::may_delete(EntityKind kind, uint64_t id) {
+Status GraphMutations::State::may_delete(EntityKind kind, uint64_t id) {
   GRAFT_TRY(check_names());
   const bool exists = kind == EntityKind::kNode ? writer.node_exists(id) : writer.relationship_exists(id);
   if (!exists) return missing(kind, id);
   return rights->check_delete(kind, names_of(kind, writer.labels_or_type(kind, id)));
 }
 
-Status GraphTransaction::State::may_set(EntityKind kind, uint64_t id, PropertyKeyId key) {
+Status GraphMutations::State::may_set(EntityKind kind, uint64_t id, PropertyKeyId key) {
   GRAFT_TRY(check_names());
   const bool exists = kind == EntityKind::kNode ? writer.node_exists(id) : writer.relationship_exists(id);
   if (!exists) return missing(kind, id);
@@ -66,18 +66,18 @@ Status GraphTransaction::State::may_set(EntityKind kind, uint64_t id, PropertyKe
                                     writer.catalog().key_tokens().name(key));
 }
 
-Status GraphTransaction::State::may_label(LabelId label, bool add) {
+Status GraphMutations::State::may_label(LabelId label, bool add) {
   GRAFT_TRY(check_names());
   const TokenTable& labels = writer.catalog().label_tokens();
   return labels.has(label) ? rights->check_label(labels.name(label), add) : Status();
 }
 
-Status GraphTransaction::State::may_schema(PrivilegeAction action) {
+Status GraphMutations::State::may_schema(PrivilegeAction action) {
   GRAFT_TRY(check_names());
   return rights->check_schema(action);
 }
 
-Status GraphTransaction::State::may_delete_all(bool with_schema) {
+Status GraphMutations::State::may_delete_all(bool with_schema) {
   GRAFT_TRY(check_names());
   GRAFT_TRY(rights->check_delete_all());
   if (!with_schema) return {};
@@ -86,7 +86,7 @@ Status GraphTransaction::State::may_delete_all(bool with_schema) {
 }
 
 // The cluster will delete for this user: whatever other labels a node has, with its relationships, hidden or not.
-Status GraphTransaction::State::may_expire(const IndexDefinition& index) {
+Status GraphMutations::State::may_expire(const IndexDefinition& index) {
   const Status deletes = index.entity == EntityKind::kNode
                              ? rights->check_delete_all()
                              : rights->check_delete(index.entity, names_of(index.entity, index.labels_or_types));

@@ -7,12 +7,12 @@
 
 namespace graft::graph {
 
-void GraphTransaction::State::make_copy(const change::CopyGraph& copy) {
+void GraphMutations::State::make_copy(const change::CopyGraph& copy) {
   writer.copy_graph(copy.from, copy.to, copy.whole);
   remember({.kind = UndoRecord::Kind::kCopiedGraph, .id = copy.to});
 }
 
-Status GraphTransaction::State::copy_graph(const change::CopyGraph& copy) {
+Status GraphMutations::State::copy_graph(const change::CopyGraph& copy) {
   const bool is_new = copy.to != 0 && copy.to != copy.from && copy.to != writer.fork().root() &&
                       writer.fork().reader_of(copy.to).tables().empty();
   if (!is_new) return Error{ErrorCode::kConflict, "the number of the copy is taken"};
@@ -25,14 +25,14 @@ Status GraphTransaction::State::copy_graph(const change::CopyGraph& copy) {
   return {};
 }
 
-bool GraphTransaction::State::has_changed_graph() const {
+bool GraphMutations::State::has_changed_graph() const {
   UndoRecord r;
   for (UndoLog::Position at = 0; undo.next(&at, &r);)
     if (r.kind != UndoRecord::Kind::kSystemRecord && r.kind != UndoRecord::Kind::kCopiedGraph) return true;
   return false;
 }
 
-Status GraphTransaction::State::exchange_graph(const change::ExchangeGraph& exchange) {
+Status GraphMutations::State::exchange_graph(const change::ExchangeGraph& exchange) {
   if (exchange.other == 0 || exchange.other == writer.fork().root() || (recording && has_changed_graph()))
     return Error{ErrorCode::kConflict, "the graph cannot be exchanged here"};
   auto exchanged = std::make_shared<ExchangedGraph>();
@@ -54,7 +54,7 @@ Status GraphTransaction::State::exchange_graph(const change::ExchangeGraph& exch
 
 // The records are derived from the change on every member. So the lane numbers the root anew when it replays a
 // transaction, and drops in different databases do not conflict.
-Status GraphTransaction::State::keep_graph(const change::KeepGraph& keep) {
+Status GraphMutations::State::keep_graph(const change::KeepGraph& keep) {
   const GraphView records(writer.graph(), nullptr);
   if (const std::optional<DatabaseRecord> database = database_of(records); database && holds_anything(records)) {
     KeptChanges kept(records,
@@ -71,7 +71,7 @@ Status GraphTransaction::State::keep_graph(const change::KeepGraph& keep) {
   return {};
 }
 
-Status GraphTransaction::State::keep_before_drop(const Dropping* dropping) {
+Status GraphMutations::State::keep_before_drop(const Dropping* dropping) {
   if (dropping == nullptr || !writer.may_write(kFormatWithKeptGraphs)) return {};
   const std::optional<DatabaseRecord> database = database_of(view);
   const std::optional<uint64_t> expires_ms = database ? purge_time_ms(*database, dropping->time_ms) : std::nullopt;

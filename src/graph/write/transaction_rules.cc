@@ -56,13 +56,13 @@ uint64_t other_with_equal_values(const GraphWriter& writer, const IndexDefinitio
 
 }  // namespace
 
-void GraphTransaction::State::touch(EntityKind kind, uint64_t id) {
+void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
   if (!recording || !writer.catalog().lookup().checks_presence(kind)) return;
   add_pending({id, kind == EntityKind::kRelationship, false});
 }
 
 // twin: the other entity with the same values, when both exist.
-Error GraphTransaction::State::duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const {
+Error GraphMutations::State::duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const {
   const CatalogData& catalog = writer.catalog();
   bool node = index.entity == EntityKind::kNode;
   const RestrictedReads* reads = seen().restriction();
@@ -91,7 +91,7 @@ Error GraphTransaction::State::duplicate(const IndexDefinition& index, uint64_t 
   return {ErrorCode::kConstraintViolation, text};
 }
 
-Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
+Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value) {
   if (value->is_null()) return {};
   if (!is_storable(*value))
     return Error{ErrorCode::kType,
@@ -130,7 +130,7 @@ Status GraphTransaction::State::check_value(EntityKind kind, uint64_t id, Proper
   return {};
 }
 
-Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
+Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   IndexKey& found = checked_key;
   const SchemaLookup& lookup = writer.catalog().lookup();
   // Another label would bring other indexes.
@@ -151,8 +151,8 @@ Status GraphTransaction::State::check_unique(EntityKind kind, uint64_t id, Prope
 }
 
 // Not recorded in the read set: a commit checks again.
-Status GraphTransaction::State::check_pair_unique(const IndexDefinition& index, RelationshipId id,
-                                                  const Value& value) const {
+Status GraphMutations::State::check_pair_unique(const IndexDefinition& index, RelationshipId id,
+                                                const Value& value) const {
   if (!is_pair_unique(index)) return {};
   const RelationshipRecord ends = writer.relationship(id);
   const RelationshipId other = find_in_pair(GraphView(writer.graph(), nullptr), index, ends.start, ends.end, value, id);
@@ -163,7 +163,7 @@ Status GraphTransaction::State::check_pair_unique(const IndexDefinition& index, 
 }
 
 // Checks the node's values against the rules of a label that it is about to get.
-Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
+Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
   const CatalogData& catalog = writer.catalog();
   IndexKey key;
   for (const IndexDefinition* on_label : catalog.lookup().indexes_on(EntityKind::kNode, label)) {
@@ -209,7 +209,7 @@ Status GraphTransaction::State::check_new_label(NodeId id, LabelId label) {
   return {};
 }
 
-Status GraphTransaction::State::check_ends(TypeId type, NodeId start, NodeId end) {
+Status GraphMutations::State::check_ends(TypeId type, NodeId start, NodeId end) {
   const CatalogData& catalog = writer.catalog();
   const LabelSchema* schema = catalog.schema(EntityKind::kRelationship, type);
   if (schema == nullptr || schema->end_labels.empty()) return {};
@@ -231,7 +231,7 @@ Status GraphTransaction::State::check_ends(TypeId type, NodeId start, NodeId end
 }
 
 // Existence constraints, keys and required fields.
-Status GraphTransaction::State::check_present(EntityKind kind, uint64_t id) {
+Status GraphMutations::State::check_present(EntityKind kind, uint64_t id) {
   const CatalogData& catalog = writer.catalog();
   bool relationship = kind == EntityKind::kRelationship;
   if (reads() != nullptr && !relationship) reads()->read_labels(id);
@@ -259,7 +259,7 @@ Status GraphTransaction::State::check_present(EntityKind kind, uint64_t id) {
   return {};
 }
 
-Error GraphTransaction::State::still_connected(NodeId id) const {
+Error GraphMutations::State::still_connected(NodeId id) const {
   const std::string text = "Cannot delete node<" + std::to_string(id) + ">, because it still has relationships";
   const RestrictedReads* reads = seen().restriction();
   bool visible = reads == nullptr;
@@ -275,7 +275,7 @@ Error GraphTransaction::State::still_connected(NodeId id) const {
   return {ErrorCode::kConstraintViolation, text + ". To delete this node, you must first delete its relationships."};
 }
 
-Status GraphTransaction::State::check_pending() {
+Status GraphMutations::State::check_pending() {
   if (counters.catalog_bytes != 0 &&
       writer.reader().page(kMetaTable, kCatalogPage).size() + counters.catalog_bytes > kMaxGrowingPageBytes)
     return page_limit_reached("names and schema");

@@ -51,10 +51,10 @@ Status check_shape(const IndexDefinition& definition) {
 
 }  // namespace
 
-void GraphTransaction::State::remember_catalog() { remember(UndoRecord::Kind::kCatalog, writer.shared_catalog()); }
+void GraphMutations::State::remember_catalog() { remember(UndoRecord::Kind::kCatalog, writer.shared_catalog()); }
 
-Status GraphTransaction::State::check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
-                                             const std::vector<PropertyKeyId>& keys) const {
+Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
+                                           const std::vector<PropertyKeyId>& keys) const {
   const CatalogData& catalog = writer.catalog();
   const TokenTable& tokens = entity == EntityKind::kNode ? catalog.label_tokens() : catalog.type_tokens();
   for (uint32_t token : labels_or_types)
@@ -64,7 +64,7 @@ Status GraphTransaction::State::check_tokens(EntityKind entity, const std::vecto
   return {};
 }
 
-Status GraphTransaction::State::apply_create_index(IndexDefinition definition) {
+Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
   if (search_terms_of(definition) != SearchTerms::kAbsent) {
@@ -98,7 +98,7 @@ Status GraphTransaction::State::apply_create_index(IndexDefinition definition) {
   return {};
 }
 
-Status GraphTransaction::State::apply_drop_index(IndexId id) {
+Status GraphMutations::State::apply_drop_index(IndexId id) {
   if (writer.catalog().index(id) == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
   remember_catalog();
   if (recording) terms.write_dropped_index(id);
@@ -115,7 +115,7 @@ Status GraphTransaction::State::apply_drop_index(IndexId id) {
   return {};
 }
 
-Status GraphTransaction::State::apply_create_constraint(ConstraintDefinition constraint) {
+Status GraphMutations::State::apply_create_constraint(ConstraintDefinition constraint) {
   GRAFT_TRY(check_tokens(constraint.entity, {constraint.label_or_type}, constraint.keys));
   if (constraint.keys.empty()) return Error{ErrorCode::kInvalidArgument, "a constraint needs property keys"};
   for (const ConstraintDefinition& c : writer.catalog().constraints()) {
@@ -144,7 +144,7 @@ Status GraphTransaction::State::apply_create_constraint(ConstraintDefinition con
   return {};
 }
 
-Status GraphTransaction::State::apply_drop_constraint(std::string name) {
+Status GraphMutations::State::apply_drop_constraint(std::string name) {
   if (writer.catalog().constraint(name) == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + name + "`"};
   remember_catalog();
@@ -156,19 +156,19 @@ Status GraphTransaction::State::apply_drop_constraint(std::string name) {
   return {};
 }
 
-Status GraphTransaction::State::check_format(uint8_t format, std::string_view feature) const {
+Status GraphMutations::State::check_format(uint8_t format, std::string_view feature) const {
   if (may_write_format(GraphView(writer.graph(), nullptr), format)) return {};
   return Error{ErrorCode::kUnsupported, std::string(feature) + " needs format " + std::to_string(format) +
                                             ": upgrade all members, and call db.bolt.releaseFormat() if it is held"};
 }
 
-Status GraphTransaction::State::check_field_format(const LabelSchema& schema) const {
+Status GraphMutations::State::check_field_format(const LabelSchema& schema) const {
   for (const SchemaField& field : schema.fields)
     if (is_shape_type(field.type)) GRAFT_TRY(check_format(kFormatWithShapeFields, "The type " + field.type));
   return {};
 }
 
-Status GraphTransaction::State::check_schema(const LabelSchema& schema, bool is_new) const {
+Status GraphMutations::State::check_schema(const LabelSchema& schema, bool is_new) const {
   GRAFT_TRY(check_tokens(schema.entity, {schema.label_or_type}, {}));
   const CatalogData& catalog = writer.catalog();
   if (!is_new && catalog.schema(schema.entity, schema.label_or_type) == nullptr)
@@ -196,7 +196,7 @@ Status GraphTransaction::State::check_schema(const LabelSchema& schema, bool is_
   return {};
 }
 
-Status GraphTransaction::State::apply_create_schema(LabelSchema schema) {
+Status GraphMutations::State::apply_create_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, true));
   Mark mark = here();
   remember_catalog();
@@ -218,7 +218,7 @@ Status GraphTransaction::State::apply_create_schema(LabelSchema schema) {
   return {};
 }
 
-Status GraphTransaction::State::apply_alter_schema(LabelSchema schema) {
+Status GraphMutations::State::apply_alter_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, false));
   remember_catalog();
   if (recording) terms.write_rules();
@@ -228,7 +228,7 @@ Status GraphTransaction::State::apply_alter_schema(LabelSchema schema) {
   return {};
 }
 
-void GraphTransaction::State::apply_drop_schema(EntityKind entity, uint32_t label_or_type) {
+void GraphMutations::State::apply_drop_schema(EntityKind entity, uint32_t label_or_type) {
   remember_catalog();
   if (recording) terms.write_rules();
   std::erase_if(writer.edit_catalog().edit_schemas(),
@@ -239,7 +239,7 @@ void GraphTransaction::State::apply_drop_schema(EntityKind entity, uint32_t labe
   });
 }
 
-Status GraphTransaction::State::drop_graph(bool with_schema) {
+Status GraphMutations::State::drop_graph(bool with_schema) {
   auto dropped = std::make_shared<DroppedGraph>();
   GRAFT_TRY_ASSIGN(dropped->graph, writer.drop_all());
   if (!with_schema) writer.restore_catalog(dropped->graph.catalog);
@@ -251,7 +251,7 @@ Status GraphTransaction::State::drop_graph(bool with_schema) {
   return {};
 }
 
-bool GraphTransaction::State::write_system_record(std::string_view key, std::string_view value) {
+bool GraphMutations::State::write_system_record(std::string_view key, std::string_view value) {
   std::string old = writer.system_record(key);
   if (old == value) return false;
   writer.set_system_record(key, value);
@@ -260,7 +260,7 @@ bool GraphTransaction::State::write_system_record(std::string_view key, std::str
   return true;
 }
 
-void GraphTransaction::State::set_system_record(std::string_view key, std::string_view value) {
+void GraphMutations::State::set_system_record(std::string_view key, std::string_view value) {
   if (!write_system_record(key, value)) return;
   record(ChangeKind::kSystemRecord, [&](ByteWriter& w) {
     w.bytes(key);

@@ -65,7 +65,7 @@ std::vector<DatabaseNo> databases_with_staged(const storage::VersionRef& version
   return databases;
 }
 
-void GraphTransaction::State::stage_part(const change::StagePart& part) {
+void GraphMutations::State::stage_part(const change::StagePart& part) {
   const storage::PageNo page = part.id << kPartBits | part.part;
   writer.fork().put(kStagedTable, page, part.bytes);
   remember({.kind = UndoRecord::Kind::kStagedPart, .id = page});
@@ -77,7 +77,7 @@ void GraphTransaction::State::stage_part(const change::StagePart& part) {
 }
 
 // Parts are cut anywhere: a change that cannot be read yet waits for the next part.
-Status GraphTransaction::State::replay_parts(const StagedChanges& staged) {
+Status GraphMutations::State::replay_parts(const StagedChanges& staged) {
   const size_t recorded = changes.size();
   std::string unread;  // behind the first byte of the change set, which is its format
   for (uint64_t part = 0; part < staged.parts; ++part) {
@@ -93,7 +93,7 @@ Status GraphTransaction::State::replay_parts(const StagedChanges& staged) {
 }
 
 // The log records only that the parts take effect; their changes are recorded in the terms and for undo.
-Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
+Status GraphMutations::State::apply_staged(const StagedChanges& staged) {
   if (applying_staged) return Error{ErrorCode::kCorruption, "change set: parts within parts"};
   if (!has_all_parts(writer.reader(), staged))
     return Error{ErrorCode::kConflict, "parts of the transaction are missing"};
@@ -110,7 +110,7 @@ Status GraphTransaction::State::apply_staged(const StagedChanges& staged) {
   return {};
 }
 
-void GraphTransaction::State::drop_staged(StagedId from, StagedId to) {
+void GraphMutations::State::drop_staged(StagedId from, StagedId to) {
   std::vector<StagedId> ids;
   writer.reader().for_each_page(kStagedTable, from << kPartBits, [&](storage::PageNo no, storage::PageView) {
     StagedId id = no >> kPartBits;
@@ -127,12 +127,12 @@ void GraphTransaction::State::drop_staged(StagedId from, StagedId to) {
 }
 
 // The pages are erased at the end, so that this can be undone.
-void GraphTransaction::State::forget_staged(StagedId id) {
+void GraphMutations::State::forget_staged(StagedId id) {
   forgotten_staged.push_back(id);
   remember({.kind = UndoRecord::Kind::kForgottenParts});
 }
 
-void GraphTransaction::State::flush_staged() {
+void GraphMutations::State::flush_staged() {
   for (StagedId id : forgotten_staged) {
     std::vector<storage::PageNo> pages;
     writer.reader().for_each_page(kStagedTable, id << kPartBits, [&](storage::PageNo no, storage::PageView) {

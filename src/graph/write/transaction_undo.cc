@@ -4,7 +4,7 @@
 
 namespace graft::graph {
 
-void GraphTransaction::State::back_to(const Mark& mark) {
+void GraphMutations::State::back_to(const Mark& mark) {
   writer.note_writes_in(nullptr);
   undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
   drafted.reset();
@@ -36,7 +36,7 @@ bool GraphMutations::changes_since(size_t position, std::vector<EntityChange>* o
   return true;
 }
 
-void GraphTransaction::State::undo_one(const UndoRecord& r) {
+void GraphMutations::State::undo_one(const UndoRecord& r) {
   using Kind = UndoRecord::Kind;
   switch (r.kind) {
     case Kind::kLabelToken: writer.edit_catalog().edit_labels().remove(r.token); break;

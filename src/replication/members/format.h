@@ -9,7 +9,8 @@
 //   3  full-text indexes record the version of their analysis and are rebuilt in place; text indexes take long strings;
 //      there are several databases
 //   4  the history tells indexes apart by their options too
-//   5  text and point indexes hold search terms (graph/search/search_terms.h)
+//   5  text and point indexes hold search terms (graph/search/search_terms.h); copies have receipts; a name keeps more
+//      dropped databases; erasures
 
 #include <cstdint>
 

@@ -74,6 +74,9 @@ Status DatabaseRestore::learn_names(const std::string& given) {
 }
 
 Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo source) {
+  // The server that made an older backup may still be running, and would refuse receipts.
+  const bool with_receipts =
+      graph::may_write_format(graph::GraphView(scratch.store().applied()), graph::kFormatWithCopiedReceipts);
   GRAFT_TRY(set_scratch_format(scratch));
   const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
@@ -84,7 +87,8 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   for (graph::CopyPosition at; at.phase != graph::CopyPosition::Phase::kDone;) {
     graph::GraphTransaction transaction(scratch.store().fork(scratch.store().applied().in(copy)), ids, nullptr);
     const uint64_t before = entities_in(transaction.view());
-    GRAFT_TRY_ASSIGN(at, graph::copy_step(view_of(source), at, transaction));
+    GRAFT_TRY_ASSIGN(
+        at, graph::copy_step(view_of(source), at, transaction, [&](graph::Receipt*) { return with_receipts; }));
     if (!transaction.has_changes()) continue;
     progress.advance(entities_in(transaction.view()) - before);
     graph::Map step{{"changes", graph::Value::bytes(transaction.take_change_set())},
