@@ -5,12 +5,13 @@ find_package(OpenSSL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(absl REQUIRED)
 find_package(CLI11 REQUIRED)
+find_package(LibXml2 REQUIRED)
 
 graft_crate(graft_raft_core src/raft/core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a)
 graft_imported_library(graft_raft_core ${CMAKE_BINARY_DIR}/libgraft_raft_core.a dl m)
 
 graft_layer(base LIBS xxhash fmt::fmt)
-graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl z zstd)
+graft_layer(env DEPS base LIBS boost_context spdlog::spdlog OpenSSL::SSL OpenSSL::Crypto curl minizip z zstd)
 target_link_libraries(graft_env PRIVATE absl::symbolize absl::civil_time)
 # By themselves, so that libcurl's macros reach no other file.
 set_source_files_properties(env/posix/aws_client.cc env/posix/curl_downloader.cc
@@ -29,7 +30,7 @@ set_source_files_properties(algorithms/boost_graph.cc PROPERTIES SKIP_UNITY_BUIL
 graft_layer(cypher DEPS algorithms graph storage env base
   LIBS re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
   COLD access executor/commands)
-graft_layer(apoc DEPS cypher TESTS_WITH cypher)
+graft_layer(apoc DEPS cypher LIBS LibXml2::LibXml2 COLD files graphs utilities TESTS_WITH cypher)
 graft_layer(gds DEPS cypher algorithms TESTS_WITH cypher)
 graft_layer(tugraph DEPS gds cypher TESTS_WITH cypher)
 graft_layer(libraries DEPS apoc gds tugraph cypher TESTS_WITH cypher)

@@ -64,7 +64,7 @@ ROOMS = {
         "executor/commands",
         ".",
     ],
-    "apoc": ["functions", "procedures", "."],
+    "apoc": ["functions", "procedures", "utilities", "graphs", "files", "."],
     "server": [
         "config",
         "bolt",
