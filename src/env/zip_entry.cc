@@ -1,19 +1,43 @@
 #include "env/zip_entry.h"
 
+#include <minizip/unzip.h>
+
 #include <algorithm>
 
 namespace graft::env {
 namespace {
 
-constexpr size_t kZipEndBytes = 22, kZipDirectoryEntryBytes = 46, kZipLocalHeaderBytes = 30;
-constexpr size_t kZipTailBytes = 128 << 10;  // holds the longest comment, and the directory of a few files
-constexpr uint32_t kZipStored = 0, kZipDeflated = 8;
+// Lets Minizip read through the File door.
+struct ZipSource {
+  static ZipSource& of(void* self) { return *static_cast<ZipSource*>(self); }
 
-uint32_t zip_number(std::string_view record, size_t at, size_t bytes) {
-  uint32_t number = 0;
-  while (bytes-- > 0) number = number << 8 | static_cast<uint8_t>(record[at + bytes]);
-  return number;
-}
+  zlib_filefunc64_def callbacks() {
+    const auto read = [](void* self, void*, void* out, uLong bytes) -> uLong {
+      ZipSource& source = of(self);
+      bytes = std::min<uint64_t>(bytes, source.size - source.position);
+      if (source.status.ok()) source.status = source.file.read_at(source.position, static_cast<char*>(out), bytes);
+      source.position += bytes;
+      return source.status.ok() ? bytes : 0;
+    };
+    const auto seek = [](void* self, void*, ZPOS64_T offset, int origin) -> long {
+      ZipSource& source = of(self);
+      if (origin != ZLIB_FILEFUNC_SEEK_SET) offset += origin == ZLIB_FILEFUNC_SEEK_END ? source.size : source.position;
+      source.position = std::min<uint64_t>(offset, source.size);
+      return offset > source.size ? -1 : 0;
+    };
+    return {.zopen64_file = [](void* self, const void*, int) { return self; },
+            .zread_file = read,
+            .ztell64_file = [](void* self, void*) -> ZPOS64_T { return of(self).position; },
+            .zseek64_file = seek,
+            .zclose_file = [](void*, void*) { return 0; },
+            .zerror_file = [](void*, void*) { return 1; },  // asked only after a short read
+            .opaque = this};
+  }
+
+  File& file;
+  uint64_t size, position = 0;
+  Status status{};
+};
 
 Error unreadable_zip(const std::string& name, const std::string& why) {
   return {ErrorCode::kInvalidArgument, name + " is a ZIP archive " + why + ": unpack it"};
@@ -23,21 +47,30 @@ Error damaged_zip(const std::string& name) {
   return {ErrorCode::kCorruption, name + " is a ZIP archive that is damaged or cut off: copy it again"};
 }
 
-// Returns the record of the central directory.
-Result<std::string_view> only_zip_record(std::string_view directory, const std::string& name) {
-  std::string_view found;
-  size_t files = 0;
-  while (directory.size() >= kZipDirectoryEntryBytes && directory.starts_with("PK\x01\x02")) {
-    const std::string_view path = directory.substr(kZipDirectoryEntryBytes, zip_number(directory, 28, 2));
+Result<ZipEntry> current_zip_entry(unzFile zip, const unz_file_info64& info, const std::string& name) {
+  const bool deflated = info.compression_method == Z_DEFLATED;
+  if ((info.flag & 1) != 0) return unreadable_zip(name, "with a password");
+  if (info.compression_method != 0 && !deflated) return unreadable_zip(name, "with an unusual compression");
+  if (unzOpenCurrentFile2(zip, nullptr, nullptr, /*raw=*/1) != UNZ_OK) return damaged_zip(name);
+  return ZipEntry{unzGetCurrentFileZStreamPos64(zip), info.compressed_size, deflated, static_cast<uint32_t>(info.crc)};
+}
+
+Result<ZipEntry> only_zip_entry(unzFile zip, const std::string& name) {
+  constexpr size_t kMaxEntries = 2000;  // the search cannot be interrupted
+  Result<ZipEntry> found = damaged_zip(name);
+  size_t files = 0, entries = 0;
+  std::string buffer(UINT16_MAX, '\0');
+  for (int code = unzGoToFirstFile(zip); code != UNZ_END_OF_LIST_OF_FILE; code = unzGoToNextFile(zip)) {
+    unz_file_info64 info{};
+    if (code != UNZ_OK ||
+        unzGetCurrentFileInfo64(zip, &info, buffer.data(), buffer.size(), nullptr, 0, nullptr, 0) != UNZ_OK)
+      return damaged_zip(name);
+    if (++entries > kMaxEntries) return unreadable_zip(name, "that is too large");
+    const std::string_view path(buffer.data(), info.size_filename), last = path.substr(path.rfind('/') + 1);
     if (path == "[Content_Types].xml" || path == "mimetype")
       return Error{ErrorCode::kInvalidArgument, name + " is a workbook: save it as CSV in UTF-8"};
-    if (const std::string_view last = path.substr(path.rfind('/') + 1); !last.empty() && last[0] != '.') {
-      found = directory;
-      ++files;
-    }
-    const size_t bytes =
-        kZipDirectoryEntryBytes + path.size() + zip_number(directory, 30, 2) + zip_number(directory, 32, 2);
-    directory.remove_prefix(std::min(bytes, directory.size()));
+    if (last.empty() || last[0] == '.') continue;
+    if (++files == 1) found = current_zip_entry(zip, info, name);
   }
   if (files != 1) return unreadable_zip(name, "of " + std::to_string(files) + " files instead of one");
   return found;
@@ -47,26 +80,12 @@ Result<std::string_view> only_zip_record(std::string_view directory, const std::
 
 Result<ZipEntry> find_zip_entry(File& archive, const std::string& name) {
   GRAFT_TRY_ASSIGN(const uint64_t size, archive.size());
-  std::string tail(std::min<uint64_t>(size, kZipTailBytes), '\0');
-  const uint64_t tail_offset = size - tail.size();
-  GRAFT_TRY(archive.read_at(tail_offset, tail.data(), tail.size()));
-  const size_t end = tail.rfind("PK\x05\x06");
-  if (end == std::string::npos || tail.size() - end < kZipEndBytes) return damaged_zip(name);
-  const uint32_t directory = zip_number(tail, end + 16, 4);
-  if (directory == UINT32_MAX || directory < tail_offset) return unreadable_zip(name, "that is too large");
-  if (directory > size) return damaged_zip(name);
-  GRAFT_TRY_ASSIGN(const auto record, only_zip_record(std::string_view(tail).substr(directory - tail_offset), name));
-  const uint32_t method = zip_number(record, 10, 2);
-  ZipEntry entry{zip_number(record, 42, 4), zip_number(record, 20, 4), method == kZipDeflated,
-                 zip_number(record, 16, 4)};
-  if ((zip_number(record, 8, 2) & 1) != 0) return unreadable_zip(name, "with a password");
-  if (method != kZipStored && method != kZipDeflated) return unreadable_zip(name, "with an unusual compression");
-  if (entry.bytes == UINT32_MAX) return unreadable_zip(name, "that is too large");
-  std::string header(kZipLocalHeaderBytes, '\0');
-  if (entry.offset + header.size() > size) return damaged_zip(name);
-  GRAFT_TRY(archive.read_at(entry.offset, header.data(), header.size()));
-  entry.offset += header.size() + zip_number(header, 26, 2) + zip_number(header, 28, 2);
-  if (entry.offset + entry.bytes > size) return damaged_zip(name);
+  ZipSource source{archive, size};
+  zlib_filefunc64_def callbacks = source.callbacks();
+  const std::unique_ptr<void, int (*)(unzFile)> zip(unzOpen2_64("", &callbacks), unzClose);
+  Result<ZipEntry> entry = zip == nullptr ? damaged_zip(name) : only_zip_entry(zip.get(), name);
+  GRAFT_TRY(source.status);
+  if (entry.ok() && (entry->offset > size || entry->bytes > size - entry->offset)) return damaged_zip(name);
   return entry;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds the only file in a ZIP archive. Source: PKWARE's APPNOTE.TXT, section 4.3.
+// Finds the only file in a ZIP archive. Minizip reads the directory, and InputFile then streams the data.
 
 #include "env/file.h"
 
