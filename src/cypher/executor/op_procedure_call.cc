@@ -50,6 +50,7 @@ class ProcedureCallOperator final : public Operator {
 
   Batch* next_void() {
     Batch* batch = left().pull();
+    if (commits_) executor_.batches().go_on_outside();
     if (batch == nullptr) return nullptr;
     std::vector<Value> ignored;
     for (uint32_t row : batch->rows()) {

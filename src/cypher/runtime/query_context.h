@@ -71,6 +71,9 @@ class QueryContext {
   env::Duration statement_time();  // wall clock, the same throughout the statement
   env::Duration now() const;       // wall clock
   env::Duration monotonic() const;
+  // When the statement's time ends, by monotonic(); 0: never. Helpers keep the deadline that they began with.
+  env::Duration deadline() const { return deadline_; }
+  void set_deadline(env::Duration deadline) { deadline_ = deadline; }
 
   TextPositions& text_positions() { return text_positions_; }
   PropertyCache& property_cache() { return property_cache_; }
