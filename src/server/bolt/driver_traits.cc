@@ -18,6 +18,7 @@ constexpr KnownDriver kKnownDrivers[] = {
     {"neo4j-dotnet/", {.reads_java_zones = false}},
     {"neo4j-java/", {}},
     {"neo4j-jdbc/", {.follows_routing_table = false}},
+    {kTransactionalApiProduct, {.session_per_request = true, .reads_whole_entities = true}},
     {kQueryApiProduct, {.session_per_request = true}},
 };
 

@@ -21,11 +21,13 @@ struct DriverTraits {
   // When the table of a cached home database has expired, it asks for the home again without naming the impersonated
   // user, and binds that user's session to the answer.
   bool routes_home_as_login = false;
-  bool session_per_request = false;  // its connections to the leader are worth keeping (cluster/leader_pool.h)
+  bool session_per_request = false;   // its connections to the leader are worth keeping (cluster/leader_pool.h)
+  bool reads_whole_entities = false;  // see ValueFormat
 };
 
 // The bolt_agent of the Query API, whose user_agent is that of its HTTP client.
 inline constexpr std::string_view kQueryApiProduct = "graft-query-api";
+inline constexpr std::string_view kTransactionalApiProduct = "graft-transactional-api";
 
 // By bolt_agent, which only the driver sets; where that names no known driver, by user_agent.
 DriverTraits driver_traits(const HelloRequest& hello);

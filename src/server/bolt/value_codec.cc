@@ -144,10 +144,15 @@ class Encoder {
     texts("constraints", constraints);
   }
 
+  void relationship_header(bool with_ends) { out_.structure_header(with_ends ? 10 : format_.element_ids ? 8 : 5, 'R'); }
+  void end_nodes(graph::NodeId start, graph::NodeId end) {
+    for (const graph::NodeId id : {start, end}) node(id);
+  }
+
   void virtual_relationship(graph::RelationshipId id) {
     const graph::VirtualRelationship r = graph::virtual_relationship_of(id);
     const std::string& type = token_name(true, r.type);
-    out_.structure_header(format_.element_ids ? 8 : 5, 'R');
+    relationship_header(format_.whole_entities);
     const graph::VirtualKind kind = graph::virtual_kind(id);
     const int64_t ids[] = {static_cast<int64_t>(id), static_cast<int64_t>(graph::virtual_node(r.start, kind)),
                            static_cast<int64_t>(graph::virtual_node(r.end, kind))};
@@ -162,6 +167,7 @@ class Encoder {
     for (int64_t part : ids) {
       if (format_.element_ids) out_.string(std::to_string(part));
     }
+    if (format_.whole_entities) end_nodes(graph::virtual_node(r.start, kind), graph::virtual_node(r.end, kind));
   }
 
   const graph::MadeEntity* find_made(uint64_t id) const { return made_ == nullptr ? nullptr : made_->find(id); }
@@ -183,7 +189,7 @@ class Encoder {
   }
 
   void made_relationship(const graph::MadeEntity& r) {
-    out_.structure_header(format_.element_ids ? 8 : 5, 'R');
+    relationship_header(format_.whole_entities);
     for (const uint64_t id : {r.id, r.start, r.end}) out_.integer(static_cast<int64_t>(id));
     write(r.type);
     write(r.properties);
@@ -192,14 +198,16 @@ class Encoder {
     for (const graph::NodeId end : {r.start, r.end})
       out_.string(graph::is_virtual(end) ? std::to_string(static_cast<int64_t>(end))
                                          : graph::node_element_id(database(), end));
+    if (format_.whole_entities) end_nodes(r.start, r.end);
   }
 
   void node(graph::NodeId id) {
     if (const graph::MadeEntity* made = find_made(id)) return made_node(*made);
     if (view_ != nullptr && graph::is_virtual(id)) return virtual_node(id);
-    out_.structure_header(format_.element_ids ? 4 : 3, 'N');
+    const bool exists = view_ != nullptr && view_->node_exists(id), marked = format_.whole_entities && !exists;
+    out_.structure_header(marked ? 5 : format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
-    if (view_ != nullptr && view_->node_exists(id)) {
+    if (exists) {
       const std::span<const graph::LabelId> labels = entities_->labels(id);
       out_.list_header(labels.size());
       for (graph::LabelId label : labels) out_.string(view_->catalog().label_name(label));
@@ -209,6 +217,7 @@ class Encoder {
       out_.map_header(0);
     }
     if (format_.element_ids) out_.string(graph::node_element_id(database(), id));
+    if (marked) out_.boolean(true);
   }
 
   graph::RelationshipRecord record(graph::RelationshipId id) const {
@@ -229,7 +238,8 @@ class Encoder {
     if (const graph::MadeEntity* made = find_made(id)) return made_relationship(*made);
     if (view_ != nullptr && graph::is_virtual(id)) return virtual_relationship(id);
     const graph::RelationshipRecord r = record(id);
-    out_.structure_header(format_.element_ids ? 8 : 5, 'R');
+    const bool with_ends = format_.whole_entities && r.type != graph::kNoToken;
+    relationship_header(with_ends);
     out_.integer(static_cast<int64_t>(id));
     out_.integer(static_cast<int64_t>(r.start));
     out_.integer(static_cast<int64_t>(r.end));
@@ -239,6 +249,7 @@ class Encoder {
       out_.string(graph::node_element_id(database(), r.start));
       out_.string(graph::node_element_id(database(), r.end));
     }
+    if (with_ends) end_nodes(r.start, r.end);
   }
 
   void unbound_relationship(graph::RelationshipId id, const graph::RelationshipRecord& r) {

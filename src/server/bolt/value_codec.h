@@ -25,6 +25,8 @@ struct ValueFormat {
   bool vectors = true;         // Bolt 6.0; older clients get a list of numbers
   bool uuids = true;           // Bolt 6.1; older clients get a string
   bool java_zones = true;      // zone ids that only Java has, such as GMT+08:00; otherwise the offset is sent
+  // For the transactional HTTP API: a relationship has its two nodes as further fields, and a deleted node has `true`.
+  bool whole_entities = false;
 };
 
 // Appends `value`; `entities` may be null when it cannot hold any. An entity that no longer exists is written without

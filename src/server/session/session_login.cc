@@ -69,6 +69,7 @@ void Session::handle_hello(HelloRequest& request) {
   if (!channel_.version().has_element_ids()) setting_.format.utc_date_times = request.utc_patch;
   if (request.vector_patch) setting_.format.vectors = true;
   setting_.format.java_zones = driver_.reads_java_zones;
+  setting_.format.whole_entities = driver_.reads_whole_entities && setting_.format.element_ids;
   if (request.auth) return handle_logon(*request.auth);
   state_ = State::kAuthentication;
   channel_.succeed(hello_metadata());
