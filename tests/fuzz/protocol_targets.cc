@@ -62,6 +62,7 @@ class BodyReader final : public server::HttpResponder {
   explicit BodyReader(server::HttpReply& reply) : reply_(reply) { reply.read_body(); }
   void on_body(Result<std::string> body) override {
     if (body.ok()) read_json_request(*body, server::JsonForm::kPlain);
+    if (body.ok()) read_json_request(*body, server::JsonForm::kTransactional);
     reply_.send({});
   }
   void on_sent() override {}

@@ -13,6 +13,7 @@ constexpr size_t kFreeBodyBytes = size_t{1} << 20;  // larger bodies are charged
 std::string_view reason_of(int status) {
   switch (status) {
     case 200: return "OK";
+    case 201: return "Created";
     case 202: return "Accepted";
     case 304: return "Not Modified";
     case 400: return "Bad Request";

@@ -24,7 +24,7 @@ struct HttpAnswer {
 
 // Lets pages of any origin read the answer. With the wildcard a browser adds no stored login: the page has to know one.
 inline constexpr std::string_view kCorsHeaders =
-    "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: neo4j-cluster-affinity\r\n";
+    "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: neo4j-cluster-affinity, Location\r\n";
 
 // Sends the response to the client. Outlives the responder.
 class HttpReply {

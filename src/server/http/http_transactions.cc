@@ -10,7 +10,7 @@ namespace graft::server {
 
 Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user, std::string login,
                                                                std::string database,
-                                                               std::unique_ptr<LocalBoltClient> client) {
+                                                               std::unique_ptr<LocalBoltClient> client, bool numbered) {
   GRAFT_CHECK(io_.is_current());
   if (open_.size() >= kMaxOpen)
     return Error{ErrorCode::kOverloaded,
@@ -25,7 +25,9 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::add(std::string user,
     }
   }
   auto made = std::make_shared<HttpTransaction>();
-  made->id = fmt::format("{:016x}{:016x}", random_.next(), random_.next());
+  while (made->id.empty() || open_.contains(made->id))
+    made->id = numbered ? std::to_string(1 + random_.next() % INT32_MAX)
+                        : fmt::format("{:016x}{:016x}", random_.next(), random_.next());
   made->user = std::move(user);
   made->login = std::move(login);
   made->database = std::move(database);

@@ -36,8 +36,9 @@ class HttpTransactions : public std::enable_shared_from_this<HttpTransactions> {
       : io_(io), clock_(clock), random_(random) {}
 
   // Creates a transaction, marked busy. kOverloaded: too many are open.
+  // numbered: its id is an integer of 31 bits, as clients of the transactional API expect.
   Result<std::shared_ptr<HttpTransaction>> add(std::string user, std::string login, std::string database,
-                                               std::unique_ptr<LocalBoltClient> client);
+                                               std::unique_ptr<LocalBoltClient> client, bool numbered = false);
   // Marks it busy. kTransactionNotFound: unknown, or owned by another client. kRequestInvalid: already busy.
   Result<std::shared_ptr<HttpTransaction>> take(const std::string& id, const std::string& login,
                                                 const std::string& database);

@@ -35,38 +35,48 @@ std::string point_text(const graph::Point& p) {
                : fmt::format("SRID={};POINT ({} {})", p.srid, float_text(p.x), float_text(p.y));
 }
 
+std::string geo_json(const graph::Point& p) {
+  const bool three = p.srid == 9157 || p.srid == 4979, geographic = p.srid == 4326 || p.srid == 4979;
+  return fmt::format(
+      R"({{"type":"Point","coordinates":[{0},{1}{2}],"crs":{{"srid":{3},"name":"{4}{5}","type":"link",)"
+      R"("properties":{{"href":"https://spatialreference.org/ref/{6}/{3}/ogcwkt/","type":"ogcwkt"}}}}}})",
+      float_text(p.x), float_text(p.y), three ? "," + float_text(p.z) : "", p.srid, geographic ? "wgs-84" : "cartesian",
+      three ? "-3d" : "", geographic ? "epsg" : "sr-org");
+}
+
+// Java writes the fraction of a second with 3, 6 or 9 digits.
+void pad_fraction(std::string* time) {
+  const size_t point = time->find('.');
+  if (point == std::string::npos) return;
+  const size_t end = std::min(time->find_first_not_of("0123456789", point + 1), time->size());
+  time->insert(end, (9 - (end - point - 1)) % 3, '0');
+}
+
 struct NamedText {
   const char* type;
   std::string text;
 };
 
 // For values that are neither entities nor JSON types.
-NamedText named_text(const Value& value) {
-  constexpr auto kSeconds = graph::ZeroSeconds::kWrite;
+NamedText named_text(const Value& value, graph::ZeroSeconds seconds) {
   switch (value.type()) {
     case ValueType::kDate: return {"Date", graph::iso_text(value.as_date())};
-    case ValueType::kLocalTime: return {"LocalTime", graph::iso_text(value.as_local_time(), kSeconds)};
-    case ValueType::kTime: return {"Time", graph::iso_text(value.as_time(), kSeconds)};
-    case ValueType::kLocalDateTime: return {"LocalDateTime", graph::iso_text(value.as_local_date_time(), kSeconds)};
+    case ValueType::kLocalTime: return {"LocalTime", graph::iso_text(value.as_local_time(), seconds)};
+    case ValueType::kTime: return {"Time", graph::iso_text(value.as_time(), seconds)};
+    case ValueType::kLocalDateTime: return {"LocalDateTime", graph::iso_text(value.as_local_date_time(), seconds)};
     case ValueType::kDateTime:
       return {value.as_date_time().zone.empty() ? "OffsetDateTime" : "ZonedDateTime",
-              graph::iso_text(value.as_date_time(), kSeconds)};
+              graph::iso_text(value.as_date_time(), seconds)};
     case ValueType::kDuration: return {"Duration", graph::iso_text(value.as_duration())};
     default: return {"Point", point_text(value.as_point())};
   }
 }
 
-void skip(PackReader* in) {
-  const PackItem item = in->next();
-  const uint64_t parts = item.type == PackType::kMap ? uint64_t{2} * item.size : item.size;
-  const bool nested = item.type == PackType::kList || item.type == PackType::kMap || item.type == PackType::kStructure;
-  for (uint64_t i = 0; nested && i < parts; ++i) skip(in);
-}
-
 class JsonWriter {
  public:
   JsonWriter(JsonForm form, size_t max_bytes, std::string* out)
-      : typed_(form != JsonForm::kPlain),
+      : transactional_(form == JsonForm::kTransactional),
+        typed_(form != JsonForm::kPlain && !transactional_),
         has_vectors_(form == JsonForm::kTypedWithVectors),
         max_bytes_(max_bytes),
         out_(*out) {}
@@ -82,7 +92,7 @@ class JsonWriter {
       case PackType::kInteger: return number("Integer", std::to_string(item.integer), true);
       case PackType::kFloat: return number("Float", float_text(item.floating), std::isfinite(item.floating));
       case PackType::kString: return text("String", item.text);
-      case PackType::kBytes: return text("Base64", absl::Base64Escape(std::string(item.text)));
+      case PackType::kBytes: return bytes(item.text);
       case PackType::kList: return list(item.size, in);
       case PackType::kMap:
         open("Map");
@@ -136,6 +146,13 @@ class JsonWriter {
     out_ += ':';
   }
 
+  void bytes(std::string_view all) {
+    if (!transactional_) return text("Base64", absl::Base64Escape(std::string(all)));
+    out_ += '[';
+    for (size_t i = 0; i < all.size() && !stopped(); ++i)
+      out_ += fmt::format("{}{:d}", i > 0 ? "," : "", int8_t{all[i]});
+    out_ += ']';
+  }
   void list(uint32_t size, PackReader* in) {
     open("List");
     out_ += '[';
@@ -168,7 +185,9 @@ class JsonWriter {
     }
     *in = *whole;
     if (decoded->type() == ValueType::kVector) return vector(decoded->as_vector());
-    const NamedText named = named_text(*decoded);
+    if (transactional_ && decoded->type() == ValueType::kPoint) return typed("Point", geo_json(decoded->as_point()));
+    NamedText named = named_text(*decoded, transactional_ ? graph::ZeroSeconds::kOmit : graph::ZeroSeconds::kWrite);
+    if (transactional_ && decoded->type() != ValueType::kDuration) pad_fraction(&named.text);
     text(named.type, named.text);
   }
 
@@ -193,11 +212,11 @@ class JsonWriter {
 
   // Fields: id, labels, properties, element id.
   void node(PackReader* in) {
-    skip(in);
+    skip_value(in);
     PackReader labels = *in;
-    skip(in);
+    skip_value(in);
     PackReader properties = *in;
-    skip(in);
+    skip_value(in);
     open("Node");
     out_ += '{';
     key(names().id);
@@ -219,9 +238,9 @@ class JsonWriter {
 
   // Fields: id, start, end, type, properties, and the element ids of the first three.
   void relationship(PackReader* in) {
-    for (int i = 0; i < 3; ++i) skip(in);
+    for (int i = 0; i < 3; ++i) skip_value(in);
     PackReader type = *in;
-    for (int i = 0; i < 2; ++i) skip(in);
+    for (int i = 0; i < 2; ++i) skip_value(in);
     const std::string_view id = in->next().text, start = in->next().text, end = in->next().text;
     write_relationship(id, start, end, &type);
   }
@@ -256,14 +275,14 @@ class JsonWriter {
     for (uint32_t left = in->next().size; left > 0; --left) {
       in->next();
       nodes.push_back({*in});
-      for (int i = 0; i < 3; ++i) skip(in);
+      for (int i = 0; i < 3; ++i) skip_value(in);
       nodes.back().id = in->next().text;
     }
     for (uint32_t left = in->next().size; left > 0; --left) {
       in->next();
-      skip(in);
+      skip_value(in);
       relationships.push_back({*in});
-      for (int i = 0; i < 2; ++i) skip(in);
+      for (int i = 0; i < 2; ++i) skip_value(in);
       relationships.back().id = in->next().text;
     }
     if (nodes.empty()) return refuse_path();
@@ -292,7 +311,7 @@ class JsonWriter {
     node(&fields);
   }
 
-  const bool typed_;
+  const bool transactional_, typed_;
   const bool has_vectors_;
   const size_t max_bytes_;
   std::string& out_;
@@ -300,6 +319,13 @@ class JsonWriter {
 };
 
 }  // namespace
+
+void skip_value(PackReader* in) {
+  const PackItem item = in->next();
+  const uint64_t parts = item.type == PackType::kMap ? uint64_t{2} * item.size : item.size;
+  const bool nested = item.type == PackType::kList || item.type == PackType::kMap || item.type == PackType::kStructure;
+  for (uint64_t i = 0; nested && i < parts; ++i) skip_value(in);
+}
 
 Status append_json(PackReader* in, JsonForm form, size_t max_bytes, std::string* out) {
   JsonWriter writer(form, max_bytes, out);

@@ -1,5 +1,6 @@
 #include "server/http/query_api.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
@@ -47,16 +48,23 @@ std::optional<std::string> decoded_segment(std::string_view segment) {
 struct ApiPath {
   QueryRoute route;
   std::string_view methods = "POST";
+  bool transactional = false;
 };
 
-// /db/{database}/query/v2[/tx[/{transaction}[/commit]]]
+// /db/{database}/query/v2[/tx[/{transaction}[/commit]]], /db/{database}/tx[/{transaction}][/commit]
 std::optional<ApiPath> read_path(std::string_view path) {
-  const std::vector<std::string_view> parts = split(path, '/');
+  std::vector<std::string_view> parts = split(path, '/');
+  if (parts.size() < 4 || parts[1] != "db") return std::nullopt;
+  ApiPath api{.transactional = parts[3] == "tx"};
+  if (api.transactional) {  // it becomes the path that does the same in the Query API
+    if (parts.back().empty()) parts.pop_back();
+    if (parts.size() == 5 && parts[4] == "commit") parts.resize(3);
+    parts.insert(parts.begin() + 3, {"query", "v2"});
+  }
   const size_t size = parts.size();
-  if (size < 5 || size > 8 || parts[1] != "db" || parts[3] != "query" || parts[4] != "v2") return std::nullopt;
+  if (size < 5 || size > 8 || parts[3] != "query" || parts[4] != "v2") return std::nullopt;
   std::optional<std::string> database = decoded_segment(parts[2]);
   if (!database) return std::nullopt;
-  ApiPath api;
   api.route.database = *std::move(database);
   if (size == 5) return api;
   if (parts[5] != "tx" || (size == 8 && parts[7] != "commit")) return std::nullopt;
@@ -80,9 +88,11 @@ constexpr std::string_view kQueryMediaTypes[] = {
 };
 
 // header: Accept, or Content-Type, which reads as a list of one.
-std::optional<ResponseFormat> read_format(std::string_view header) {
-  const std::optional<std::string_view> type = negotiate(header, kQueryMediaTypes);
+std::optional<ResponseFormat> read_format(std::string_view header, bool transactional) {
+  const std::optional<std::string_view> type =
+      negotiate(header, {kQueryMediaTypes, transactional ? 1 : std::size(kQueryMediaTypes)});
   if (!type) return std::nullopt;
+  if (transactional) return ResponseFormat{JsonForm::kTransactional, false, std::string(*type)};
   const auto has = [&type](std::string_view part) { return type->find(part) != std::string_view::npos; };
   const JsonForm form = has(".v1.1") ? JsonForm::kTypedWithVectors : has("/vnd.") ? JsonForm::kTyped : JsonForm::kPlain;
   return ResponseFormat{form, type->ends_with("jsonl"), std::string(*type)};
@@ -106,7 +116,7 @@ HttpAnswer preflight(std::string_view methods) {
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
                    cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-                   env::OriginCheck check_origin)
+                   env::OriginCheck check_origin, bool uses_tls)
     : services_{io,
                 worker,
                 clock,
@@ -115,7 +125,19 @@ QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Cloc
                 std::make_shared<HttpTransactions>(io, clock, random),
                 std::make_shared<RunningRequests>(),
                 absl::Base64Escape(address)},
-      check_origin_(std::move(check_origin)) {}
+      check_origin_(std::move(check_origin)),
+      address_(address),
+      uses_tls_(uses_tls) {}
+
+// Clients follow the links in a response, so the links must lead through the same proxy as the request.
+std::string QueryApi::database_url(const env::HttpReader& request) const {
+  const auto first_of = [&](const char* header, std::string_view otherwise) {
+    const std::string_view value = split(request.header(header), ',')[0];
+    return !value.empty() && std::ranges::all_of(value, absl::ascii_isgraph) ? value : otherwise;
+  };
+  return fmt::format("{}://{}/db/{}", first_of("X-Forwarded-Proto", uses_tls_ ? "https" : "http"),
+                     first_of("X-Forwarded-Host", first_of("Host", address_)), split(request.path(), '/')[2]);
+}
 
 std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request, HttpReply& reply) const {
   GRAFT_CHECK(services_.io.is_current());
@@ -134,8 +156,10 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
                                fmt::format("{}Allow: {}, OPTIONS\r\n", kCorsHeaders, api->methods)));
   }
   if (deletes) api->route.kind = QueryRoute::Kind::kRollback;
-  const std::optional<ResponseFormat> body = read_format(request.header("Content-Type")),
-                                      response = read_format(request.header("Accept"));
+  const std::optional<ResponseFormat> body = read_format(request.header("Content-Type"), api->transactional),
+                                      response = read_format(request.header("Accept"), api->transactional);
+  if (api->transactional && (!body || !response))
+    return answer_with(refusal(body ? 406 : 415, "This path takes and returns application/json."));
   if (!body || body->events)
     return answer_with(refusal(415, "Send application/json, or typed JSON: application/vnd.neo4j.query."));
   if (!response) {
@@ -149,6 +173,11 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
                  body->form,
                  *response,
                  std::string(request.header("Idempotency-Key"))};
+  if (api->transactional) {
+    head.access_mode = request.header("Access-Mode");
+    head.bookmarks = request.header("Bookmarks");
+    head.database_url = database_url(request);
+  }
   auto exchange = std::make_shared<QueryExchange>(services_, std::move(head), reply);
   exchange->start();
   return exchange;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Neo4j's Query API: POST /db/{database}/query/v2, and transactions below /tx. docs/http.md documents it; openapi.json
-// is the machine-readable specification.
+// Neo4j's two HTTP APIs: the Query API below /db/{database}/query/v2, and the older transactional API below
+// /db/{database}/tx. docs/http.md documents them; openapi.json is the machine-readable specification.
 
 #include <memory>
 #include <string>
@@ -22,14 +22,18 @@ class QueryApi {
   // address: of this member's HTTP port. The roles outlive the API. accept: see LocalBoltClient.
   QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
            cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-           env::OriginCheck check_origin);
+           env::OriginCheck check_origin, bool uses_tls = false);
 
   // Null: the request is not for this API. Io role.
   std::shared_ptr<HttpResponder> respond(const env::HttpReader& request, HttpReply& reply) const;
 
  private:
+  std::string database_url(const env::HttpReader& request) const;
+
   const QueryApiServices services_;
   const env::OriginCheck check_origin_;
+  const std::string address_;
+  const bool uses_tls_;
 };
 
 }  // namespace graft::server

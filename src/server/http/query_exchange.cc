@@ -1,6 +1,7 @@
 #include "server/http/query_exchange.h"
 
 #include <absl/strings/match.h>
+#include <absl/time/time.h>
 #include <openssl/sha.h>
 
 #include <utility>
@@ -8,6 +9,7 @@
 #include "base/secret.h"
 #include "server/audit/iso_time.h"
 #include "server/bolt/driver_traits.h"
+#include "server/http/transactional_response.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
@@ -25,6 +27,10 @@ std::string digest(const std::string& text) {
   SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
          reinterpret_cast<unsigned char*>(sum.data()));
   return sum;
+}
+
+std::string http_date(env::Duration wall) {
+  return absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", absl::UnixEpoch() + absl::FromChrono(wall), absl::UTCTimeZone());
 }
 
 int status_of(std::string_view code) {
@@ -49,9 +55,10 @@ std::string_view text_in(const graph::Map& map, std::string_view key) {
 QueryExchange::QueryExchange(const QueryApiServices& services, QueryHead head, HttpReply& reply)
     : services_(services),
       head_(std::move(head)),
-      login_(digest(head_.authorization)),
+      login_(digest(head_.authorization) + (head_.is_transactional() ? 't' : 'q')),
       reply_(reply),
-      response_(std::make_shared<QueryResponse>(head_.response, services.memory)) {}
+      response_(head_.is_transactional() ? std::make_shared<TransactionalResponse>(head_.database_url, services.memory)
+                                         : std::make_shared<QueryResponse>(head_.response, services.memory)) {}
 
 // A client that disconnects mid-request cannot know the request's effects, so its transaction is rolled back.
 QueryExchange::~QueryExchange() {
@@ -73,9 +80,11 @@ void QueryExchange::log_in() {
   client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer());
   listen();
   ask(Step::kHello, "HELLO",
-      {Value::map({{"user_agent", Value::string(head_.user_agent)},
-                   {"bolt_agent", Value::map({{"product", Value::string(kQueryApiProduct)}})},
-                   {"patch_bolt", Value::list({Value::string(kVectorPatch)})}})});
+      {Value::map(
+          {{"user_agent", Value::string(head_.user_agent)},
+           {"bolt_agent", Value::map({{"product", Value::string(head_.is_transactional() ? kTransactionalApiProduct
+                                                                                         : kQueryApiProduct)}})},
+           {"patch_bolt", Value::list({Value::string(kVectorPatch)})}})});
   ask(Step::kLogon, "LOGON", {Value::map(*login)});
 }
 
@@ -124,9 +133,9 @@ void QueryExchange::on_body(Result<std::string> body) {
   GRAFT_CHECK(services_.io.is_current());
   if (!body.ok()) return fail(body.error());
   const bool is_short = body->size() <= kShortBody;
-  auto read = [text = std::move(*body), form = head_.body, route = head_.route, key = head_.idempotency_key,
-               memory = services_.memory] {
-    return with_memory_errors([&] { return translate(text, form, route, key, memory); });
+  wipe(&head_.authorization);
+  auto read = [text = std::move(*body), head = head_, memory = services_.memory] {
+    return with_memory_errors([&] { return translate(text, head, memory); });
   };
   if (is_short) return run(read());
   services_.worker.post([&io = services_.io, read = std::move(read), weak = weak_from_this()] {
@@ -137,28 +146,31 @@ void QueryExchange::on_body(Result<std::string> body) {
   });
 }
 
-Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, JsonForm form, const QueryRoute& route,
-                                                         std::string_view idempotency_key, cypher::MemoryPool* pool) {
+Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, const QueryHead& head,
+                                                         cypher::MemoryPool* pool) {
   constexpr size_t kUnchargedValues = 4 << 20, kBytesPerValue = 64;
   const size_t most_values = 1 + std::ranges::count_if(body, [](char c) { return c == ',' || c == '[' || c == '{'; });
   cypher::MemoryShare memory(pool);
   const bool has_room = most_values > kUnchargedValues && memory.resize(most_values * kBytesPerValue);
   GRAFT_TRY_ASSIGN(QueryRequest request,
-                   read_query_request(body, form, route.database, has_room ? most_values : kUnchargedValues));
-  if (!idempotency_key.empty()) GRAFT_TRY(add_idempotency_key(idempotency_key, &request));
-  const bool alone = route.kind == Kind::kQuery;
-  if (alone && request.statement.empty()) {
+                   read_query_request(body, head.body, head.route.database, has_room ? most_values : kUnchargedValues));
+  if (!head.idempotency_key.empty()) GRAFT_TRY(add_idempotency_key(head.idempotency_key, &request));
+  GRAFT_TRY(add_transaction_headers(head.access_mode, head.bookmarks, &request));
+  // A single statement is an auto-commit one, so it may have CALL { } IN TRANSACTIONS.
+  const bool whole = head.route.kind == Kind::kQuery, alone = whole && request.statements.size() == 1;
+  if (whole && !alone && !head.is_transactional()) {
     return Error{ErrorCode::kRequestInvalid,
                  "The body must be a JSON object with the query as its 'statement', for example {\"statement\": "
                  "\"RETURN 1\"}."};
   }
   Messages messages;
-  messages.with_counters = request.with_counters;
-  if (route.kind == Kind::kBegin) messages.begin = LocalBoltClient::request("BEGIN", {Value::map(request.extra)});
-  if (!request.statement.empty()) {
-    messages.run =
-        LocalBoltClient::request("RUN", {Value::string(request.statement), Value::map(std::move(request.parameters)),
-                                         Value::map(alone ? request.extra : graph::Map{})});
+  if (head.route.kind == Kind::kBegin || (whole && !alone))
+    messages.begin = LocalBoltClient::request("BEGIN", {Value::map(request.extra)});
+  for (QueryStatement& statement : request.statements) {
+    messages.contents.push_back(statement.contents);
+    messages.runs.push_back(
+        LocalBoltClient::request("RUN", {Value::string(statement.text), Value::map(std::move(statement.parameters)),
+                                         Value::map(alone ? request.extra : graph::Map{})}));
   }
   return messages;
 }
@@ -166,14 +178,18 @@ Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, 
 void QueryExchange::run(Result<Messages> messages) {
   GRAFT_CHECK(services_.io.is_current());
   if (over_) return;
+  if (!messages.ok() && head_.is_transactional() && messages.error().code == ErrorCode::kRequestInvalid)
+    return fail("Neo.ClientError.Request.InvalidFormat", messages.error().message);
   if (!messages.ok()) return fail(messages.error());
-  with_counters_ = messages->with_counters;
+  response_->expect(std::move(messages->contents));
+  const Kind kind = head_.route.kind;
+  const bool commits = kind == Kind::kCommit || (kind == Kind::kQuery && !messages->begin.empty());
   if (!messages->begin.empty()) ask_encoded(Step::kBegin, std::move(messages->begin));
-  if (!messages->run.empty()) {
-    ask_encoded(Step::kRun, std::move(messages->run));
+  for (std::string& message : messages->runs) {
+    ask_encoded(Step::kRun, std::move(message));
     ask(Step::kPull, "PULL", {Value::map({{"n", Value::integer(-1)}})});
   }
-  if (head_.route.kind == Kind::kCommit) ask(Step::kEnd, "COMMIT");
+  if (commits) ask(Step::kEnd, "COMMIT");
   if (asked_.empty()) finish();  // it only keeps the transaction open
 }
 
@@ -230,7 +246,7 @@ void QueryExchange::pass_on(const Status& converted) {
   }
   if (over_) return;
   if (response_->bytes() > kHeldBack || (head_.response.events && response_->bytes() > 0)) {
-    if (!std::exchange(streaming_, true)) reply_.begin({202, head_.response.type, "", headers()});
+    if (!std::exchange(streaming_, true)) reply_.begin({usual_status(), head_.response.type, "", headers()});
     reply_.write(response_->take_text());
   }
   if (reply_.unsent_bytes() <= kMaxUnsentJson) client().read_on();
@@ -254,20 +270,20 @@ bool QueryExchange::take_answer(const BoltReply& answer) {
       take_transaction();
       return false;
     case Step::kBegin: {
-      auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_));
+      if (head_.route.kind == Kind::kQuery) break;  // it ends within this request
+      auto made = services_.transactions->add(user_, login_, head_.route.database, std::move(client_),
+                                              head_.is_transactional());
       if (!made.ok()) {
         fail(made.error());
         return false;
       }
       transaction_ = std::move(*made);
       transaction_->by_token = by_token_;
+      head_.route.transaction = transaction_->id;
       break;
     }
     case Step::kPull:
-    case Step::kEnd:
-      for (auto& member : response_summary(answer.body.as_map(), with_counters_ && step == Step::kPull))
-        summary_.push_back(std::move(member));
-      break;
+    case Step::kEnd: break;
   }
   if (!asked_.empty()) return true;
   finish();
@@ -278,19 +294,32 @@ bool QueryExchange::take_answer(const BoltReply& answer) {
 
 void QueryExchange::finish() {
   const Kind kind = head_.route.kind;
+  graph::Map more;
+  if (head_.is_transactional() && kind != Kind::kQuery && kind != Kind::kRollback)
+    more.emplace_back("commit", Value::string(transaction_url() + "/commit"));
   if (kind == Kind::kBegin || kind == Kind::kContinue) {
-    const Value expires = Value::string(iso_time(services_.clock.wall() + HttpTransactions::kLongestIdle));
-    summary_.emplace_back("transaction", Value::map({{"id", Value::string(transaction_->id)}, {"expires", expires}}));
+    const env::Duration expires = services_.clock.wall() + HttpTransactions::kLongestIdle;
+    more.emplace_back("transaction", head_.is_transactional()
+                                         ? Value::map({{"expires", Value::string(http_date(expires))}})
+                                         : Value::map({{"id", Value::string(transaction_->id)},
+                                                       {"expires", Value::string(iso_time(expires))}}));
     services_.transactions->put_back(std::exchange(transaction_, nullptr));
   }
-  response_->end(summary_);
-  close_with(kind == Kind::kRollback ? 200 : 202, "");
+  response_->end(more);
+  close_with(usual_status(), "");
+}
+
+int QueryExchange::usual_status() const {
+  if (!head_.is_transactional()) return head_.route.kind == Kind::kRollback ? 200 : 202;
+  return head_.route.kind == Kind::kBegin && !head_.route.transaction.empty() ? 201 : 200;
 }
 
 void QueryExchange::fail(std::string_view code, const std::string& message) {
   if (over_) return;
   response_->fail(code, message);
-  const int status = status_of(code);
+  int status = status_of(code);
+  // Clients of the transactional API look for a statement's errors in the body.
+  if (head_.is_transactional() && (status == 400 || status == 500)) status = usual_status();
   const char* const challenge =
       by_token_ ? R"(Bearer realm="graft", error="invalid_token")" : R"(Basic realm="graft", charset="UTF-8")";
   close_with(status, status == 401 ? fmt::format("WWW-Authenticate: {}\r\n", challenge) : "");
@@ -306,6 +335,7 @@ void QueryExchange::close_with(int status, const std::string& more_headers) {
 std::string QueryExchange::headers() const {
   std::string text = "Cache-Control: no-store\r\n" + std::string(kCorsHeaders);
   if (head_.route.kind != Kind::kQuery) text += "neo4j-cluster-affinity: " + services_.affinity + "\r\n";
+  if (usual_status() == 201) text += "Location: " + transaction_url() + "\r\n";
   return text;
 }
 

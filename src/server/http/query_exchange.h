@@ -1,8 +1,8 @@
 #pragma once
 
-// Handles one Query API request from start to finish. Logs in, reads the body, sends Bolt requests to its own session
-// or its transaction's, and streams the replies as fast as the client reads them. Io role; large payloads are converted
-// on a worker.
+// Handles one request of either HTTP API from start to finish. Logs in, reads the body, sends Bolt requests to its own
+// session or its transaction's, and streams the replies as fast as the client reads them. Io role; large payloads are
+// converted on a worker.
 
 #include <deque>
 #include <memory>
@@ -34,7 +34,7 @@ struct QueryRoute {
   enum class Kind : uint8_t { kQuery, kBegin, kContinue, kCommit, kRollback };
   Kind kind = Kind::kQuery;
   std::string database;
-  std::string transaction;  // unused for kQuery and kBegin
+  std::string transaction;  // unused for kQuery; for kBegin, empty until the transaction has begun
 };
 
 // The relevant parts of a request's head.
@@ -44,6 +44,10 @@ struct QueryHead {
   JsonForm body = JsonForm::kPlain;
   ResponseFormat response;
   std::string idempotency_key;  // the header; empty: there is none
+  // Only for the transactional API: two more headers, and the URL of /db/{database} as the client knows it.
+  std::string access_mode{}, bookmarks{}, database_url{};
+
+  bool is_transactional() const { return body == JsonForm::kTransactional; }
 };
 
 class QueryExchange final : public HttpResponder, public std::enable_shared_from_this<QueryExchange> {
@@ -62,11 +66,12 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
 
   // A request's body as Bolt messages, each empty if it is not needed.
   struct Messages {
-    std::string begin, run;
-    bool with_counters = false;
+    std::string begin;
+    std::vector<std::string> runs;
+    std::vector<ResultContents> contents;  // for each run
   };
-  static Result<Messages> translate(std::string_view body, JsonForm form, const QueryRoute& route,
-                                    std::string_view idempotency_key, cypher::MemoryPool* pool);  // any thread
+  static Result<Messages> translate(std::string_view body, const QueryHead& head,
+                                    cypher::MemoryPool* pool);  // any thread
 
   // The entry point for tasks on the io role. Does nothing if the exchange has ended.
   template <class Work>
@@ -91,11 +96,13 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   void fail(const Error& error) { fail(neo4j_status(error.code), error.message); }
   void close_with(int status, const std::string& more_headers);
   std::string headers() const;
+  int usual_status() const;
+  std::string transaction_url() const { return head_.database_url + "/tx/" + head_.route.transaction; }
   LocalBoltClient& client() { return transaction_ != nullptr ? *transaction_->client : *client_; }
 
   const QueryApiServices& services_;
   QueryHead head_;
-  const std::string login_;  // a digest of the authorization
+  const std::string login_;  // a digest of the authorization and the API
   std::string user_;         // set by start()
   bool by_token_ = false;
   HttpReply& reply_;
@@ -104,8 +111,6 @@ class QueryExchange final : public HttpResponder, public std::enable_shared_from
   std::shared_ptr<HttpTransaction> transaction_;  // marked busy by this exchange
   std::deque<Step> asked_;                        // requests awaiting a reply
   std::shared_ptr<QueryResponse> response_;       // owned by a worker while converting_
-  bool with_counters_ = false;
-  graph::Map summary_;
   bool converting_ = false;
   bool streaming_ = false;  // the head of the response is sent
   bool over_ = false;

@@ -28,6 +28,12 @@ struct FieldShape {
   std::string_view wanted;   // for error messages
   std::string_view extra{};  // its name in Bolt, if it is passed on as it is
 };
+constexpr FieldShape kStatementFields[] = {
+    {"statement", ValueType::kString, "text"},
+    {"parameters", ValueType::kMap, "an object"},
+    {"includeStats", ValueType::kBoolean, "true or false"},
+    {"resultDataContents", ValueType::kList, "a list of 'row', 'graph' and 'rest'"},
+};
 constexpr FieldShape kFields[] = {
     {"statement", ValueType::kString, "text"},
     {"parameters", ValueType::kMap, "an object"},
@@ -44,25 +50,28 @@ class BodyReader {
  public:
   BodyReader(const Value& body, JsonForm form) : body_(body), form_(form) {}
 
-  Status read(QueryRequest* request) {
-    for (const FieldShape& field : kFields) {
+  Status read(std::span<const FieldShape> fields, QueryRequest* request) {
+    for (const FieldShape& field : fields) {
       const Value* value = body_.find(field.name);
       if (value == nullptr || value->is_null()) continue;
       if (value->type() != field.type) return bad_field(field.name, field.wanted);
       GRAFT_TRY(take(field, *value, request));
     }
+    if (!statement_.text.empty()) request->statements.push_back(std::move(statement_));
     return {};
   }
 
  private:
-  Status take(const FieldShape& field, const Value& value, QueryRequest* request) const {
-    if (field.name == "statement") request->statement = value.as_string();
-    if (field.name == "includeCounters") request->with_counters = value.as_boolean();
+  Status take(const FieldShape& field, const Value& value, QueryRequest* request) {
+    if (field.name == "statement") statement_.text = value.as_string();
+    if (field.name == "includeCounters" || field.name == "includeStats")
+      statement_.contents.counters = value.as_boolean();
+    if (field.name == "resultDataContents") return take_formats(field, value.as_list());
     if (field.name == "accessMode") return take_mode(value.as_string(), request);
     if (field.name == "maxExecutionTime") return take_time(value.as_integer(), request);
     if (field.name == "notificationsFilter") return take_filter(value, request);
     if (field.name == "parameters") {
-      GRAFT_TRY_ASSIGN(request->parameters, entries(value));
+      GRAFT_TRY_ASSIGN(statement_.parameters, entries(value));
     } else if (field.name == "txMetadata") {
       GRAFT_TRY_ASSIGN(graph::Map metadata, entries(value));
       request->extra.emplace_back(field.extra, Value::map(std::move(metadata)));
@@ -80,6 +89,18 @@ class BodyReader {
       map.emplace_back(key, std::move(value));
     }
     return map;
+  }
+
+  Status take_formats(const FieldShape& field, const graph::List& formats) {
+    ResultContents& contents = statement_.contents;
+    contents.row = formats.empty();
+    for (const Value& format : formats) {
+      const std::string name =
+          format.type() == ValueType::kString ? absl::AsciiStrToLower(std::string(format.as_string())) : "";
+      if (name != "row" && name != "graph" && name != "rest") return bad_field(field.name, field.wanted);
+      (name == "row" ? contents.row : name == "graph" ? contents.graph : contents.rest) = true;
+    }
+    return {};
   }
 
   static Status take_mode(std::string_view mode, QueryRequest* request) {
@@ -107,7 +128,20 @@ class BodyReader {
 
   const Value& body_;
   const JsonForm form_;
+  QueryStatement statement_;
 };
+
+Status read_statements(const Value& body, QueryRequest* request) {
+  constexpr size_t kMaxStatements = 100'000;  // the io role passes all of them to the session at once
+  const Error wrong = bad_field("statements", "a list of at most 100000 objects, each with a query as its 'statement'");
+  if (body.type() != ValueType::kMap) return wrong;
+  if (body.as_map().empty()) return {};
+  const Value* all = body.find("statements");
+  if (all == nullptr || all->type() != ValueType::kList || all->list_size() > kMaxStatements) return wrong;
+  for (const Value& one : all->as_list())
+    if (one.type() == ValueType::kMap) GRAFT_TRY(BodyReader(one, JsonForm::kPlain).read(kStatementFields, request));
+  return request->statements.size() == all->list_size() ? Status() : wrong;
+}
 
 }  // namespace
 
@@ -117,12 +151,23 @@ Result<QueryRequest> read_query_request(std::string_view body, JsonForm form, st
   if (body.find_first_not_of(" \t\r\n") != std::string_view::npos) {
     const graph::JsonOptions options{"The body", ErrorCode::kRequestInvalid, max_values};
     GRAFT_TRY_ASSIGN(const Value object, graph::read_json(body, options));
-    if (object.type() != ValueType::kMap)
+    const bool has_many = form == JsonForm::kTransactional;
+    if (object.type() != ValueType::kMap && !has_many)
       return Error{ErrorCode::kRequestInvalid, "The body must be a JSON object, with the query as its 'statement'."};
-    GRAFT_TRY(BodyReader(object, form).read(&request));
+    GRAFT_TRY(has_many ? read_statements(object, &request) : BodyReader(object, form).read(kFields, &request));
   }
   request.extra.emplace_back("db", Value::string(database));
   return request;
+}
+
+Status add_transaction_headers(std::string_view access_mode, std::string_view bookmarks, QueryRequest* request) {
+  graph::Map fields;
+  if (!access_mode.empty()) fields.emplace_back("accessMode", Value::string(access_mode));
+  if (!bookmarks.empty()) {
+    GRAFT_TRY_ASSIGN(Value list, graph::read_json(bookmarks, {"The header Bookmarks", ErrorCode::kRequestInvalid}));
+    fields.emplace_back("bookmarks", std::move(list));
+  }
+  return BodyReader(Value::map(std::move(fields)), JsonForm::kPlain).read(kFields, request);
 }
 
 Status add_idempotency_key(std::string_view header, QueryRequest* request) {

@@ -21,13 +21,6 @@ constexpr size_t kJsonBatchBytes = 256 << 10;
 constexpr size_t kMaxJsonRowBytes = 64 << 20;
 constexpr size_t kFreeJsonBytes = 2 << 20;  // more is charged to the pool
 
-const Value* find(const Map& map, std::string_view key) {
-  for (const auto& [name, value] : map) {
-    if (name == key) return &value;
-  }
-  return nullptr;
-}
-
 // "nodes-created" -> "nodesCreated"
 std::string camel_case(std::string_view words) {
   std::string name;
@@ -39,17 +32,6 @@ std::string camel_case(std::string_view words) {
     }
   }
   return name;
-}
-
-Value counters(const Value* stats) {
-  Map map;
-  for (const char* flag : {"contains-updates", "contains-system-updates"})
-    map.emplace_back(camel_case(flag), Value::boolean(stats != nullptr && stats->find(flag) != nullptr));
-  for (const std::string_view name : counter_names()) {
-    const Value* count = stats == nullptr ? nullptr : stats->find(name);
-    map.emplace_back(camel_case(name), count == nullptr ? Value::integer(0) : *count);
-  }
-  return Value::map(std::move(map));
 }
 
 // Bolt's plan under the names of the Query API.
@@ -67,32 +49,43 @@ Value plan(const Value& bolt) {
   return Value::map(std::move(map));
 }
 
-Map error_of(std::string_view code, std::string_view message) {
-  return {{"code", Value::string(code)}, {"message", Value::string(failure_text(message))}};
-}
-
 }  // namespace
 
-Map response_summary(const Map& metadata, bool with_counters) {
-  Map summary;
-  if (with_counters) summary.emplace_back("counters", counters(find(metadata, "stats")));
-  if (const Value* found = find(metadata, "notifications")) summary.emplace_back("notifications", *found);
-  if (const Value* found = find(metadata, "plan")) summary.emplace_back("queryPlan", plan(*found));
-  if (const Value* found = find(metadata, "profile")) summary.emplace_back("profiledQueryPlan", plan(*found));
-  if (const Value* found = find(metadata, "bookmark")) summary.emplace_back("bookmarks", Value::list({*found}));
-  if (const Value* found = find(metadata, "type")) summary.emplace_back("queryType", *found);
-  return summary;
+Value QueryResponse::counters(const Value& metadata, std::string (*rename)(std::string_view)) {
+  const Value* stats = metadata.find("stats");
+  Map map;
+  for (const char* flag : {"contains-updates", "contains-system-updates"})
+    map.emplace_back(rename(flag), Value::boolean(stats != nullptr && stats->find(flag) != nullptr));
+  for (const std::string_view name : counter_names()) {
+    const Value* count = stats == nullptr ? nullptr : stats->find(name);
+    map.emplace_back(rename(name), count == nullptr ? Value::integer(0) : *count);
+  }
+  return Value::map(std::move(map));
+}
+
+Value QueryResponse::error_of(std::string_view code, std::string_view message) {
+  return Value::map({{"code", Value::string(code)}, {"message", Value::string(failure_text(message))}});
+}
+
+void QueryResponse::summarize(const Value& metadata) {
+  if (std::exchange(progress_.in_result, false) && contents().counters)
+    summary_.emplace_back("counters", counters(metadata, camel_case));
+  if (const Value* found = metadata.find("notifications")) summary_.emplace_back("notifications", *found);
+  if (const Value* found = metadata.find("plan")) summary_.emplace_back("queryPlan", plan(*found));
+  if (const Value* found = metadata.find("profile")) summary_.emplace_back("profiledQueryPlan", plan(*found));
+  if (const Value* found = metadata.find("bookmark")) summary_.emplace_back("bookmarks", Value::list({*found}));
+  if (const Value* found = metadata.find("type")) summary_.emplace_back("queryType", *found);
 }
 
 Status QueryResponse::read(std::string_view answers, Effort effort) {
   const size_t size_before = text_.size();
-  const bool begun_before = begun_;
+  const Progress before = progress_;
   const Status status = with_memory_errors([&] { return convert(answers, effort); });
   if (status.ok()) return status;
   // Drop the whole batch, so that the response stays valid JSON.
   text_.resize(size_before);
   text_.shrink_to_fit();
-  begun_ = begun_before;
+  progress_ = before;
   waiting_.clear();
   return status;
 }
@@ -122,22 +115,27 @@ Status QueryResponse::convert(std::string_view answers, Effort effort) {
 
 // max_bytes: for all of text_.
 Status QueryResponse::append_row(PackReader* in, size_t max_bytes) {
+  if (!events_ && progress_.had_rows) text_ += ',';
+  GRAFT_TRY(write_row(in, max_bytes));
+  if (text_.size() > max_bytes) {
+    return Error{
+        ErrorCode::kRequestInvalid,
+        fmt::format("A row takes more than {} MB: return smaller rows, or use a driver.", kMaxJsonRowBytes >> 20)};
+  }
+  progress_.had_rows = true;
+  return {};
+}
+
+Status QueryResponse::write_row(PackReader* in, size_t max_bytes) {
   if (events_) begin_event("Record");
-  if (!events_ && had_rows_) text_ += ',';
   // A row is a list of values, not a value itself.
   text_ += '[';
   const uint32_t columns = in->next().size;
-  for (uint32_t i = 0; i < columns; ++i) {
+  for (uint32_t i = 0; i < columns && text_.size() <= max_bytes; ++i) {
     if (i > 0) text_ += ',';
     GRAFT_TRY(append_json(in, form_, max_bytes, &text_));
-    if (text_.size() > max_bytes) {
-      return Error{
-          ErrorCode::kRequestInvalid,
-          fmt::format("A row takes more than {} MB: return smaller rows, or use a driver.", kMaxJsonRowBytes >> 20)};
-    }
   }
   text_ += events_ ? "]}\n" : "]";
-  had_rows_ = true;
   return {};
 }
 
@@ -146,12 +144,16 @@ Status QueryResponse::keep_answer(std::string_view message) {
   if (!reply.ok())
     return Error{ErrorCode::kRequestInvalid, reply.error().message + " Use a driver to get this plan or summary."};
   answers_.push_back(*reply);
-  if (const Value* fields = reply->body.find("fields")) begin(*fields);
+  if (const Value* fields = reply->body.find("fields")) {
+    begin(*fields);
+    progress_ = {.results = progress_.results + 1, .in_result = true};
+  } else if (reply->tag == ReplyTag::kSuccess) {
+    summarize(reply->body);
+  }
   return {};
 }
 
 void QueryResponse::begin(const Value& fields) {
-  begun_ = true;
   if (events_) {
     begin_event("Header");
     text_ += R"({"fields":)";
@@ -164,30 +166,31 @@ void QueryResponse::begin(const Value& fields) {
   }
 }
 
-void QueryResponse::end(const Map& summary) {
+void QueryResponse::end(const Map& more) {
+  summary_.insert(summary_.end(), more.begin(), more.end());
   if (events_) {
-    if (!begun_) begin_event("Header");
-    if (!begun_) text_ += "{}}\n";
+    if (!begun()) begin_event("Header");
+    if (!begun()) text_ += "{}}\n";
     begin_event("Summary");
-    append_value(Value::map(summary));
+    append_value(Value::map(summary_));
     text_ += "}\n";
     return;
   }
-  text_ += begun_ ? "]}" : "{";
-  append_members(summary, !begun_);
+  text_ += begun() ? "]}" : "{";
+  append_members(summary_, !begun());
   text_ += '}';
 }
 
 void QueryResponse::fail(std::string_view code, std::string_view message) {
-  const Value errors = Value::list({Value::map(error_of(code, message))});
+  const Value errors = Value::list({error_of(code, message)});
   if (events_) {
     begin_event("Error");
     append_value(errors);
     text_ += "}\n";
     return;
   }
-  text_ += begun_ ? "]}" : "{";
-  append_members({{"errors", errors}}, !begun_);
+  text_ += begun() ? "]}" : "{";
+  append_members({{"errors", errors}}, !begun());
   text_ += '}';
 }
 

@@ -24,9 +24,11 @@ HttpAnswer health_answer(const std::string& quality, const Status& check) {
   return json_answer(503, {{"status", "not " + quality}, {"reason", check.error().message}});
 }
 
+// Some client libraries, such as py2neo, state no preference. Unlike a browser, they send their login along.
 bool wants_document(const env::HttpReader& request) {
-  constexpr std::string_view kOffered[] = {"text/html", "application/json"};
-  return negotiate(request.header("Accept"), kOffered) == "application/json";
+  std::string_view offered[] = {"text/html", "application/json"};
+  if (!request.header("Authorization").empty()) std::swap(offered[0], offered[1]);
+  return negotiate(request.header("Accept"), offered) == "application/json";
 }
 
 // Without an advertised host: the one that the client asked for, or the configured one if it named none.
@@ -61,6 +63,7 @@ HttpAnswer Site::answer(const env::HttpReader& request) const {
     document.headers += kCorsHeaders;
     return document;
   }
+  if (path.starts_with("/db/")) return {.status = 404};  // py2neo probes /db/data/, and reads any body as JSON
   return page_file(request, path.substr(path.starts_with('/') ? 1 : 0), bolt);
 }
 
@@ -68,6 +71,7 @@ HttpAnswer Site::discovery(const std::string& bolt, const std::string& http) con
   ordered_json document = {{"bolt_routing", "neo4j://" + bolt},
                            {"bolt_direct", "bolt://" + bolt},
                            {"query", http + "/db/{databaseName}/query/v2"},
+                           {"transaction", http + "/db/{databaseName}/tx"},
                            {"neo4j_version", kNeo4jVersion},
                            {"neo4j_edition", "enterprise"}};
   if (sources_.config.disable_auth) document["auth_disabled"] = true;
