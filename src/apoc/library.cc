@@ -2,17 +2,21 @@
 
 #include "apoc/functions/helpers.h"
 #include "apoc/missing.h"
-#include "apoc/procedures/support.h"
+#include "apoc/procedures/definition.h"
 
 namespace graft::cypher {
 
 void add_apoc_library(ProcedureRegistry& registry) {
   ProcedureRegistry own;
   for (const auto add :
-       {add_apoc_meta_procedures, add_apoc_schema_procedures, add_apoc_merge_procedures, add_apoc_create_procedures,
-        add_apoc_copy_procedures, add_apoc_cypher_procedures, add_apoc_periodic_procedures, add_apoc_path_procedures,
-        add_apoc_assert_procedure, add_apoc_property_procedures, add_apoc_export_procedures, add_apoc_load_procedures,
-        add_apoc_refactor_procedures, add_apoc_value_procedures, add_apoc_tree_procedures, add_apoc_ttl_procedures})
+       {add_apoc_meta_procedures,           add_apoc_schema_procedures,   add_apoc_merge_procedures,
+        add_apoc_create_procedures,         add_apoc_cypher_procedures,   add_apoc_periodic_procedures,
+        add_apoc_path_procedures,           add_apoc_assert_procedure,    add_apoc_property_procedures,
+        add_apoc_load_procedures,           add_apoc_refactor_procedures, add_apoc_value_procedures,
+        add_apoc_tree_procedures,           add_apoc_ttl_procedures,      apoc::add_rewiring_procedures,
+        apoc::add_bulk_procedures,          apoc::add_route_procedures,   apoc::add_lookup_procedures,
+        apoc::add_virtual_graph_procedures, apoc::add_grouping_procedure, apoc::add_document_procedures,
+        apoc::add_export_procedures,        apoc::add_import_procedures,  apoc::add_xml_procedures})
     add(own);
   for (const ProcedureInfo* each : own.all()) {
     ProcedureInfo procedure = *each;

@@ -1,5 +1,6 @@
 #include "libraries/libraries.h"
 
+#include "apoc/files/export_file.h"
 #include "apoc/library.h"
 #include "gds/library.h"
 #include "tugraph/library.h"
@@ -13,6 +14,10 @@ std::shared_ptr<ProcedureRegistry> make_procedure_registry(const std::shared_ptr
   add_gds_library(*registry);
   add_tugraph_library(*registry, vector_indexes);
   return registry;
+}
+
+void allow_exports(ProcedureRegistry& registry, env::FileSystem& files, const std::string& directory) {
+  registry.add_library({.state = std::make_shared<apoc::ExportDirectory>(files, directory)});
 }
 
 std::span<const SecretCall> secret_calls() { return kTuGraphSecretCalls; }

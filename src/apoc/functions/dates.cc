@@ -3,6 +3,8 @@
 
 #include <chrono>
 
+#include <cmath>
+
 #include "apoc/functions/helpers.h"
 #include "apoc/functions/simple_date_format.h"
 #include "base/utf8.h"
@@ -80,6 +82,14 @@ Value date_parse(QueryContext& context, Arguments args) {
   if (string_at(args, 0, "").empty()) return {};
   const int64_t millis = parsed_millis(context, args[0], format_at(args, 2), lenient_zone(string_at(args, 3, "")));
   return Value::integer(in_unit(millis, 1, unit_at(args, 1)));
+}
+
+Value date_to_years(QueryContext& context, Arguments args) {
+  constexpr double kYearMillis = 365.0 * 24 * 3600 * 1000;
+  if (args[0].is_number()) return Value::floating(std::trunc(args[0].as_number()) / kYearMillis);
+  const Value text = Value::string(java_text(context, args[0]));
+  return Value::floating(
+      1970 + static_cast<double>(parsed_millis(context, text, format_at(args, 1), lenient_zone(""))) / kYearMillis);
 }
 
 Value zoned_instant(int64_t millis, const Zone& zone) {
@@ -173,6 +183,8 @@ void add_date_functions(FunctionTable& table) {
        {"date.format(time :: INTEGER, unit = ms :: STRING, format = yyyy-MM-dd HH:mm:ss :: STRING, timezone = '' :: "
         "STRING) :: STRING",
         date_format, "A time since 1970 as text.", kSeesNull},
+       {"date.toYears(value :: ANY, format = yyyy-MM-dd HH:mm:ss :: STRING) :: FLOAT", date_to_years,
+        "Milliseconds, or the time in a text, in years of 365 days.", kReadsClock},
        {"date.parse(time :: STRING, unit = ms :: STRING, format = yyyy-MM-dd HH:mm:ss :: STRING, timezone = '' :: "
         "STRING) :: INTEGER",
         date_parse, "The time since 1970 that a text stands for.", kSeesNull | kReadsClock},

@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/regex/regex_search.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -86,15 +87,14 @@ Value url_decode(QueryContext& context, Arguments args) {
 }
 
 // A character that the set lacks becomes a question mark.
-std::string in_charset(QueryContext& context, Arguments args) {
-  const std::string_view text = args[0].as_string();
-  const std::string name = abbreviated(string_at(args, 1, "UTF-8"), UCNV_MAX_CONVERTER_NAME_LENGTH);
-  const bool marked = absl::AsciiStrToUpper(name) == "UTF-16";  // Java's is big-endian, after a byte order mark
+// convert: ICU's ucnv_fromAlgorithmic, which reads UTF-8, or the like.
+template <class Convert>
+std::string recoded(QueryContext& context, std::string_view text, std::string_view charset, Convert convert) {
+  const std::string name = abbreviated(charset, UCNV_MAX_CONVERTER_NAME_LENGTH);
   const auto is_plain = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
   UErrorCode status = U_ZERO_ERROR;
   const bool is_name = !name.empty() && std::ranges::all_of(name, is_plain);  // ICU would take a path too
-  const icu::LocalUConverterPointer converter(is_name ? ucnv_open(marked ? "UTF-16BE" : name.c_str(), &status)
-                                                      : nullptr);
+  const icu::LocalUConverterPointer converter(is_name ? ucnv_open(name.c_str(), &status) : nullptr);
   if (converter.isNull() != 0)
     throw_error(ErrorCode::kArgument, "'" + name + "' is not a character set such as UTF-8 or ISO-8859-1");
   ucnv_setSubstString(converter.getAlias(), u"?", 1, &status);
@@ -102,12 +102,14 @@ std::string in_charset(QueryContext& context, Arguments args) {
   if (text.size() > INT32_MAX / kMostBytesPerByte / 2) throw_error(ErrorCode::kArgument, "The text is too long");
   room_for_many(context, text.size(), kMostBytesPerByte);
   std::string out(text.size() * kMostBytesPerByte + 16, '\0');
-  const int32_t size =
-      ucnv_fromAlgorithmic(converter.getAlias(), UCNV_UTF8, out.data(), static_cast<int32_t>(out.size()), text.data(),
-                           static_cast<int32_t>(text.size()), &status);
-  if (U_FAILURE(status)) throw_error(ErrorCode::kArgument, "The text cannot be written in " + name);
+  const int32_t size = convert(converter.getAlias(), UCNV_UTF8, out.data(), static_cast<int32_t>(out.size()),
+                               text.data(), static_cast<int32_t>(text.size()), &status);
+  if (U_FAILURE(status)) throw_error(ErrorCode::kArgument, "The text cannot be converted with " + name);
   out.resize(static_cast<size_t>(size));
-  return marked && size > 0 ? "\xFE\xFF" + out : out;
+  return out;
+}
+std::string in_charset(QueryContext& context, Arguments args) {
+  return to_charset(context, args[0].as_string(), string_at(args, 1, "UTF-8"));
 }
 Value text_byte_count(QueryContext& context, Arguments args) { return count_value(in_charset(context, args).size()); }
 Value text_bytes(QueryContext& context, Arguments args) {
@@ -170,7 +172,45 @@ Value create_uuid_base64(QueryContext& context, Arguments args) {
   return uuid_hex_to_base64(context, {&uuid, 1});
 }
 
+// The parts of RFC 3986, decoded. Null for a text that is not an absolute URL.
+Value data_url(QueryContext& context, Arguments args) {
+  const std::string_view text = args[0].as_string();
+  const RegexMatches parts =
+      find_matches(context, text,
+                   R"(^([a-zA-Z][-+.a-zA-Z0-9]*):(?://(?:([^/?#@]*)@)?)"
+                   R"((\[[^/?#]*\]|[^/?#:]+)?(?::(\d{1,9})?)?)?(/[^?#]*|)(?:\?([^#]*))?(?:#([^#]*))?\z)");
+  if (parts.size() == 0 || find_matches(context, text, R"([\s"<>\\^`{|}]|%(?!\p{XDigit}{2}))").size() > 0) return {};
+  const auto decoded = [&](std::optional<std::string_view> part) {
+    if (!part) return Value();
+    return call_function(context, "apoc.text.urldecode",
+                         {Value::string(absl::StrReplaceAll(std::string(*part), {{"+", "%2B"}}))});
+  };
+  const auto part = [&](size_t number) { return decoded(parts.group(0, number)); };
+  const Value path = part(5), query = part(6);
+  return Value::map({{"protocol", part(1)},
+                     {"user", part(2)},
+                     {"host", part(3)},
+                     {"port", call_function(context, "toInteger", {part(4)})},
+                     {"path", path},
+                     {"file", query.is_null() ? path : add(add(path, Value::string("?")), query)},
+                     {"query", query},
+                     {"anchor", part(7)}});
+}
+
 }  // namespace
+
+std::string to_charset(QueryContext& context, std::string_view text, std::string_view charset) {
+  const bool marked = to_upper(charset) == "UTF-16";  // Java's is big-endian, after a byte order mark
+  const std::string bytes = recoded(context, text, marked ? "UTF-16BE" : charset, ucnv_fromAlgorithmic);
+  return marked && !bytes.empty() ? "\xFE\xFF" + bytes : bytes;
+}
+
+Value from_charset(QueryContext& context, std::string_view bytes, std::string_view charset) {
+  const auto convert = [](UConverter* from, UConverterType to, auto... rest) {
+    return ucnv_toAlgorithmic(to, from, rest...);
+  };
+  return Value::string(recoded(context, bytes, charset, convert));
+}
 
 void add_encoding_functions(FunctionTable& table) {
   add_functions(
@@ -181,6 +221,7 @@ void add_encoding_functions(FunctionTable& table) {
        {"text.base64UrlDecode(url :: STRING) :: STRING", base64_decode<true>,
         "The text that Base64 for URLs stands for."},
        {"text.urlencode(text :: STRING) :: STRING", url_encode, "A text as part of a URL's query; a space is +."},
+       {"data.url(url :: STRING) :: MAP", data_url, "The protocol, host, path and other parts of a URL."},
        {"text.urldecode(text :: STRING) :: STRING", url_decode, "The text that a part of a URL stands for."},
        {"text.bytes(text :: STRING, charset = UTF-8 :: STRING) :: LIST<ANY>", text_bytes,
         "The bytes of a text, from 0 to 255."},

@@ -70,8 +70,8 @@ TEST(ApocFunctions, AnswerOrRefuseOddArguments) {
         continue;
       }
       constexpr ErrorCode kFaultsOfArguments[] = {
-          ErrorCode::kType,        ErrorCode::kArgument, ErrorCode::kArithmetic,         ErrorCode::kSemantic,
-          ErrorCode::kQueryMemory, ErrorCode::kSyntax,   ErrorCode::kProcedureCallFailed};
+          ErrorCode::kType,        ErrorCode::kArgument, ErrorCode::kArithmetic,          ErrorCode::kSemantic,
+          ErrorCode::kQueryMemory, ErrorCode::kSyntax,   ErrorCode::kProcedureCallFailed, ErrorCode::kEntityNotFound};
       EXPECT_NE(std::ranges::find(kFaultsOfArguments, answer.error().code), std::end(kFaultsOfArguments))
           << text << ": " << answer.error().message;
     }

@@ -7,6 +7,7 @@
 #include "apoc/functions/helpers.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "cypher/procedures/entity_changes.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -134,6 +135,71 @@ Value map_from_nodes(QueryContext& context, Arguments args) {
   return out.build();
 }
 
+// For each node, id or element id, a map of the node and of what the function says about it.
+Value for_each_node(QueryContext& context, Arguments args, const char* key, ScalarFunction function) {
+  if (args[0].is_null()) return {};
+  ProcedureContext caller;
+  caller.view = &context.view();
+  List out;
+  for (const graph::NodeId id : nodes_in({caller, context, {}}, args[0])) {
+    const Value found = function(context, List{Value::node(id), value_at(args, 1)});
+    if (!found.is_null()) push(context, Value::map({{"node", Value::node(id)}, {key, found}}), &out);
+  }
+  return Value::list(std::move(out));
+}
+Value nodes_types(QueryContext& context, Arguments args) {
+  return for_each_node(context, args, "types", relationship_types);
+}
+Value nodes_exist(QueryContext& context, Arguments args) {
+  return for_each_node(context, args, "exists", relationships_exist);
+}
+
+Value is_dense(QueryContext& context, Arguments args) {
+  constexpr int64_t kDenseDegree = 50;  // Neo4j's default
+  return Value::boolean(node_degree(context, args).as_integer() >= kDenseDegree);
+}
+
+// Without includeRels a node counts once for each of its labels, as in APOC.
+Value count_nodes(QueryContext& context, Arguments args) {
+  Value types = option_of(value_at(args, 1), "includeRels");
+  if (types.is_null()) types = option_of(value_at(args, 1), "rels");
+  const graph::GraphView& view = context.view();
+  view.record_label_read(graph::kNoToken);
+  uint64_t count = 0;
+  absl::flat_hash_set<graph::NodeId> linked;
+  for (const std::string& name : view.catalog().labels()) {
+    if (!items_at(args, 0).empty() && !lists_text(args[0], name)) continue;
+    const graph::LabelId label = *view.catalog().label(name);
+    if (items_of(types).empty()) count += view.node_count(label);
+    for (const Value& type : items_of(types)) {
+      const auto cursor = view.scan_nodes(label);
+      for (graph::NodeId id = 0; cursor->next({&id, 1}) > 0;)
+        if (relationship_exists(context, List{Value::node(id), type}).as_boolean()) linked.insert(id);
+    }
+  }
+  return count_value(count + linked.size());
+}
+
+template <graph::EntityKind kind, bool constraint>
+Value schema_has(QueryContext& context, Arguments args) {
+  const graph::Catalog& catalog = context.view().catalog();
+  const auto token =
+      kind == graph::EntityKind::kNode ? catalog.label(args[0].as_string()) : catalog.type(args[0].as_string());
+  const auto fits = [&](const auto& rule, const std::vector<uint32_t>& tokens) {
+    context.tick();
+    const auto is_key = [&](uint32_t key, const Value& name) {
+      return catalog.property_key(string_argument(name)) == key;
+    };
+    return token && rule.entity == kind && std::ranges::count(tokens, *token) > 0 &&
+           std::ranges::equal(rule.keys, args[1].items(), is_key);
+  };
+  bool found = false;
+  for (const graph::ConstraintDefinition& c : catalog.constraints()) found |= constraint && fits(c, {c.label_or_type});
+  for (const graph::IndexDefinition& index : catalog.indexes())
+    found |= !constraint && fits(index, index.labels_or_types);
+  return Value::boolean(found);
+}
+
 }  // namespace
 
 void add_graph_functions(FunctionTable& table) {
@@ -154,6 +220,26 @@ void add_graph_functions(FunctionTable& table) {
         "The types of a node's relationships that fit a pattern.", kBoth},
        {"nodes.connected(startNode :: NODE, endNode :: NODE, types = '' :: STRING) :: BOOLEAN", nodes_connected,
         "Whether a relationship that fits a pattern joins two nodes.", kBoth},
+       {"nodes.relationship.types(nodes :: ANY, types = '' :: STRING) :: LIST<ANY>", nodes_types,
+        "apoc.node.relationship.types for several nodes.", kSeesNull | kSearchesGraph | kFindsEntities},
+       {"nodes.relationships.exist(nodes :: ANY, types = '' :: STRING) :: LIST<ANY>", nodes_exist,
+        "apoc.node.relationships.exist for several nodes.", kSeesNull | kSearchesGraph | kFindsEntities},
+       {"nodes.isDense(node :: NODE) :: BOOLEAN", is_dense, "Whether a node has at least 50 relationships.",
+        kReadsEntity},
+       {"meta.nodes.count(nodes = [] :: LIST<STRING>, config = {} :: MAP) :: INTEGER", count_nodes,
+        "The sum of the numbers of nodes with these labels.", kSeesNull | kSearchesGraph},
+       {"schema.node.indexExists(labelName :: STRING, propertyName :: LIST<STRING>) :: BOOLEAN",
+        schema_has<graph::EntityKind::kNode, false>, "Whether a label has an index on exactly these properties.",
+        kSearchesGraph},
+       {"schema.node.constraintExists(labelName :: STRING, propertyName :: LIST<STRING>) :: BOOLEAN",
+        schema_has<graph::EntityKind::kNode, true>, "Whether a label has a constraint on exactly these properties.",
+        kSearchesGraph},
+       {"schema.relationship.indexExists(type :: STRING, propertyName :: LIST<STRING>) :: BOOLEAN",
+        schema_has<graph::EntityKind::kRelationship, false>, "Whether a type has an index on exactly these properties.",
+        kSearchesGraph},
+       {"schema.relationship.constraintExists(type :: STRING, propertyName :: LIST<STRING>) :: BOOLEAN",
+        schema_has<graph::EntityKind::kRelationship, true>,
+        "Whether a type has a constraint on exactly these properties.", kSearchesGraph},
        {"map.fromNodes(label :: STRING, prop :: STRING) :: MAP", map_from_nodes,
         "The nodes with a label, by their value of a property.", kSearchesGraph | kFindsEntities}});
 }

@@ -30,6 +30,7 @@ void add_functions(FunctionTable& table, std::string_view category, std::initial
       effects.stability = std::max(effects.stability, Stability::kStatement);
     if (has(kChanges)) effects.stability = Stability::kNever;
     effects.finds_entities |= has(kFindsEntities);
+    if (has(kRunsStatement)) effects = kAnyEffects;
     table.scalar("apoc." + std::string(f.signature), category, f.call, f.description, effects, has(kSeesNull));
   }
 }
@@ -55,6 +56,35 @@ Value map_of(QueryContext& context, const Value& value) {
 Value option_of(const Value& options, std::string_view key) {
   const Value* found = options.type() == ValueType::kMap ? options.find(key) : nullptr;
   return found == nullptr ? Value() : *found;
+}
+
+bool lists_text(const Value& texts, std::string_view text) {
+  WorkMeter::steps(one_or_many(texts).size());
+  return std::ranges::any_of(one_or_many(texts), [&](const Value& item) { return string_argument(item) == text; });
+}
+
+List sorted_labels_or_type(QueryContext& context, const Value& entity) {
+  if (entity.type() != ValueType::kNode)
+    return {Value::string(string_argument(relationship_type_name(context, entity.as_relationship())))};
+  List labels = label_names(context, entity.as_node()).as_list();
+  std::ranges::sort(labels, {}, &Value::as_string);
+  return labels;
+}
+
+Value call_function(QueryContext& context, std::string_view name, const List& arguments) {
+  const FunctionInfo* function = name.starts_with("apoc.") ? function_table().find(name) : builtin_function(name);
+  GRAFT_CHECK(function != nullptr && function->call != nullptr);
+  return function->sees_null || !any_null(arguments) ? function->call(context, arguments) : Value();
+}
+
+std::vector<std::string_view> split_text(std::string_view text, std::string_view separator) {
+  std::vector<std::string_view> parts;
+  for (size_t at = 0, end = 0; at < text.size(); at = end + separator.size()) {
+    WorkMeter::steps(1);
+    end = std::min(text.find(separator, at), text.size());
+    if (end > at) parts.push_back(text.substr(at, end - at));
+  }
+  return parts;
 }
 
 void room_for_many(QueryContext& context, uint64_t count, size_t bytes_each) {

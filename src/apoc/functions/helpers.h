@@ -29,6 +29,7 @@ enum Trait : uint8_t {
   kReadsClock = 8,
   kFindsEntities = 16,  // returns some that were not in its arguments
   kSearchesGraph = 32,  // reads entities that its arguments do not lead to
+  kRunsStatement = 64,
 };
 
 struct Function {
@@ -60,6 +61,12 @@ void add_graph_functions(FunctionTable& table);
 void add_math_functions(FunctionTable& table);
 void add_nested_cypher_functions(FunctionTable& table);
 void add_aggregations(FunctionTable& table);
+void add_number_functions(FunctionTable& table);
+void add_exact_number_functions(FunctionTable& table);
+void add_metaphone_function(FunctionTable& table);
+void add_fingerprint_functions(FunctionTable& table);
+void add_compression_functions(FunctionTable& table);
+void add_xml_function(FunctionTable& table);
 
 // Optional arguments. An integer or boolean that is given may not be null.
 inline Value value_at(Arguments args, size_t i) { return i < args.size() ? args[i] : Value(); }
@@ -80,6 +87,17 @@ inline Arguments items_of(const Value& list) {
   return list.items();
 }
 inline Arguments items_at(Arguments args, size_t i) { return i < args.size() ? items_of(args[i]) : Arguments(); }
+// The items of a list, none for null, and any other value as the only one.
+inline Arguments one_or_many(const Value& value) {
+  return value.is_null() || value.type() == ValueType::kList ? items_of(value) : Arguments(&value, 1);
+}
+bool lists_text(const Value& texts, std::string_view text);  // texts: anything that one_or_many takes
+inline bool is_entity(const Value& value) {
+  return value.type() == ValueType::kNode || value.type() == ValueType::kRelationship;
+}
+List sorted_labels_or_type(QueryContext& context, const Value& entity);
+// Calls a function of APOC or Cypher. The arguments must have the types of its signature.
+Value call_function(QueryContext& context, std::string_view name, const List& arguments);
 // A map itself, the properties of a node or relationship, an empty map for null.
 Value map_of(QueryContext& context, const Value& value);
 // An entry of a map of options; null if there is none.
@@ -106,6 +124,10 @@ void sort_stably(QueryContext& context, std::vector<T>* items, const Less& less)
   });
 }
 
+struct InCypherOrder {
+  bool operator()(const Value& a, const Value& b) const { return compare_order(a, b) < 0; }
+};
+
 // A map that finds its keys in constant time.
 class MapBuilder {
  public:
@@ -122,6 +144,10 @@ class MapBuilder {
   Map entries_;
   absl::flat_hash_map<std::string, size_t> places_;
 };
+
+std::vector<std::string_view> split_text(std::string_view text, std::string_view separator);  // without empty parts
+std::string to_charset(QueryContext& context, std::string_view text, std::string_view charset);
+Value from_charset(QueryContext& context, std::string_view bytes, std::string_view charset);
 
 // A text as code points, and back.
 std::vector<uint32_t> characters_of(QueryContext& context, std::string_view text);

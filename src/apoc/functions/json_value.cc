@@ -1,7 +1,6 @@
 #include "apoc/functions/json_value.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 
 #include <algorithm>
 #include <cmath>
@@ -169,7 +168,7 @@ class JsonOfValue {
       case ValueType::kBoolean:
       case ValueType::kInteger: out_ += graph::to_text(value); return;
       case ValueType::kString: return quoted(value.as_string());
-      case ValueType::kBytes: return quoted(absl::Base64Escape(std::string(value.as_bytes())));
+      case ValueType::kBytes: return open(bytes_as_list(context_, value));
       case ValueType::kList:
       case ValueType::kMap: return open(value);
       case ValueType::kNode: return open(node(value.as_node()));
@@ -229,6 +228,10 @@ graph::List values_of_json(QueryContext& context, std::string_view text, std::st
   for (std::string one = source.next(); !one.empty(); one = source.next())
     values.push_back(unwrap(graph::read_json(one, {.subject = subject})));
   return values;
+}
+
+Value parsed_if_text(QueryContext& context, const Value& value) {
+  return value.type() == ValueType::kString ? apoc::value_at(values_of_json(context, value.as_string()), 0) : value;
 }
 
 std::string json_of_value(QueryContext& context, const Value& value, JsonKeys keys) {

@@ -14,6 +14,9 @@ namespace graft::cypher {
 // comments, single quotes, keys without quotes and a byte order mark. subject: begins the error message (kArgument).
 graph::List values_of_json(QueryContext& context, std::string_view text, std::string_view subject = "The text");
 
+// The first value in a string of JSON. Any other value stands for itself.
+graph::Value parsed_if_text(QueryContext& context, const graph::Value& value);
+
 enum class JsonKeys : uint8_t { kAsGiven, kSorted, kSortedIgnoringCase };
 
 // Nodes and relationships become objects with id, type and properties, a path a list of them, temporal values text.

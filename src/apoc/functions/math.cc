@@ -1,4 +1,4 @@
-// apoc.math and apoc.bitwise.
+// apoc.math, apoc.scoring and apoc.bitwise.
 #include <absl/strings/ascii.h>
 
 #include <cmath>
@@ -42,6 +42,22 @@ double sigmoid_prime_of(double x) { return sigmoid_of(x) * (1 - sigmoid_of(x)); 
 double sinh_of(double x) { return std::sinh(x); }
 double cosh_of(double x) { return std::cosh(x); }
 double tanh_of(double x) { return std::tanh(x); }
+double sech_of(double x) { return 1 / std::cosh(x); }
+
+template <double (*f)(double)>
+Value reciprocal_of(QueryContext&, Arguments args) {
+  return args[0].as_number() == 0 ? Value() : Value::floating(1 / f(args[0].as_number()));
+}
+
+Value existence_score(QueryContext&, Arguments args) {
+  return Value::floating(args[1].as_boolean() ? args[0].as_number() : 0);
+}
+
+Value pareto_score(QueryContext&, Arguments args) {
+  if (args[3].as_integer() < args[0].as_integer()) return Value::floating(0);
+  return Value::floating(args[2].as_number() *
+                         (1 - std::exp(-std::log(5.0) / args[1].as_number() * args[3].as_number())));
+}
 
 }  // namespace
 
@@ -53,6 +69,14 @@ void add_math_functions(FunctionTable& table) {
                  {"math.sinh(value :: FLOAT) :: FLOAT", of_number<sinh_of>, "The hyperbolic sine."},
                  {"math.cosh(value :: FLOAT) :: FLOAT", of_number<cosh_of>, "The hyperbolic cosine."},
                  {"math.tanh(value :: FLOAT) :: FLOAT", of_number<tanh_of>, "The hyperbolic tangent."},
+                 {"math.coth(value :: FLOAT) :: FLOAT", reciprocal_of<tanh_of>, "The hyperbolic cotangent."},
+                 {"math.csch(value :: FLOAT) :: FLOAT", reciprocal_of<sinh_of>, "The hyperbolic cosecant."},
+                 {"math.sech(value :: FLOAT) :: FLOAT", of_number<sech_of>, "The hyperbolic secant."},
+                 {"scoring.existence(score :: INTEGER, exists :: BOOLEAN) :: FLOAT", existence_score,
+                  "The score if the condition holds, or else 0."},
+                 {"scoring.pareto(minimumThreshold :: INTEGER, eightyPercentValue :: INTEGER, maximumValue :: INTEGER, "
+                  "score :: INTEGER) :: FLOAT",
+                  pareto_score, "A score on a curve that reaches 80 % of its maximum at the given value."},
                  {"math.maxLong() :: INTEGER", integer_constant<INT64_MAX>, "The greatest integer."},
                  {"math.minLong() :: INTEGER", integer_constant<INT64_MIN>, "The least integer."},
                  {"math.maxInt() :: INTEGER", integer_constant<INT32_MAX>, "The greatest integer of 32 bits."},

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "apoc/procedures/support.h"
+#include "apoc/procedures/definition.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/made_entities.h"
@@ -131,7 +131,8 @@ std::unique_ptr<ProcedureRows> create_uuids(const ProcedureCall& call) {
 
 // The result has the type of the old value.
 template <bool subtract>
-Value atomic_sum(const Value& old, const Value& operand) {
+Value atomic_sum(const ProcedureCall& call, const Value& old) {
+  const Value& operand = call.arguments[2];
   const double amount = operand.as_number();
   if (old.type() == ValueType::kFloat) return Value::floating(old.as_float() + (subtract ? -amount : amount));
   if (old.type() != ValueType::kInteger) throw_type("Integer or Float", old);
@@ -145,13 +146,31 @@ Value atomic_sum(const Value& old, const Value& operand) {
   return Value::integer(sum);
 }
 
-Value atomic_concatenation(const Value& old, const Value& operand) {
+Value atomic_concatenation(const ProcedureCall& call, const Value& old) {
   const std::string text = old.type() == ValueType::kString ? std::string(old.as_string()) : graph::to_text(old);
-  return Value::string(text + std::string(operand.as_string()));
+  return Value::string(text + std::string(call.arguments[2].as_string()));
+}
+
+template <bool insert>
+Value atomic_list_edit(const ProcedureCall& call, const Value& old) {
+  graph::List items = insert && old.type() != ValueType::kList ? graph::List{old} : list_argument(old);
+  const int64_t at = call.arguments[2].as_integer(), size = std::ssize(items);
+  if (at < 0 || (!insert && at >= size))
+    throw_error(ErrorCode::kProcedureCallFailed,
+                "Position " + std::to_string(at) + " is out of range for array of length " + std::to_string(size));
+  insert ? items.insert(items.begin() + std::min(at, size), call.arguments[3]) : items.erase(items.begin() + at);
+  return make_list(std::move(items));
+}
+
+Value atomic_expression(const ProcedureCall& call, const Value&) {
+  const auto rows =
+      apoc::rows_of(call.query, "WITH $0 AS n RETURN " + std::string(call.arguments[2].as_string()), call.arguments);
+  if (rows.size() != 1) throw_error(ErrorCode::kArgument, "The operation must be one expression, such as n.count + 1");
+  return rows[0][0];
 }
 
 // Transactions are serializable, so no update is lost and none has to be tried again here.
-template <Value (*update)(const Value&, const Value&)>
+template <Value (*update)(const ProcedureCall&, const Value&)>
 std::unique_ptr<ProcedureRows> update_atomically(const ProcedureCall& call) {
   const Value& entity = call.arguments[0];
   if (entity.type() != ValueType::kNode && entity.type() != ValueType::kRelationship)
@@ -159,27 +178,32 @@ std::unique_ptr<ProcedureRows> update_atomically(const ProcedureCall& call) {
   const std::string key(call.arguments[1].as_string());
   const Value old = property_of(call.query, entity, key);
   if (old.is_null()) throw_error(ErrorCode::kProcedureCallFailed, "No such property, '" + key + "'.");
-  const Value updated = update(old, call.arguments[2]);
+  const Value updated = update(call, old);
   set_properties(call, entity, {{key, updated}});
   return make_rows({{entity, call.arguments[1], old, updated}});
 }
 
 void add_apoc_atomic_procedures(ProcedureRegistry& r) {
-  const auto add = [&](const char* name, ProcedureInput operand, const char* description, ProcedureFunction call) {
+  const auto add = [&](const char* name, std::vector<ProcedureInput> inputs, const char* description,
+                       ProcedureFunction call) {
+    inputs.insert(inputs.begin(), {{"container", "ANY", {}}, {"propertyName", "STRING", {}}});
+    inputs.push_back({"retryAttempts", "INTEGER", Value::integer(5)});
     r.add({.name = name,
-           .inputs = {{"container", "ANY", {}},
-                      {"propertyName", "STRING", {}},
-                      std::move(operand),
-                      {"retryAttempts", "INTEGER", Value::integer(5)}},
+           .inputs = std::move(inputs),
            .outputs = {{"container", "ANY"}, {"property", "STRING"}, {"oldValue", "ANY"}, {"newValue", "ANY"}},
            .mode = ProcedureMode::kWrite,
            .description = description,
            .call = std::move(call)});
   };
-  add("apoc.atomic.add", {"number", "NUMBER", {}}, "Adds to a property.", update_atomically<atomic_sum<false>>);
-  add("apoc.atomic.subtract", {"number", "NUMBER", {}}, "Subtracts from a property.",
-      update_atomically<atomic_sum<true>>);
-  add("apoc.atomic.concat", {"string", "STRING", {}}, "Appends to a property.",
+  const ProcedureInput number{"number", "NUMBER", {}}, position{"position", "INTEGER", {}};
+  add("apoc.atomic.insert", {position, {"value", "ANY", {}}}, "Inserts into a list property.",
+      update_atomically<atomic_list_edit<true>>);
+  add("apoc.atomic.remove", {position}, "Removes from a list property.", update_atomically<atomic_list_edit<false>>);
+  add("apoc.atomic.update", {{"operation", "STRING", {}}}, "Sets a property to an expression in which n is the entity.",
+      apoc::failing_as("apoc.atomic.update", update_atomically<atomic_expression>));
+  add("apoc.atomic.add", {number}, "Adds to a property.", update_atomically<atomic_sum<false>>);
+  add("apoc.atomic.subtract", {number}, "Subtracts from a property.", update_atomically<atomic_sum<true>>);
+  add("apoc.atomic.concat", {{"string", "STRING", {}}}, "Appends to a property.",
       update_atomically<atomic_concatenation>);
 }
 

@@ -1,4 +1,6 @@
 // The procedures that control what runs: apoc.cypher.*, apoc.when, apoc.case, apoc.do.* and apoc.util.*.
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 
 #include "apoc/functions/helpers.h"
@@ -97,13 +99,8 @@ std::vector<std::string_view> statements_of_script(std::string_view script) {
 }
 
 Value script_statistics(const graph::WriteCounters& changes, uint64_t rows, env::Duration time) {
-  graph::Map map = update_statistics(changes);
-  map.insert(map.end(), {{"indexesAdded", count_value(changes.indexes_added)},
-                         {"indexesRemoved", count_value(changes.indexes_removed)},
-                         {"constraintsAdded", count_value(changes.constraints_added)},
-                         {"constraintsRemoved", count_value(changes.constraints_removed)},
-                         {"rows", count_value(rows)},
-                         {"time", Value::integer(time / std::chrono::milliseconds(1))}});
+  graph::Map map = all_statistics(changes);
+  map.insert(map.end(), {{"rows", count_value(rows)}, {"time", Value::integer(time / std::chrono::milliseconds(1))}});
   return Value::map(std::move(map));
 }
 
@@ -127,11 +124,33 @@ std::unique_ptr<ProcedureRows> run_many(const StatementRunner& runner, const Pro
   return make_rows(std::move(rows));
 }
 
+// The bound keeps a sum with the clock's time from overflowing.
+std::chrono::milliseconds bounded_millis(const Value& given) {
+  return std::chrono::milliseconds(std::clamp<int64_t>(given.as_integer(), 0, int64_t{1} << 40));
+}
+
+std::unique_ptr<ProcedureRows> run_timeboxed(const StatementRunner& runner, const ProcedureCall& call) {
+  QueryContext& context = call.query;
+  context.refuse_briefly();
+  const env::Duration own = context.deadline(), end = context.monotonic() + bounded_millis(call.arguments[2]);
+  const bool ends_earlier = own == env::Duration(0) || end < own;
+  if (ends_earlier) context.set_deadline(end);
+  const absl::Cleanup restore = [&] { context.set_deadline(own); };
+  std::vector<Row> rows;
+  try {
+    const auto statement =
+        start_nested(context, call.arguments[0].as_string(), call.arguments[1].as_map(), runner.allowed);
+    for (Value row; statement->next_map(&row);) rows.push_back({row});
+  } catch (const QueryError& error) {
+    if (!ends_earlier || error.code != context.options().timeout_code || context.monotonic() < end) throw;
+  }
+  return make_rows(std::move(rows));
+}
+
 std::unique_ptr<ProcedureRows> sleep_procedure(const ProcedureCall& call) {
-  constexpr int64_t kLongestMs = int64_t{1} << 40;  // keeps the sum below from overflowing
   constexpr env::Duration kStep = std::chrono::milliseconds(10);
   QueryContext& context = call.query;
-  const std::chrono::milliseconds length(std::clamp<int64_t>(call.arguments[0].as_integer(), 0, kLongestMs));
+  const std::chrono::milliseconds length = bounded_millis(call.arguments[0]);
   const env::Duration end = context.monotonic() + length;
   for (env::Duration left = length; left > env::Duration(0); left = end - context.monotonic()) {
     context.refuse_briefly();
@@ -188,6 +207,8 @@ void add_apoc_cypher_procedures(ProcedureRegistry& r) {
   add("apoc.cypher.runMany", kWrite, {statement, params, config}, run_many, "Runs statements separated by semicolons.");
   add("apoc.cypher.runManyReadOnly", kRead, {statement, params, config}, run_many,
       "Runs reading statements separated by semicolons.");
+  add("apoc.cypher.runTimeboxed", kRead, {statement, params, {"timeout", "INTEGER", {}}}, run_timeboxed,
+      "The rows that a reading statement returns within so many milliseconds.");
   add("apoc.when", kRead, when, run_when, "Runs one of two reading statements.");
   add("apoc.do.when", kWrite, when, run_when, "Runs one of two statements that may write.");
   add("apoc.case", kRead, cases, run_case, "Runs the first reading statement whose condition holds.");

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "apoc/procedures/support.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/stored_values.h"
 #include "cypher/procedures/builtin.h"
@@ -168,6 +169,29 @@ std::unique_ptr<ProcedureRows> merge_relationship(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
+// Adds the procedure, a form of it that also counts its changes, and both again with the ending .eager. That ending
+// changes nothing, because the planner separates every writing procedure from the reads around it.
+void add_merge_forms(ProcedureRegistry& r, const ProcedureInfo& plain) {
+  ProcedureInfo counting = plain;
+  counting.name += "WithStats";
+  counting.description = plain.name + " with the numbers of its changes.";
+  counting.outputs.insert(counting.outputs.begin(), {"stats", "MAP"});
+  counting.call = [merge = plain.call](const ProcedureCall& call) {
+    const graph::WriteCounters before = writer_of(call).counters();
+    const auto merged = merge(call);
+    const Value stats = Value::map(all_statistics(writer_of(call).counters() - before));
+    std::vector<Row> rows;
+    for (Row row; merged->next(&row);) rows.push_back({stats, row[0]});
+    return make_rows(std::move(rows));
+  };
+  for (ProcedureInfo form : {plain, counting}) {
+    r.add(form);
+    form.description = "The same as " + form.name + ".";
+    form.name += ".eager";
+    r.add(std::move(form));
+  }
+}
+
 }  // namespace
 
 void add_apoc_merge_procedures(ProcedureRegistry& r) {
@@ -182,7 +206,7 @@ void add_apoc_merge_procedures(ProcedureRegistry& r) {
   node.mode = ProcedureMode::kWrite;
   node.description = "Finds the nodes with these labels and properties, or creates one.";
   node.call = merge_node;
-  r.add(std::move(node));
+  add_merge_forms(r, node);
 
   ProcedureInfo relationship;
   relationship.name = "apoc.merge.relationship";
@@ -192,7 +216,7 @@ void add_apoc_merge_procedures(ProcedureRegistry& r) {
   relationship.mode = ProcedureMode::kWrite;
   relationship.description = "Finds the relationships of this type and these properties, or creates one.";
   relationship.call = merge_relationship;
-  r.add(std::move(relationship));
+  add_merge_forms(r, relationship);
 }
 
 }  // namespace graft::cypher

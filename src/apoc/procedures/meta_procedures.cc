@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "apoc/functions/types.h"
+#include "apoc/procedures/subgraph.h"
 #include "cypher/procedures/builtin.h"
+#include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/graph_summary.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/value/virtual_entity.h"
@@ -55,7 +57,10 @@ auto by_token(const std::map<std::string, Described>& by_name) {
 
 class MetaData {
  public:
-  MetaData(const graph::GraphView& view, const GraphSummary& summary) : view_(view), summary_(summary) {}
+  // The numbers of relationships by the label of one end, their type and their direction there.
+  using Counts = std::function<uint64_t(graph::LabelId, graph::TypeId, graph::Direction)>;
+  MetaData(const graph::GraphView& view, const GraphSummary& summary, Counts counts)
+      : view_(view), summary_(summary), counts_(std::move(counts)) {}
 
   std::vector<Row> rows() {
     for (const auto& entry : by_token(summary_.types)) {
@@ -93,14 +98,14 @@ class MetaData {
                          const std::string& start, const std::set<std::string>& ends, const char* element) {
     const graph::Catalog& catalog = view_.catalog();
     const graph::LabelId label = *catalog.label(start);
-    const uint64_t count = view_.relationship_count(label, type.id, graph::Direction::kOutgoing);
+    const uint64_t count = counts_(label, type.id, graph::Direction::kOutgoing);
     uint64_t arriving = 0, end_nodes = 0;
     for (const std::string& end : ends) {
       const graph::LabelId id = *catalog.label(end);
-      arriving += view_.relationship_count(id, type.id, graph::Direction::kIncoming);
-      end_nodes += view_.node_count(id);
+      arriving += counts_(id, type.id, graph::Direction::kIncoming);
+      end_nodes += summary_.labels.at(end).count;
     }
-    const uint64_t left = count / std::max<uint64_t>(1, view_.node_count(label));
+    const uint64_t left = count / std::max<uint64_t>(1, summary_.labels.at(start).count);
     rows_.push_back({Value::string(name), Value::string(property), apoc_count(count), Value::boolean(false),
                      Value::boolean(false), Value::boolean(false), Value::string("RELATIONSHIP"),
                      Value::boolean(left > 1), Value(), apoc_count(left),
@@ -110,12 +115,44 @@ class MetaData {
 
   const graph::GraphView& view_;
   const GraphSummary& summary_;
+  const Counts counts_;
   std::vector<Row> rows_;
 };
 
 std::unique_ptr<ProcedureRows> meta_data(const ProcedureCall& call) {
   const GraphSummary summary = summarize_graph(call, SummaryConfig(call.arguments[0]));
-  return make_rows(MetaData(*call.caller.view, summary).rows());
+  const auto counts = [&](auto... key) { return call.caller.view->relationship_count(key...); };
+  return make_rows(MetaData(*call.caller.view, summary, counts).rows());
+}
+
+// The rows of apoc.meta.data for the labels, types and properties that occur in a part of the graph.
+std::unique_ptr<ProcedureRows> meta_data_of(const ProcedureCall& call) {
+  const graph::GraphView& view = *call.caller.view;
+  const graph::Catalog& catalog = view.catalog();
+  const apoc::Subgraph part = apoc::described_subgraph(call);
+  GraphSummary summary;
+  std::map<std::tuple<graph::LabelId, graph::TypeId, graph::Direction>, uint64_t> counts;
+  const auto describe = [&](auto& described, uint32_t token, const graph::PropertyList& properties) {
+    WorkMeter::steps(1 + properties.size());
+    described.id = token;
+    ++described.count;
+    for (const auto& [key, value] : properties) described.properties[catalog.property_key_name(key)] = value.type();
+  };
+  for (const graph::NodeId id : nodes_in(call, Value::list(part.nodes()))) {
+    for (const graph::LabelId label : view.labels(id))
+      describe(summary.labels[catalog.label_name(label)], label, view.node_properties(id));
+  }
+  for (const graph::RelationshipId id : relationships_in(call, Value::list(part.relationships()))) {
+    const graph::RelationshipRecord r = view.relationship(id);
+    GraphSummary::Type& type = summary.types[catalog.type_name(r.type)];
+    describe(type, r.type, view.relationship_properties(id));
+    for (const graph::LabelId start : view.labels(r.start)) ++counts[{start, r.type, graph::Direction::kOutgoing}];
+    for (const graph::LabelId end : view.labels(r.end)) ++counts[{end, r.type, graph::Direction::kIncoming}];
+    for (const graph::LabelId start : view.labels(r.start))
+      for (const graph::LabelId end : view.labels(r.end))
+        type.ends[catalog.label_name(start)].insert(catalog.label_name(end));
+  }
+  return make_rows(MetaData(view, summary, [&](auto... key) { return counts[{key...}]; }).rows());
 }
 
 // ---- apoc.meta.schema ---------------------------------------------------------------------------------------------
@@ -259,6 +296,9 @@ void add_apoc_meta_procedures(ProcedureRegistry& r) {
                  {"otherLabels", "LIST<STRING>"},
                  {"elementType", "STRING"}},
                 "The properties and relationships of each label and relationship type, as a table.", meta_data);
+  r.add_reading("apoc.meta.data.of", {{"graph", "ANY", {}}, config[0]}, r.find("apoc.meta.data")->outputs,
+                "apoc.meta.data for a graph or for the result of a statement.",
+                apoc::failing_as("apoc.meta.data.of", meta_data_of));
   r.add_reading("apoc.meta.schema", config, {{"value", "MAP"}},
                 "The properties and relationships of each label and relationship type, as a map.", meta_schema);
   const std::vector<ProcedureOutput> graph{{"nodes", "LIST<NODE>"}, {"relationships", "LIST<RELATIONSHIP>"}};

@@ -1,8 +1,9 @@
-// apoc.refactor.mergeNodes.
+// apoc.refactor.mergeNodes and mergeRelationships.
 #include <algorithm>
 #include <map>
 #include <tuple>
 
+#include "apoc/procedures/definition.h"
 #include "cypher/functions/entities.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
@@ -120,6 +121,25 @@ Map to_value_map(const MergeConfig& config, const Properties& properties) {
   return out;
 }
 
+// A hidden value takes no part in the merge, so it would be overwritten whatever the configuration says.
+void require_replaceable(const ProcedureCall& call, graph::EntityKind kind, uint64_t id, const Properties& properties) {
+  for (const auto& property : properties) {
+    call.query.tick();
+    if (const auto key = call.query.view().catalog().property_key(property.first))
+      require_visible_property(call.query.view(), kind, id, *key);
+  }
+}
+
+void merge_into_first(const ProcedureCall& call, const MergeConfig& config, const std::vector<RelationshipId>& ids) {
+  Properties properties;
+  for (RelationshipId id : ids) {
+    merge_into(config, false, relationship_properties(call.query, id), &properties);
+    if (id != ids[0]) delete_relationship(call, id);
+  }
+  require_replaceable(call, graph::EntityKind::kRelationship, ids[0], properties);
+  set_properties(call, Value::relationship(ids[0]), to_value_map(config, properties));
+}
+
 class NodeMerger {
  public:
   NodeMerger(const ProcedureCall& call, NodeId target)
@@ -138,7 +158,7 @@ class NodeMerger {
       unwrap(transaction_.delete_node(other));
       call_.query.mark_deleted_node(other);
     }
-    require_replaceable(graph::EntityKind::kNode, target_, properties);
+    require_replaceable(call_, graph::EntityKind::kNode, target_, properties);
     // Only now: the others may have held the only allowed occurrence of a value.
     set_labels(call_, target_, labels);
     set_properties(call_, Value::node(target_), to_value_map(config_, properties));
@@ -147,15 +167,6 @@ class NodeMerger {
 
  private:
   const graph::GraphView& view() const { return transaction_.view(); }
-
-  // A hidden value takes no part in the merge, so it would be overwritten whatever the configuration says.
-  void require_replaceable(graph::EntityKind kind, uint64_t id, const Properties& properties) const {
-    for (const auto& property : properties) {
-      call_.query.tick();
-      if (const auto key = view().catalog().property_key(property.first))
-        require_visible_property(view(), kind, id, *key);
-    }
-  }
 
   void delete_loops() {
     for (RelationshipId id : relationships_at(view(), target_)) {
@@ -183,15 +194,7 @@ class NodeMerger {
       groups[{r.type, r.start, r.end}].push_back(id);
     }
     for (const auto& [ends, ids] : groups) {
-      if (ids.size() < 2) continue;
-      Properties properties;
-      for (RelationshipId id : ids) {
-        call_.query.tick();
-        merge_into(config_, false, relationship_properties(call_.query, id), &properties);
-        if (id != ids[0]) delete_relationship(call_, id);
-      }
-      require_replaceable(graph::EntityKind::kRelationship, ids[0], properties);
-      set_properties(call_, Value::relationship(ids[0]), to_value_map(config_, properties));
+      if (ids.size() > 1) merge_into_first(call_, config_, ids);
     }
   }
 
@@ -213,7 +216,29 @@ std::unique_ptr<ProcedureRows> merge_nodes(const ProcedureCall& call) {
   return make_rows({{Value::node(target)}});
 }
 
+std::unique_ptr<ProcedureRows> merge_relationships(const ProcedureCall& call) {
+  std::vector<RelationshipId> ids;
+  DistinctValues seen;
+  for (const RelationshipId id : relationships_in(call, call.arguments[0])) {
+    if (seen.insert(Value::relationship(id))) ids.push_back(id);
+    const graph::RelationshipRecord first = relationship_record(call.query, ids[0]),
+                                    r = relationship_record(call.query, id);
+    if (r.start != first.start || r.end != first.end)
+      throw_error(ErrorCode::kArgument, "All Relationships must have the same start and end nodes.");
+  }
+  if (ids.empty()) return make_rows({});
+  merge_into_first(call, MergeConfig(call.query, call.arguments[1]), ids);
+  return make_rows({{Value::relationship(ids[0])}});
+}
+
 }  // namespace
+
+Value merged_properties(QueryContext& context, const Value& config, bool of_nodes, const graph::List& maps) {
+  const MergeConfig rules(context, config);
+  Properties properties;
+  for (const Value& map : maps) merge_into(rules, of_nodes, map, &properties);
+  return Value::map(to_value_map(rules, properties));
+}
 
 void add_apoc_refactor_procedures(ProcedureRegistry& r) {
   ProcedureInfo p;
@@ -224,6 +249,10 @@ void add_apoc_refactor_procedures(ProcedureRegistry& r) {
   p.description = "Merges nodes into the first of a list, with their labels, properties and relationships.";
   p.call = merge_nodes;
   r.add(std::move(p));
+  apoc::add_procedures(
+      r,
+      {{"refactor.mergeRelationships(rels :: LIST<RELATIONSHIP>, config = {} :: MAP) :: (rel :: RELATIONSHIP)",
+        merge_relationships, "Merges relationships between the same nodes into the first of a list.", apoc::kWrites}});
 }
 
 }  // namespace graft::cypher

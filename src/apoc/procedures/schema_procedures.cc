@@ -1,6 +1,7 @@
-// apoc.schema.nodes and apoc.schema.properties.distinct.
+// apoc.schema.nodes, apoc.schema.relationships and apoc.schema.properties.distinct.
 #include <algorithm>
 
+#include "apoc/procedures/definition.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/schema_text.h"
 #include "cypher/runtime/distinct_values.h"
@@ -12,6 +13,8 @@ namespace {
 using graph::EntityKind;
 using graph::List;
 using graph::Value;
+
+constexpr std::string_view kStates[] = {"POPULATING", "ONLINE", "FAILED"};
 
 // The labels of an entry: one, or a list for a full-text index.
 Value labels_value(const graph::Catalog& catalog, const std::vector<uint32_t>& labels) {
@@ -45,7 +48,6 @@ Row index_row(const graph::GraphView& view, const graph::IndexDefinition& index)
     if (c.backing_index == index.id) type = constraint_type_name(c);
   const Value labels = labels_value(catalog, index.labels_or_types);
   const List keys = apoc_key_names(catalog, index.keys);
-  constexpr std::string_view kStates[] = {"POPULATING", "ONLINE", "FAILED"};
   const bool counted = index.kind != graph::IndexKind::kFulltext && index.kind != graph::IndexKind::kVector;
   const uint64_t size = counted ? view.index_entries(index.id) : 0;
   const double distinct = counted ? static_cast<double>(view.index_distinct(index.id)) : 0;
@@ -110,6 +112,33 @@ std::unique_ptr<ProcedureRows> schema_nodes(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
+std::unique_ptr<ProcedureRows> schema_relationships(const ProcedureCall& call) {
+  const graph::Catalog& catalog = call.caller.view->catalog();
+  const Value wanted = apoc::option_of(call.arguments[0], "relationships"),
+              excluded = apoc::option_of(call.arguments[0], "excludeRelationships");
+  std::vector<Row> rows;
+  const auto add = [&](const auto& rule, const std::vector<uint32_t>& tokens, std::string_view kind,
+                       std::string_view state) {
+    if (rule.entity != EntityKind::kRelationship) return;
+    List types;
+    if (tokens.empty()) types.push_back(Value::string("<any-types>"));
+    for (const uint32_t type : tokens) types.push_back(Value::string(catalog.type_name(type)));
+    const auto is_in = [&](const Value& names) {
+      return std::ranges::any_of(types, [&](const Value& type) { return apoc::lists_text(names, type.as_string()); });
+    };
+    if (is_in(excluded) || (!apoc::items_of(wanted).empty() && !is_in(wanted))) return;
+    const Value type = types.size() == 1 ? types[0] : Value::list(types);
+    const List keys = apoc_key_names(catalog, rule.keys);
+    rows.push_back(
+        {Value::string(short_text(type, keys)), Value::string(kind), Value::list(keys), Value::string(state), type});
+  };
+  for (const graph::ConstraintDefinition& c : catalog.constraints())
+    add(c, {c.label_or_type}, constraint_type_name(c), "");
+  for (const graph::IndexDefinition& index : catalog.indexes())
+    add(index, index.labels_or_types, index_type_name(index.kind), kStates[static_cast<size_t>(index.state)]);
+  return make_rows(std::move(rows));
+}
+
 // An empty label or key stands for all.
 std::unique_ptr<ProcedureRows> distinct_properties(const ProcedureCall& call) {
   const graph::GraphView& view = *call.caller.view;
@@ -151,6 +180,9 @@ void add_apoc_schema_procedures(ProcedureRegistry& r) {
                  {"valuesSelectivity", "FLOAT"},
                  {"userDescription", "STRING"}},
                 "The indexes and constraints on nodes.", schema_nodes);
+  apoc::add_procedures(r, {{"schema.relationships(config = {} :: MAP) :: (name :: STRING, type :: STRING, properties "
+                            ":: LIST<STRING>, status :: STRING, relationshipType :: ANY)",
+                            schema_relationships, "The indexes and constraints on relationships."}});
   r.add_reading("apoc.schema.properties.distinct", {{"label", "STRING", {}}, {"key", "STRING", {}}},
                 {{"value", "LIST<ANY>"}}, "The different values of a property of nodes.", distinct_properties);
 }

@@ -66,6 +66,15 @@ graph::Map update_statistics(const graph::WriteCounters& c) {
           {"labelsRemoved", count_value(c.labels_removed)}};
 }
 
+graph::Map all_statistics(const graph::WriteCounters& c) {
+  graph::Map map = update_statistics(c);
+  map.insert(map.end(), {{"indexesAdded", count_value(c.indexes_added)},
+                         {"indexesRemoved", count_value(c.indexes_removed)},
+                         {"constraintsAdded", count_value(c.constraints_added)},
+                         {"constraintsRemoved", count_value(c.constraints_removed)}});
+  return map;
+}
+
 void fail_procedure(std::string_view name, const std::string& cause) {
   throw as_call_failure({ErrorCode::kArgument, cause, std::nullopt}, "procedure", name);
 }

@@ -14,13 +14,11 @@ void add_apoc_meta_procedures(ProcedureRegistry& registry);      // apoc.meta.da
 void add_apoc_schema_procedures(ProcedureRegistry& registry);    // apoc.schema.nodes, properties.distinct
 void add_apoc_merge_procedures(ProcedureRegistry& registry);     // apoc.merge.node, relationship
 void add_apoc_create_procedures(ProcedureRegistry& registry);    // apoc.create.*, apoc.atomic.*
-void add_apoc_copy_procedures(ProcedureRegistry& registry);      // apoc.refactor.cloneNodes, setType
 void add_apoc_cypher_procedures(ProcedureRegistry& registry);    // apoc.cypher.*, apoc.when, apoc.case, apoc.util.*
 void add_apoc_periodic_procedures(ProcedureRegistry& registry);  // apoc.periodic.iterate, commit
 void add_apoc_path_procedures(ProcedureRegistry& registry);      // apoc.path.*
 void add_apoc_assert_procedure(ProcedureRegistry& registry);     // apoc.schema.assert
 void add_apoc_property_procedures(ProcedureRegistry& registry);  // apoc.meta.nodeTypeProperties, relTypeProperties
-void add_apoc_export_procedures(ProcedureRegistry& registry);    // apoc.export.cypher.*
 void add_apoc_load_procedures(ProcedureRegistry& registry);      // apoc.load.json, jsonArray
 void add_apoc_refactor_procedures(ProcedureRegistry& registry);  // apoc.refactor.mergeNodes
 void add_apoc_value_procedures(ProcedureRegistry& registry);     // apoc.coll.partition ..., apoc.help
@@ -42,8 +40,15 @@ class ApocConfig {
   graph::Value map_;
 };
 
+// Merges maps of properties by the option `properties` of apoc.refactor.mergeNodes.
+graph::Value merged_properties(QueryContext& context, const graph::Value& config, bool of_nodes,
+                               const graph::List& maps);
+
 // nodesCreated, propertiesSet ...: the changes of data, without those of the schema.
 graph::Map update_statistics(const graph::WriteCounters& counters);
+
+// The same with those of the schema.
+graph::Map all_statistics(const graph::WriteCounters& counters);
 
 // Throws kProcedureCallFailed, in Neo4j's words.
 [[noreturn]] void fail_procedure(std::string_view name, const std::string& cause);

@@ -1,7 +1,8 @@
-// apoc.convert.toTree: paths as nested maps.
+// apoc.convert.toTree and apoc.paths.toJsonTree: paths as nested maps.
 #include <map>
 
 #include "apoc/functions/helpers.h"
+#include "apoc/procedures/support.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
@@ -20,6 +21,19 @@ class PathForest {
   void add(const graph::Path& path) {
     size_t at = branch(kNoParent, graph::kNoId, path.nodes[0]);
     for (size_t i = 0; i < path.relationships.size(); ++i) at = branch(at, path.relationships[i], path.nodes[i + 1]);
+  }
+
+  // Each relationship leads from its start node to its end node, and a node has its children where it first appeared.
+  void add_directed(const graph::Path& path) {
+    const auto first_place = [&](graph::NodeId node) {
+      if (!first_places_.contains(node)) first_places_[node] = branch(kNoParent, graph::kNoId, node);
+      return first_places_[node];
+    };
+    if (path.relationships.empty()) first_place(path.nodes[0]);
+    for (const graph::RelationshipId id : path.relationships) {
+      const graph::RelationshipRecord r = relationship_record(context_, id);
+      first_places_.try_emplace(r.end, branch(first_place(r.start), id, r.end));
+    }
   }
 
   // A branch comes after its parent, so going backwards finishes the children first.
@@ -105,14 +119,19 @@ class PathForest {
   const Value options_;
   std::vector<Branch> branches_;
   absl::flat_hash_map<std::pair<size_t, uint64_t>, size_t> places_;
+  absl::flat_hash_map<graph::NodeId, size_t> first_places_;
 };
 
+template <bool directed>
 std::unique_ptr<ProcedureRows> to_tree(const ProcedureCall& call) {
   PathForest forest(call.query, call.arguments[1].as_boolean(), call.arguments[2]);
-  for (const Value& path : call.arguments[0].items()) {
+  List paths = call.arguments[0].as_list();
+  for (const Value& path : paths)
     if (path.type() != ValueType::kPath) throw_type("Path", path);
-    forest.add(path.as_path());
-  }
+  if (directed && ApocConfig(call.arguments[2]).flag("sortPaths", true))
+    sort_stably(call.query, &paths,
+                [](const Value& a, const Value& b) { return a.as_path().nodes.size() > b.as_path().nodes.size(); });
+  for (const Value& path : paths) directed ? forest.add_directed(path.as_path()) : forest.add(path.as_path());
   std::vector<Row> rows = forest.trees();
   if (rows.empty()) rows.push_back({Value::map({})});
   return make_rows(std::move(rows));
@@ -122,11 +141,13 @@ std::unique_ptr<ProcedureRows> to_tree(const ProcedureCall& call) {
 }  // namespace apoc
 
 void add_apoc_tree_procedures(ProcedureRegistry& r) {
-  r.add_reading("apoc.convert.toTree",
-                {{"paths", "LIST<PATH>", {}},
-                 {"lowerCaseRels", "BOOLEAN", graph::Value::boolean(true)},
-                 {"config", "MAP", graph::Value::map({})}},
-                {{"value", "MAP"}}, "Paths as nested maps, one for each first node.", apoc::to_tree);
+  const std::vector<ProcedureInput> inputs = {{"paths", "LIST<PATH>", {}},
+                                              {"lowerCaseRels", "BOOLEAN", graph::Value::boolean(true)},
+                                              {"config", "MAP", graph::Value::map({})}};
+  r.add_reading("apoc.convert.toTree", inputs, {{"value", "MAP"}}, "Paths as nested maps, one for each first node.",
+                apoc::to_tree<false>);
+  r.add_reading("apoc.paths.toJsonTree", inputs, {{"value", "MAP"}},
+                "Paths as maps that are nested in the direction of the relationships.", apoc::to_tree<true>);
 }
 
 }  // namespace graft::cypher

@@ -1,6 +1,9 @@
 // APOC's procedures that compute with values: apoc.coll, apoc.text, apoc.convert.setJsonProperty and apoc.help.
+#include <fmt/format.h>
+
 #include "apoc/functions/helpers.h"
 #include "apoc/functions/json_value.h"
+#include "apoc/procedures/definition.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/builtin.h"
 #include "cypher/procedures/entity_changes.h"
@@ -8,17 +11,6 @@
 namespace graft::cypher {
 namespace apoc {
 namespace {
-
-using Rows = std::unique_ptr<ProcedureRows>;
-
-Rows row_for_each(QueryContext& context, const Value& list) {
-  std::vector<Row> rows;
-  for (const Value& item : items_of(list)) {
-    context.tick();
-    rows.push_back({item});
-  }
-  return make_rows(std::move(rows));
-}
 
 template <ScalarFunction function>
 Rows rows_of_list(const ProcedureCall& call) {
@@ -40,6 +32,33 @@ Value split_list(QueryContext& context, Arguments args) {
   }
   if (!part.empty()) parts.push_back(Value::list(std::move(part)));
   return make_list(std::move(parts));
+}
+
+// apoc.coll.elements has ten columns for each of these endings, such as _1s to _10s.
+constexpr int64_t kElementColumns = 10;
+constexpr std::pair<const char*, const char*> kElementTypes[] = {
+    {"", "ANY"},        {"s", "STRING"}, {"i", "INTEGER"}, {"f", "FLOAT"},        {"b", "BOOLEAN"},
+    {"l", "LIST<ANY>"}, {"m", "MAP"},    {"n", "NODE"},    {"r", "RELATIONSHIP"}, {"p", "PATH"}};
+
+Value element_as(QueryContext& context, const Value& item, std::string_view type) {
+  if (item.is_number() && (type == "INTEGER" || type == "FLOAT"))
+    return call_function(context, type == "FLOAT" ? "toFloat" : "toIntegerOrNull", {item});
+  if (type == "MAP") return any_properties(context, item);
+  return (type_mask(item.type()) & declared_mask(type)) != 0 ? item : Value();
+}
+
+Rows list_elements(const ProcedureCall& call) {
+  const auto size = static_cast<int64_t>(call.arguments[0].list_size());
+  const int64_t limit = call.arguments[1].as_integer(),
+                offset = std::clamp<int64_t>(call.arguments[2].as_integer(), 0, size);
+  const int64_t count = std::min({size - offset, limit < 0 ? size : limit, kElementColumns});
+  Row row;
+  for (const auto& [ending, type] : kElementTypes) {
+    for (int64_t i = 0; i < kElementColumns; ++i)
+      row.push_back(i < count ? element_as(call.query, call.arguments[0].list_item(offset + i), type) : Value());
+  }
+  row.push_back(Value::integer(count));
+  return make_rows({row});
 }
 
 Rows phonetic_delta(const ProcedureCall& call) {
@@ -89,6 +108,13 @@ void add_list_procedures(ProcedureRegistry& r) {
   r.add_reading("apoc.coll.zipToRows", {{"list1", "LIST<ANY>", {}}, {"list2", "LIST<ANY>", {}}}, value,
                 "Each element of the first list in a pair with that of the second, one per row.",
                 rows_of_list<zip_for_rows>);
+  std::vector<ProcedureOutput> elements;
+  for (const auto& [ending, type] : kElementTypes)
+    for (int64_t i = 1; i <= kElementColumns; ++i) elements.push_back({fmt::format("_{}{}", i, ending), type});
+  elements.push_back({"elements", "INTEGER"});
+  r.add_reading("apoc.coll.elements",
+                {coll, {"limit", "INTEGER", Value::integer(-1)}, {"offset", "INTEGER", Value::integer(0)}}, elements,
+                "Up to ten elements of a list as columns, also by type.", list_elements);
 }
 
 }  // namespace

@@ -2,11 +2,10 @@
 
 // A part of the graph as the statements that create it, in the form of APOC's export without its optimizations.
 
-#include <set>
 #include <string>
 #include <vector>
 
-#include "cypher/runtime/query_context.h"
+#include "apoc/procedures/subgraph.h"
 
 namespace graft::cypher {
 
@@ -16,8 +15,9 @@ struct CypherScript {
   uint64_t properties = 0;
 };
 
-// nodes: includes the ends of the relationships. The schema is that of their labels and types. Throws QueryError.
-CypherScript make_cypher_script(QueryContext& context, const std::set<graph::NodeId>& nodes,
-                                const std::set<graph::RelationshipId>& relationships);
+// Has the stored entities of the part, the ends of its relationships, and the schema of their labels and types.
+// Both throw QueryError.
+CypherScript make_cypher_script(QueryContext& context, const apoc::Subgraph& part);
+CypherScript make_schema_script(QueryContext& context);  // all indexes and constraints
 
 }  // namespace graft::cypher

@@ -1,9 +1,8 @@
 // apoc.load.json and apoc.load.jsonArray, from the same places as LOAD CSV.
 #include <algorithm>
 
+#include "apoc/files/contents.h"
 #include "apoc/functions/json_value.h"
-#include "apoc/procedures/support.h"
-#include "cypher/runtime/import_file.h"
 
 namespace graft::cypher {
 namespace {
@@ -11,32 +10,17 @@ namespace {
 using graph::Value;
 using graph::ValueType;
 
-// source: a URL, a name in the import directory, or the bytes themselves.
-graph::List load_json_values(QueryContext& context, const Value& source) {
-  context.refuse_briefly();
-  if (source.is_null()) return {};
-  if (source.type() == ValueType::kBytes) return values_of_json(context, source.as_bytes());
-  if (source.type() != ValueType::kString) throw_type("String or ByteArray", source);
-  std::string url(source.as_string());
-  if (url.find(':') == std::string::npos) url = "file:///" + url;
-  const ImportFile opened = open_import(context, "apoc.load.json", url);
-  const uint64_t size = unwrap(opened.file->size());
-  context.room_for(size);
-  std::string text(size, '\0');
-  if (const Status read = opened.file->read_at(0, text.data(), size); !read.ok())
-    throw_error(ErrorCode::kExternalResource,
-                "Couldn't load the external resource at: " + url + " (" + read.error().message + ")");
-  return values_of_json(context, text, url);
-}
-
 // What the path selects in each value of the source.
 graph::List json_to_load(const ProcedureCall& call) {
   graph::List values;
+  const Value& source = call.arguments[0];
+  if (source.is_null()) return values;
+  const ApocConfig config(call.arguments[2]);
   try {
-    values = load_json_values(call.query, call.arguments[0]);
+    values = values_of_json(call.query, apoc::read_source(call.query, "apoc.load.json", source, config),
+                            source.type() == ValueType::kString ? source.as_string() : "The text");
   } catch (const QueryError& error) {
-    const bool of_source = error.code == ErrorCode::kExternalResource || error.code == ErrorCode::kArgument;
-    if (!of_source || ApocConfig(call.arguments[2]).flag("failOnError", true)) throw;
+    if (!apoc::is_ignored(error, config)) throw;
   }
   if (call.arguments[1].is_null()) return values;
   for (Value& value : values) value = json_path(call.query, value, call.arguments[1].as_string());
@@ -72,6 +56,16 @@ std::unique_ptr<ProcedureRows> load_json_array(const ProcedureCall& call) {
   return make_rows(std::move(rows));
 }
 
+// import_hosts allows downloads. It does not allow requests that could change something on those hosts.
+std::unique_ptr<ProcedureRows> load_json_params(const ProcedureCall& call) {
+  const Row& a = call.arguments;
+  if (!a[1].as_map().empty() || !a[2].is_null())
+    throw_error(ErrorCode::kArgument,
+                "Graft sends no headers and no payload: call the service from the application, and pass its answer as "
+                "a parameter");
+  return apoc::delegate(call, "apoc.load.json", {a[0], a[3], a[4]});
+}
+
 }  // namespace
 
 void add_apoc_load_procedures(ProcedureRegistry& r) {
@@ -88,6 +82,10 @@ void add_apoc_load_procedures(ProcedureRegistry& r) {
          .takes_long = true,
          .description = "The elements of the array in a JSON file.",
          .call = load_json_array});
+  apoc::add_procedures(
+      r, {{"load.jsonParams(urlOrKeyOrBinary :: ANY, headers :: MAP, payload :: STRING?, path = '' :: STRING, config = "
+           "{} :: MAP) :: (value :: MAP)",
+           load_json_params, "apoc.load.json; the headers and the payload must be null.", apoc::kTakesLong}});
 }
 
 }  // namespace graft::cypher

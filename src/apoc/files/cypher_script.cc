@@ -1,8 +1,9 @@
-#include "apoc/procedures/cypher_script.h"
+#include "apoc/files/cypher_script.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cypher/functions/entities.h"
 #include "cypher/runtime/nested_statement.h"
@@ -46,6 +47,11 @@ class ScriptWriter {
     script_.relationships.push_back(fmt::format("MATCH (n1{}), (n2{}) CREATE (n1)-[r:{}{}]->(n2)", pattern(r.start),
                                                 pattern(r.end), graph::cypher_name(type),
                                                 entries.empty() ? "" : " {" + entries + "}"));
+  }
+
+  void add_all_names() {
+    for (const auto& names : {view_.catalog().labels(), view_.catalog().types()})
+      tokens_.insert(names.begin(), names.end());
   }
 
   CypherScript finish() {
@@ -115,8 +121,25 @@ class ScriptWriter {
 
 }  // namespace
 
-CypherScript make_cypher_script(QueryContext& context, const std::set<NodeId>& nodes,
-                                const std::set<graph::RelationshipId>& relationships) {
+CypherScript make_schema_script(QueryContext& context) {
+  ScriptWriter writer(context);
+  writer.add_all_names();
+  return writer.finish();
+}
+
+CypherScript make_cypher_script(QueryContext& context, const apoc::Subgraph& part) {
+  std::set<uint64_t> nodes, relationships;
+  for (const Value& node : part.nodes()) {
+    context.tick();
+    if (context.view().node_exists(node.as_node())) nodes.insert(node.as_node());
+  }
+  for (const Value& relationship : part.relationships()) {
+    context.tick();
+    const graph::RelationshipRecord r = context.view().relationship(relationship.as_relationship());
+    if (r.type == graph::kNoToken) continue;
+    relationships.insert(relationship.as_relationship());
+    nodes.insert({r.start, r.end});
+  }
   ScriptWriter writer(context);
   for (const NodeId id : nodes) writer.add_node(id);
   for (const graph::RelationshipId id : relationships) writer.add_relationship(id);

@@ -1,0 +1,25 @@
+#pragma once
+
+// Reads, compresses and decompresses the contents of files, within the statement's limits. Throws QueryError.
+
+#include "apoc/procedures/definition.h"
+
+namespace graft::cypher::apoc {
+
+// The columns of an import or export.
+inline constexpr const char* kProgressColumns =
+    " :: (file :: STRING, source :: STRING, format :: STRING, nodes :: INTEGER, relationships :: INTEGER, properties "
+    ":: INTEGER, time :: INTEGER, rows :: INTEGER, batchSize :: INTEGER, batches :: INTEGER, done :: BOOLEAN, data :: "
+    "ANY)";
+
+// source: a URL, a name in the import directory, or the bytes themselves. Heeds the option `compression`.
+// reader: the procedure, for messages.
+std::string read_source(QueryContext& context, const std::string& reader, const Value& source,
+                        const ApocConfig& config);
+// Whether the option failOnError: false hides this error.
+bool is_ignored(const QueryError& error, const ApocConfig& config);
+
+// method: NONE, GZIP or DEFLATE.
+std::string compressed(QueryContext& context, std::string_view bytes, std::string_view method);
+
+}  // namespace graft::cypher::apoc

@@ -1,0 +1,133 @@
+// The format of apoc.export.graphml, with its variants for Gephi and TinkerPop.
+#include <absl/strings/str_replace.h>
+#include <fmt/format.h>
+
+#include "apoc/files/export.h"
+#include "cypher/functions/entities.h"
+#include "cypher/functions/unicode.h"
+
+namespace graft::cypher::apoc {
+namespace {
+
+// Leaves out the characters that XML cannot hold.
+std::string xml_escaped(std::string text) {
+  std::erase_if(text, [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n' && c != '\r'; });
+  return absl::StrReplaceAll(
+      text, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\r", "&#xd;"}, {"\ufffe", ""}, {"\uffff", ""}});
+}
+
+std::string graphml_type(const std::string& type) {
+  const std::string item = type.substr(0, type.find('['));
+  return item == "long" || item == "double" || item == "boolean" ? item : "string";
+}
+
+class GraphmlExport {
+ public:
+  explicit GraphmlExport(Export& out) : out_(out) {}
+
+  void write(const Subgraph& graph) {
+    out_.write(fmt::format(R"(<?xml version="1.0" encoding="UTF-8"?>
+<graphml xmlns="{0}" xmlns:xsi="{1}" xsi:schemaLocation="{0} {0}/1.0/graphml.xsd">
+)",
+                           "http://graphml.graphdrawing.org/xmlns", "http://www.w3.org/2001/XMLSchema-instance"));
+    keys(graph.nodes(), "node", node_key_);
+    keys(graph.relationships(), "edge", edge_key_);
+    out_.write("<graph id=\"G\" edgedefault=\"directed\">\n");
+    for (const Value& one : graph.nodes()) node(one);
+    for (const Value& one : graph.relationships()) edge(one);
+    out_.write("</graph>\n</graphml>\n");
+  }
+
+ private:
+  void attribute(std::string_view name, const std::string& text) {
+    out_.write(fmt::format(R"( {}="{}")", name, absl::StrReplaceAll(xml_escaped(text), {{"\"", "&quot;"}})));
+  }
+  void data(const std::string& key, const std::string& text) {
+    out_.write("<data");
+    attribute("key", key);
+    out_.write(fmt::format(">{}</data>", xml_escaped(text)));
+  }
+
+  void keys(const List& entities, const char* element, const char* label_key) {
+    std::map<std::string, std::string> types = property_types(context_, entities);
+    if (!entities.empty()) types[label_key] = "string";
+    if (gephi_) types["TYPE"] = "string";
+    for (const auto& [key, type] : types) {
+      out_.write("<key");
+      attribute("id", key);
+      attribute("for", element);
+      attribute("attr.name", key);
+      if (out_.config.flag("useTypes", false)) {
+        if (type.ends_with("[]")) attribute("attr.type", "string");
+        attribute(type.ends_with("[]") ? "attr.list" : "attr.type", graphml_type(type));
+      }
+      out_.write("/>\n");
+    }
+  }
+
+  std::string caption(const Value& properties) const {
+    const Value given = out_.config.value("caption");
+    for (const Value keys = given.is_null() ? Value::list({Value::string("name"), Value::string("title"),
+                                                           Value::string("label"), Value::string("id")})
+                                            : given;
+         const Value& key : items_of(keys))
+      if (const Value* found = properties.find(string_argument(key))) return field_text(context_, *found);
+    return properties.as_map().empty() ? "" : field_text(context_, properties.as_map()[0].second);
+  }
+
+  void node(const Value& entity) {
+    const std::string labels = joined_labels(context_, entity, ":");
+    out_.write(fmt::format(R"(<node id="n{}")", signed_id(entity)));
+    if (!labels.empty() && !tinkerpop_) attribute("labels", ":" + labels);
+    out_.write(">");
+    if (!labels.empty()) data(gephi_ ? "TYPE" : node_key_, tinkerpop_ ? labels : ":" + labels);
+    if (!labels.empty() && gephi_) data("label", caption(any_properties(context_, entity)));
+    end(entity, "</node>\n");
+  }
+
+  void edge(const Value& entity) {
+    const graph::RelationshipRecord r = relationship_record(context_, entity.as_relationship());
+    const std::string type = joined_labels(context_, entity, "");
+    out_.write(fmt::format(R"(<edge id="e{}")", signed_id(entity)));
+    end_node("source", Value::node(r.start));
+    end_node("target", Value::node(r.end));
+    if (!tinkerpop_) attribute("label", type);
+    out_.write(">");
+    data(edge_key_, type);
+    if (gephi_) data("TYPE", type);
+    end(entity, "</edge>\n");
+  }
+
+  // With an option such as source: {id: 'name'}, an edge names its node by that property.
+  void end_node(const std::string& side, const Value& entity) {
+    const std::string key = ApocConfig(out_.config.value(side)).text("id");
+    if (key.empty()) return attribute(side, fmt::format("n{}", signed_id(entity)));
+    const Value id = option_of(any_properties(context_, entity), key);
+    if (id.is_null())
+      throw_error(ErrorCode::kArgument,
+                  fmt::format("The {} node {} has no property '{}'", side, signed_id(entity), key));
+    attribute(side, field_text(context_, id));
+    attribute(side + "Type", graphml_type(property_types(context_, {entity})[key]));
+  }
+
+  void end(const Value& entity, const char* tag) {
+    for (const Value all = any_properties(context_, entity); const auto& [key, value] : all.as_map())
+      data(key, field_text(context_, value));
+    out_.write(tag);
+    out_.count(entity);
+    out_.end_row();
+  }
+
+  Export& out_;
+  QueryContext& context_ = out_.context;
+  const std::string variant_ = to_lower(out_.config.text("format"));
+  const bool gephi_ = variant_ == "gephi", tinkerpop_ = variant_ == "tinkerpop";
+  const char* const node_key_ = tinkerpop_ ? "labelV" : "labels";
+  const char* const edge_key_ = tinkerpop_ ? "labelE" : "label";
+};
+
+}  // namespace
+
+void write_graphml(const Subgraph& graph, Export& out) { GraphmlExport(out).write(graph); }
+
+}  // namespace graft::cypher::apoc

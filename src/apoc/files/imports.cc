@@ -1,0 +1,386 @@
+// apoc.import.csv, json and graphml. Each import is a part of its caller's transaction.
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <map>
+
+#include "apoc/files/contents.h"
+#include "apoc/files/xml_document.h"
+#include "apoc/functions/json_value.h"
+#include "base/user_text.h"
+#include "base/utf8.h"
+#include "cypher/functions/unicode.h"
+#include "graph/value/cypher_text.h"
+
+namespace graft::cypher::apoc {
+namespace {
+
+// Converts a value, or each item of a list, to a type as one of the formats names it. Other names leave it as it is.
+// system: the coordinate system or time zone for a value that names none.
+Value converted(QueryContext& context, const Value& value, const std::string& type, const std::string& system = "") {
+  static const std::map<std::string, std::string_view> kFunctions = {{"int", "toInteger"},
+                                                                     {"integer", "toInteger"},
+                                                                     {"long", "toInteger"},
+                                                                     {"short", "toInteger"},
+                                                                     {"byte", "toInteger"},
+                                                                     {"float", "toFloat"},
+                                                                     {"double", "toFloat"},
+                                                                     {"boolean", "toBoolean"},
+                                                                     {"date", "date"},
+                                                                     {"localdate", "date"},
+                                                                     {"time", "time"},
+                                                                     {"offsettime", "time"},
+                                                                     {"localtime", "localtime"},
+                                                                     {"datetime", "datetime"},
+                                                                     {"zoneddatetime", "datetime"},
+                                                                     {"localdatetime", "localdatetime"},
+                                                                     {"duration", "duration"},
+                                                                     {"point", "point"}};
+  const auto function = kFunctions.find(to_lower(type));
+  if (function == kFunctions.end() || value.is_null()) return value;
+  if (value.type() == ValueType::kList) {
+    List items;
+    for (const Value& item : value.items()) push(context, converted(context, item, type, system), &items);
+    return any_null(items) ? Value() : Value::list(items);
+  }
+  if (function->second == "point") {
+    const Value given = map_of(context, parsed_if_text(context, value));
+    Map fields = given.as_map();
+    if (!fields.empty() && !system.empty() && given.find("crs") == nullptr)
+      fields.emplace_back("crs", Value::string(system));
+    std::erase_if(fields, [](const auto& field) { return field.second.is_null(); });
+    return fields.empty() ? Value() : call_function(context, "point", {Value::map(fields)});
+  }
+  const Value text = Value::string(trim(java_text(context, value), TrimSide::kBoth));
+  if (text.as_string().empty()) return {};
+  if (function->second == "toBoolean") return Value::boolean(ApocConfig(Value::map({{"", text}})).flag("", false));
+  static const RE2 zoned(R"(:.*[-+Z\[])");
+  if (const std::string name(function->second);
+      !system.empty() && (name == "time" || name == "datetime") && !RE2::PartialMatch(text.as_string(), zoned))
+    return call_function(
+        context, name,
+        {Value::map({{name, converted(context, text, "local" + name)}, {"timezone", Value::string(system)}})});
+  Value result = call_function(context, function->second, {text});
+  if (result.is_null())
+    throw_error(ErrorCode::kArgument,
+                fmt::format("'{}' is not of the type {}", abbreviated(text.as_string(), 100), type));
+  return result;
+}
+
+// Creates and counts the entities of an import, and remembers the nodes by the ids that the files give them.
+class GraphImport {
+ public:
+  GraphImport(const ProcedureCall& call, const char* format) : call_(call), format_(format) {}
+
+ protected:
+  std::string read(const Value& source) const {
+    return read_source(context_, "apoc.import." + format_, source, config_);
+  }
+
+  graph::NodeId add_node(const List& labels, const Value& properties) {
+    ++nodes_;
+    return create_node(call_, Value::list(labels), counted(properties));
+  }
+  void add_relationship(graph::NodeId start, std::string_view type, graph::NodeId end, const Value& properties) {
+    ++relationships_;
+    create_relationship(call_, start, type, end, counted(properties));
+  }
+
+  graph::NodeId imported_node(const std::string& id) const {
+    const auto found = ids_.find(id);
+    if (found == ids_.end()) refuse_unknown(id);
+    return found->second;
+  }
+  // A node that was in the database before.
+  graph::NodeId existing_node(Arguments labels, std::string_view key, const Value& id) const {
+    std::string pattern;
+    for (const Value& label : labels) pattern += ":" + graph::quoted_name(string_argument(label));
+    const auto rows = rows_of(
+        context_, fmt::format("MATCH (n{} {{{}: $0}}) RETURN n LIMIT 1", pattern, graph::quoted_name(key)), {id});
+    if (rows.empty()) refuse_unknown(java_text(context_, id));
+    return rows[0][0].as_node();
+  }
+
+  Rows summary(const Value& source, const char* binary_name = "binary") const {
+    const bool json = format_ == "json";  // there APOC counts rows, and the id of a relationship as a property
+    const bool named = source.type() == ValueType::kString;
+    return make_rows(
+        {{named ? source : Value(), Value::string(named ? "file" : binary_name), Value::string(format_),
+          count_value(nodes_), count_value(relationships_), count_value(properties_ + (json ? relationships_ : 0)),
+          Value::integer((context_.monotonic() - begun_) / std::chrono::milliseconds(1)),
+          count_value(json ? nodes_ + relationships_ : 0), Value::integer(-1), count_value(0), Value::boolean(true),
+          Value()}});
+  }
+
+  const ProcedureCall& call_;
+  QueryContext& context_ = call_.query;
+  const ApocConfig config_{call_.arguments.back()};
+  absl::flat_hash_map<std::string, graph::NodeId> ids_;
+
+ private:
+  [[noreturn]] static void refuse_unknown(const std::string& id) {
+    throw_error(ErrorCode::kArgument,
+                "A relationship refers to the node " + abbreviated(id, 100) + ", which was not found");
+  }
+  Value counted(const Value& properties) {
+    properties_ +=
+        std::ranges::count_if(properties.as_map(), [](const auto& entry) { return !entry.second.is_null(); });
+    return properties;
+  }
+
+  const std::string format_;
+  const env::Duration begun_ = context_.monotonic();
+  uint64_t nodes_ = 0, relationships_ = 0, properties_ = 0;
+};
+
+// Files with the headers of neo4j-admin, such as id:ID(Person),age:int,:LABEL.
+class CsvImport : GraphImport {
+ public:
+  explicit CsvImport(const ProcedureCall& call) : GraphImport(call, "csv") {}
+
+  Rows run() {
+    Value name = Value::string("progress.csv");  // as APOC reports it
+    for (const bool nodes : {true, false}) {
+      for (const Value& file : call_.arguments[nodes ? 0 : 1].items()) {
+        const bool binary = option_of(file, "fileName").is_null();
+        if (binary) name = Value();
+        add_file(read(option_of(file, binary ? "data" : "fileName")), ApocConfig(file), nodes);
+      }
+    }
+    return summary(name, "file/binary");
+  }
+
+ private:
+  struct Column {
+    std::string name, type, system, space, brackets;
+  };
+
+  char character(const char* option, const char* otherwise) const {
+    const std::string text = config_.text(option, otherwise);
+    if (text.size() != 1) throw_error(ErrorCode::kArgument, std::string(option) + " must be one ASCII character");
+    return text[0];
+  }
+
+  // Plain RFC 4180. The reader of LOAD CSV would take backslashes for escapes, and has a fixed quotation mark.
+  std::vector<std::string> take_line(std::string_view* text) const {
+    std::vector<std::string> fields(1);
+    for (bool quoted = false; quoted || !text->empty(); context_.tick()) {
+      if (text->empty()) throw_error(ErrorCode::kArgument, "The CSV file ends inside quotation marks");
+      const char c = text->front();
+      text->remove_prefix(1);
+      if (c == quote_ && quoted && text->starts_with(quote_)) text->remove_prefix(1), fields.back() += c;
+      else if (c == quote_ && (quoted || fields.back().empty())) quoted = !quoted;
+      else if (c == '\n' && !quoted) break;
+      else if (c == delimiter_ && !quoted) fields.emplace_back();
+      else if (c != '\r' || quoted) fields.back() += c;
+    }
+    return fields;
+  }
+
+  void add_file(std::string_view text, const ApocConfig& file, bool nodes) {
+    static const RE2 form(R"(\x{feff}?([^:]*)(?::(\w+))?(?:\{ *(?:crs|timezone) *: *(.*)\})?(\(.*\))?(\[\])?)");
+    if (valid_utf8_bytes(text) != text.size()) throw_error(ErrorCode::kArgument, "The CSV file must be in UTF-8");
+    std::vector<Column> columns;
+    for (const std::string& header : take_line(&text)) {
+      Column& c = columns.emplace_back();
+      if (!RE2::FullMatch(header, form, &c.name, &c.type, &c.system, &c.space, &c.brackets))
+        throw_error(ErrorCode::kArgument, "The header '" + abbreviated(header, 100) + "' must have the form name:type");
+    }
+    for (int64_t line = 2; !text.empty(); ++line) {
+      const std::vector<std::string> fields = take_line(&text);
+      if (line <= config_.integer("skipLines", 1) || (fields.size() == 1 && fields[0].empty())) continue;
+      if (fields.size() != columns.size())
+        throw_error(ErrorCode::kArgument,
+                    fmt::format("Row {} has {} fields, but the header has {}", line, fields.size(), columns.size()));
+      add_row(columns, fields, file, nodes);
+    }
+  }
+
+  Value field_value(const Column& column, const std::string& field) const {
+    const bool is_list = !column.brackets.empty();
+    if (config_.flag(is_list ? "ignoreEmptyCellArray" : "ignoreBlankString", false) &&
+        trim(field, TrimSide::kBoth).empty())
+      return {};
+    const Value text = Value::string(field);
+    const bool numeric_id = column.type == "ID" && !config_.flag("stringIds", true);
+    return converted(context_,
+                     is_list ? call_function(context_, "split", {text, Value::string(array_delimiter_)}) : text,
+                     numeric_id ? "long" : column.type, column.system);
+  }
+
+  void add_row(const std::vector<Column>& columns, const std::vector<std::string>& fields, const ApocConfig& file,
+               bool node) {
+    List labels = file.value("labels").is_null() ? List() : list_argument(file.value("labels"));
+    std::string type = file.text("type");
+    std::map<std::string, std::string> ids;  // by ID, START_ID and END_ID
+    MapBuilder properties(context_);
+    for (size_t i = 0; i < columns.size(); ++i) {
+      const Column& c = columns[i];
+      if (c.type.ends_with("ID")) ids[c.type] = fmt::format("'{}'{}", fields[i], c.space);
+      if (c.type == "TYPE" && !fields[i].empty()) type = fields[i];
+      if (c.type == "LABEL") {
+        for (const std::string_view label : split_text(fields[i], array_delimiter_))
+          labels.push_back(Value::string(label));
+      } else if (c.type != "IGNORE" && !c.type.ends_with("_ID")) {
+        properties.set(c.name.empty() || c.type == "TYPE" ? "__csv_" + to_lower(c.type) : c.name,
+                       field_value(c, fields[i]));
+      }
+    }
+    if (!node)
+      return add_relationship(imported_node(ids["START_ID"]), type, imported_node(ids["END_ID"]), properties.build());
+    if (ids["ID"].empty()) add_node(labels, properties.build());
+    else if (!ids_.contains(ids["ID"])) ids_[ids["ID"]] = add_node(labels, properties.build());
+    else if (!config_.flag("ignoreDuplicateNodes", false))
+      throw_error(ErrorCode::kArgument, "Duplicate node with id " + abbreviated(ids["ID"], 100));
+  }
+
+  const char delimiter_ = character("delimiter", ","), quote_ = character("quotationCharacter", "\"");
+  const std::string array_delimiter_{character("arrayDelimiter", ";")};
+};
+
+// The lines that apoc.export.json writes.
+class JsonImport : GraphImport {
+ public:
+  explicit JsonImport(const ProcedureCall& call) : GraphImport(call, "json") {}
+
+  Rows run() {
+    for (const Value& line : values_of_json(context_, read(call_.arguments[0]), "The file"))
+      for (const Value& entity : one_or_many(line)) add(ApocConfig(entity));
+    return summary(call_.arguments[0]);
+  }
+
+ private:
+  void add(const ApocConfig& entity) {
+    const bool node = entity.text("type") == "node";
+    if (!node && entity.text("type") != "relationship")
+      throw_error(ErrorCode::kArgument, "The `type` of each object must be node or relationship");
+    const Value given = entity.value(node ? "labels" : "label");
+    const Arguments names = one_or_many(given);
+    MapBuilder properties(context_);
+    if (node && !config_.flag("cleanup", false)) properties.set(id_key_, entity.value("id"));
+    for (const auto& [key, value] : entity.map("properties"))
+      properties.set(key, property(node ? "node" : "rel", names, key, value));
+    const Value flat = call_function(context_, "apoc.map.flatten", {properties.build()});
+    if (node) ids_[java_text(context_, entity.value("id"))] = add_node({names.begin(), names.end()}, flat);
+    else add_relationship(end_node(entity.value("start")), entity.text("label"), end_node(entity.value("end")), flat);
+  }
+
+  Value property(const std::string& kind, Arguments names, const std::string& key, const Value& value) const {
+    const ApocConfig filters(config_.value(kind + "PropFilter")), mappings(config_.value(kind + "PropertyMappings"));
+    std::string type;
+    for (const Value& name : names) {
+      const Value filter = filters.value(string_argument(name));
+      if (lists_text(filter.is_null() ? filters.value("_all") : filter, key)) return {};
+      if (type.empty()) type = ApocConfig(mappings.value(name.as_string())).text(key);
+    }
+    return converted(context_, value, type);
+  }
+
+  graph::NodeId end_node(const Value& end) const {
+    const auto found = ids_.find(java_text(context_, option_of(end, "id")));
+    return found != ids_.end() ? found->second
+                               : existing_node(items_of(option_of(end, "labels")), id_key_, option_of(end, "id"));
+  }
+
+  const std::string id_key_ = config_.text("importIdName", "neo4jImportId");
+};
+
+class GraphmlImport : GraphImport {
+ public:
+  explicit GraphmlImport(const ProcedureCall& call) : GraphImport(call, "graphml") {}
+
+  Rows run() {
+    const XmlDocument document(context_, read(call_.arguments[0]));
+    const auto all = [&](const char* name) {
+      return document.select(fmt::format("/descendant::*[local-name()='{}']", name));
+    };
+    for (const xmlNode* key : all("key")) add_key(key);
+    for (const xmlNode* node : all("node")) add(node, true);
+    for (const xmlNode* edge : all("edge")) add(edge, false);
+    return summary(call_.arguments[0]);
+  }
+
+ private:
+  struct Key {
+    std::string name, type{}, item_type{};
+    Value otherwise{};
+  };
+
+  static ApocConfig attributes_of(const xmlNode* element) {
+    return ApocConfig(Value::map(xml_attributes(element, true)));
+  }
+
+  Value value_of(const Key& key, const std::string& text) const {
+    if (text.empty()) return key.otherwise.is_null() ? Value::string("") : key.otherwise;
+    if (key.item_type.empty()) return converted(context_, Value::string(text), key.type);
+    return converted(context_, parsed_if_text(context_, Value::string(text)), key.item_type);
+  }
+
+  void add_key(const xmlNode* element) {
+    const ApocConfig a = attributes_of(element);
+    Key key{a.text("attr.name", a.text("id")), a.text("attr.type"), a.text("attr.list")};
+    for (const xmlNode* child = element->children; child != nullptr; child = child->next)
+      if (xml_string(child->name) == "default") key.otherwise = value_of(key, xml_text(child->children));
+    const std::string owner = a.text("for", "all");
+    if (owner == "all" || owner == "node") node_keys_[a.text("id")] = key;
+    if (owner == "all" || owner == "edge") edge_keys_[a.text("id")] = key;
+  }
+
+  void add(const xmlNode* element, bool node) {
+    const ApocConfig a = attributes_of(element);
+    const std::map<std::string, Key>& keys = node ? node_keys_ : edge_keys_;
+    const bool reads_labels = config_.flag("readLabels", false);
+    std::string names;
+    MapBuilder properties(context_);
+    if (node && config_.flag("storeNodeIds", false)) properties.set("id", a.value("id"));
+    WorkMeter::steps(keys.size());
+    for (const auto& [id, key] : keys)
+      if (!key.otherwise.is_null()) properties.set(key.name, key.otherwise);
+    for (const xmlNode* child = element->children; child != nullptr; child = child->next) {
+      if (xml_string(child->name) != "data") continue;
+      const std::string id = attributes_of(child).text("key"), text = xml_text(child->children);
+      const Key key = keys.contains(id) ? keys.at(id) : Key{id};
+      if (reads_labels && id == (node ? "labels" : "label")) names = trim(text, ": \n", TrimSide::kBoth);
+      else properties.set(key.name, value_of(key, text));
+    }
+    if (!node) {
+      const std::string type =
+          a.text("label", names.empty() ? config_.text("defaultRelationshipType", "RELATED") : names);
+      return add_relationship(end_node(a, "source"), type, end_node(a, "target"), properties.build());
+    }
+    if (reads_labels) names += ":" + a.text("labels");
+    List labels;
+    for (const std::string_view label : split_text(names, ":"))
+      labels.push_back(Value::string(trim(label, TrimSide::kBoth)));
+    ids_[a.text("id")] = add_node(labels, properties.build());
+  }
+
+  graph::NodeId end_node(const ApocConfig& edge, const std::string& side) const {
+    const ApocConfig lookup(config_.value(side));
+    if (lookup.text("label").empty()) return imported_node(edge.text(side));
+    return existing_node(List{lookup.value("label")}, lookup.text("id", "id"),
+                         converted(context_, edge.value(side), edge.text(side + "Type")));
+  }
+
+  std::map<std::string, Key> node_keys_, edge_keys_;
+};
+
+template <class Import>
+Rows run_import(const ProcedureCall& call) {
+  return Import(call).run();
+}
+
+}  // namespace
+
+void add_import_procedures(ProcedureRegistry& registry) {
+  const std::string columns = kProgressColumns;
+  add_procedures(registry,
+                 {{"import.csv(nodes :: LIST<MAP>, rels :: LIST<MAP>, config :: MAP)" + columns, run_import<CsvImport>,
+                   "Imports CSV files with headers such as id:ID and :START_ID.", kWrites | kTakesLong},
+                  {"import.json(urlOrBinaryFile :: ANY, config = {} :: MAP)" + columns, run_import<JsonImport>,
+                   "Imports a file of apoc.export.json.", kWrites | kTakesLong},
+                  {"import.graphml(urlOrBinaryFile :: ANY, config :: MAP)" + columns, run_import<GraphmlImport>,
+                   "Imports a GraphML file.", kWrites | kTakesLong}});
+}
+
+}  // namespace graft::cypher::apoc
