@@ -130,6 +130,7 @@ Status Server::start(replication::ReplicaOptions options) {
                                                          doors_.members));
   const auto dialect = config_.dialect == "tugraph" ? cypher::Dialect::kTuGraph : cypher::Dialect::kCypher;
   auto registry = cypher::make_procedure_registry(make_vector_indexes(), dialect);
+  if (!config_.export_directory.empty()) cypher::allow_exports(*registry, doors_.files, config_.export_directory);
   add_server_procedures(*registry, *replica_, config_, doors_.clock);
   add_erasure_procedures(*registry, *replica_);
   add_jmx_procedure(*registry, *replica_, doors_.files, config_.directory);
@@ -318,7 +319,8 @@ HttpServices Server::http_services(const Site& site) {
   QueryApi& query_api = query_api_.emplace(
       roles_.io, roles_.worker, doors_.clock, doors_.random, &memory_->requests, address.to_string(),
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
-      [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); });
+      [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
+      config_.ssl_auth != "false");
   return {roles_.io, doors_.clock, &memory_->requests,
           [&site](const env::HttpReader& request) { return site.answer(request); },
           [&query_api](const env::HttpReader& request, HttpReply& reply) { return query_api.respond(request, reply); }};

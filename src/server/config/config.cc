@@ -451,9 +451,10 @@ Result<ParsedConfig> parse_config(std::string_view text, std::string_view file,
 
 Status check_paths(const Config& c, env::FileSystem& files) {
   for (const ConfigKey& key : config_keys()) {
-    for (const auto path : {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key,
-                            &Config::server_cert, &Config::client_ca, &Config::web, &Config::import_directory,
-                            &Config::temp_directory, &Config::backup_to, &Config::backup_key_file}) {
+    for (const auto path :
+         {&Config::directory, &Config::log_dir, &Config::audit_log_dir, &Config::server_key, &Config::server_cert,
+          &Config::client_ca, &Config::web, &Config::import_directory, &Config::export_directory,
+          &Config::temp_directory, &Config::backup_to, &Config::backup_key_file}) {
       if (key.text != path) continue;
       const std::string problem = unexpanded_path_problem(c.*path);
       if (problem.empty()) continue;

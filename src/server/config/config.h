@@ -70,6 +70,7 @@ struct Config {
   uint32_t receive_timeout_s = 3;
   uint32_t javascript_receive_timeout_s = 120;
   std::string import_directory;
+  std::string export_directory;
   std::string import_hosts;
   uint32_t import_download_mb = 256;
   uint32_t import_download_timeout_s = 300;

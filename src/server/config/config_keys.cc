@@ -249,9 +249,15 @@ const std::vector<ConfigKey>& config_keys() {
       {.name = "import_directory",
        .type = KeyType::kText,
        .fallback = "",
-       .help = "The folder from which LOAD CSV and apoc.load.json may read (file:///x.csv is x.csv in it, on the "
+       .help = "The folder from which LOAD CSV and APOC may read (file:///x.csv is x.csv in it, on the "
                "member that runs the statement). Empty: they read no files.",
        .text = &Config::import_directory},
+      {.name = "export_directory",
+       .type = KeyType::kText,
+       .fallback = "",
+       .help = "The folder in which apoc.export may write files, on the member that runs the statement. Empty: exports "
+               "can only be returned to the client.",
+       .text = &Config::export_directory},
       {.name = "import_hosts",
        .type = KeyType::kText,
        .fallback = "",
