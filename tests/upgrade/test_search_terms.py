@@ -57,7 +57,8 @@ def test_indexes_are_backfilled_once_the_format_allows(tmp_path, old):
             "CREATE USER ann SET PASSWORD 'long enough' CHANGE NOT REQUIRED",
             "CREATE ROLE blind",
             "GRANT ROLE reader, blind TO ann",
-            "DENY READ {name, at} ON GRAPH * TO blind",
+            "MATCH (p:Place) WHERE p.at.y < 2000 SET p:Secret",
+            "DENY TRAVERSE ON GRAPH * NODES Secret TO blind",
         ):
             first.shell(statement)
         cluster.wait_applied()
