@@ -5,10 +5,7 @@ from harness import AUTH, wait_for
 from test_from_release import NEW, Daemons, lead, replace
 
 FILL = "UNWIND range($first, $first + 1499) AS i CREATE (:Place {name: 'place ' + i, at: point({x: 1, y: i})})"
-SEARCHES = {
-    "p.name ENDS WITH 'e 1234'": 1,
-    "point.distance(p.at, point({x: 1, y: 700})) <= 1": 3,
-}
+SEARCHES = {"p.name ENDS WITH 'e 1234'": 1, "point.distance(p.at, point({x: 1, y: 700})) <= 1": 3}
 
 
 def hits(plan):
