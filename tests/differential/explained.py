@@ -207,6 +207,11 @@ EXPLAINED = [
         ),
     ),
     ("components of fractions of durations", "as above", _one_apart),
+    (
+        "a path beside an aggregation",
+        "Neo4j inlines the path into a later WHERE, and then misses its own variable for an unnamed node",
+        _only_peer_fails(r"declared before the WITH/RETURN: +UNNAMED"),
+    ),
     ("three signs", "accepted by Graft", _only_peer_fails(r"expected a number")),
     ("n['']", "null in Graft: there is no such property", _only_peer_fails(r"^'' is not a valid token name")),
     ("epochSeconds before 1970", "rounded down by Graft; Neo4j rounds towards 1970", _epoch_seconds),
