@@ -171,6 +171,10 @@ int check_configuration(ParsedConfig parsed) {
 int run_command(Command command, const ParsedConfig& parsed) {
   if (command == Command::kStatus) return show_status(parsed.config);
   if (command == Command::kCheck) return check_configuration(parsed);
+  if (command == Command::kRestart && env::holder_keeps_container_alive(pid_path(parsed.config))) {
+    return complain(
+        "the server is this container's main process, so -d restart would end the container; use `docker restart`");
+  }
   if (command == Command::kStop || command == Command::kRestart) {
     const Status stopped = env::stop_pid_file_holder(pid_path(parsed.config), kStopTime);
     const bool none = !stopped.ok() && stopped.error().code == ErrorCode::kNotFound;

@@ -16,6 +16,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -204,6 +205,18 @@ Result<std::string> ask_status(const std::string& pid_file) {
   if (!pid) return nobody;
   return Error{ErrorCode::kTimeout,
                fmt::format("process {} does not answer: it is stopping, hangs, or runs in another container", *pid)};
+}
+
+bool holder_keeps_container_alive(const std::string& pid_file) {
+  const std::optional<pid_t> written = pid_file_holder(pid_file);
+  const pid_t pid = written ? visible_holder(pid_file, *written) : 0;
+  if (pid <= 1) return pid == 1;
+  std::string init, status;
+  std::getline(std::ifstream("/proc/1/comm"), init);
+  std::getline(std::ifstream(fmt::format("/proc/{}/status", pid)), status, '\0');
+  // These init programs end with their first child. A background server is their child too, but in another session.
+  return (init == "tini" || init == "docker-init") && status.find("\nPPid:\t1\n") != std::string::npos &&
+         ::getsid(pid) == ::getsid(1);
 }
 
 Status stop_pid_file_holder(const std::string& pid_file, Duration timeout) {

@@ -42,6 +42,9 @@ class StatusSocket {
 // Queries the status of the pid file's holder. kNotFound: nobody holds it; other errors: its state is unknown.
 Result<std::string> ask_status(const std::string& pid_file);
 
+// Whether the pid file's holder is the main process of the caller's container, so that the container ends with it.
+bool holder_keeps_container_alive(const std::string& pid_file);
+
 // Asks the pid file's holder to stop (SIGTERM) and waits until it has. kNotFound: nobody holds the file; kUnavailable:
 // the holder is not visible from here; kTimeout: it did not stop in time.
 Status stop_pid_file_holder(const std::string& pid_file, Duration timeout);
