@@ -5,6 +5,7 @@
 #include <cmath>
 #include <numbers>
 
+#include "base/hypot.h"
 #include "cypher/functions/spatial.h"
 
 namespace graft::cypher {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/hypot.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/field_name.h"
 #include "cypher/functions/function_helpers.h"
