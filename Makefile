@@ -1,6 +1,10 @@
 # The commands for daily use. `make cluster` and `make test` need no other step.
 .PHONY: all setup configure build server cluster clean-cluster test test-full unit test-sanitizers differential bench soak clean
 .PHONY: programs install uninstall deb dist test-packaging test-slow test-upgrade bench-loops fuzz endurance test-distance
+.PHONY: test-machine test-arm64
+
+# scripts/toolchain links Python, Rust or Node.js into this folder if the machine has no suitable version.
+export PATH := $(CURDIR)/build/toolchain:$(PATH)
 
 ifndef JOBS
 JOBS := $(shell scripts/count-jobs)
@@ -82,6 +86,7 @@ test-slow: programs
 
 # Adds the slower tests: large graphs, more random statements, more simulator seeds.
 test-full: test
+	cmake --build build -j $(JOBS) --target graft_sim_program compile_benchmarks
 	$(MAKE) test-slow
 	GRAFT_BARRIER_STATEMENTS=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomWrites.*'
 	GRAFT_ACCESS_QUERIES=20000 build/bin/cypher_test --gtest_brief=1 --gtest_filter='RandomAccess.*'
@@ -110,6 +115,17 @@ test-packaging: programs
 test-distance: programs
 	@scripts/setup --distance
 	.venv/bin/python tests/distance/check.py $(SCENARIOS)
+
+# Real Docker, Kubernetes and power cuts, in an emulated virtual machine. Needs root.
+test-machine: programs
+	@scripts/setup --machine
+	.venv/bin/python -m pytest -v -s tests/machine
+
+# Cross-compiles for arm64, and runs unit tests and a mixed cluster under emulation. Needs root and Debian for x86-64.
+test-arm64: server
+	@scripts/setup --arm64
+	JOBS=$(JOBS) tests/arm64/build
+	.venv/bin/python -m pytest -v --timeout 3600 tests/arm64
 
 # Only the unit tests.
 unit: build

@@ -1,6 +1,7 @@
 # Builds Rust crates. All build directories of a user share cargo's target directories, and so the compiled
 # dependencies. GRAFT_CARGO_TARGET_DIR, a cache or environment variable, puts them elsewhere.
-find_program(CARGO_PROGRAM cargo HINTS $ENV{HOME}/.cargo/bin REQUIRED)
+# The PATH comes first and is searched anew each time, because scripts/toolchain may have replaced an old Rust.
+find_program(CARGO_PROGRAM cargo PATHS $ENV{HOME}/.cargo/bin NO_CACHE REQUIRED)
 
 set(cargo_default ${CMAKE_BINARY_DIR}/cargo)
 if(DEFINED ENV{GRAFT_CARGO_TARGET_DIR})

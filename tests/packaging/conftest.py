@@ -1,9 +1,8 @@
-import os
 import shutil
 
 import pytest
 from containers import Network, require_containers, run
-from harness import BUILD
+from harness import BUILD, ROOT
 from image import Image
 
 
@@ -46,7 +45,7 @@ def network():
 @pytest.fixture(scope="session")
 def helm():
     """Debian has no package of it."""
-    own = BUILD / "helm"
-    if not shutil.which("helm") and not own.exists() and shutil.which("micromamba"):
-        run("micromamba", "create", "-y", "-q", "-p", own, "-c", "conda-forge", "kubernetes-helm")
-    return shutil.which("helm", path=f"{os.environ['PATH']}:{own}/bin") or pytest.skip("needs helm or micromamba")
+    if found := shutil.which("helm"):
+        return found
+    run(ROOT / "scripts/conda-install", BUILD / "helm", "kubernetes-helm")
+    return BUILD / "helm/bin/helm"
