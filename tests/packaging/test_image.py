@@ -57,6 +57,19 @@ def test_it_starts_by_itself(image, network, tmp_path):
             client.exec(f"{program} --help")
 
 
+def test_health_check_and_programs_follow_the_servers_flags(image, network):
+    flags = ["--directory", "/srv/my data", "--host", "127.0.0.5", "--bolt_port", "7000"]
+    with image.run(flags, {"GRAFT_PASSWORD": "the first"}, network=network.namespace()) as server:
+        wait_healthy(image, server)
+        refused = server.exec(f"{SERVER} --directory '/srv/my data' -d restart", check=False)
+        assert refused.returncode == 1 and "docker restart" in refused.stdout
+        assert server.ask("lgraph_cli 'CREATE () RETURN 1'") == "1"
+        server.exec("lgraph_backup create --to /tmp/backups && lgraph_export --to /tmp/export")
+        assert not server.succeeds("GRAFT_URI=bolt://127.0.0.1 lgraph_cli 'RETURN 1'")
+        for program in ("vi", "nano", "less", "ps", "pkill"):
+            server.exec(f"command -v {program}")
+
+
 def test_it_starts_with_tugraphs_commands(image, network, tmp_path):
     (tmp_path / "data/old").mkdir(parents=True)
     (tmp_path / "data/link").symlink_to("/etc")
@@ -94,4 +107,4 @@ def test_compose_makes_a_cluster(image, network, tmp_path):
         for node in nodes:
             wait_healthy(image, node)
         assert nodes[0].stop() == 0
-        assert nodes[1].ask("lgraph_cli --uri neo4j://127.0.0.3 'CREATE () RETURN 1' 2>/dev/null") == "1"
+        assert nodes[1].ask("lgraph_cli 'CREATE () RETURN 1' 2>/dev/null") == "1"
