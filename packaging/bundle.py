@@ -4,34 +4,53 @@ need beyond the C library. OUT can be moved. It is the content of the archive an
 import re
 import shutil
 import sys
+import tempfile
 from pathlib import Path
 
-from notices import ROOT, compiled_in, debian_owners, debian_packages, output, render
+from glibc import needed_glibc
+from notices import ROOT, Notice, compiled_in, conda_package, debian_owners, debian_packages, output, render
 
 PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
 RELOCATE = "libgraft_relocate.so"
-BUNDLED = """lib/graft holds unchanged files of the following packages. Some of these libraries are under the GNU LGPL:
+BUNDLED = """lib/graft holds files of the following packages. Some of these libraries are under the GNU LGPL:
 they are linked dynamically, and you may replace them. The commands fetch their sources, on the system that built this
 archive. A release has them in graft-library-sources.tar."""
+OLDEST_GLIBC = (2, 34)  # RHEL 9 and Amazon Linux 2023
+# Debian 12's builds of these libraries need a newer glibc. The values are conda-forge's packages of them.
+PORTABLE = {"libstdc++.so.6": "libstdcxx=15", "libgcc_s.so.1": "libgcc=15", "libexpat.so.1": "libexpat=2"}
 
 
-def copy_libraries(programs: list[Path], folder: Path) -> set[str]:
-    """Returns the packages that they come from."""
+def copy_portable_libraries(folder: Path) -> list[Notice]:
+    notices = []
+    with tempfile.TemporaryDirectory() as work:  # a new environment gets the newest fixes
+        prefix = Path(work, "libraries")
+        output(ROOT / "scripts/conda-install", prefix, *PORTABLE.values())
+        for library, package in PORTABLE.items():
+            output("strip", "--strip-unneeded", "-o", folder / library, prefix / "lib" / library)
+            notices += conda_package(prefix, package.split("=")[0])
+    return notices
+
+
+def copy_libraries(programs: list[Path], folder: Path) -> list[Notice]:
     loaded = output("ldd", *programs)
     if missing := re.findall(r"(\S+) => not found", loaded):
         sys.exit(f"{missing[0]} is not installed: bundle the programs on the system that built them")
     owners = debian_owners(map(Path, re.findall(r"=> (/\S+)", loaded)))
     bundled = {library: package for library, package in owners.items() if package.split(":")[0] != "libc6"}
+    others = {library: package for library, package in bundled.items() if library.name not in PORTABLE}
+    notices = []
+    if needed_glibc([*programs, *others]) <= OLDEST_GLIBC:  # a build on a newer system would gain nothing
+        bundled, notices = others, copy_portable_libraries(folder)
     for library in bundled:
         shutil.copy(library, folder)
-    return set(bundled.values())
+    return [*notices, *debian_packages(bundled.values())]
 
 
 def bundle(programs: Path, out: Path) -> None:
     binaries, libraries = out / "bin", out / "lib/graft"
     binaries.mkdir(parents=True)
     libraries.mkdir(parents=True)
-    packages = copy_libraries([programs / name for name in PROGRAMS], libraries)
+    library_notices = copy_libraries([programs / name for name in PROGRAMS], libraries)
     unused = shutil.ignore_patterns("posix", "right", "localtime")
     shutil.copytree("/usr/share/zoneinfo", libraries / "zoneinfo", ignore=unused)
     output("cc", "-O2", "-Wall", "-shared", "-fPIC", "-o", libraries / RELOCATE, ROOT / "packaging/dist/relocate.c")
@@ -41,7 +60,7 @@ def bundle(programs: Path, out: Path) -> None:
         # Unlike RUNPATH, RPATH also serves the libraries' own needs, and goes before LD_LIBRARY_PATH.
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)
     shutil.copy(ROOT / "LICENSE", out)
-    notices = compiled_in() + render(BUNDLED, debian_packages({*packages, "tzdata"}))
+    notices = compiled_in() + render(BUNDLED, [*library_notices, *debian_packages(["tzdata"])])
     (out / "THIRD-PARTY-NOTICES").write_text(notices, encoding="utf-8")
 
 

@@ -77,6 +77,18 @@ def debian_packages(packages: Iterable[str]) -> Iterator[Notice]:
                 yield str(common), read(common)
 
 
+def conda_package(prefix: Path, name: str) -> Iterator[Notice]:
+    record = json.loads(read(next(prefix.glob(f"conda-meta/{name}-[0-9]*.json"))))
+    files = [path for path in Path(record["extracted_package_dir"], "info/licenses").rglob("*") if path.is_file()]
+    files += [prefix / path for path in record["files"] if path.startswith("share/licenses/")]
+    if not files:
+        sys.exit(f"conda-forge's package {name} has no license text: choose another version in packaging/bundle.py")
+    if "GPL-3" in record["license"]:  # GCC's packages hold only the text of the runtime exception
+        files.append(COMMON_LICENSES / "GPL-3")
+    for path in files:
+        yield f"conda-forge {name} {record['version']} {record['build']} ({record['license']})", read(path)
+
+
 def render(introduction: str, notices: Iterable[Notice]) -> str:
     """Each text once, under the names of all that have it."""
     names: dict[str, set[str]] = {}

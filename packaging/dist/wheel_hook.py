@@ -16,9 +16,12 @@ class BundleHook(BuildHookInterface):
         bundle = os.environ.get("GRAFT_BUNDLE")
         if not bundle:
             bundle = f"{self.work.name}/bundle"
-            subprocess.run(["make", "programs"], cwd=self.root, check=True)
-            subprocess.run([sys.executable, "packaging/bundle.py", "build/bin", bundle], cwd=self.root, check=True)
-        glibc = platform.libc_ver()[1].replace(".", "_")
+            env = os.environ | {"PATH": f"{self.root}/build/toolchain:{os.environ['PATH']}"}
+            env.pop("PYTHONPATH", None)  # pip's build isolation would hide the system's modules from apt's scripts
+            for command in (["make", "programs"], ["python3", "packaging/bundle.py", "build/bin", bundle]):
+                subprocess.run(command, cwd=self.root, env=env, check=True)
+        version = subprocess.check_output([sys.executable, "packaging/glibc.py", bundle], cwd=self.root, text=True)
+        glibc = version.strip().replace(".", "_")
         build_data["tag"] = f"py3-none-manylinux_{glibc}_{platform.machine()}"
         build_data["pure_python"] = False
         build_data["force_include"][bundle] = "graft/bundle"

@@ -9,11 +9,13 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any
 
 from .server import HOST, Server, connect, reserved_port
 
 if TYPE_CHECKING:
+    from typing import Self
+
     import neo4j
 
 OWN_ROLE = "CALL db.bolt.listRaftHealth() YIELD is_self, role WHERE is_self RETURN role"

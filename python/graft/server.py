@@ -11,11 +11,13 @@ import tempfile
 import weakref
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from typing import IO, TYPE_CHECKING, Any, Self
+from typing import IO, TYPE_CHECKING, Any
 
 from .programs import program
 
 if TYPE_CHECKING:
+    from typing import Self
+
     import neo4j
 
 HOST = "127.0.0.1"

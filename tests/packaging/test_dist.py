@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import platform
 import re
 import shlex
 import sys
@@ -14,6 +15,7 @@ from harness import BUILD, ROOT, tls_keys, wait_for
 from image import ONLINE, PROGRAMS
 
 GLIBC = {"libc", "libm", "libresolv", "libdl", "libpthread", "librt"}
+built_on_debian_12 = pytest.mark.skipif(platform.libc_ver()[1] != "2.36", reason="releases are built on Debian 12")
 
 
 @pytest.fixture(scope="module")
@@ -30,6 +32,11 @@ def unpacked(dist, tmp_path_factory):
     folder = tmp_path_factory.mktemp("unpacked")
     run("tar", "-xf", *dist.glob("graft-*.tar.gz"), "--strip-components=1", "-C", folder)
     return folder
+
+
+def manual_examples() -> str:
+    text = (ROOT / "docs/install.md").read_text()
+    return "\n".join(re.findall(r"^```python\n(.*?)^```", text, re.MULTILINE | re.DOTALL))
 
 
 def check_three_members(machine):
@@ -80,11 +87,35 @@ def test_the_wheel(debian_13, dist, network, tmp_path):
     options = {"network": network.namespace(), "env": {"GRAFT_PASSWORD": "choose-one"}}
     with Container([python, debian_13], mounts={"/wheels": wheels}, **options) as machine:
         machine.exec("python3 -m venv /venv && /venv/bin/pip install --no-index /wheels/*")
-        blocks = re.findall(r"^```python\n(.*?)^```", (ROOT / "docs/install.md").read_text(), re.MULTILINE | re.DOTALL)
-        machine.path("/home/test_manual.py").write_text("\n".join(blocks))
-        assert "2 passed" in machine.ask("cd /home && /venv/bin/pytest")
+        machine.path("/home/test_manual.py").write_text(manual_examples())
+        assert "3 passed" in machine.ask("cd /home && /venv/bin/pytest")
         machine.exec("ln -s /venv/bin/lgraph_* /usr/local/bin")
         check_three_members(machine)
+
+
+@built_on_debian_12
+def test_no_symbol_needs_a_glibc_newer_than_2_34(dist: pathlib.Path, unpacked: pathlib.Path) -> None:
+    for file in [*unpacked.glob("bin/*"), *unpacked.glob("lib/graft/*.so*")]:
+        symbols = re.findall(r"GLIBC_2\.(\d+)\S*\s+(\S+)", run("objdump", "-T", file).stdout)
+        assert [name for minor, name in symbols if int(minor) > 34] == [], file
+    assert list(dist.glob("*-manylinux_2_34_*.whl"))
+    assert "\nconda-forge libstdcxx " in (unpacked / "THIRD-PARTY-NOTICES").read_text()
+
+
+@built_on_debian_12
+def test_the_wheel_runs_on_the_glibc_and_python_of_rhel_9(dist: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    old, sysroot = tmp_path / "old", f"sysroot_linux-{platform.machine().removeprefix('x86_')}=2.34"
+    run(ROOT / "scripts/conda-install", old, "python=3.9", "pip", sysroot)
+    run(old / "bin/python", "-m", "pip", "install", *dist.glob("*.whl"), "pytest")
+    loader = next(old.glob("*/sysroot/lib64/ld-linux-*"))
+    for name in PROGRAMS:
+        program = old / "lib/python3.9/site-packages/graft/bundle/bin" / name
+        run("patchelf", "--set-interpreter", loader, program)
+        run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../lib/graft:{loader.parent}", program)
+        assert f"{loader.parent}/libc.so.6" in run(loader, "--list", program).stdout
+        run("env", "LD_BIND_NOW=1", old / "bin" / name, "--help")
+    (tmp_path / "test_manual.py").write_text(manual_examples())
+    assert "3 passed" in run(old / "bin/pytest", "test_manual.py", cwd=tmp_path).stdout
 
 
 def test_the_wheel_has_the_archives_files(dist, unpacked):
@@ -97,6 +128,6 @@ def test_the_wheel_has_the_archives_files(dist, unpacked):
 
 def test_the_notices_cover_each_kind_of_work(unpacked):
     text = (unpacked / "THIRD-PARTY-NOTICES").read_text()
-    works = ["crate parquet", "crate raft", "crate rustyline", "npm preact", "libcli11-dev", "libexpat1", "tzdata"]
+    works = ["crate parquet", "crate raft", "crate rustyline", "npm preact", "libcli11-dev", "zlib1g", "tzdata"]
     assert [work for work in works if f"\n{work} " not in text] == []
     assert "Apache Arrow" in text and "GNU LESSER GENERAL PUBLIC LICENSE" in text
