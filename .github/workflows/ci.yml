@@ -18,7 +18,7 @@ jobs:
     container: rust:1-bookworm
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
       - run: scripts/setup --unit && cmake --preset dev && cmake --build build/dev
 
@@ -34,12 +34,9 @@ jobs:
     container: ${{ matrix.image }}
     timeout-minutes: 60
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make python3 rustup
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-      - run: rustup default stable && make programs && build/bin/lgraph_server --version
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v5
+      - run: make programs && build/bin/lgraph_server --version
 
   test:
     runs-on: ubuntu-latest
@@ -50,11 +47,11 @@ jobs:
       GRAFT_NO_SKIPS: 1
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
-      - uses: actions/setup-go@v5
+          node-version: 24
+      - uses: actions/setup-go@v6
         with:
           go-version-file: examples/go/go.mod
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3 default-jdk-headless maven
@@ -72,6 +69,6 @@ jobs:
       matrix:
         sanitizer: [asan, tsan]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
       - run: make setup && scripts/run-sanitizers ${{ matrix.sanitizer }}

@@ -9,18 +9,21 @@ permissions:
 
 jobs:
   packages:
-    runs-on: ubuntu-latest
+    strategy:
+      matrix:
+        machine: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.machine }}
     container:
-      image: rust:1-bookworm  # its C library is the oldest that the archive will run on
+      image: rust:1-bookworm  # only a build on Debian 12 runs on glibc 2.34
       options: --privileged  # the tests make namespaces
     env:
       GRAFT_NO_SKIPS: 1
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
       - name: Check that the tag is the version
         run: grep -F "project(graft VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - name: Take the newest libraries, whose sources are still to be had
@@ -38,22 +41,25 @@ jobs:
             (cd library-sources && xargs apt-get source -qq --download-only --only-source)
           tar -cf dist/graft-library-sources.tar library-sources
       - run: cd build/dist && sha256sum graft* >SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
-          name: packages
+          name: packages-${{ runner.arch }}
           path: build/dist
 
   image:
-    runs-on: ubuntu-latest
+    strategy:
+      matrix:
+        machine: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.machine }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: |
           image=graft:${GITHUB_REF_NAME#v}
           docker build -t "$image" .
           docker run --rm "$image" lgraph_server --version
           docker save -o graft-image.tar "$image"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
-          name: image
+          name: image-${{ runner.arch }}
           path: graft-image.tar
