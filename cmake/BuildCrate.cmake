@@ -5,4 +5,5 @@ file(LOCK ${TARGET_DIR} DIRECTORY)
 execute_process(COMMAND ${CARGO} clean ${OPTIONS} --package ${PACKAGE} COMMAND_ERROR_IS_FATAL ANY)
 execute_process(COMMAND ${CARGO} build ${OPTIONS} COMMAND_ERROR_IS_FATAL ANY)
 cmake_path(GET OUTPUT FILENAME artifact)
-execute_process(COMMAND ${CMAKE_COMMAND} -E copy ${TARGET_DIR}/release/${artifact} ${OUTPUT} COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${CMAKE_COMMAND} -E copy ${TARGET_DIR}/$ENV{CARGO_BUILD_TARGET}/release/${artifact} ${OUTPUT}
+  COMMAND_ERROR_IS_FATAL ANY)

@@ -124,6 +124,10 @@ function(graft_layer name)
     if(NOT GRAFT_SANITIZER)  # like the programs: memory limits use its counters
       target_link_libraries(${name}_test PRIVATE jemalloc)
     endif()
+    if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND CMAKE_CROSSCOMPILING AND name MATCHES "^(storage|graph)$")
+      target_compile_options(graft_${name} PRIVATE -Og)  # an emulator runs these tests, and is too slow at -O0
+      target_compile_options(${name}_test PRIVATE -Og)
+    endif()
     graft_add_tests(${name})
   endif()
 endfunction()
