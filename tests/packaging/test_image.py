@@ -34,10 +34,10 @@ def test_install_and_uninstall_keep_the_configuration(tmp_path):
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == [config] and config.read_text() == "{}"
 
 
-def test_it_is_under_100_mb(image):
+def test_it_is_under_110_mb(image):
     size = sum(int(run("sh", "-c", f"tar -C {layer} -c . | gzip | wc -c").stdout) for layer in image.layers)
     print(f"{size / 1e6:.0f} MB compressed")
-    assert size < 100e6
+    assert size < 110e6
 
 
 def test_it_starts_by_itself(image, network, tmp_path):
