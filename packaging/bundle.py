@@ -21,7 +21,7 @@ PORTABLE = {"libstdc++.so.6": "libstdcxx=15", "libgcc_s.so.1": "libgcc=15", "lib
 
 
 def copy_portable_libraries(folder: Path) -> list[Notice]:
-    notices = []
+    notices: list[Notice] = []
     with tempfile.TemporaryDirectory() as work:  # a new environment gets the newest fixes
         prefix = Path(work, "libraries")
         output(ROOT / "scripts/conda-install", prefix, *PORTABLE.values())
