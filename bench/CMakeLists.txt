@@ -11,7 +11,7 @@ endforeach()
 add_executable(bench_load peers/load.cc)
 target_link_libraries(bench_load PRIVATE graft_server jemalloc)
 
-# For `make test`, which only wants to know that they still compile.
+# For `make test-full`, which only wants to know that they still compile.
 add_library(compile_benchmarks OBJECT EXCLUDE_FROM_ALL ${benches} peers/load.cc)
 set_target_properties(compile_benchmarks PROPERTIES UNITY_BUILD OFF)
 target_compile_options(compile_benchmarks PRIVATE -O0 -g0)

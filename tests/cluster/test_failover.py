@@ -9,8 +9,6 @@ import pytest
 from bolt import ROUTE, Bolt
 from harness import AUTH, wait_for
 
-ROUNDS = 20
-
 
 class Writer(threading.Thread):
     """Managed write transactions, each creating one node with its own number."""
@@ -69,7 +67,8 @@ def state_sums(cluster):
 
 
 @pytest.mark.timeout(600)
-def test_the_leader_is_killed_twenty_times(cluster):
+@pytest.mark.parametrize("rounds", [4, pytest.param(20, marks=pytest.mark.slow)])
+def test_the_leader_is_killed_repeatedly(cluster, rounds):
     writers = [
         Writer(cluster, "eager-1", initial_retry_delay=0.1),
         Writer(cluster, "eager-2", initial_retry_delay=0.1),
@@ -78,7 +77,7 @@ def test_the_leader_is_killed_twenty_times(cluster):
     for writer in writers:
         writer.start()
     try:
-        for _ in range(ROUNDS):
+        for _ in range(rounds):
             before = {w: len(w.acknowledged) for w in writers}
             wait_for(lambda: all(len(w.acknowledged) > before[w] + 5 for w in writers), "all write", 30)
             leader = cluster.leader()
@@ -97,12 +96,13 @@ def test_the_leader_is_killed_twenty_times(cluster):
 
 
 @pytest.mark.timeout(300)
-def test_all_three_are_killed_at_once_five_times(cluster):
+@pytest.mark.parametrize("rounds", [2, pytest.param(5, marks=pytest.mark.slow)])
+def test_all_three_are_killed_at_once(cluster, rounds):
     writers = [Writer(cluster, f"w{i}", initial_retry_delay=0.1) for i in range(3)]
     for writer in writers:
         writer.start()
     try:
-        for _ in range(5):
+        for _ in range(rounds):
             before = {w: len(w.acknowledged) for w in writers}
             wait_for(lambda: all(len(w.acknowledged) > before[w] + 20 for w in writers), "all write", 30)
             for server in cluster.servers.values():

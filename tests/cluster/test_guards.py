@@ -130,8 +130,10 @@ def audited_numbers(server):
     return {int(found[1]) for text in texts if (found := re.match(r"/\* (\d+) \*/", text))}
 
 
+# Each call has at least six positions, so every fifth statement still covers each call in both kinds of transaction.
+@pytest.mark.parametrize("stride", [5, pytest.param(1, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("name", GUARDS)
-def test_nothing_passes_a_guard(tmp_path, name):
+def test_nothing_passes_a_guard(tmp_path, name, stride):
     guard = GUARDS[name]
     with Server.standalone(tmp_path) as server:
         wait_for(lambda: server.wait_serving().raft_status()["format"] >= 3, "format 3")
@@ -149,7 +151,7 @@ def test_nothing_passes_a_guard(tmp_path, name):
         before, changes, answered = graph_sums(server), {}, 0
         with Bolt(server.address, (5, 8), ("ann", PASSWORD)) as bolt:
             both = [(text, explicit) for explicit in (False, True) for text in statements(server, guard)]
-            for number, (text, explicit) in enumerate(both):
+            for number, (text, explicit) in enumerate(both[::stride]):
                 messages = replies(bolt, f"/* {number} */ {text}", guard.database, explicit)
                 said = repr(messages)
                 assert not (guard.hidden and re.search(guard.hidden, said)), (text, explicit, said)
@@ -164,6 +166,6 @@ def test_nothing_passes_a_guard(tmp_path, name):
         if name in ("denied", "expired password"):
             assert not changes
         else:
-            assert answered > 500 and len(changes) > 20  # the statements are not all malformed
+            assert answered > 500 / stride and len(changes) > 20 / stride  # the statements are not all malformed
         with Bolt(server.address, (5, 8), AUTH) as bolt:
             assert bolt.run("CALL db.ping()")[0] == [[True]]

@@ -149,6 +149,7 @@ def test_the_survivor_of_three_is_recovered(three, tmp_path):
         assert content(server.start().wait_serving()) == content(survivor)
 
 
+@pytest.mark.slow
 def test_a_killed_recovery_is_completed_by_the_next(tmp_path):
     with Server.standalone(tmp_path / "member") as member:
         fill(member.wait_serving())
