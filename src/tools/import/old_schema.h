@@ -2,6 +2,7 @@
 
 // The schema commands of Neo4j before version 5, and of Memgraph, in today's Cypher. Any thread.
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
