@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from harness import PROGRAM, ROOT, Cluster, Server
-from kept import PEOPLE, UPHEAVAL, Graph, assert_equal_members, reader, wait_format
+from kept import PEOPLE, QUESTIONS, UPHEAVAL, Graph, assert_equal_members, reader, wait_format
 
 ARM64 = ROOT / "build/arm64"
 # Pointer authentication, which newer processors have, is slow to emulate.
@@ -41,15 +41,19 @@ def test_unit_tests(layer: str) -> None:
 def test_a_data_directory_moves_to_arm64_and_back(emulated_server: Path) -> None:
     with Server.standalone(receive_timeout_s=60) as server:
         fill(server.wait_serving())
+        # A server with another version of ICU would rebuild the full-text index, and so change the sums.
+        server.write("DROP INDEX words")
+        questions = [text for text in QUESTIONS if "fulltext" not in text]
         for program, first in [(emulated_server, 100), (PROGRAM, 200)]:
             assert server.stop() == 0  # leaves a checkpoint, and the next write is only in the log
             with Graph(server.start().wait_serving(120), "default") as graph:
                 graph.plain(PEOPLE, first=first, last=first + 50)
-                before = graph.content(), graph.sums()
+                answers, sums = list(map(graph.plain, questions)), graph.sums()
             server.kill()
             server.program = program
             with Graph(server.start().wait_serving(120), "default") as graph:
-                assert (graph.content(), graph.sums()) == before
+                assert list(map(graph.plain, questions)) == answers
+                assert graph.sums() == sums
 
 
 def test_a_mixed_cluster_agrees_after_a_failover_to_arm64(emulated_server: Path, tmp_path: Path) -> None:
