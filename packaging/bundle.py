@@ -14,7 +14,8 @@ PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lg
 RELOCATE = "libgraft_relocate.so"
 BUNDLED = """lib/graft holds files of the following packages. Some of these libraries are under the GNU LGPL:
 they are linked dynamically, and you may replace them. The commands fetch their sources, on the system that built this
-archive. A release has them in graft-library-sources.tar."""
+archive. A release has them in graft-library-sources.tar. The conda-forge packages are built from the releases of GCC
+and Expat with the stated versions."""
 OLDEST_GLIBC = (2, 34)  # RHEL 9 and Amazon Linux 2023
 # Debian 12's builds of these libraries need a newer glibc. The values are conda-forge's packages of them.
 PORTABLE = {"libstdc++.so.6": "libstdcxx=15", "libgcc_s.so.1": "libgcc=15", "libexpat.so.1": "libexpat=2"}
