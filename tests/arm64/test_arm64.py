@@ -35,7 +35,8 @@ def fill(server: Server) -> None:
 
 @pytest.mark.parametrize("layer", ["storage", "raft", "graph"])
 def test_unit_tests(layer: str) -> None:
-    subprocess.run([*QEMU, ARM64 / f"bin/{layer}_test"], check=True)
+    # ScratchFault executes its own program again, and the kernel cannot start an arm64 program.
+    subprocess.run([*QEMU, ARM64 / f"bin/{layer}_test", "--gtest_filter=-ScratchFault.*"], check=True)
 
 
 def test_a_data_directory_moves_to_arm64_and_back(emulated_server: Path) -> None:
