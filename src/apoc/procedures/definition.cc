@@ -106,13 +106,13 @@ graph::RelationshipId create_relationship(const ProcedureCall& call, graph::Node
                                           graph::NodeId end, const Value& properties) {
   if (type.empty()) throw_error(ErrorCode::kArgument, "A relationship type cannot be an empty string");
   for (const graph::NodeId node : {start, end}) nodes_in(call, Value::node(node));  // throws unless it is stored
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   const graph::PropertyList stored = to_properties(call.query, properties);
   return unwrap(transaction.create_relationship(transaction.type(type), start, end, stored));
 }
 
 Value violation_of(const ProcedureCall& call, const std::function<void()>& work) {
-  graph::GraphTransaction& transaction = writer_of(call);
+  graph::GraphMutations& transaction = writer_of(call);
   const auto savepoint = transaction.savepoint();
   try {
     work();

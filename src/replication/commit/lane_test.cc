@@ -81,7 +81,8 @@ class Side final : public Consensus, public ApplierHost {
   StatusBoard board{1, clock_};
   std::shared_ptr<Reservations> reservations =
       std::make_shared<Reservations>(std::chrono::seconds(2), env::RoleHandle(runner_, life_), clock_, metrics);
-  Lane lane{chain, *this, board, reservations, env::RoleHandle(runner_, life_), clock_, 100'000, 100'000};
+  DiskRoom room{fs_, nullptr, clock_, "db", 0};
+  Lane lane{chain, *this, board, room, reservations, env::RoleHandle(runner_, life_), clock_, 100'000, 100'000};
   Applier applier{chain, *this, env::RoleHandle(runner_, life_)};
   std::vector<Proposal> proposals;
   std::vector<std::function<void(Status)>> confirmations;

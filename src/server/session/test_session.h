@@ -84,7 +84,7 @@ class FakeEngine final : public cypher::QueryEngine {
     const auto found = known_.find(text);
     return found == known_.end() ? nullptr : found->second;
   }
-  std::unique_ptr<cypher::Execution> start(Prepared query, const graph::GraphView&, graph::GraphTransaction*,
+  std::unique_ptr<cypher::Execution> start(Prepared query, const graph::GraphView&, graph::GraphMutations*,
                                            cypher::ExecutionOptions) override {
     return std::make_unique<FakeExecution>(static_cast<const FakePrepared&>(*query));
   }
