@@ -55,8 +55,8 @@ Value converted(QueryContext& context, const Value& value, const std::string& ty
   if (text.as_string().empty()) return {};
   if (function->second == "toBoolean") return Value::boolean(ApocConfig(Value::map({{"", text}})).flag("", false));
   static const RE2 zoned(R"(:.*[-+Z\[])");
-  if (const std::string name(function->second);
-      !system.empty() && (name == "time" || name == "datetime") && !RE2::PartialMatch(text.as_string(), zoned))
+  if (const std::string name(function->second); !system.empty() && (name == "time" || name == "datetime") &&
+                                                !RE2::PartialMatch(std::string(text.as_string()), zoned))
     return call_function(
         context, name,
         {Value::map({{name, converted(context, text, "local" + name)}, {"timezone", Value::string(system)}})});

@@ -54,7 +54,8 @@ Decimal parse_decimal(const Value& value) {
   static const RE2 form(R"(([-+]?)(\d*)\.?(\d*)(?:[eE]([-+]?\d{1,4}))?)");
   const std::string_view text = value.as_string();
   std::string sign, whole, fraction, exponent;
-  if (std::ssize(text) > kMaxExactDigits || !RE2::FullMatch(text, form, &sign, &whole, &fraction, &exponent) ||
+  if (std::ssize(text) > kMaxExactDigits ||
+      !RE2::FullMatch({text.data(), text.size()}, form, &sign, &whole, &fraction, &exponent) ||
       (whole + fraction).empty())
     throw_error(ErrorCode::kArgument,
                 "'" + abbreviated(text, 100) + "' is not a decimal number of at most 10000 digits");

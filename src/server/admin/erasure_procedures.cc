@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "cypher/runtime/query_context.h"
 #include "graph/access/kept_graphs.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/erasures.h"

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "cypher/procedures/registry.h"
+#include "cypher/query.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
