@@ -12,9 +12,9 @@ namespace graft {
 
 enum class Transpositions : uint8_t { kTwoEdits, kOneEdit };
 
-// The number of insertions, deletions and substitutions that turn one sequence into the other (Levenshtein). With
-// kOneEdit two neighbours may also change places, each once. Any number above `most` if there are more. Counts its work
-// in work_meter.h.
+// The Levenshtein distance: the number of insertions, deletions and substitutions that turn `a` into `b`. With
+// kOneEdit, swapping two adjacent elements counts as one edit (optimal string alignment). If the distance exceeds
+// `most`, the result may be any number above `most`. The work is charged to the thread's WorkMeter.
 template <class Sequence>
 size_t edit_distance(const Sequence& a, const Sequence& b, size_t most = SIZE_MAX,
                      Transpositions transpositions = Transpositions::kTwoEdits) {

@@ -10,7 +10,7 @@
 namespace graft {
 namespace {
 
-// The bytes of the first character; 0 if it is malformed.
+// The length in bytes of the first character, or 0 if the character is malformed.
 size_t first_character_bytes(std::string_view text) {
   const auto lead = static_cast<uint8_t>(text[0]);
   if (lead < 0x80) return 1;
@@ -29,7 +29,8 @@ std::string with_escapes(std::string_view text, std::string_view line_feed) {
   while (!text.empty()) {
     const size_t length = first_character_bytes(text);
     const auto lead = static_cast<uint8_t>(text[0]);
-    const auto code = static_cast<uint8_t>(length == 2 && lead == 0xC2 ? text[1] : text[0]);  // if below U+00C0
+    // The code point, if it is below U+00C0.
+    const auto code = static_cast<uint8_t>(length == 2 && lead == 0xC2 ? text[1] : text[0]);
     if (length == 0) out += fmt::format("\\x{:02X}", lead);
     else if (code == '\n') out += line_feed;
     else if (code == '\r') out += "\\r";
