@@ -9,8 +9,8 @@ namespace graft::env {
 
 inline constexpr const char* kAcceptedEncodings = "gzip, zstd";
 
-// Undoes the Content-Encoding of an HTTP answer, within the request's size. encodings: the header's list. A body that
-// ends within a frame fails, which libcurl's own decoding does not notice.
+// Decompresses the body of an HTTP response, up to request.max_bytes. `encodings` is the value of the Content-Encoding
+// header. Unlike libcurl's own decoder, this function reports a truncated body as an error.
 Download decode_content(std::string body, std::string_view encodings, const Downloader::Request& request);
 
 }  // namespace graft::env

@@ -93,7 +93,7 @@ TEST_F(CrashReport, AFullPipeDoesNotKeepTheProcessAlive) {
   EXPECT_EXIT(crash_on_role(crash), KilledBySignal(SIGBUS), "");
 }
 
-#ifndef __SANITIZE_THREAD__  // its copy of the call stack overflows first
+#ifndef __SANITIZE_THREAD__  // ThreadSanitizer's shadow stack would overflow first
 [[gnu::noinline]] int recurse_for_ever(int depth) {
   volatile int frame[64] = {depth};
   return depth < 0 ? 0 : recurse_for_ever(frame[0] + 1) + frame[1];

@@ -50,7 +50,7 @@ class ZstdDecompressor final : public Decompressor {
 
 }  // namespace
 
-// zlib is told the header by the size of its window.
+// zlib's windowBits parameter also selects the header format.
 std::unique_ptr<Decompressor> Decompressor::create(Compression compression) {
   switch (compression) {
     case Compression::kGzip: return std::make_unique<ZlibDecompressor>(16 + MAX_WBITS);

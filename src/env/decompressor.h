@@ -11,7 +11,7 @@ namespace graft::env {
 
 enum class Compression : uint8_t { kGzip, kZlib, kDeflate, kZstd };
 
-// Unpacks a stream of one or more frames. The stream is whole only if it ends where a frame does.
+// Decompresses a stream of one or more frames. A stream that ends in the middle of a frame is truncated.
 class Decompressor {
  public:
   static std::unique_ptr<Decompressor> create(Compression compression);

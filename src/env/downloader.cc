@@ -14,7 +14,7 @@ std::string ascii_lowered(std::string_view text) {
   return out;
 }
 
-// Removes ":port" from the end. 0: there is none; -1: it is not a port.
+// Removes ":port" from the end of *text. Returns the port, 0 if there is none, or -1 if the port is invalid.
 int take_port(std::string* text) {
   const size_t colon = text->rfind(':');
   if (colon == std::string::npos || text->ends_with(']')) return 0;

@@ -18,13 +18,13 @@ class AllowedHosts {
   // list: [http:// | https://][*.]host[:port], separated by commas or spaces. kInvalidArgument names the wrong entry.
   static Result<AllowedHosts> parse(std::string_view list);
   bool empty() const { return entries_.empty(); }
-  // scheme: in lower case. An IPv6 address has its brackets. Names are compared as text, and not resolved.
+  // `scheme` must be in lower case, and an IPv6 address in brackets. Host names are compared as text, not resolved.
   bool allows(std::string_view scheme, std::string_view host, int port) const;
 
  private:
   struct Entry {
-    std::string scheme;  // empty: both
-    std::string host;    // with a dot in front: its subdomains
+    std::string scheme;  // empty: both http and https
+    std::string host;    // a leading dot matches all subdomains
     int port = 0;        // 0: the scheme's default
   };
   std::vector<Entry> entries_;
@@ -42,9 +42,9 @@ class Downloader {
  public:
   struct Request {
     std::string url;
-    const AllowedHosts& hosts;    // for the URL and for each redirect
+    const AllowedHosts& hosts;    // the URL and each redirect are checked against this list
     uint64_t max_bytes = 0;       // after decompression
-    Duration timeout{0};          // for all of it
+    Duration timeout{0};          // for the whole download, including redirects
     std::function<void()> check;  // called every few milliseconds; ends the download by throwing
   };
   virtual ~Downloader() = default;

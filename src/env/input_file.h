@@ -15,14 +15,17 @@ class Decompressor;
 // archive. One thread.
 class InputFile {
  public:
-  // Detects the compression from the first bytes. name: for messages. kInvalidArgument: packed in another way.
+  // Detects the compression from the first bytes. `name` appears in error messages. Fails with kInvalidArgument for an
+  // unsupported ZIP archive.
   static Result<std::unique_ptr<InputFile>> open(std::unique_ptr<File> file, std::string name);
   static Result<std::unique_ptr<InputFile>> open(FileSystem& files, const std::string& path);
   ~InputFile();
 
-  // Appends `bytes` bytes to *out, or what is left. False: end of file. kCorruption: damaged or truncated.
+  // Appends up to `bytes` bytes to *out. Returns false at the end of the file, and kCorruption if the file is damaged
+  // or truncated.
   Result<bool> read(size_t bytes, std::string* out);
-  // The first read() of a text file. Drops a byte order mark. kInvalidArgument: it is plainly not text in UTF-8.
+  // Use instead of the first read() of a text file. Drops a byte order mark. Fails with kInvalidArgument if the file is
+  // in UTF-16 or a known binary format.
   Result<bool> read_start_of_text(size_t bytes, std::string* out);
   uint64_t position() const { return position_; }  // offset in the file on disk
   const std::string& name() const { return name_; }
@@ -36,9 +39,9 @@ class InputFile {
   std::string name_;
   std::unique_ptr<File> file_;
   uint64_t end_ = 0, position_ = 0;
-  std::unique_ptr<Decompressor> decompressor_;  // null: plain
+  std::unique_ptr<Decompressor> decompressor_;  // null if the file is not compressed
   std::string buffer_;
-  std::string_view unread_;  // of buffer_
+  std::string_view unread_;  // the part of buffer_ that is not yet decompressed
   bool between_frames_ = false;
   std::optional<uint32_t> expected_crc_;  // of a ZIP entry; gzip and Zstandard check their own
   uint32_t crc_ = 0;

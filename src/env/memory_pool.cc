@@ -105,7 +105,7 @@ void MemoryShare::force(uint64_t bytes) {
   bytes_ = bytes;
 }
 
-// It leaves first, or the pools above both would count it twice.
+// Release the old charge first. Otherwise the common ancestors of both pools would count the bytes twice.
 bool MemoryShare::move_to(std::shared_ptr<MemoryPool> pool) {
   if (pool == pool_) return true;
   const uint64_t bytes = bytes_;

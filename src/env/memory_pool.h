@@ -1,6 +1,6 @@
 #pragma once
 
-// Limits on memory, as a tree: what is charged to a pool is charged to all pools above it (ADR 0026).
+// Hierarchical memory accounting. Pools form a tree, and a charge to a pool also counts in its ancestors (ADR 0026).
 
 #include <atomic>
 #include <cstdint>
@@ -11,18 +11,18 @@
 
 namespace graft::env {
 
-// How a refusal describes a pool. The texts outlive it.
+// The parts of a pool's out-of-memory message. The strings must outlive the pool.
 struct PoolWording {
-  std::string_view holders = "All queries together";  // a plural
+  std::string_view holders = "All queries together";  // the message's subject, in the plural
   std::string_view setting = "total_query_memory_mb";
   std::string_view remedy = "Run fewer at once, or raise the limit.";
 };
 
-// Thread-safe, and without locks.
+// A counter of bytes in use, with a limit. Thread-safe and lock-free.
 //
-// A full pool still serves those below it that hold little, so that one large holder cannot starve the others: a pool
-// with at most a sixteenth of the limit may exceed it, by an eighth for all of them together. A root has no such bound,
-// since it may be full of memory that no refusal gives back.
+// To keep one large consumer from starving small ones, a full pool still accepts charges from a descendant that uses at
+// most 1/16 of the pool's limit. Together these charges may exceed the limit by 1/8. The root pool does not cap the
+// excess, because the root may be full of memory that refusing a charge would not free.
 class MemoryPool {
  public:
   static constexpr uint64_t kUnlimited = uint64_t{1} << 62;
@@ -36,25 +36,27 @@ class MemoryPool {
   // no limit of its own, and is checked to be empty when it closes.
   static std::shared_ptr<MemoryPool> open_account(MemoryPool* database);
 
-  // False: nothing is charged, and *refuser is the pool whose limit is in the way.
+  // Charges this pool and its ancestors. If a limit forbids that, charges nothing, sets *refuser to the pool with that
+  // limit, and returns false.
   bool try_charge(uint64_t bytes, const MemoryPool** refuser = nullptr);
-  void force(uint64_t bytes);  // for memory that is in use already, or cannot be refused
+  void force(uint64_t bytes);  // charges regardless of limits, e.g. for memory that is already allocated
   void release(uint64_t bytes);
 
-  void set_limit(uint64_t bytes);  // what is held stays
+  void set_limit(uint64_t bytes);  // existing charges stay, even above the new limit
   uint64_t limit() const { return limit_.load(std::memory_order_relaxed); }
-  uint64_t lowest_limit() const;  // of this pool and those above it
-  // How much a holder that has `own` bytes, and can spill, should use at most. That shrinks faster than the free memory
-  // of this pool and those above it, so that later holders still find some.
+  uint64_t lowest_limit() const;  // among this pool and its ancestors
+  // The size at which a consumer that now holds `own` bytes should spill to disk. The result shrinks faster than the
+  // free memory of this pool and its ancestors, which leaves memory for later consumers.
   uint64_t fair_share(uint64_t own) const;
   uint64_t used() const { return used_.load(std::memory_order_relaxed); }
   bool is_full() const { return used() > limit(); }
   MemoryPool* parent() const { return parent_; }
 
-  uint64_t refusals() const { return refusals_.load(std::memory_order_relaxed); }  // so far, here and below
+  // The number of refused charges to this pool and its descendants.
+  uint64_t refusals() const { return refusals_.load(std::memory_order_relaxed); }
   // Whether this pool's own limit has caused a refusal since the last call.
   bool has_refused() { return has_refused_.exchange(false, std::memory_order_relaxed); }
-  // The client's error after this pool has refused. what: "a row of this size".
+  // The error to report after this pool has refused a charge. `what` names the allocation: "a row of this size".
   Error refusal(std::string_view what) const;
 
  private:
@@ -69,25 +71,26 @@ class MemoryPool {
 
 inline std::shared_ptr<MemoryPool> unowned(MemoryPool* pool) { return {std::shared_ptr<void>(), pool}; }
 
-// A holder's part of a pool, given back when the holder is destroyed. One thread at a time.
+// A resizable charge to a pool, which the destructor releases. Not thread-safe.
 class MemoryShare {
  public:
   explicit MemoryShare(MemoryPool* pool) : pool_(unowned(pool)) {}  // null: there is no limit
-  static MemoryShare of(std::shared_ptr<MemoryPool> account);       // which stays open as long as the share exists
+  static MemoryShare of(std::shared_ptr<MemoryPool> account);       // the share keeps the account alive
   ~MemoryShare() { force(0); }
   MemoryShare(MemoryShare&& other) noexcept { *this = std::move(other); }
   MemoryShare& operator=(MemoryShare&& other) noexcept;
 
-  // False: a pool has too little left; the share keeps its size.
+  // Returns false, and keeps the old size, if the pool or one of its ancestors refuses the charge.
   bool resize(uint64_t bytes);
-  void force(uint64_t bytes);  // a resize that no limit stops
-  // False: the other pool has too little left; the share stays where it is.
+  void force(uint64_t bytes);  // resizes regardless of limits
+  // Moves the charge to `pool`. Returns false, and changes nothing, if that pool refuses the charge.
   bool move_to(std::shared_ptr<MemoryPool> pool);
   const MemoryPool* pool() const { return pool_.get(); }
 
   uint64_t bytes() const { return bytes_; }
   uint64_t limit() const { return pool_ == nullptr ? MemoryPool::kUnlimited : pool_->limit(); }
-  Error refusal(std::string_view what) const { return refuser_->refusal(what); }  // only after a call has failed
+  // The error to report. Call only after resize() or move_to() has returned false.
+  Error refusal(std::string_view what) const { return refuser_->refusal(what); }
 
  private:
   std::shared_ptr<MemoryPool> pool_;

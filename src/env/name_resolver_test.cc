@@ -1,4 +1,4 @@
-// Connections by name, with a name server that the test plays.
+// Tests connections by host name against a fake name server.
 
 #include <condition_variable>
 #include <future>

@@ -70,7 +70,7 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
 
   static constexpr size_t kItemsAheadPerThread = 8;  // bounds the memory of results that wait for their turn
   static constexpr auto kPollEvery = std::chrono::milliseconds(5);
-  // Short statements come and go between two items, so a processor is left free for a while after each.
+  // Short statements can start and finish between two checks, so keep one CPU free for this long after any arrives.
   static constexpr auto kKeepFreeFor = std::chrono::milliseconds(20);
 
   Outcome& outcome_of(size_t item) { return outcomes_[item % outcomes_.size()]; }
@@ -134,9 +134,9 @@ class Processors::Run : public std::enable_shared_from_this<Run> {
 
   Processors& processors_;
   const ParallelLoop& loop_;  // valid until close() returns
-  std::mutex mutex_;          // for all below
+  std::mutex mutex_;          // guards all fields below
   std::condition_variable changed_;
-  std::vector<Outcome> outcomes_;  // a ring
+  std::vector<Outcome> outcomes_;  // a ring buffer, indexed by item
   std::vector<Helper> helpers_;
   size_t claimed_ = 0, consumed_ = 0, end_;
   uint64_t arrivals_;

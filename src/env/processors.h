@@ -1,7 +1,7 @@
 #pragma once
 
-// Shares the machine's processors among statements: a loop runs on its caller's thread, and on helper threads for as
-// long as nobody else needs those processors.
+// Parallel loops that share the machine's CPUs among statements. A loop runs on the calling thread, and also on helper
+// threads while there are idle CPUs.
 
 #include <atomic>
 #include <cstddef>
@@ -14,19 +14,19 @@
 
 namespace graft::env {
 
-// Items are produced in any order and on any thread, and consumed in their order on the caller's. So neither the result
-// nor the first error depends on the number of threads.
+// Items are produced in any order on any thread, and consumed in index order on the calling thread. Neither the result
+// nor the first error therefore depends on the number of threads.
 struct ParallelLoop {
   size_t items = 0;
-  // thread: 0 for the caller, else below Processors::threads_per_loop(). No two calls with one number overlap.
+  // `thread` is below Processors::threads_per_loop(); 0 is the caller. Calls with the same `thread` never overlap.
   std::function<void(size_t thread, size_t item)> produce;
 
-  // The others are optional, and called on the caller's thread.
+  // The following callbacks are optional, and run on the calling thread.
   std::function<bool(size_t item)> consume;    // false ends the loop
   std::function<void(size_t thread)> prepare;  // before a helper starts or starts again
   std::function<void()> poll;                  // every few milliseconds while the caller waits; may throw
   std::function<void()> interrupt;             // the loop ends early: must make running calls of produce return soon
-  Duration begun{0};                           // monotonic; when the work began of which the loop is the rest
+  Duration begun{0};                           // monotonic start time of the work, including any part before the loop
 };
 
 // Thread-safe.
@@ -35,12 +35,13 @@ class Processors {
   struct Options {
     size_t count = 1;
     size_t threads_per_loop = 1;
-    Duration alone_for = std::chrono::microseconds(100);  // shorter work does not repay the waking of a thread
+    // How long work runs without helpers; waking a thread does not pay for shorter work.
+    Duration alone_for = std::chrono::microseconds(100);
   };
   // helpers: a pool of count - 1 threads.
   Processors(TaskRunner& helpers, const Clock& clock, const Options& options)
       : helpers_(helpers), clock_(clock), options_(options) {}
-  // The same processors, for loops with fewer threads.
+  // Shares the CPUs and helpers of `all`, with a different limit on the threads of one loop.
   Processors(const Processors& all, size_t threads_per_loop)
       : helpers_(all.helpers_),
         clock_(all.clock_),
@@ -48,9 +49,10 @@ class Processors {
         use_(all.use_) {}
 
   size_t threads_per_loop() const { return options_.threads_per_loop; }
-  uint64_t items_helped() const { return use_->items_helped.load(std::memory_order_relaxed); }  // so far
+  // The total number of items that helper threads have produced.
+  uint64_t items_helped() const { return use_->items_helped.load(std::memory_order_relaxed); }
 
-  // Exists while a thread runs a statement.
+  // Counts one CPU as busy for the object's lifetime. Create one while a thread runs a statement.
   class Occupied {
    public:
     explicit Occupied(Processors* processors);  // null: nothing is counted
@@ -62,14 +64,15 @@ class Processors {
     Processors* const processors_;
   };
 
-  // Throws what the loop's functions throw. No helper uses the loop after the call. processors: null for no helpers.
+  // Runs the loop, and rethrows exceptions from its callbacks. No helper accesses `loop` after the call. If
+  // `processors` is null, the loop runs on the calling thread alone.
   static void run(Processors* processors, const ParallelLoop& loop);
 
  private:
   class Run;
   struct Use {
-    std::atomic<size_t> occupied{0};    // by statements and helpers
-    std::atomic<uint64_t> arrivals{0};  // of statements
+    std::atomic<size_t> occupied{0};    // CPUs in use by statements and helpers
+    std::atomic<uint64_t> arrivals{0};  // the number of Occupied objects ever created
     std::atomic<uint64_t> items_helped{0};
   };
 

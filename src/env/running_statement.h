@@ -10,7 +10,7 @@ namespace graft::env {
 // thread's outermost mark counts, and that one has to end on the thread where it began: make it outside a fiber.
 class RunningStatement {
  public:
-  // text: without passwords; it has to outlive this object.
+  // `text` must not contain passwords, and must outlive this object.
   explicit RunningStatement(std::string_view text);
   ~RunningStatement();
   RunningStatement(const RunningStatement&) = delete;

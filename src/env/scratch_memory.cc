@@ -11,7 +11,7 @@ constexpr size_t kScratchSegmentStep = size_t{1} << 16;  // a multiple of every 
 
 size_t rounded_up(size_t bytes, size_t step) { return (bytes + step - 1) / step * step; }
 
-// Eight sizes for each doubling.
+// Rounds up to a size class. There are eight classes for each power of two.
 size_t scratch_block_bytes(size_t bytes) {
   return rounded_up(std::max<size_t>(bytes, 1), std::max<size_t>(std::bit_floor(bytes) / 8, 16));
 }

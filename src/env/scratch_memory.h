@@ -12,8 +12,8 @@
 
 namespace graft::env {
 
-// Memory that is backed by a temporary file, so the system can take it back at any time. All of it is freed with this
-// object. One thread at a time.
+// An allocator backed by a temporary file, so that the kernel can page the memory out at any time. The destructor frees
+// all blocks. Not thread-safe.
 class ScratchMemory {
  public:
   using Segment = std::shared_ptr<char>;
@@ -21,8 +21,8 @@ class ScratchMemory {
 
   explicit ScratchMemory(Source source) : source_(std::move(source)) {}
 
-  // Aligned to 16 bytes. Callers are in the middle of a change, so after an error of the source this takes from the
-  // heap. Whoever owns the work has to look at status() soon.
+  // Returns a block aligned to 16 bytes. Callers cannot handle an error in the middle of a change, so allocation falls
+  // back to the heap if the source fails. The allocator's owner must check status() regularly.
   char* allocate(size_t bytes);
   std::string_view copy(std::string_view bytes);
   void free(std::string_view block);
@@ -34,7 +34,8 @@ class ScratchMemory {
   const Source source_;
   Status status_;
   std::vector<Segment> segments_;
-  std::unordered_map<size_t, std::vector<char*>> free_;  // by size; outside the blocks, which may be on the disk
+  // Free lists by block size, stored outside the blocks because those may be paged out.
+  std::unordered_map<size_t, std::vector<char*>> free_;
   char* next_ = nullptr;
   size_t left_ = 0, segment_bytes_ = size_t{1} << 16;
 };

@@ -6,8 +6,8 @@
 
 namespace graft::env {
 
-// Entries, commits and backups store microseconds since 1970. No clock shows a later time than this, and turning one
-// into a Duration would overflow, so their readers refuse it.
+// Log entries, commits and backups store times as microseconds since 1970. Decoders reject times after this limit,
+// which no real clock reaches, because converting them to a Duration would overflow.
 inline constexpr uint64_t kLatestTimeUs = Duration::max() / std::chrono::microseconds(1);
 
 }  // namespace graft::env

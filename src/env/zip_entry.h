@@ -7,12 +7,12 @@
 namespace graft::env {
 
 struct ZipEntry {
-  uint64_t offset = 0, bytes = 0;  // of its data in the archive
-  bool deflated = false;           // otherwise stored
+  uint64_t offset = 0, bytes = 0;  // the position of the file's data in the archive
+  bool deflated = false;           // false: stored without compression
   uint32_t crc = 0;
 };
 
-// Folders and hidden files, such as macOS adds, do not count. name: of the archive, for messages.
+// Ignores folders and hidden files, such as those that macOS adds. `name` names the archive in error messages.
 Result<ZipEntry> find_zip_entry(File& archive, const std::string& name);
 
 }  // namespace graft::env

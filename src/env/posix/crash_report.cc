@@ -21,8 +21,8 @@
 #include "env/running_statement.h"
 #include "env/scratch_mapping.h"
 
-// The handler may have interrupted any code, the allocator's too. So nothing that it calls allocates or takes a lock,
-// which rules out the trace's own writer.
+// The signal handler may have interrupted any code, including the allocator. The handler therefore must not allocate or
+// take a lock, and cannot use the normal log writer.
 
 namespace graft::env {
 namespace {
@@ -35,7 +35,7 @@ constexpr size_t kMaxReportedFrames = 64;
 constexpr unsigned kReportTimeoutSeconds = 5;  // a hanging disk or a full pipe must not keep the process alive
 
 const CrashReportOptions* crash_options = nullptr;
-std::atomic<int> fatal_signal{0};  // the first one
+std::atomic<int> fatal_signal{0};  // the first fatal signal received
 int crash_log = -1;
 
 // One line of the server log, at level error. Text beyond its capacity is cut off.
@@ -47,7 +47,7 @@ class CrashLine {
     append(crash_options->json ? R"(","level":"error","component":"crash","message":")" : " E [crash] ");
   }
 
-  // Keeps the line one line, and valid as JSON.
+  // Appends text. Replaces control characters with spaces, and escapes quotes and backslashes in JSON mode.
   CrashLine& text(std::string_view text) {
     for (const char c : text) {
       const auto byte = static_cast<unsigned char>(c);
@@ -177,7 +177,8 @@ class SignalStack {
  public:
   SignalStack() {
     stack_t present{};
-    if (::sigaltstack(nullptr, &present) != 0 || (present.ss_flags & SS_DISABLE) == 0) return;  // a sanitizer's
+    // Keep a signal stack that a sanitizer has installed.
+    if (::sigaltstack(nullptr, &present) != 0 || (present.ss_flags & SS_DISABLE) == 0) return;
     memory_ = ::mmap(nullptr, kSignalStackBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (memory_ == MAP_FAILED) return;
     stack_t stack{};
@@ -206,7 +207,8 @@ void use_signal_stack() { thread_local const SignalStack stack; }
 void report_fatal_signals(CrashReportOptions options) {
   crash_options = new CrashReportOptions(std::move(options));  // never destroyed: a signal may come during exit
   absl::InitializeSymbolizer("/proc/self/exe");
-  _Unwind_Backtrace([](_Unwind_Context*, void*) { return _URC_END_OF_STACK; }, nullptr);  // its first use initialises
+  // The unwinder initialises itself on first use, which must not happen in the signal handler.
+  _Unwind_Backtrace([](_Unwind_Context*, void*) { return _URC_END_OF_STACK; }, nullptr);
   use_signal_stack();
   struct sigaction action{};
   action.sa_sigaction = on_fatal_signal;

@@ -1,7 +1,8 @@
 #pragma once
 
 // On SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP or SIGABRT: writes the running statements (env/running_statement.h) and
-// the stack trace to the server log, and then lets the signal end the process, with a core file where those are on.
+// the stack trace to the server log, and then lets the signal end the process, with a core dump if core dumps are
+// enabled.
 
 #include <string>
 
@@ -9,16 +10,16 @@ namespace graft::env {
 
 struct CrashReportOptions {
   std::string program;   // name and version
-  std::string log_file;  // appended to; empty: none
-  bool terminal = true;  // also to stderr
-  bool json = false;     // lines as with trace_as_json
+  std::string log_file;  // the report is appended to this file, unless the path is empty
+  bool terminal = true;  // also write the report to stderr
+  bool json = false;     // write JSON lines, in the format of trace_as_json
 };
 
 // Call once, from the main thread.
 void report_fatal_signals(CrashReportOptions options);
 
-// Gives the calling thread a stack for the signal handler, without which an overflow of its own stack, or of a fiber's
-// that it runs, cannot be reported. Call at the start of every thread.
+// Gives the calling thread an alternate signal stack, so that a stack overflow in the thread or in one of its fibers
+// can be reported. Call at the start of every thread.
 void use_signal_stack();
 
 }  // namespace graft::env

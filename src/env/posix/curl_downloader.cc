@@ -63,7 +63,7 @@ class Transfer {
     return text;
   }
 
-  // All its lines, as one list.
+  // Joins the values of all response headers with this name, separated by commas.
   std::string header(const char* name) const {
     std::string list;
     curl_header* line = nullptr;
@@ -127,7 +127,7 @@ class Transfer {
 Download CurlDownloader::get(const Request& request) {
   constexpr int kMaxRedirects = 10;
   const Deadline deadline = std::chrono::steady_clock::now() + request.timeout;
-  // A redirect may set a cookie for its target. None outlives the download.
+  // A redirect may set a cookie for its target. No cookie outlives the download.
   const std::unique_ptr<CURLSH, decltype(&curl_share_cleanup)> cookies(curl_share_init(), curl_share_cleanup);
   if (cookies == nullptr) throw std::bad_alloc();
   curl_share_setopt(cookies.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_COOKIE);

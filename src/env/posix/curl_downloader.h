@@ -4,7 +4,7 @@
 
 namespace graft::env {
 
-// With libcurl: the system's certificate authorities, and the proxy that the environment names.
+// A Downloader based on libcurl. Uses the system's certificate authorities and the proxy environment variables.
 class CurlDownloader final : public Downloader {
  public:
   Download get(const Request& request) override;

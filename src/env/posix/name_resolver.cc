@@ -33,8 +33,8 @@ Result<HostAddresses> look_up_in_system(const std::string& host) {
 struct NameResolver::State {
   struct Name {
     HostAddresses last_good;
-    uint64_t last_good_number = 0;                  // of the look-up that found them
-    std::map<uint64_t, std::vector<Done>> lookups;  // under way, by number
+    uint64_t last_good_number = 0;                  // the sequence number of the look-up that found last_good
+    std::map<uint64_t, std::vector<Done>> lookups;  // the callbacks of running look-ups, by sequence number
   };
 
   explicit State(NameLookup lookup) : lookup(std::move(lookup)) {}

@@ -1,8 +1,8 @@
 #pragma once
 
-// Resolves host names so that no look-up waits for another. getaddrinfo cannot be cancelled, and takes up to minutes
-// when name servers are silent, as Docker's are about a stopped container. So each look-up has a thread of its own,
-// which nothing waits for. Unlike a DNS library, getaddrinfo follows all of the system's configuration.
+// Resolves host names concurrently. getaddrinfo cannot be cancelled, and can take minutes if the name server does not
+// respond, as happens in Docker for a stopped container. Each look-up therefore runs on its own detached thread. We use
+// getaddrinfo rather than a DNS library because getaddrinfo honours all of the system's configuration.
 
 #include <functional>
 #include <memory>
@@ -14,14 +14,14 @@
 namespace graft::env {
 
 using HostAddresses = std::vector<std::string>;  // numeric, in the order to try them
-// May block, and may outlive the resolver.
+// Performs one look-up. The call may block, and may outlive the resolver.
 using NameLookup = std::function<Result<HostAddresses>(const std::string& host)>;
 Result<HostAddresses> look_up_in_system(const std::string& host);
 
 // Thread-safe.
 class NameResolver {
  public:
-  // Further requests for a name share its newest look-up.
+  // The limit on concurrent look-ups of one name. Further requests share the result of the newest look-up.
   static constexpr size_t kMaxLookupsOfName = 32;
 
   explicit NameResolver(NameLookup lookup);
@@ -29,11 +29,12 @@ class NameResolver {
   NameResolver(const NameResolver&) = delete;
   NameResolver& operator=(const NameResolver&) = delete;
 
-  // Begins a look-up, and returns the name's last good addresses, if any. They are also the answer if it fails. `done`
-  // is called on any thread, under the resolver's lock: it should only post a task.
+  // Starts a look-up, and returns the cached addresses from the last successful look-up of the name, if any. If the new
+  // look-up fails, `done` receives the cached addresses too. `done` runs on any thread with the resolver's lock held,
+  // and should only post a task.
   using Done = std::function<void(Result<HostAddresses>)>;
   HostAddresses resolve(const std::string& host, Done done);
-  // Nothing is called back afterwards.
+  // No callback runs after stop() has returned.
   void stop();
 
  private:

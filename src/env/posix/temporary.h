@@ -1,6 +1,6 @@
 #pragma once
 
-// What a throw-away server or a tool borrows from the machine. Main thread only.
+// Temporary ports and directories for throw-away servers and tools. Main thread only.
 
 #include <sys/types.h>
 
@@ -14,17 +14,19 @@
 
 namespace graft::env {
 
-// A free TCP port. The kernel picks it for nobody else while this process lives, and a transport can listen on it.
+// Reserves a free TCP port on which a transport can listen. While this process lives, the kernel does not assign the
+// port to another socket as an ephemeral port.
 Result<uint16_t> reserve_port();
 
-// Changes when the parent ends. PR_SET_PDEATHSIG would fire as soon as the thread that started this process ends.
+// The parent's process id. Poll it to detect the parent's exit. PR_SET_PDEATHSIG is unsuitable, because that signal
+// comes as soon as the parent's spawning thread exits.
 pid_t parent_process();
 
-// Makes a directory that only its owner can read, and returns its path: the prefix, a hyphen and random letters.
-// parent: empty for TMPDIR, or else /tmp. setting: how the user names another parent, for the error.
+// Creates the directory `parent`/`prefix`-XXXXXX with mode 0700, and returns its path. An empty `parent` means TMPDIR,
+// or else /tmp. The error message names `setting` as the way to choose another parent.
 Result<std::string> make_scratch_directory(std::string parent, std::string_view prefix, std::string_view setting);
 
-// A new private folder in TMPDIR. A child process removes it, so that it also goes when this one is killed.
+// A new private folder in TMPDIR. A child process removes the folder, even if this process is killed.
 class TemporaryFolder {
  public:
   // Forks; call before any thread exists.
@@ -38,7 +40,7 @@ class TemporaryFolder {
  private:
   explicit TemporaryFolder(std::string path) : path_(std::move(path)) {}
   const std::string path_;
-  int pipe_ = -1;  // the child waits until it is closed
+  int pipe_ = -1;  // closing this pipe tells the child to remove the folder
   pid_t child_ = -1;
 };
 
