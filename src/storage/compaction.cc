@@ -8,7 +8,8 @@
 namespace graft::storage {
 namespace {
 
-// A slice is moved while the lane waits. Each page counts with at least the map node that it may cause to be copied.
+// The lane is blocked while a slice is moved, so slices are small. A page's cost includes one map node, which moving
+// the page may copy.
 constexpr uint64_t kSliceBytes = 2 << 20;
 constexpr uint64_t kBytesOfALook = 64;
 
@@ -53,7 +54,8 @@ bool Compaction::search_tree(const Version& version, RootNo root, uint64_t slot,
   }
   const uint64_t relatives = version.family_of(root).size();
   work_bytes_ += kBytesOfALook + relatives;
-  if (other_holder(file_, version, root, place, slot, root)) return true;  // it has been searched there
+  // Skip a subtree that was already searched in a lower-numbered root.
+  if (other_holder(file_, version, root, place, slot, root)) return true;
   if (must_move(slot)) {
     work_bytes_ += file_.view(slot).size() + kNodeBytes + relatives * relatives * kBytesOfALook / 16;
     found_.push_back({root, place});
@@ -69,7 +71,8 @@ bool Compaction::must_move(uint64_t slot) const {
   return extent != 0 && file_.is_vacated(extent);
 }
 
-// Takes the moved page from a lower-numbered root that had it too, with as much around it as the two have shared.
+// If a lower-numbered root shared the page, that root has already moved it. Links to the largest subtree around the
+// page that the two roots shared, and returns true.
 bool Compaction::follow_relative(Fork& fork, const Place& place) {
   const Version& before = *fork.base_.version_;
   const Root& root = before.root_of(fork.root());

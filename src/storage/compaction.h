@@ -1,12 +1,13 @@
 #pragma once
 
-// Compaction makes the page file follow its live data. It runs between checkpoints, in slices:
+// Compaction shrinks the page file when its live data shrinks. It runs between checkpoints, in short slices:
 //
-//   1. Free space that the last checkpoint did not need becomes holes; holes at the end are cut off by the next one.
-//   2. Segments that are mostly free are chosen to be vacated (ExtentAllocator).
-//   3. The page maps are searched for the extents in these. A version without a logical change copies their pages to
-//      memory, like any writer. So the next checkpoint writes them elsewhere, and the old extents are freed by the
-//      usual rules (F1, V7). Roots that shared a page share its copy.
+//   1. Punch holes in the free space that the last checkpoint did not reuse. The next checkpoint truncates holes at the
+//      end of the file.
+//   2. Choose mostly free segments to vacate (ExtentAllocator).
+//   3. Search the page maps for extents in those segments, and copy their pages to memory in a new version that has no
+//      logical change. The next checkpoint writes the pages elsewhere, and the old extents are freed as usual
+//      (invariants F1 in page_file.h and V7 in version_set.h). Roots that shared a page also share its copy.
 
 #include <optional>
 #include <vector>
@@ -21,9 +22,10 @@ class Compaction {
  public:
   explicit Compaction(PageFile& file) : file_(file) {}
 
-  // version: the applied one, pinned. Reads the pages that it finds, so that move() need not wait for the disk.
+  // Runs one slice. `version` is the applied version, and must be pinned. Prefetches the pages to be moved, so that
+  // move() need not wait for the disk.
   Result<Store::Compacted> step(const Version& version);
-  bool move(Fork& fork);  // false: the fork is unchanged
+  bool move(Fork& fork);  // copies the pages that step() found; returns false if the fork is unchanged
 
  private:
   struct Found {
@@ -32,7 +34,7 @@ class Compaction {
   };
 
   void search(const Version& version);
-  // These return false when the slice is full; the cursor then says where to go on.
+  // The search functions return false when the slice's budget is used up. The next slice resumes at cursor_.
   bool search_root(const Version& version, RootNo number);
   bool search_tree(const Version& version, RootNo root, uint64_t slot, const Place& place);
   static bool follow_relative(Fork& fork, const Place& place);
@@ -41,7 +43,7 @@ class Compaction {
   PageFile& file_;
   std::optional<Found> cursor_;  // while a search is under way
   std::vector<Found> found_;
-  uint64_t work_bytes_ = 0;  // of this slice
+  uint64_t work_bytes_ = 0;  // the work done in the current slice
 };
 
 }  // namespace graft::storage

@@ -1,4 +1,4 @@
-// The page file follows its live data, and no extent is lost or freed too soon on the way.
+// Tests that the page file shrinks with its live data, and that no extent is leaked or freed too early.
 
 #include <random>
 #include <string>
@@ -19,7 +19,7 @@ uint64_t disk_bytes(const Store& store) {
   return stats.file_bytes - stats.free_file_bytes + stats.spare_file_bytes;
 }
 
-// What an idle member does. Returns the number of checkpoints.
+// Runs an idle member's maintenance until no more space can be freed. Returns the number of checkpoints.
 int settle(Store& store) {
   int checkpoints = 0;
   do {
@@ -115,7 +115,8 @@ TEST(Compaction, ACrashAtAnyOperationLosesNothing) {
     ASSERT_TRUE(checkpoint(*store, 1).ok());
     const RootModels expected = read_roots(store->applied());
     store.reset();
-    store = Store::open(fs, "db", {.map_reserve_bytes = uint64_t{1} << 30}).value();  // poison would be most operations
+    // Reopen without poisoning, whose writes would make up most of the operations.
+    store = Store::open(fs, "db", {.map_reserve_bytes = uint64_t{1} << 30}).value();
     fs.crash_after(n);
     settle(*store);
     if (!fs.crashed()) {
@@ -141,7 +142,7 @@ TEST(Compaction, GoesOnBesideWritersReadersAndDroppedChains) {
     int moves = 0;
     for (int round = 0; round < 40; ++round) {
       auto fork = store->fork(store->head());
-      for (PageNo no = 0; no < 1200; ++no) {  // a tide that leaves a few pages behind
+      for (PageNo no = 0; no < 1200; ++no) {  // even rounds write pages, and odd rounds erase nearly all of them
         const std::pair<TableId, PageNo> key(5, round / 2 * PageNo{5000} + no);
         if (round % 2 == 0) fork->put(key.first, key.second, model[key] = std::string(4000, static_cast<char>(no)));
         else if (rng() % 100 != 0 && model.erase(key) != 0) fork->erase(key.first, key.second);

@@ -26,7 +26,8 @@ bool Deadlist::step(size_t* budget, std::vector<Retired>* unheld) {
   return stack_.empty();
 }
 
-// Also in the root that gave it up, which may have switched from the heap copy to its extent.
+// Also checks the root that dropped the page, because that root may only have switched from the heap copy to the
+// extent.
 Deadlist::Held Deadlist::find_holders(const GivenUp& item, uint64_t extent) const {
   Held held;
   for (const Families::Member& member : std::views::reverse(families_->family_of(item.root))) {
@@ -39,7 +40,7 @@ Deadlist::Held Deadlist::find_holders(const GivenUp& item, uint64_t extent) cons
 }
 
 void Deadlist::judge(const GivenUp& item, std::vector<Retired>* unheld) {
-  if (retired_.contains(slot_identity(item.slot))) return;  // first: it may have been freed
+  if (retired_.contains(slot_identity(item.slot))) return;  // check first: a retired page may already be freed
   const bool in_file = slot_in_file(item.slot);
   const uint64_t extent = in_file ? 0 : any_extent_of(item.slot);
   const Held held = find_holders(item, extent);

@@ -8,17 +8,19 @@
 
 namespace graft::storage {
 
-// What one version has given up in roots that share pages. Finds out what of it no root of that version holds.
+// Lists the possibly shared pages that one version replaced or dropped. A page can be retired, that is, handed to
+// garbage collection, if no root of that version references the page.
 //
-// It judges by that version, and not by a later one: a root that gives a page up later has a deadlist of its own.
+// Later versions are not consulted. If another root drops the page later, that version's deadlist handles the page.
 class Deadlist {
  public:
-  // version: pinned for as long as this exists.
+  // `version` must stay pinned for the lifetime of this object.
   Deadlist(const FileMap& file, Version& version);
 
   Version& version() const { return version_; }
 
-  // Looks at up to *budget pages and nodes, single ones before whole trees. True: nothing is left.
+  // Examines up to *budget pages and map nodes, single pages before whole subtrees, and appends the unreferenced ones
+  // to *unheld. Decrements *budget, and returns true when the list is finished.
   bool step(size_t* budget, std::vector<Retired>* unheld);
 
  private:
@@ -30,9 +32,9 @@ class Deadlist {
 
   const FileMap& file_;
   Version& version_;
-  const std::shared_ptr<const Families> families_;  // with the roots that the version has dropped
+  const std::shared_ptr<const Families> families_;  // includes the roots that the version dropped
   std::vector<GivenUp> stack_;
-  std::unordered_set<uint64_t> retired_;  // several roots may give up one page in one version
+  std::unordered_set<uint64_t> retired_;  // prevents retiring a page twice if several roots dropped it
 };
 
 }  // namespace graft::storage

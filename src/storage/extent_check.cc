@@ -9,7 +9,7 @@
 namespace graft::storage {
 namespace {
 
-// Adds the extents that a tree names or keeps.
+// Adds all extents that the subtree references, directly or through heap copies.
 void collect_extents(const FileMap& file, uint64_t slot, uint32_t depth, std::set<uint64_t>* extents) {
   if (const uint64_t extent = any_extent_of(slot); extent != 0) extents->insert(extent);
   for (uint64_t i = 0; depth != 0 && i < stored_slots(slot); ++i) {

@@ -57,7 +57,7 @@ uint64_t slot_at(const FileMap& file, const Root& root, const Place& place) {
 std::optional<RootNo> other_holder(const FileMap& file, const Version& version, RootNo root, const Place& place,
                                    uint64_t slot, RootNo end) {
   const uint64_t extent = extent_of(slot);
-  // From the highest: a root is most like the one that was made just before it.
+  // Search from the highest root down, because a root usually shares most with the root created just before it.
   for (const Families::Member& member : std::views::reverse(version.family_of(root))) {
     if (member.root >= end || member.root == root) continue;
     const uint64_t theirs = slot_at(file, version.root_of(member.root), place);

@@ -1,14 +1,15 @@
 #pragma once
 
-// Roots that share pages (ADR 0028).
+// A family is a set of roots that may share pages, because one was copied from another (ADR 0028). A root's floor is
+// the newest version whose pages the root may share. A place is a position in a page map: table, page number and level.
 //
 // Invariants
-//  S1  A page or map node has the same place in every root that holds it, and those roots are of one family. So whether
-//      anybody else holds it is a look-up.
-//  S2  What a root shares was made at or before its floor. A floor never falls.
-//  S3  Nothing that is shared changes, not even by appending.
-//  S4  A heap copy and its extent are two things: a root that names the copy holds both, one that names the extent only
-//      that.
+//  S1  A shared page or map node has the same place in all roots that reference it, and those roots belong to one
+//      family. Finding the other references therefore takes one look-up in each root of the family.
+//  S2  Every page or map node that a root shares was created at or before the root's floor. A floor never decreases.
+//  S3  A shared page or map node is never modified, not even by appending.
+//  S4  A page's heap copy and its extent in the file have separate lifetimes. A reference to the heap copy keeps both
+//      alive; a reference to the extent keeps only the extent alive.
 
 #include <optional>
 #include <span>
@@ -21,20 +22,20 @@ namespace graft::storage {
 
 struct Version;
 
-// Immutable once its version is sealed.
+// Maps the roots of one version to their families and floors. Immutable once the version is sealed.
 class Families {
  public:
   struct Member {
     RootNo root = 0;
-    RootNo family = 0;  // has no meaning beyond this object
+    RootNo family = 0;  // identifies the family within this Families object only
     VersionNo floor = 0;
   };
 
   explicit Families(std::vector<Member> members = {});
 
   const std::vector<Member>& members() const { return by_root_; }
-  VersionNo floor_of(RootNo root) const;                 // 0: it has no family
-  std::span<const Member> family_of(RootNo root) const;  // ascending, with the root itself; empty: it has none
+  VersionNo floor_of(RootNo root) const;                 // 0 if the root has no family
+  std::span<const Member> family_of(RootNo root) const;  // sorted, including `root`; empty if it has no family
 
   bool are_joined(RootNo a, RootNo b, VersionNo floor) const;
   Families joined(RootNo a, RootNo b, VersionNo floor) const;
@@ -58,9 +59,10 @@ inline bool is_valid(const Place& place) {
   return place.level <= kMaxDepth && place.first <= kMaxPageNo && above(place, place.level).first == place.first;
 }
 
-uint64_t slot_at(const FileMap& file, const Root& root, const Place& place);  // 0: nothing is there
+uint64_t slot_at(const FileMap& file, const Root& root, const Place& place);  // 0 if the place is empty
 
-// The highest-numbered other root below `end` that holds what `root` has at the place.
+// Returns the highest-numbered root below `end`, other than `root`, that also references the page or map node `slot` at
+// `place`.
 std::optional<RootNo> other_holder(const FileMap& file, const Version& version, RootNo root, const Place& place,
                                    uint64_t slot, RootNo end);
 

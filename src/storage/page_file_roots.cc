@@ -98,8 +98,8 @@ Result<uint64_t> PageFile::write_record(RootNo root, VersionNo version, std::str
   return slot;
 }
 
-// Returns the superblock that would make them count. *stored: the roots that differ from the durable ones. Only this
-// thread changes durable_, so it reads that without the mutex.
+// Writes the root records, and returns the superblock that will commit them. *stored receives the roots that differ
+// from the durable ones. Only this thread modifies durable_, so reading durable_ needs no mutex.
 Result<Superblock> PageFile::write_roots(const RootTables& changed, const Families* families, VersionNo version,
                                          const CheckpointMeta& meta, StoredRoots* stored,
                                          std::vector<uint64_t>* written) {

@@ -7,7 +7,7 @@
 namespace graft::storage {
 namespace {
 
-constexpr uint64_t kHolesAtOnce = 8;  // each one may keep the file system's journal, and so the log, waiting
+constexpr uint64_t kHolesAtOnce = 8;  // punching a hole can stall the file system's journal, and with it the Raft log
 constexpr char kPoison = '\xdd';
 
 }  // namespace
@@ -18,7 +18,7 @@ void PageFile::extent_unseen(uint64_t file_slot, VersionNo applied) {
   waiting_gain_ += gain_of(file_slot);
 }
 
-// One extent may be all that keeps a vacated segment.
+// Estimates the space gained by freeing an extent. In a segment being vacated, the extent may be the last one in use.
 uint64_t PageFile::gain_of(uint64_t file_slot) const {
   return allocator_.is_vacated(slot_address(file_slot)) ? kSegmentBytes : slot_length_field(file_slot);
 }
@@ -41,7 +41,8 @@ void PageFile::give_back_unwritten(uint64_t file_slot, uint64_t length) {
 }
 
 void PageFile::free_extent(uint64_t file_slot) {
-  // Only the header knows a great length. If it is damaged, the space stays unused until the next opening.
+  // The length of a long extent is stored only in its header. If the header is damaged, the space stays unused until
+  // the file is reopened.
   if (slot_length_field(file_slot) == kLongLength && resolve(file_slot) == nullptr) return;
   give_back_unwritten(file_slot, length(file_slot));
 }
@@ -79,13 +80,13 @@ void PageFile::report_if_poisoned(uint64_t offset) const {
     options_.on_use_after_free(damaged(offset, "an extent is read after it was freed"));
 }
 
-// What the next superblock says the file's size is.
+// Drops free space from the end of the allocator. Returns the file size to record in the next superblock.
 uint64_t PageFile::cut_tail() {
   std::lock_guard lock(mutex_);
   return std::min(allocator_.cut_tail(), file_bytes());
 }
 
-// After a superblock with that size is durable.
+// Call only after a superblock with this size is durable.
 void PageFile::shrink_to(uint64_t size) {
   if (size == file_bytes()) return;
   written_end_.store(size, std::memory_order_release);

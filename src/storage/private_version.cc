@@ -11,7 +11,7 @@ std::unique_ptr<Fork> PrivateVersion::fork(const VersionRef& base) {
 
 VersionRef PrivateVersion::seal(std::unique_ptr<Fork> fork) {
   std::unique_ptr<Version> version = fork->seal();
-  version->retired = {};  // nothing is replaced for anybody else
+  version->retired = {};  // the replaced pages are still live in the chain, and must not be freed
   version->retired_tables = {};
   version->given_up = {};
   version->set = &fork->set_;

@@ -1,6 +1,7 @@
 #pragma once
 
-// A version outside the chain, for readers: it is never applied or written to disk, and pins the one it came from.
+// A read-only version outside the chain. A private version is never applied or written to disk, and pins the version
+// from which it was forked.
 
 #include <memory>
 
@@ -10,8 +11,9 @@ namespace graft::storage {
 
 class PrivateVersion {
  public:
-  static std::unique_ptr<Fork> fork(const VersionRef& base);  // bound like `base`, which is not private itself
-  // Bound like the fork. Its pages are freed with the last pin.
+  // Forks `base`, which must not be private itself. The fork is bound to the same root as `base`.
+  static std::unique_ptr<Fork> fork(const VersionRef& base);
+  // Returns a version bound to the fork's root. The fork's own pages are freed when the last pin is released.
   static VersionRef seal(std::unique_ptr<Fork> fork);
 };
 

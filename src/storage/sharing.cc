@@ -1,4 +1,4 @@
-// Making roots share pages, and finding out what they share.
+// Links pages between roots, and finds the pages that roots share.
 
 #include <algorithm>
 #include <utility>
@@ -81,14 +81,16 @@ void Fork::link(RootNo source, const Place& range) {
   const uint64_t linked = slot_at(*file_, version_->root_of(source), place);
   if (linked == 0) return;
   join(source);
-  // Nothing below another node is the fork's own. Pages in scratch memory have the `frozen_` of their birth as index.
+  // Freeze the fork's own pages, which may now be shared. A subtree can contain such pages only if the fork owns its
+  // top node. frozen_ must increase, because a page in scratch memory has as its index the value of frozen_ at its
+  // creation.
   if (owns(linked)) frozen_ = std::max<size_t>(version_->made.size(), frozen_ + 1);
   if (slot_at(*file_, *root_, place) == linked) return;
   retire_tree(std::exchange(*slot_for_write(place.table, place.first, place.level), linked), place);
 }
 
 void Fork::exchange_table(RootNo other, TableId table) {
-  join(other);  // what one of them shares with a third moves to the other
+  join(other);  // the exchanged tables may contain pages that are shared with a third root
   Root& theirs = other == 0 ? version_->root : version_->others.for_write(other, version_->number);
   std::swap(root_->for_write(table, version_->number, &bytes_copied_),
             theirs.for_write(table, version_->number, &bytes_copied_));

@@ -55,7 +55,7 @@ class SharingRun {
     else send();
   }
 
-  // In any order, the last holder frees everything.
+  // Drops the roots in random order. Dropping the last one must free all pages.
   void drop_all() {
     settle();
     std::vector<RootNo> roots;
@@ -85,7 +85,8 @@ class SharingRun {
   void change_roots(Fork& fork, RootModels& state) {
     const RootNo a = any_root(), b = any_root();
     const uint64_t dice = rng_() % 20;
-    if (rebased_ && (a == rebased_->root() || b == rebased_->root()) && dice >= 4) return;  // it may only be copied
+    // The root of the fork that will be rebased may only be copied.
+    if (rebased_ && (a == rebased_->root() || b == rebased_->root()) && dice >= 4) return;
     if (dice < 4 && next_root_ < 12) {
       copy_root(fork, a, next_root_);
       state[next_root_++] = state[a];
@@ -267,7 +268,7 @@ TEST_F(SharedStore, CompactionKeepsTheSharing) {
   EXPECT_EQ(read_roots(store_->applied()), before);
 }
 
-// The tables are too large to be judged at once, so later versions have given up the same pages by then.
+// The deadlists are too long to process in one step, so later versions drop the same pages in the meantime.
 TEST_F(SharedStore, DeadlistsThatLagFreeEachPageOnce) {
   const auto commit = [&](const auto& change) {
     auto fork = store_->fork(store_->head());
