@@ -29,7 +29,7 @@ std::optional<uint64_t> read_optional(ByteReader* in) {
   return number == 0 ? std::nullopt : std::optional(number - 1);
 }
 
-// Not by an alias.
+// Does not resolve aliases.
 std::optional<DatabaseRecord> database_named(const GraphView& view, std::string_view name) {
   const std::string record = view.system_record(database_key(name));
   if (record.empty() && folded_name(name) == kDefaultDatabase) return DatabaseRecord();

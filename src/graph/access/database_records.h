@@ -7,9 +7,10 @@
 //   database-alias/A   the name of the database for which A stands
 //   database-counts    DatabaseCounts
 //
-// kept_graphs.h has more.
+// kept_graphs.h describes the records of dropped databases, snapshots and shadows.
 //
-// Database 0, `default`, and its alias `neo4j` exist without records. Once dropped, they have kDroppedRecord as theirs.
+// Database 0, `default`, and its alias `neo4j` exist without records. Dropping either stores the tombstone
+// kDroppedRecord under its key.
 
 #include <cstdint>
 #include <map>
@@ -24,19 +25,20 @@
 namespace graft::graph {
 
 inline constexpr std::string_view kDefaultDatabase = "default", kDefaultAlias = "neo4j";
-// Has no graph. It runs the statements that are about the server.
+// The `system` database has no graph, and runs only statements about the server.
 inline constexpr std::string_view kSystemDatabase = "system";
 
-// How much change streams tell of a change.
+// The level of detail in change stream events (the option txLogEnrichment).
 enum class Enrichment : uint8_t { kOff, kDiff, kFull };
 
-// How much of the past is kept: whichever limit is reached first. nullopt: the server's default.
+// The retention limits of a database's history; the limit reached first applies. nullopt: the server's default.
 struct HistoryWindow {
   std::optional<uint64_t> seconds, bytes;
   bool operator==(const HistoryWindow&) const = default;
 };
 
-// What a database may use of each member. nullopt: not set. None may be stored before kFormatWithTenantLimits.
+// A database's resource limits on each member; nullopt means not set. The comments give the options' names in Cypher.
+// Storing any of them requires kFormatWithTenantLimits.
 struct TenantLimits {
   std::optional<uint64_t> memory_bytes;  // totalQueryMemory
   std::optional<uint64_t> transactions;  // maxConcurrentTransactions
@@ -45,15 +47,15 @@ struct TenantLimits {
   bool operator==(const TenantLimits&) const = default;
 };
 
-// What a database deletes by itself. None of this may be stored before kFormatWithExpiry.
+// Options for the automatic deletion of expired data and receipts. Storing them requires kFormatWithExpiry.
 struct ExpiryOptions {
   static constexpr uint64_t kUsualWindowMs = 3'600'000;
   std::optional<uint64_t> idempotency_window_ms;  // idempotencyWindow
-  bool paused = false;                            // expiry; it concerns nodes and relationships only
+  bool paused = false;  // the option `expiry`; pauses the expiry of nodes and relationships, but not of receipts
   bool operator==(const ExpiryOptions&) const = default;
 };
 
-// nullopt: not set.
+// The options of CREATE and ALTER DATABASE; nullopt means not set. The comments give the options' names in Cypher.
 struct DatabaseOptions {
   std::optional<uint64_t> max_bytes;           // maxSize
   std::optional<uint64_t> query_memory_bytes;  // queryMemory
@@ -67,13 +69,13 @@ struct DatabaseOptions {
 };
 
 struct DatabaseRecord {
-  std::string name = std::string(kDefaultDatabase);  // as shown, and as privileges have it
+  std::string name = std::string(kDefaultDatabase);  // the spelling used in output and in privileges
   DatabaseNo number = 0;
   bool stopped = false, read_only = false;
   bool copying = false;                                     // CREATE DATABASE ... AS COPY OF has not finished
   uint64_t created_ms = 0, started_ms = 0, stopped_ms = 0;  // since 1970; 0: never, or not known
   DatabaseOptions options;
-  uint64_t undrops = 0;  // a transaction does not outlive a drop, though the number comes back
+  uint64_t undrops = 0;  // lets an open transaction detect a drop and undrop, which leave `number` unchanged
   bool operator==(const DatabaseRecord&) const = default;
 };
 
@@ -85,15 +87,15 @@ struct DatabaseCounts {
 // ---- reading. Names are compared without regard to ASCII case.
 
 bool is_system_database(std::string_view name);
-// By its name or an alias. `system` has no record.
+// Finds a database by name or alias. Returns nullopt for `system`, which has no record.
 std::optional<DatabaseRecord> find_database(const GraphView& view, std::string_view name);
-// nullopt: it has been dropped.
+// Returns nullopt if the database has been dropped.
 std::optional<DatabaseRecord> database_by_number(const GraphView& view, DatabaseNo number);
 // The record of the database that the view reads. Not noted in the read set.
 std::optional<DatabaseRecord> database_of(const GraphView& view);
 std::vector<DatabaseRecord> all_databases(const GraphView& view);  // sorted by name
 std::optional<std::string> alias_target(const GraphView& view, std::string_view alias);
-std::map<std::string, std::string> all_aliases(const GraphView& view);  // with their targets
+std::map<std::string, std::string> all_aliases(const GraphView& view);  // maps each alias to its target
 DatabaseCounts database_counts(const GraphView& view);
 
 struct EntityCounts {
@@ -105,16 +107,17 @@ Error no_such_database(std::string_view name);
 Error dropped_database();
 Status check_online(const DatabaseRecord& database);
 Status check_complete(const DatabaseRecord& database);
-Status check_writable(const DatabaseRecord& database);  // and online
+Status check_writable(const DatabaseRecord& database);  // includes check_online()
 
-// ---- keys and values, for those who write them
+// ---- encoding of keys and values
 
-inline constexpr std::string_view kDatabaseRecordPrefix = "database";  // of all these keys
+inline constexpr std::string_view kDatabaseRecordPrefix = "database";  // the common prefix of all keys in this file
 inline constexpr std::string_view kDatabaseCountsKey = "database-counts";
 inline constexpr std::string_view kDroppedRecord = "-";
 std::string database_key(std::string_view name);
 std::string database_number_key(DatabaseNo number);
-std::optional<DatabaseNo> number_in_database_key(std::string_view key);  // nullopt: it is no database_number_key
+// The inverse of database_number_key(). Returns nullopt for any other key.
+std::optional<DatabaseNo> number_in_database_key(std::string_view key);
 std::optional<DatabaseRecord> decode_database(std::string_view record);
 std::string alias_key(std::string_view alias);
 std::string encode_database(const DatabaseRecord& database);

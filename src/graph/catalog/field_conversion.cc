@@ -59,7 +59,7 @@ std::optional<Value> to_vector_field(const Value& value) {
   return Value::list(std::move(floats));
 }
 
-// Takes one of the separators, if any are given, and at most `digits` digits. -1: they are not there.
+// Consumes one of the separators, if any are given, and up to `digits` digits. Returns the number, or -1 on a mismatch.
 int take_date_part(std::string_view* text, std::string_view separators, size_t digits) {
   if (!separators.empty()) {
     if (text->empty() || separators.find(text->front()) == std::string_view::npos) return -1;

@@ -1,7 +1,8 @@
 #pragma once
 
-// A catalog's indexes, constraints and schemas by what they concern, so that a write costs the same beside thousands of
-// others. Made once for each revision of the catalog, into which it points. Lists keep the catalog's order.
+// Hash tables for finding a catalog's indexes, constraints and schemas by label, type or property key, so that the cost
+// of a write does not grow with the size of the schema. Built once for each revision of the catalog, and points into
+// that revision. Lists keep the catalog's order.
 
 #include <array>
 #include <span>
@@ -74,7 +75,7 @@ class SchemaLookup {
   absl::flat_hash_map<Token, std::vector<const IndexDefinition*>> indexes_by_token_;
   absl::flat_hash_map<TokenAndKey, std::vector<const IndexDefinition*>> indexes_by_key_;
   absl::flat_hash_map<Token, std::vector<const ConstraintDefinition*>> constraints_by_token_;
-  std::vector<uint8_t> key_uses_;  // by property key
+  std::vector<uint8_t> key_uses_;  // KeyUse bits, indexed by property key
   std::array<bool, 2> checks_values_{}, checks_presence_{};
   std::vector<SchemaTask> tasks_;
 };

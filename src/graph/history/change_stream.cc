@@ -29,7 +29,7 @@ std::optional<StreamCursor> decode_cursor(std::string_view text) {
   return std::nullopt;
 }
 
-// server/bolt/gql_status.cc tells these apart by their wording.
+// server/bolt/gql_status.cc distinguishes these errors by their wording.
 Error invalid_cursor(std::string_view why) {
   return {ErrorCode::kInvalidChangeIdentifier, fmt::format("The change identifier {}.", why)};
 }
@@ -93,7 +93,8 @@ void ChangeStream::open_commit() {
     if (selector.matches(origin_.author)) candidates_.push_back(&selector);
 }
 
-// A relationship's event has the labels that its ends had before the commit. The nodes' own events tell the rest.
+// A relationship's event holds the end nodes' labels from before the commit. Read the label changes from the nodes' own
+// events.
 Status ChangeStream::read_relabelled_nodes() {
   if (std::exchange(relabelled_in_, opened_) == opened_) return {};
   relabelled_.clear();

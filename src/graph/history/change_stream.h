@@ -1,6 +1,6 @@
 #pragma once
 
-// Change streams: the enriched records of the history table, from a cursor on (docs/changes.md).
+// Change data capture: reads the enriched events of the history table, starting at a cursor (docs/changes.md).
 
 #include <optional>
 #include <string>
@@ -12,33 +12,34 @@
 
 namespace graft::graph {
 
-// The place behind an event. It means the same on every member.
+// The position just after an event. A cursor is valid on every member.
 struct StreamCursor {
-  // The last event of a commit has this in its cursor, which so stays valid when that commit leaves the window.
+  // The `seq` in the cursor of a commit's last event. Such a cursor stays valid when that commit leaves the history.
   static constexpr uint64_t kEndOfCommit = UINT64_MAX;
 
   DatabaseNo database = 0;
   uint64_t generation = 0;  // HistoryState::stream_generation
   TxId tx = 0;
   uint64_t seq = kEndOfCommit;
-  uint64_t time_us = 0;  // of the commit: after a restore from a backup, the same txId may name another one
+  uint64_t time_us = 0;  // the commit's time, which detects that a txId was reused after a restore from backup
 
-  std::string text() const;  // hexadecimal digits; those of one stream sort like their events
+  std::string text() const;  // hexadecimal; the cursors of one stream sort in event order
 };
 
 StreamCursor current_cursor(const GraphView& view);
 StreamCursor earliest_cursor(const GraphView& view, uint64_t now_us);
-// kInvalidChangeIdentifier: malformed, of another database, too old, or in the future.
+// Fails with kInvalidChangeIdentifier if the cursor is malformed, from another database, too old, or in the future.
 Result<StreamCursor> parse_cursor(std::string_view text, const GraphView& view, uint64_t now_us);
 
 class ChangeStream {
  public:
-  // view: must outlive this. from: valid in it. selectors: any may match; none: all events.
+  // `view` must outlive the stream, and `from` must be valid in `view`. The stream returns the events that match any
+  // selector, or all events if `selectors` is empty.
   ChangeStream(const GraphView& view, const StreamCursor& from, std::vector<Selector> selectors);
 
-  // False: there are no more. Counts its steps in WorkMeter.
+  // Advances to the next matching event, or returns false at the end. The work is charged to the WorkMeter.
   Result<bool> next();
-  // Of the last event.
+  // These accessors describe the current event.
   const Event& event() const { return event_; }
   uint64_t seq() const { return events_.seq(); }
   StreamCursor cursor() const;
@@ -55,7 +56,7 @@ class ChangeStream {
   EventCursor events_;
   TxId opened_ = 0;
   RecordOrigin origin_;
-  std::vector<const Selector*> candidates_;  // those that match the commit's author
+  std::vector<const Selector*> candidates_;  // the selectors that match the current commit's author
   Event event_;
   RelabelledNodes relabelled_;
   TxId relabelled_in_ = 0;

@@ -12,7 +12,7 @@ void ChunkedBytes::append(std::string_view item) {
     if (last_.capacity() - last_.size() > kChunkBytes / 8) last_.shrink_to_fit();
     full_.push_back(std::exchange(last_, {}));
     if (scratch_ != nullptr) spill_to(scratch_);
-    last_.reserve(std::max(kChunkBytes - 1, item.size()));  // with its terminator, a size that allocators have
+    last_.reserve(std::max(kChunkBytes - 1, item.size()));  // with the terminator, an exact allocator size class
   } else if (last_.capacity() < kFirstBytes) {
     last_.reserve(kFirstBytes);
   }

@@ -14,18 +14,19 @@ namespace graft::graph {
 
 class ChunkedBytes {
  public:
-  // The start of an item, or the end of all. Later items have greater positions; the first has 0.
+  // The position of an item's start, or of the sequence's end. The first item is at 0, and positions increase.
   using Position = size_t;
 
   void append(std::string_view item);
   Position end() const { return full_.size() << kOffsetBits | last_.size(); }
   void truncate(Position end);  // keeps the buffer of one chunk
 
-  // The items from *at to the end of their chunk; empty at end(). A position at the end of a chunk moves to the next.
+  // Returns the bytes from *at to the end of that chunk, or an empty view at end(). If *at is at the end of a chunk,
+  // first moves *at to the start of the next chunk.
   std::string_view read(Position* at) const;
-  uint64_t heap_bytes() const { return (full_.size() - spilled_.size()) * kChunkBytes; }  // about
+  uint64_t heap_bytes() const { return (full_.size() - spilled_.size()) * kChunkBytes; }  // approximate
   Position start_of_last_chunk() const { return full_.size() << kOffsetBits; }
-  // Full chunks lie there from now on. It outlives this.
+  // Moves all current and future full chunks to `scratch`, which must outlive this object.
   void spill_to(env::ScratchMemory* scratch);
 
  private:
@@ -36,9 +37,9 @@ class ChunkedBytes {
   std::string_view full_chunk(size_t i) const { return i < spilled_.size() ? spilled_[i] : full_[i]; }
 
   env::ScratchMemory* scratch_ = nullptr;
-  std::vector<std::string_view> spilled_;  // stand for the first of full_, which are empty
+  std::vector<std::string_view> spilled_;  // the contents of the first chunks of full_, whose strings are then empty
   std::vector<std::string> full_;
-  std::string last_;  // empty only if all is
+  std::string last_;  // the chunk being filled; empty only if the whole sequence is empty
 };
 
 }  // namespace graft::graph

@@ -31,7 +31,8 @@ void encode_header(const CommitHeader& header, std::string* out) {
   w.varint(author.start_us == 0 ? 0 : header.time_us - std::min(author.start_us, header.time_us));
   w.bytes(author.client);
   w.bytes(author.server);
-  if (!author.impersonator.empty()) w.bytes(author.impersonator);  // older programs keep it without reading it
+  // Older releases store this field without decoding it.
+  if (!author.impersonator.empty()) w.bytes(author.impersonator);
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -49,7 +50,7 @@ std::optional<DecodedHeader> decode_header(std::string_view bytes) {
 }
 
 RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
-  ByteReader in(bytes);  // what is missing reads as empty
+  ByteReader in(bytes);  // missing fields decode as empty
   RecordOrigin origin;
   origin.author.user = in.bytes();
   origin.author.metadata = in.bytes();

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the leader puts in front of a change set, so that every member derives the same history from it (ADR 0022).
+// The header that the leader prepends to a change set, so that all members derive the same history (ADR 0022).
 
 #include <cstdint>
 #include <optional>
@@ -11,26 +11,26 @@
 
 namespace graft::graph {
 
-// Counts the commits that changed a database. 0 is the state in which its history began.
+// The sequence number of a commit within its database. 0 denotes the state in which the database's history began.
 using TxId = uint64_t;
 
 struct HistoryOptions {
-  Enrichment capture = Enrichment::kOff;  // what records hold for change streams, beyond what an undo needs
+  Enrichment capture = Enrichment::kOff;  // the extra detail recorded for change streams
   uint64_t keep_seconds = 0;
   uint64_t keep_bytes = 0;
   bool operator==(const HistoryOptions&) const = default;
   bool keeps_records() const { return keep_seconds != 0 && keep_bytes != 0; }
 };
-// With the defaults for those that are not set.
+// Returns the database's history options, with defaults for unset options.
 HistoryOptions history_options(const DatabaseOptions& options);
 
-// Who makes a commit. Without enrichment only the users and the metadata are kept.
+// The origin of a commit. Without enrichment only the user names and the metadata are kept.
 struct CommitAuthor {
   std::string user;               // empty: the cluster itself
-  std::string metadata;           // the transaction's, an encoded map; empty: none
+  std::string metadata;           // the transaction's metadata as an encoded map, or empty
   std::string client, server;     // the addresses of the connection
   uint64_t start_us = 0;          // since 1970, like all times here
-  std::string impersonator = {};  // who has logged in, if that is not `user`
+  std::string impersonator = {};  // the authenticated user, if that user impersonates `user`
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
 };
 
@@ -38,11 +38,11 @@ struct CommitHeader {
   uint64_t time_us = 0;
   HistoryOptions options;
   uint64_t member = 0;                   // the leader
-  const CommitAuthor* author = nullptr;  // null: the cluster itself
+  const CommitAuthor* author = nullptr;  // null for the cluster's own commits
 };
 void encode_header(const CommitHeader& header, std::string* out);
 
-// A header as it is read. A record keeps the origin's bytes as they are.
+// A decoded CommitHeader. The origin (author and leader) stays encoded, because history records store it verbatim.
 struct DecodedHeader {
   uint64_t time_us = 0;
   HistoryOptions options;

@@ -13,7 +13,7 @@ class EntitySet {
   bool contains(EntityRef entity) const { return (entity.is_node() ? nodes_ : relationships_).contains(entity.id()); }
   bool empty() const { return nodes_.empty() && relationships_.empty(); }
 
-  // In no particular order.
+  // Appends all entities to *out, in no particular order.
   void append_to(std::vector<EntityRef>* out) const {
     nodes_.for_each([&](uint64_t id) { out->push_back(EntityRef::node(id)); });
     relationships_.for_each([&](uint64_t id) { out->push_back(EntityRef::relationship(id)); });

@@ -38,10 +38,11 @@ class EntityRef {
 bool exists(const GraphView& view, EntityRef entity);
 Value property_of(const GraphView& view, EntityRef entity, PropertyKeyId key);
 PropertyList properties_of(const GraphView& view, EntityRef entity);
-// In a list that is sorted by key. Null: it is not there.
+// Looks up `key` in a list that is sorted by key. Returns null if the key is absent.
 const Value* find_property(const PropertyList& properties, PropertyKeyId key);
 
-// A commit's events are in this order, in which another graph can apply them by their ids. The numbers are stored.
+// A commit's events are sorted by type in this order, so that a consumer can apply them to another graph one by one.
+// The numeric values are stored on disk.
 enum class EventType : uint8_t {
   kNodeCreated,
   kRelationshipCreated,
@@ -65,7 +66,7 @@ struct EncodedEvent {
   std::string_view body;
   EntityRef entity() const { return {entity_kind_of(type), id}; }
 };
-// False: at the end, or malformed (then in->ok() is false).
+// Reads the next event. Returns false at the end of the input, or for malformed input (then in->ok() is false).
 bool read_event(ByteReader* in, EncodedEvent* event);
 
 // The values of one key constraint.
@@ -74,28 +75,29 @@ struct EntityKey {
   PropertyList values;
 };
 
-// What tells an entity apart for a consumer: as it was before the commit, or as it was created.
+// The labels and keys by which a stream consumer identifies an entity. They have their values from before the commit,
+// or the initial values if the commit created the entity.
 struct EntityIdentity {
   std::vector<LabelId> labels;
   std::vector<EntityKey> keys;
 };
 
-// Labels and properties are sorted by their numbers.
+// A decoded event. Labels and properties are sorted by token id.
 struct Event {
   EntityRef entity;
   Operation operation = Operation::kCreate;
 
-  // What an undo needs; nothing for a creation. A deletion removes all labels and properties.
+  // The data needed to undo the event; empty for a creation. A deletion lists all labels and properties as removed.
   std::vector<LabelId> labels_removed, labels_added;
-  PropertyList before;              // of the properties that changed; null: there was none
-  RelationshipRecord relationship;  // of a deleted one; with enrichment, of any
+  PropertyList before;              // the old values of changed properties; null if the property was absent
+  RelationshipRecord relationship;  // set for a deleted relationship; with enrichment, for every relationship
 
-  // With enrichment.
+  // The remaining fields are set only with enrichment.
   EntityIdentity identity, start, end;
-  PropertyList after;      // of the properties that changed, without removed ones
-  PropertyList unchanged;  // of an update, with Enrichment::kFull
+  PropertyList after;      // the new values of changed properties, omitting removed properties
+  PropertyList unchanged;  // the other properties of an updated entity; only with Enrichment::kFull
 };
-// False: malformed. With Enrichment::kOff only the part for an undo is read, of any record.
+// Returns false if the event is malformed. Enrichment::kOff works on any record, and decodes only the undo data.
 bool decode_event(const EncodedEvent& encoded, Enrichment mode, Event* event);
 
 Error damaged_history();

@@ -61,7 +61,7 @@ std::vector<const ConstraintDefinition*> logical_keys(EntityKind entity, std::sp
   return found;
 }
 
-// type: of a relationship.
+// `type` is used only if the entity is a relationship.
 void write_identity(EntityRef entity, const OldEntity& old, TypeId type, const GraphView& after, std::string* out) {
   const std::vector<LabelId>& labels = labels_or_none(!entity.is_node() ? nullptr
                                                       : old.existed     ? old.labels
@@ -183,7 +183,7 @@ void EventDraft::for_each_event(absl::FunctionRef<void(std::string_view)> visit)
   }
 }
 
-// Leaves only the changed properties in old_. False: nothing has changed.
+// Leaves only the changed properties in old_. Returns false if the entity is unchanged.
 bool EventDraft::encode_update(EntityRef entity, const GraphView& after) {
   new_values_.clear();
   size_t changed = 0;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The encoded events of a commit that is not in the history table yet. Each depends only on the logical states before
-// and after the commit, so members that got there in different ways make the same bytes.
+// Builds the encoded events of a commit before they are written to the history table. An event depends only on the
+// logical states before and after the commit, so all members produce the same bytes however they applied the commit.
 
 #include <array>
 #include <span>
@@ -20,9 +20,9 @@ namespace graft::graph {
 // An entity before the commit. The other fields are set only if it existed.
 struct OldEntity {
   bool existed = false;
-  const std::vector<LabelId>* labels = nullptr;  // of a node
+  const std::vector<LabelId>* labels = nullptr;  // only for a node
   RelationshipRecord relationship;
-  PropertyList written;  // sorted: at least the properties that changed; null where there was none
+  PropertyList written;  // old values sorted by key, of at least the changed properties; null if absent
 };
 using ReadOldEntity = absl::FunctionRef<void(EntityRef, OldEntity*)>;
 
@@ -38,16 +38,16 @@ class EventDraft {
     for (ChunkedBytes& events : events_) events.spill_to(scratch);
   }
 
-  // Makes the entity's event, if it has changed. Entities come in ascending order. after: without a restriction or a
-  // read set.
+  // Adds an event for the entity if the entity has changed. Call in ascending entity order. `after` must be an
+  // unrestricted view without a read set.
   void add(EntityRef entity, ReadOldEntity before, const GraphView& after);
-  // Makes the events of these entities, in place of any that they have. entities: sorted and distinct.
+  // Recomputes the events of `entities`, which must be sorted and distinct.
   void replace(std::span<const EntityRef> entities, ReadOldEntity before, const GraphView& after);
 
   const EventCounts& counts() const { return counts_; }
   bool empty() const { return bytes_ == 0; }
   uint64_t bytes() const { return bytes_; }
-  // In the order of the record.
+  // Visits the events in their stored order: by type, then by entity.
   void for_each_event(absl::FunctionRef<void(std::string_view)> visit) const;
 
  private:
@@ -60,15 +60,15 @@ class EventDraft {
   void encode_end(NodeId node, ReadOldEntity before, const GraphView& after);
 
   Enrichment mode_ = Enrichment::kOff;
-  std::array<ChunkedBytes, kEventTypes> events_;  // of each type, sorted by entity
+  std::array<ChunkedBytes, kEventTypes> events_;  // one sequence for each event type, sorted by entity
   EventCounts counts_{};
   uint64_t bytes_ = 0;
 
-  // Of the event that is being encoded.
+  // Working state for the event being encoded.
   OldEntity old_, old_end_;
   PropertyList new_values_;
   std::string body_, event_;
-  absl::flat_hash_map<NodeId, std::string> ends_;  // encoded identities: a hub is the end of many
+  absl::flat_hash_map<NodeId, std::string> ends_;  // caches the encoded identities of relationships' end nodes
 };
 
 }  // namespace graft::graph

@@ -1,6 +1,6 @@
 #pragma once
 
-// Parts of the history as Cypher values, with names in place of numbers.
+// Converts parts of the history to Cypher values, replacing token ids with names.
 
 #include <string>
 
@@ -14,11 +14,12 @@ Value labels_value(const Catalog& catalog, const std::vector<LabelId>& labels);
 Value properties_value(const Catalog& catalog, const PropertyList& properties);  // without the nulls
 std::string element_id_of(const GraphView& view, EntityRef entity);
 
-// The labels of a node that had `labels`, after the event's changes in one direction or the other.
+// Returns `labels` without `removed` and with `added`, sorted. `removed` and `added` must be sorted.
 std::vector<LabelId> changed_labels(std::vector<LabelId> labels, const std::vector<LabelId>& removed,
                                     const std::vector<LabelId>& added);
 
-// The column `event` of db.cdc.query, in Neo4j's form. The event was decoded in this mode, which is not kOff.
+// Builds the `event` column of db.cdc.query in Neo4j's format. `mode` is the mode in which the event was decoded, and
+// must not be kOff.
 Value event_value(const GraphView& view, const Event& event, Enrichment mode);
 
 }  // namespace graft::graph

@@ -9,17 +9,18 @@ namespace graft::graph {
 namespace {
 
 constexpr uint64_t kMicrosPerSecond = 1'000'000;
-// A huge DELETE must not erase the means to undo it: recent records may exceed the size limit, by this factor. One
-// that would leave less than the limit to those after it is spared: it does not count, until another such follows.
+// A huge DELETE must stay undoable, so records younger than kSparedMicros may exceed the size limit by kSparedFactor. A
+// record so large that less than the limit would remain for later records is "spared": its size is not counted until
+// another such record replaces it.
 constexpr uint64_t kSparedMicros = 600 * kMicrosPerSecond, kSparedFactor = 4;
-// A commit drops at most this much more than it appends, so that it stays short.
+// To keep commits short, a commit trims at most this many bytes more than it appends.
 constexpr uint64_t kMaxTrimmedBytes = 256 << 10;
 
 bool is_expired(uint64_t time_us, const HistoryOptions& options, uint64_t now_us) {
   return (now_us - std::min(time_us, now_us)) / kMicrosPerSecond >= options.keep_seconds;
 }
 
-// The oldest fragment, if it has to go.
+// Returns the oldest fragment if that fragment is beyond the retention limits.
 std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, const HistoryState& state,
                                          const HistoryOptions& options, uint64_t now_us) {
   const storage::PageView page = history_page(reader, state, state.first_page);
@@ -34,7 +35,7 @@ std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, cons
   return std::nullopt;
 }
 
-// Erases the full pages in [from, to). all: no later ones exist.
+// Erases the full pages in [from, to). `all` means that no later pages exist, so whole tables can be dropped.
 void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool all) {
   while (from < to) {
     const uint64_t segment_end = ((from >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
@@ -121,7 +122,8 @@ class HistoryWriter {
 
   uint64_t appended_bytes() const { return appended_; }
 
-  // What has been appended is of the last record, which has this size in all.
+  // Marks the newest record as spared if it is oversized. `record_bytes` is the record's total size, of which this
+  // writer may have appended only a part.
   void spare(uint64_t record_bytes, const HistoryOptions& options, absl::FunctionRef<bool()> may_spare) {
     if (record_bytes / (kSparedFactor - 1) <= options.keep_bytes || !may_spare()) return;
     if (std::exchange(state.spared_tx, state.last_tx) != state.last_tx) state.spared_bytes = 0;
@@ -142,7 +144,7 @@ class HistoryWriter {
     if (state.bytes == 0) return;
     erase_history_pages(fork_, state.first_page, state.tail_page, true);
     fork_.erase(kMetaTable, kHistoryTailPage);
-    // A new segment: the last one's table may be left, if only erased pages were in it.
+    // Start a new segment. Drop the current segment's table, which may still exist although all its pages are erased.
     fork_.drop_table(history_table(state.tail_page));
     state.first_page = state.tail_page = ((state.tail_page >> kHistorySegmentBits) + 1) << kHistorySegmentBits;
     state.first_offset = state.bytes = 0;
@@ -157,7 +159,7 @@ class HistoryWriter {
   HistoryState state;
 
  private:
-  // The tables form a ring. Whatever the options say, the oldest records go before their table is used again.
+  // Table numbers are reused in a ring. Drop the oldest records before their table is reused, regardless of retention.
   void vacate_table_of(uint64_t page) {
     while ((page >> kHistorySegmentBits) - (state.first_page >> kHistorySegmentBits) >= kHistoryTables) {
       const std::optional<Fragment> oldest = surplus_fragment(fork_.reader(), state, {.keep_seconds = 0}, 0);
@@ -233,7 +235,7 @@ Status append_record_part(storage::Fork& fork, const RecordPart& part) {
   if (part.first_seq == 0) writer.take_tx_id(writer.begin_commit(part.time_us, part.options, [] { return false; }));
   writer.append_fragment(part.first_seq, part.content);
   writer.spare(part.record_bytes, part.options, [] { return true; });
-  writer.trim(part.options, writer.state.last_time_us);  // at its own time, the record itself stays
+  writer.trim(part.options, writer.state.last_time_us);  // trimming as of the record's own time never drops that record
   write_history_state(fork, writer.state);
   return {};
 }
@@ -280,7 +282,7 @@ void rewind_history(storage::Fork& fork, const storage::PageReader& present, TxI
 void adopt_history(storage::Fork& fork, const storage::PageReader& later) {
   if (!has_history(later)) return;
   const HistoryState own = read_history_state(fork.reader()), theirs = read_history_state(later);
-  // By H4, the full pages that both have are equal.
+  // By invariant H4, full pages that exist in both versions are equal.
   const uint64_t gone = std::min(own.tail_page, theirs.first_page);
   erase_history_pages(fork, own.first_page, gone, gone == own.tail_page);
   for (uint64_t page = std::max(own.tail_page, theirs.first_page); page < theirs.tail_page; ++page)

@@ -1,6 +1,6 @@
 #pragma once
 
-// Changes of the history table (history_table.h).
+// Writes to the history table (history_table.h).
 
 #include <string>
 
@@ -9,19 +9,20 @@
 
 namespace graft::graph {
 
-// What a change set did.
+// The effects of a change set that matter to the history.
 struct CommitEffects {
-  bool changed = false;        // it wrote to an entity or changed the schema, perhaps without a net effect
-  bool irreversible = false;   // it dropped everything, for which there are no events
-  bool trims = false;          // it asks for its options to be applied
-  bool purges = false;         // it asks for all records to be dropped, its own too
-  std::string schema_changes;  // schema_changes.h
+  bool changed = false;        // an entity or the schema was written, possibly without a net effect
+  bool irreversible = false;   // the whole graph was dropped or replaced, which produces no events
+  bool trims = false;          // the commit asks to trim the history to its retention limits
+  bool purges = false;         // the commit asks to drop all records, including its own
+  std::string schema_changes;  // the result of encode_schema_changes()
   bool concerns_history() const { return changed || irreversible || trims; }
   bool needs_events(const HistoryOptions& options) const { return options.keeps_records() && !irreversible && !purges; }
 };
 
-// Gives a commit its txId, appends its record, and drops what its options no longer keep. events: used only if
-// needs_events. after: the fork's view. records: has the system records of the commit's place in the log.
+// Assigns the commit's txId, appends its record, and drops records beyond the retention limits. `events` is used only
+// if effects.needs_events(). `after` is a view of the fork. `records` shows the system records as of the commit's
+// position in the log.
 void record_commit(storage::Fork& fork, const DecodedHeader& header, const CommitEffects& effects,
                    const EventDraft& events, const GraphView& after, const GraphView& records);
 
@@ -29,29 +30,30 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
 struct RecordPart {
   uint64_t time_us = 0;
   HistoryOptions options;
-  uint64_t record_bytes = 0;  // of all parts
+  uint64_t record_bytes = 0;  // the total size of the record's events
   uint64_t first_seq = 0;     // 0: the first part
   std::string_view content;
 };
 void for_each_record_part(const DecodedHeader& header, const CommitEffects& effects, const EventDraft& events,
                           absl::FunctionRef<void(const RecordPart&)> visit);
-Status append_record_part(storage::Fork& fork, const RecordPart& part);  // kCorruption: it is out of order
+Status append_record_part(storage::Fork& fork, const RecordPart& part);  // kCorruption if the part is out of order
 
-// For a change without a header, which has no record: nothing before it can be read any more.
+// Accounts for a change set without a header. Such a commit has no record, so all earlier history is discarded.
 void record_gap(storage::Fork& fork);
 
-// For a transaction that drops all data: from now on it finds no record, since records refer to names and entities by
-// number. Its commit erases them. Returns what reopen_window needs for a rollback.
+// Hides all records from a transaction that drops all data, because records refer to names and entities by id. The
+// commit then erases the records. Returns the old state, which reopen_window() restores on rollback.
 std::string end_window(storage::Fork& fork);
 void reopen_window(storage::Fork& fork, std::string_view before);
 
-// Whether a commit with these options, at this time, would change more than its own record.
+// Whether a commit with these options at this time would drop old records or switch change capture off.
 bool history_needs_trimming(const storage::PageReader& reader, const HistoryOptions& options, uint64_t time_us);
 
-// In a private fork of `present`: makes the table end with a commit of its window, for readers. Its sum is not kept.
+// Makes the history in a private fork of `present` end at commit `tx`, which must be in the window. The result is for
+// reading only: the table's state sum is not updated.
 void rewind_history(storage::Fork& fork, const storage::PageReader& present, TxId tx);
 
-// Gives a fork the table of a later version of the same database.
+// Replaces the fork's history table with that of a later version of the same database.
 void adopt_history(storage::Fork& fork, const storage::PageReader& later);
 
 }  // namespace graft::graph

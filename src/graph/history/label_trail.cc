@@ -22,7 +22,8 @@ Result<LabelTrail> follow_labels(LabelTrail trail, const GraphView& past, const 
     if (then == nullptr) continue;
     const std::vector<LabelId>* latest = present.label_set(event.id);
     if (latest == nullptr) {
-      if (event.type != EventType::kNodeDeleted) continue;  // a deletion follows, and the last one counts
+      // The node is deleted later; use the labels from its last deletion.
+      if (event.type != EventType::kNodeDeleted) continue;
       if (!decode_event(event, Enrichment::kOff, &deletion)) return damaged_history();
       latest = &deletion.labels_removed;
     }

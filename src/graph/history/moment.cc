@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kMomentMicros = 1'000'000;
 
-// Beyond these bounds, which are 30,000 years apart, all times are alike.
+// Clamps to about 15,000 years before or after 1970, to avoid overflow.
 int64_t micros_of(int64_t seconds, int32_t nanos) {
   constexpr int64_t kMost = 500'000'000'000;
   return std::clamp(seconds, -kMost, kMost) * kMomentMicros + nanos / 1000;

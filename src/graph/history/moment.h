@@ -1,13 +1,13 @@
 #pragma once
 
-// Finds the commit whose state a database had at a moment.
+// Resolves a point in time to the last commit at or before that time.
 
 #include "graph/history/history_table.h"
 
 namespace graft::graph {
 
-// moment: a txId, a zoned datetime, or a duration before now_us. kArgument: it is none of these, or is outside the
-// window, whose beginning the error names.
+// `moment` is a txId, a zoned datetime, or a negative duration relative to now_us. Fails with kArgument for any other
+// value, or for a moment outside the history window.
 Result<TxId> commit_at(const GraphView& view, const Value& moment, uint64_t now_us);
 
 }  // namespace graft::graph

@@ -27,7 +27,7 @@ bool has_object(const CatalogData& catalog, const LabelSchema& schema) {
 }
 
 bool has_object_with_options(const CatalogData& catalog, const IndexDefinition& index) {
-  // Not their bytes: those of a full-text index are followed by its analysis version.
+  // Compare decoded options, because a full-text index's encoded options also contain its analysis version.
   return has_object(catalog, index) && identical(options_of(*catalog.index(index.name)), options_of(index));
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// The indexes, constraints and typed schemas that a commit added and removed. One that it altered is in both lists.
+// The indexes, constraints and typed schemas that a commit added and removed. An altered object is in both lists.
 
 #include <optional>
 #include <string>
@@ -21,8 +21,8 @@ struct SchemaChanges {
   SchemaObjects added, removed;
 };
 
-// Empty if there are none. The progress of building or validating an object is no change. by_options: indexes
-// that differ only in their options are different ones.
+// Encodes the differences between two catalogs, or returns "" if there are none. Progress in building or validating an
+// object is not a difference. With `by_options`, a change of an index's options counts as a difference.
 std::string encode_schema_changes(const CatalogData& before, const CatalogData& after, bool by_options);
 std::optional<SchemaChanges> decode_schema_changes(std::string_view bytes);
 

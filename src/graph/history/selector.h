@@ -15,17 +15,17 @@ namespace graft::graph {
 struct LabelChange {
   std::vector<LabelId> removed, added;
 };
-using RelabelledNodes = absl::flat_hash_map<NodeId, LabelChange>;  // by one commit
+using RelabelledNodes = absl::flat_hash_map<NodeId, LabelChange>;  // the label changes of one commit
 
 class Selector {
  public:
-  // kArgument names the field that is wrong. Names that `view` does not know match nothing.
+  // Fails with kArgument, naming the invalid field. Names that `view` does not know match no event.
   static Result<Selector> parse(const Value& map, const GraphView& view);
 
-  // The first two spare the decoding of most events that do not match.
+  // The first two overloads are cheap prefilters that reject most events without decoding them.
   bool matches(const CommitAuthor& author) const;
   bool matches(const EncodedEvent& event) const;
-  // relabelled: is read only for a relationship, and only if tests_labels_of_ends().
+  // `relabelled` is needed only for a relationship's event, and only if tests_labels_of_ends().
   bool matches(const Event& event, const RelabelledNodes& relabelled) const;
   bool tests_labels_of_ends() const { return !start_.labels.empty() || !end_.labels.empty(); }
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// A history time that an operator has set is a limit. Only commits drop records, so that members agree (H1), and the
-// leader makes such commits for idle databases. Until one arrives, readers leave the expired records out.
+// Enforces the history retention time that an operator has set. Only commits drop records, so that all members agree
+// (H1 in history_table.h), and the leader makes such commits for idle databases. Until then, readers skip the expired
+// records.
 
 #include <cstdint>
 #include <optional>
@@ -10,10 +11,10 @@
 
 namespace graft::graph {
 
-// The state of the view's history, with the window that may be read at this time.
+// Returns the view's HistoryState, with the window narrowed to the records that have not expired at now_us.
 HistoryState readable_history(const GraphView& view, uint64_t now_us);
 
-// When the oldest record expires. If there is none, no record can expire before the result.
+// The time at which the oldest record expires. For an empty history, the time at which a record written now would.
 uint64_t next_expiry_us(const storage::PageReader& reader, uint64_t keep_seconds, uint64_t now_us);
 
 }  // namespace graft::graph

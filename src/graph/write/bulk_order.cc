@@ -29,7 +29,8 @@ void for_each_bucket_row(std::string_view bucket, const F& visit) {
   }
 }
 
-// A counting sort by start, since comparisons of random ids mispredict; the few rows of each node are then compared.
+// Counting sort by start node, since comparing random ids causes branch mispredictions. Each node's few rows are then
+// sorted by comparison.
 std::vector<BucketRow> sorted_bucket_rows(std::string_view bucket) {
   std::array<size_t, kSlotsPerBlock + 1> next{};
   for_each_bucket_row(bucket, [&](uint32_t start, BucketRow) { ++next[slot_of(start) + 1]; });

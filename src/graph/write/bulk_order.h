@@ -18,17 +18,18 @@ class RelationshipSorter {
  public:
   using Visit = std::function<Status(TypeId, NodePair, std::span<const PropertyKeyId> keys, std::span<Value> values)>;
 
-  // The nodes' ids have 32 bits. Null values are left out.
+  // The node ids must fit into 32 bits. Null values are omitted.
   void add(TypeId type, NodePair nodes, std::span<const PropertyKeyId> keys, std::span<const Value> values);
-  uint64_t bytes() const { return bytes_; }  // of memory
-  // Visits and forgets all, by type, start, end and then the order of add().
+  uint64_t bytes() const { return bytes_; }  // the memory in use
+  // Visits and removes all relationships, ordered by type, start node, end node and insertion order.
   Status drain(const Visit& visit);
 
  private:
-  // By type << 32 | the start's block. Each: start (u32), end (u32), then pairs of key and value with their length.
+  // Keyed by (type << 32 | block of the start node). A bucket is a sequence of rows: start (u32), end (u32), and the
+  // length-prefixed key-value pairs.
   absl::flat_hash_map<uint64_t, std::string> buckets_;
   uint64_t bytes_ = 0;
-  std::string properties_;  // only keeps its buffer
+  std::string properties_;  // a reusable buffer for add()
 };
 
 }  // namespace graft::graph

@@ -1,6 +1,7 @@
 #pragma once
 
-// The one reader of change sets (docs/file-formats.md). Safe on any bytes. Changes point into the change set.
+// The decoder of change sets (docs/file-formats.md). Safe on malformed input. Decoded changes contain views into the
+// change set, which must outlive them.
 
 #include <cstdint>
 #include <optional>
@@ -61,7 +62,7 @@ enum class ChangeKind : uint8_t {
 };
 inline constexpr uint8_t kChangeSetFormat = 2;
 
-// Values stay encoded, since most readers skip them. Nothing: malformed.
+// A Change keeps its values encoded, since most readers skip them. These decoders return nullopt for malformed bytes.
 std::optional<Value> decode_changed_value(std::string_view bytes);
 std::optional<PropertyList> decode_changed_properties(std::string_view bytes);
 
@@ -95,7 +96,7 @@ struct DropStaged { StagedId from, to; };
 struct CopyGraph { DatabaseNo from, to; bool whole; };
 struct ExchangeGraph { DatabaseNo other; GraphExchange how; };
 struct KeepGraph { std::string_view user; uint64_t time_ms, expires_ms; };  // before a DropAll
-struct InShadow {};  // the changes that follow get no record: RecordParts bring it
+struct InShadow {};  // the following changes produce no history record; RecordParts supply the record
 // clang-format on
 
 }  // namespace change
@@ -117,10 +118,10 @@ class ChangeReader {
  public:
   explicit ChangeReader(std::string_view change_set);
 
-  // False: there are no more, or status() is an error.
+  // Returns false at the end or on an error; check status().
   bool next(Change* change);
-  Status status() const;  // kCorruption
-  // The bytes of the last change; after an error, all that could not be read.
+  Status status() const;  // kCorruption if the change set is malformed
+  // The bytes of the change that next() last returned. After an error, all remaining bytes.
   std::string_view encoded() const { return encoded_; }
 
  private:

@@ -11,7 +11,7 @@ bool is_violation(const Status& status) {
   return !status.ok() && status.error().code == ErrorCode::kConstraintViolation;
 }
 
-// Of the constraint that enforces it; empty: there is none.
+// The name of the constraint that enforces the schema's primary key, or "" if there is none.
 std::string primary_key_name(const CatalogData& catalog, const LabelSchema& schema) {
   if (schema.entity != EntityKind::kNode || schema.primary.empty()) return {};
   std::string name = primary_constraint(catalog, schema.label_or_type);
@@ -60,7 +60,7 @@ Status UnprovenRules::create_checked(absl::FunctionRef<Status()> create) {
   return target_.check_constraints();
 }
 
-// An error does not say which rule it comes from, so this one is tried alone.
+// An error does not identify the violated rule, so test this rule with all other unproven rules dropped.
 Result<bool> UnprovenRules::violates(const Rule& rule, absl::FunctionRef<Status()> create) {
   const GraphTransaction::Savepoint before = target_.savepoint();
   for (const Rule& other : rules_)
@@ -85,7 +85,8 @@ Status UnprovenRules::admit(absl::FunctionRef<Status()> create) {
   return create_checked(create);
 }
 
-// Neither a schema that is validating nor an alteration looks at the data. The primary key is there already.
+// Creates an empty schema in the validating state and then alters it, because neither step checks existing data.
+// copy_indexes() has already created the primary key.
 Status copy_schema(const CatalogData& source, const LabelSchema& schema, GraphTransaction& target) {
   if (primary_key_name(source, schema) != primary_key_name(target.view().catalog_data(), schema)) return {};
   GRAFT_TRY(

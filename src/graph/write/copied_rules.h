@@ -1,6 +1,6 @@
 #pragma once
 
-// The indexes, constraints and typed schemas of a copy (graph_copy.h).
+// Copies indexes, constraints and typed schemas as part of a graph copy (graph_copy.h).
 
 #include <string>
 #include <vector>
@@ -12,15 +12,15 @@
 
 namespace graft::graph {
 
-// With the constraints. The target is still empty, so everything is online at once, and is kept up to date from then
-// on.
+// Creates the source's indexes and constraints in the target. The target is still empty, so they are online at once,
+// and are maintained as the data arrives.
 Status copy_indexes(const CatalogData& source, GraphTransaction& target);
 
-// The constraints and indexes of the target for which the source has not checked all its data.
+// The copied constraints and indexes that the source is still validating or building. The data may violate them.
 class UnprovenRules {
  public:
   UnprovenRules(const CatalogData& source, GraphTransaction& target);
-  // Creates an entity, after dropping those of them that it violates.
+  // Calls `create` to create an entity. If the entity violates unproven rules, drops those rules and tries again.
   Status admit(absl::FunctionRef<Status()> create);
 
  private:
@@ -36,9 +36,10 @@ class UnprovenRules {
   std::vector<Rule> rules_;
 };
 
-// Puts it in force, whether or not the data fits, unless its primary key has been dropped.
+// Copies a typed schema without validating the data. Does nothing if the target has dropped the schema's primary key.
 Status copy_schema(const CatalogData& source, const LabelSchema& schema, GraphTransaction& target);
-// For one that is validating: checks some entities, and copies it once all fit. Returns where to continue, or kNoId.
+// For a schema that the source is still validating: checks up to max_entities entities, and copies the schema once all
+// entities have passed. Returns the id at which to continue, or kNoId when finished.
 Result<uint64_t> copy_schema_if_it_fits(const CatalogData& source, const LabelSchema& schema, uint64_t from,
                                         uint64_t max_entities, GraphTransaction& target);
 

@@ -1,7 +1,8 @@
 #pragma once
 
-// The ends of stored numbers that are not reused, beside those in pages/layout.h. docs/limits.md lists them all. They
-// are checked where a change is recorded, so before it is proposed. A committed entry is never refused for them.
+// Upper limits of stored counters and of ids that are never reused. pages/layout.h has more, and docs/limits.md lists
+// them all. The limits are checked when a transaction makes a change, before the Raft proposal, and never cause a
+// committed entry to be rejected.
 
 #include <cstdint>
 #include <string_view>
@@ -13,9 +14,10 @@
 
 namespace graft::graph {
 
-// A further block would lie in the bitmap of the next label or type.
+// A higher block number would overflow into the block bitmap of the next label or type.
 inline constexpr uint64_t kMaxBlocks = block_bitmap_page(1, 0) << kBlockBitmapBits;
-// In the last generation the last index would get the table number that marks root records and roots in a snapshot.
+// The highest index id is unusable: in the last generation, its table number is the one reserved for root records and
+// for root markers in snapshots.
 inline constexpr IndexId kUsableIndexes = kMaxIndexes - 1;
 static_assert(index_table(kMaxGeneration, kUsableIndexes) == ~storage::TableId{0});
 // Degrees have 32 bits. The margin is for relationships that still wait in a WriteBatch.

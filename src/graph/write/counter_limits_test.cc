@@ -71,7 +71,7 @@ TEST_F(CounterLimits, ATransactionCanRunOutOfGenerationsButALogEntryCannot) {
   expect_refused(t->drop_all(), "at most 4094 times");
   const ChangeSetBytes first = t->take_change_set();
   ASSERT_TRUE(t->drop_all().ok() && add(*t).ok());
-  // Earlier versions have acknowledged both as one commit.
+  // Earlier releases accepted both change sets as one commit, so replay must too.
   ASSERT_TRUE(follower_.apply(first + leader_.commit(std::move(t)).substr(1)).ok());
   expect_whole(1);
 }

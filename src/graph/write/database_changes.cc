@@ -13,7 +13,8 @@
 namespace graft::graph {
 namespace {
 
-// Its pages go with the commit, unless they are kept. Even an empty one is: a write may commit before this does.
+// The commit frees the database's pages unless the graph is kept for UNDROP. Even an empty graph is kept, because a
+// concurrent write may commit before the drop.
 void erase_database_number(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping) {
   const GraphView& view = transaction.view().everything();
   const DatabaseNo number = database.number;
@@ -34,7 +35,7 @@ void erase_database_number(GraphMutations& transaction, const DatabaseRecord& da
   transaction.set_system_record(kDatabaseCountsKey, encode_database_counts(counts));
 }
 
-// Privileges go by name: the next database of that name must not inherit them.
+// Also removes the privileges that name the database, so that a later database of that name does not inherit them.
 void erase_database_name(GraphMutations& transaction, const std::string& name, absl::FunctionRef<void()> check) {
   transaction.set_system_record(database_key(name), name == kDefaultDatabase ? kDroppedRecord : "");
   for (auto& [role_name, role] : all_roles(transaction.view())) {
@@ -109,7 +110,7 @@ void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord
   erase_database_number(transaction, unfinished, nullptr);
 }
 
-// Numbers only grow, so a higher one is of a database that was created later.
+// Database numbers only increase, so a higher number means a later creation.
 Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view, const DatabaseRecord& unfinished,
                                                           const std::string& name) {
   std::optional<DatabaseRecord> database = find_database(view, name);

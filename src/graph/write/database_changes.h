@@ -1,10 +1,11 @@
 #pragma once
 
-// Changes that take several of the records of databases (graph/access/database_records.h). The caller checks the
-// rights.
+// Operations on databases that update several system records together (graph/access/database_records.h). The caller
+// checks privileges.
 //
-// A copy or a restore fills an unfinished database, which refuses clients, in many commits. If it is to replace
-// another, it has a name of its own until swap_in. So the other one serves until then, and a failure loses nothing.
+// A copy or restore uses many commits to fill an unfinished database, which refuses clients meanwhile. An unfinished
+// database that will replace an existing one has a temporary name until swap_in(). The existing database keeps serving
+// until then, and a failure loses no data.
 
 #include <optional>
 #include <string>
@@ -18,30 +19,31 @@
 
 namespace graft::graph {
 
-// Behind the name that an unfinished database will get. No user can give a name with the second.
+// Appended to the final name to form the temporary name. Users cannot create a name that contains kCopyingSuffix.
 inline constexpr std::string_view kRestoringSuffix = ".restoring", kCopyingSuffix = "~copying";
 
 void put_database(GraphMutations& transaction, const DatabaseRecord& database);
-// Every route that gives a database other content ends here: a copy, and the restore of a backup or of a snapshot.
-// The content has to fit into the database's maxSize (else kDatabaseFull), and expiry is paused, since old data would
-// be gone before anybody has looked at it.
+// The last step of a copy, and of a restore from a backup or snapshot: opens the database to clients. Fails with
+// kDatabaseFull if `content` exceeds the database's maxSize. Pauses expiry, which would otherwise delete old data
+// before a user could inspect it.
 Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content);
 void erase_alias(GraphMutations& transaction, std::string_view alias);
-// Whether it has data or a schema. Names that are no longer used do not count.
+// Whether the graph has any data or schema. Unused labels, types and property keys do not count.
 bool holds_anything(const GraphView& graph);
-// With the privileges that name it, but not its aliases. It stays as a dropped database if its options say so. If
-// `dropping` is null, it goes for good, with the earlier states of its name. check: called for each role; may throw.
+// Drops a database and the privileges that name it, but not its aliases. The graph is kept for UNDROP if the database's
+// history options allow that. If `dropping` is null, the graph is destroyed, along with earlier dropped graphs of the
+// same name. `check` is called once for each role, and may throw to cancel.
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check);
 void undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
 void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord& unfinished);  // with its aliases
 
-// The database that has the name which `unfinished` is to get. kDatabaseExists: the name has come to mean something
-// else since `unfinished` was created.
+// Returns the database called `name`, if any, which `unfinished` will replace. Fails with kDatabaseExists if `name` is
+// now an alias, or belongs to a database created after `unfinished`.
 Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view, const DatabaseRecord& unfinished,
                                                           const std::string& name);
-// Opens `unfinished` with the name, states and options of `opened`. It drops the database of that name, if any, and
-// takes over its privileges, aliases and snapshots. content: the graph that `unfinished` has.
+// Opens `unfinished` with the name, state and options of `opened`. An existing database of that name is dropped, and
+// its privileges, aliases and snapshots pass to the new database. `content` is a view of the graph of `unfinished`.
 Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
                const GraphView& content, const Dropping& dropping);
 

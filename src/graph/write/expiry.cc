@@ -8,12 +8,12 @@ namespace {
 
 constexpr size_t kExpiredAtOnce = ExpirySlice::kUsualEntities;
 constexpr size_t kExpiredBetweenQuestions = 16;
-// A node with more loses them in several commits, so that other writers get their turns.
+// A node with more relationships is detached over several commits, so that other writers are not blocked.
 constexpr size_t kDetachedAtOnce = 1024;
-// Receipts then go in batches, not in a commit for each.
+// This delay lets expired receipts accumulate, so that they are deleted in batches.
 constexpr int64_t kReceiptGraceMs = 1000;
 
-// Null: the database takes no writes.
+// Returns nullopt if the database does not accept writes.
 std::optional<ExpiryOptions> expiry_options(const GraphView& view) {
   const std::optional<DatabaseRecord> database = database_of(view);
   if (!database || database->copying || !check_writable(*database).ok()) return std::nullopt;
@@ -29,7 +29,7 @@ std::optional<Receipt> oldest_receipt_before(const GraphView& view, int64_t cuto
   return oldest && std::cmp_less(oldest->time_ms, cutoff_ms) ? oldest : std::nullopt;
 }
 
-// The rule's index, if it is still the same, and complete.
+// Returns the rule's index, or null if the index is gone, is not online, or has a different expireAfter now.
 const IndexDefinition* index_of_rule(const GraphView& view, const ExpiryRule& rule) {
   const IndexDefinition* index = view.catalog_data().index(rule.index);
   const bool usable =
@@ -37,7 +37,7 @@ const IndexDefinition* index_of_rule(const GraphView& view, const ExpiryRule& ru
   return usable ? index : nullptr;
 }
 
-// Some of those whose value is a number or a datetime before the cutoff.
+// Returns a limited number of entities whose indexed value is a number or datetime before the cutoff.
 std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& rule, int64_t now_ms, size_t most) {
   const int64_t cutoff_ms = now_ms - static_cast<int64_t>(rule.after_ms);
   const int64_t rest_ms = (cutoff_ms % 1000 + 1000) % 1000;
@@ -55,7 +55,7 @@ std::vector<uint64_t> expired_entities(const GraphView& view, const ExpiryRule& 
   return ids;
 }
 
-// False: the node has too many relationships, and has lost only some, or has to wait for the next slice.
+// Returns false if the node still exists, because its relationships did not all fit into this slice.
 Result<bool> delete_expired_node(GraphTransaction& transaction, NodeId node, size_t most, size_t* left) {
   const uint64_t degree = transaction.view().degree(node, Direction::kBoth, {});
   if (degree <= kDetachedAtOnce && degree < most) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Nodes and relationships that an index with the option expireAfter deletes, and receipts that have had their time
-// (docs/expiry.md). Times are milliseconds since 1970.
+// Time-to-live: deletes the nodes and relationships that have expired according to an index's expireAfter option, and
+// receipts older than the idempotency window (docs/expiry.md). Times are milliseconds since 1970.
 
 #include <cstdint>
 #include <optional>
@@ -18,7 +18,7 @@ namespace graft::graph {
 
 inline constexpr std::string_view kExpireAfterOption = "expireAfter";  // a duration of seconds and nanoseconds
 
-std::optional<uint64_t> expire_after_ms(const IndexDefinition& index);  // nullopt: it deletes nothing
+std::optional<uint64_t> expire_after_ms(const IndexDefinition& index);  // nullopt if the index has no expireAfter
 
 struct ExpiryRule {
   IndexId index = kNoToken;
@@ -27,22 +27,22 @@ struct ExpiryRule {
 };
 std::vector<ExpiryRule> expiry_rules(const CatalogData& catalog);
 
-// For a copy or a restore, whose data is old and would be gone before anybody has looked at it. False: the graph has
-// nothing that expires.
+// Pauses expiry in *options, so that the old data of a copy or restore is not deleted before a user can inspect it.
+// Returns false, and changes nothing, if the graph has no expiry rule.
 bool pause_expiry(const GraphView& graph, DatabaseOptions* options);
 
-// Whether delete_expired would do anything. `rules` may be of an older catalog.
+// Whether delete_expired() has work to do. `rules` may come from an older catalog.
 bool has_expired(const GraphView& view, const std::vector<ExpiryRule>& rules, int64_t now_ms);
 
 struct ExpirySlice {
   static constexpr size_t kUsualEntities = 2048;
   size_t entities = kUsualEntities;  // the most to delete, counting the relationships of deleted nodes
-  // Set by delete_expired: the last entity that it has worked on, and the position of its rule.
+  // Outputs of delete_expired(): the last entity processed, and the index of that entity's rule in `rules`.
   uint64_t last_entity = kNoId;
   size_t last_rule = 0;
 };
-// Deletes some of what is due, oldest first. go_on: asked now and then; false ends the work. Returns whether more may
-// be due.
+// Deletes one slice of expired data, oldest first. `go_on` is polled periodically, and stops the work by returning
+// false. Returns whether more expired data may remain.
 Result<bool> delete_expired(GraphTransaction& transaction, const std::vector<ExpiryRule>& rules, int64_t now_ms,
                             absl::FunctionRef<bool()> go_on, ExpirySlice* slice = nullptr);
 

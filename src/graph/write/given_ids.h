@@ -6,7 +6,8 @@
 
 namespace graft::graph {
 
-// The ids that a transaction assigned, in order, each with a number for the labels or type it was assigned for.
+// The ids that a transaction assigned, in order and run-length encoded, so that a rerun can assign the same ids. Each
+// id has a key that identifies the entity's labels or type.
 class IdRuns {
  public:
   struct Position {
@@ -19,7 +20,7 @@ class IdRuns {
     else runs_.push_back({key, id, id + 1});
   }
 
-  // The id at *at, if it was assigned for this key; then moves on.
+  // If the id at *at was assigned for `key`, returns that id and advances *at. Otherwise returns nullopt.
   std::optional<uint64_t> take(uint64_t key, Position* at) const {
     if (at->run == runs_.size() || runs_[at->run].key != key) return std::nullopt;
     const uint64_t id = runs_[at->run].begin + at->offset++;

@@ -17,7 +17,7 @@ namespace {
 constexpr uint64_t kCopiedPerStep = 1024;
 constexpr ReplayCost kCostOfCopyStep = std::chrono::milliseconds(40);
 
-// These return where to continue, or kNoId.
+// The copy functions below return the id at which to continue, or kNoId when finished.
 
 uint64_t copy_names(const TokenTable& tokens, NameKind kind, uint64_t from, GraphTransaction& target) {
   const uint64_t end = std::min<uint64_t>(from + kCopiedPerStep, tokens.end());
@@ -99,7 +99,7 @@ Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, Graph
     GRAFT_TRY_ASSIGN(from.next, copy_phase(source, &from, target, filter));
     if (from.next != kNoId) break;
     from = {static_cast<CopyPosition::Phase>(static_cast<uint8_t>(from.phase) + 1), 0};
-    // A commit checks its new entities against the schemas that it ends with.
+    // Copy the schemas in a separate commit, because a commit validates its new entities against its final schemas.
     if (from.phase == CopyPosition::Phase::kSchemas && !source.catalog_data().schemas().empty()) break;
   }
   if (from.phase == CopyPosition::Phase::kDone) target.reserve_ids();

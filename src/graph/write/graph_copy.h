@@ -1,10 +1,11 @@
 #pragma once
 
-// Copies a graph into an empty database, with its ids, in many short transactions.
+// Copies a graph into an empty database in many short transactions, preserving ids.
 //
-// Data need not fit its typed schemas: a node may lose a label that a relationship's schema asks for, and a change of
-// fields may be half done. So these come last, and are not checked. A constraint, index or schema that the source has
-// not finished is finished in the copy if the data fits it, and otherwise left out, as the source would drop it.
+// Typed schemas are copied last and without validation, because existing data may violate them: a node may have lost a
+// label that a relationship's schema requires, or a change of fields may be half done. A constraint, index or schema
+// that the source is still building is completed in the copy if the data satisfies it. Otherwise it is omitted, just as
+// the source would drop it.
 
 #include <cstdint>
 #include <functional>
@@ -27,13 +28,13 @@ struct CopyPosition {
     kDone
   };
   Phase phase = Phase::kLabels;
-  uint64_t next = 0;  // token or entity
-  size_t schema = 0;  // kUnfinishedSchemas: the one that `next` belongs to
+  uint64_t next = 0;  // the next token id or entity id to copy
+  size_t schema = 0;  // in kUnfinishedSchemas: the index of the schema being validated
   std::optional<Receipt> last_receipt;
 };
 
-// Copies the next few hundred entities, and returns where to continue. source: the same in all steps, unrestricted.
-// Errors: those of the changes.
+// copy_step() copies the next batch of entities, and returns the position at which to continue. `source` must be the
+// same unrestricted view in all steps. Errors of writes to `target` are passed on.
 using ReceiptFilter = std::function<bool(Receipt*)>;  // may change the receipt; false leaves it out
 Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, GraphTransaction& target,
                                const ReceiptFilter& filter = nullptr);

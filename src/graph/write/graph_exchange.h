@@ -6,9 +6,9 @@ namespace graft::graph {
 
 // How a database takes over the graph of another root. The numbers are part of the replicated format.
 enum class GraphExchange : uint8_t {
-  kRestore,           // it keeps its history, whose window ends
-  kRecordedShadow,    // it takes the history too, which has the commit's record
-  kUnrecordedShadow,  // it takes the history too, and the window ends
+  kRestore,           // the database keeps its own history table, and the history window is emptied
+  kRecordedShadow,    // the database also takes the shadow's history, which includes this commit's record
+  kUnrecordedShadow,  // the database also takes the shadow's history, and the history window is emptied
 };
 
 }  // namespace graft::graph

@@ -23,7 +23,7 @@ namespace {
 constexpr uint64_t kOneSecond = 1'000'000;
 constexpr HistoryOptions kKeepAll{Enrichment::kOff, 1'000'000, uint64_t{1} << 30};
 
-// Of nodes, relationships and the entries of indexes.
+// The state sums of nodes, relationships and index entries.
 std::string data_sums(const GraphView& view) {
   StateSums sums = state_sums(view);
   sums.history = sums.catalog = {};
@@ -62,7 +62,7 @@ struct Members {
   void set(NodeId id, const char* key, int64_t value) {
     commit([&](GraphTransaction& t) { t.set_node_property(id, t.property_key(key), Value::integer(value)).value(); });
   }
-  // The error's message, or nothing.
+  // Returns the error message, or "" if the undo succeeds.
   std::string undo(TxId tx) {
     std::string refusal;
     commit([&](GraphTransaction& t) {
@@ -80,7 +80,7 @@ struct Members {
   }
 };
 
-// Few nodes, labels and values, so that changes meet. Those that are refused leave no trace.
+// Uses few nodes, labels and values, so that changes overlap. Rejected changes have no effect.
 class RandomWriter {
  public:
   explicit RandomWriter(unsigned seed) : random_(seed) {}
@@ -150,7 +150,7 @@ class RandomWriter {
   std::vector<uint64_t> nodes_, relationships_;
 };
 
-// What a consumer builds from the rows of db.cdc.query.
+// The copy of the graph that a consumer builds from the rows of db.cdc.query.
 class Mirror {
  public:
   using Facts = std::map<std::string, std::string>;  // properties and labels
@@ -253,7 +253,7 @@ TEST(History, AHeldCommitGetsTheRecordOfTheLogsOrder) {
   for (unsigned seed = 0; seed < 6; ++seed) {
     Members m;
     RandomWriter random(seed);
-    m.options.keep_seconds = 12;  // the others' commits also drop pages
+    m.options.keep_seconds = 12;  // so that concurrent commits also drop history pages
     m.commit(RandomWriter::define);
     for (int round = 0; round < 60; ++round) {
       SCOPED_TRACE(std::to_string(seed) + " " + std::to_string(round));
@@ -367,7 +367,7 @@ TEST(History, AHugeDeletionOutlivesTheNextCommitsFromFormat4On) {
     }
     EXPECT_EQ(m.undo(deletion), "");
     EXPECT_EQ(m.leader.view().node_property(large, 0).as_string().size(), 50'000u);
-    // It goes when the commits after it fill the history by themselves, or after ten minutes.
+    // The oversized record is dropped when later commits fill the history by themselves, or after ten minutes.
     for (int i = 0; i < 200; ++i) m.create();
     EXPECT_LE(m.state().bytes, 4004u);
     m.set(large, "v", 0);
@@ -427,7 +427,7 @@ TEST(History, ADraftedRecordHasALimitAndFollowsLaterChanges) {
   m.commit([](GraphTransaction& t) {
     t.detach_delete_node(0).value();
     t.drop_entities().value();
-    EXPECT_TRUE(t.draft_record(Enrichment::kDiff, 0));  // it has no record
+    EXPECT_TRUE(t.draft_record(Enrichment::kDiff, 0));  // a commit that drops all entities has no record
   });
 }
 

@@ -1,4 +1,4 @@
-// Full-text indexes are rebuilt when the analysis changes, and what is new waits for the cluster's format.
+// Tests that full-text indexes are rebuilt when text analysis changes, once the cluster's format allows that.
 
 #include <random>
 
@@ -121,7 +121,7 @@ TEST_F(IndexRebuild, WaitsUntilTheMembersHaveTheSameLibraries) {
   set_libraries("one", 2);
   EXPECT_TRUE(slice(150));
   set_libraries("another", 3);
-  EXPECT_TRUE(slice(150));  // it has started over
+  EXPECT_TRUE(slice(150));  // the rebuild has started over
   EXPECT_FALSE(slice(150));
   EXPECT_EQ(analysis_of(index()).libraries, "another");
   EXPECT_EQ(documents_with("ami"), 200u);

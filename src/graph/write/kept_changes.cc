@@ -54,7 +54,7 @@ void KeptChanges::put_dropped(DatabaseNo number, DatabaseRecord database, const 
   const size_t most = may_write_format(records_, kFormatWithManyDropped) ? kDroppedPerName : kDroppedPerNameInFormat4;
   for (size_t i = 0; i + most <= earlier.size(); ++i) purge(earlier[i]);
   database.number = number;
-  // It is the newest also if the last one was dropped in the same millisecond, or by a leader whose clock was ahead.
+  // Make this drop sort last, even if the previous one was in the same millisecond or on a leader with a fast clock.
   const uint64_t made_ms = std::max(dropping.time_ms, earlier.empty() ? 0 : earlier.back().made_ms + 1);
   put({.number = number,
        .name = database.name,
@@ -84,7 +84,7 @@ Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, 
   if (!database) return dropped_database();
   const std::optional<uint64_t> expires_ms =
       holds_anything(view) ? purge_time_ms(*database, dropping.time_ms) : std::nullopt;
-  if (!expires_ms) transaction.read_whole_graph();  // what is written meanwhile would be lost for good
+  if (!expires_ms) transaction.read_whole_graph();  // the old graph is not kept, so a concurrent write would be lost
 
   KeptChanges changes(transaction);
   GRAFT_TRY_ASSIGN(const DatabaseNo replaced, changes.new_number());

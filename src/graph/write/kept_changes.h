@@ -1,6 +1,7 @@
 #pragma once
 
-// Changes of the records of kept graphs (graph/access/kept_graphs.h). The caller checks the rights and the format.
+// Updates the system records of kept graphs (graph/access/kept_graphs.h). The caller checks privileges and the
+// cluster's format version.
 
 #include <functional>
 #include <optional>
@@ -18,13 +19,14 @@ class GraphMutations;
 struct Dropping {
   std::string user;
   uint64_t time_ms = 0;
-  bool spares_snapshots = false;  // nobody has ordered their end, so the dropped database stays as long as they do
+  bool spares_snapshots = false;  // keep the dropped database until its snapshots expire
 };
 
-// When a graph that is dropped now is purged: after its database's history time. nullopt: it is not kept.
+// When to purge a graph that is dropped at now_ms: after the database's history retention time. Returns nullopt if the
+// graph is not kept at all.
 std::optional<uint64_t> purge_time_ms(const DatabaseRecord& database, uint64_t now_ms);
 
-// kDatabaseFull: too many graphs share pages with it. view: any of a version or fork of that cluster.
+// Fails with kDatabaseFull if too many graphs share pages with `source`. `view` may be bound to any database.
 Status check_family_size(const GraphView& view, DatabaseNo source);
 
 class KeptChanges {
@@ -33,13 +35,14 @@ class KeptChanges {
   KeptChanges(GraphView records, SetRecord set) : records_(std::move(records)), set_(std::move(set)) {}
   explicit KeptChanges(GraphMutations& transaction);
 
-  Result<DatabaseNo> new_number();  // for a root
+  Result<DatabaseNo> new_number();  // allocates a root number
   void put(const KeptGraph& kept);
-  // Makes root `number` a dropped database, with the name and options of `database`, and purges the oldest of that name
-  // beyond kDroppedPerName.
+  // Records root `number` as a dropped database with the name and options of `database`. Purges the oldest dropped
+  // graphs of that name if there are more than kDroppedPerName.
   void put_dropped(DatabaseNo number, DatabaseRecord database, const Dropping& dropping, uint64_t expires_ms);
-  void forget(const KeptGraph& kept);  // its record only; the pages go with the commit, unless a database takes them
-  void purge(const KeptGraph& kept);   // with its snapshots
+  // Removes only the graph's records. The commit frees the pages, unless a database takes over the root.
+  void forget(const KeptGraph& kept);
+  void purge(const KeptGraph& kept);  // like forget(), but also removes the graph's snapshots
   void purge_snapshots(DatabaseNo owner);
 
  private:
@@ -47,7 +50,8 @@ class KeptChanges {
   const SetRecord set_;
 };
 
-// Puts a snapshot in the place of the transaction's graph, which becomes a dropped database.
+// Replaces the transaction's graph with a snapshot. The old graph is kept as a dropped database if the history options
+// allow that.
 Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, const Dropping& dropping);
 
 }  // namespace graft::graph

@@ -21,7 +21,7 @@ class WriteSet;
 struct Dropping;
 enum class NameKind : uint8_t;
 
-struct WriteCounters {  // the statistics in SUCCESS
+struct WriteCounters {  // the update statistics that Bolt's SUCCESS message reports
   uint64_t nodes_created = 0, nodes_deleted = 0, relationships_created = 0, relationships_deleted = 0;
   uint64_t properties_set = 0, labels_added = 0, labels_removed = 0;
   uint64_t indexes_added = 0, indexes_removed = 0, constraints_added = 0, constraints_removed = 0;
@@ -38,13 +38,13 @@ struct WriteCounters {  // the statistics in SUCCESS
   bool contains_system_updates() const { return system_updates != 0; }
 };
 
-// What a transaction did to a node or relationship. Creating and deleting it also changes its properties.
+// One change that a transaction made to a node or relationship. A creation or deletion also changes its properties.
 struct EntityChange {
   enum class Kind : uint8_t { kCreated, kDeleted, kProperty, kLabels };
   Kind kind;
   EntityKind entity;
   uint64_t id;
-  PropertyKeyId key = kNoToken;  // kProperty
+  PropertyKeyId key = kNoToken;  // only for kProperty
 };
 
 // Not thread-safe; used by one thread at a time.
@@ -56,9 +56,10 @@ class GraphMutations {
   // check visibility: a caller that has an entity's id has seen or created it.
   void restrict(std::shared_ptr<const ReadAccess> access);
 
-  // Tokens: looked up, or created (and recorded in the change set). kNoToken: name_error() says why; writes that use it
-  // fail.
-  static constexpr size_t kMaxNameCharacters = 16383;  // of a new name, as in Neo4j; replay() takes any
+  // Return the token for a name, creating it (and recording it in the change set) if necessary. On failure the result
+  // is kNoToken, name_error() gives the reason, and writes that use the token fail.
+  // The limit for new names, as in Neo4j. replay() accepts any length.
+  static constexpr size_t kMaxNameCharacters = 16383;
   LabelId label(std::string_view name);
   TypeId type(std::string_view name);
   PropertyKeyId property_key(std::string_view name);
@@ -72,13 +73,13 @@ class GraphMutations {
   Status set_relationship_property(RelationshipId id, PropertyKeyId key, const Value& value);
   Status add_label(NodeId id, LabelId label);
   Status remove_label(NodeId id, LabelId label);
-  // The node must have no relationships left when check_constraints() runs (Cypher's DELETE order is free).
+  // The node must have no relationships left when check_constraints() runs (Cypher may delete them later).
   Status delete_node(NodeId id);
   Status detach_delete_node(NodeId id);
   Status delete_relationship(RelationshipId id);
 
-  // Like the creations above, with the numbers that things had before an undo, or have in the source of a copy. Numbers
-  // from another database must be reserved before anything else is created.
+  // Create an entity or name with a given id, for an undo or a copy. After restoring ids from another database, call
+  // reserve_ids() before creating anything else.
   Status restore_node(NodeId id, std::vector<LabelId> sorted_labels, const PropertyList& properties);
   Status restore_relationship(RelationshipId id, const RelationshipRecord& record, const PropertyList& properties);
   void restore_name(NameKind kind, uint32_t id, std::string_view name);
@@ -98,33 +99,33 @@ class GraphMutations {
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
   // Replaces a schema (its primary field stays). New writes must comply; the caller takes care of existing data.
   Status alter_label_schema(LabelSchema schema);
-  // With `dropping` the former graph stays as a dropped database, where format and options allow that.
+  // If `dropping` is given, the old graph is kept as a dropped database, provided that format and options allow that.
   Status drop_all(const Dropping* dropping = nullptr);       // nodes, relationships, tokens and schema
   Status drop_entities(const Dropping* dropping = nullptr);  // nodes and relationships only
 
-  // Whole graphs, in constant time (ADR 0028); they need kFormatWithKeptGraphs, and a record for the other root.
-  // to: a new root. whole: with the history.
+  // Copy or exchange whole graphs in constant time (ADR 0028). Both require kFormatWithKeptGraphs, and a system record
+  // for the other root. `to` must be a new root. With `whole`, the history is copied too.
   Status copy_graph(DatabaseNo from, DatabaseNo to, bool whole = false);
   Status exchange_graph(DatabaseNo other, GraphExchange how);  // only before any change of the graph
-  bool has_changed_graph() const;                              // rather than only system records and other roots
-  void read_whole_graph();                                     // any later write of others is a conflict
+  bool has_changed_graph() const;                              // changes to system records and other roots do not count
+  void read_whole_graph();  // makes every concurrent write to the database a conflict
 
   void set_system_record(std::string_view key, std::string_view value);  // empty value removes
-  // Makes the commit apply its options to the history, even if it changes nothing else. purge: it drops all records.
+  // Makes the commit trim the history to its retention limits, even without other changes. `purge` drops all records.
   void trim_history(bool purge);
 
   // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
   Status check_constraints();
 
-  // Undoes everything since the savepoint (also in the change set and counters). Savepoints nest.
+  // rollback_to() undoes all changes since a savepoint, including the change set and counters. Savepoints nest.
   using Savepoint = size_t;
-  // Valid until take_change_set or until a rollback to an older one.
+  // The savepoint is valid until take_change_set(), or until a rollback to an older savepoint.
   Savepoint savepoint();
   void rollback_to(Savepoint savepoint);
 
-  // For those who derive something from the graph and keep it up to date. A position is valid like a savepoint.
+  // A position for changes_since(), with which caches of graph data stay up to date. Valid as long as a savepoint.
   size_t change_position() const;
-  // Appends the changes since the position, oldest first. False: anything may have changed.
+  // Appends the changes since `position`, oldest first. Returns false if the caller must assume that all data changed.
   bool changes_since(size_t position, std::vector<EntityChange>* out) const;
 
   const WriteCounters& counters() const;  // since construction or take_change_set
@@ -132,9 +133,9 @@ class GraphMutations {
   size_t change_bytes() const;        // approximate size of the change set so far
   const WriteSet& write_set() const;  // so far
 
-  // A transaction on a fork of its own charges its changes to an account. When the account refuses, or the changes
-  // exceed max_bytes, the transaction becomes huge if it may: further changes go to `scratch`, and it conflicts with
-  // every write to its database (ADR 0028). scratch: may be null.
+  // A transaction with its own fork charges the memory of its changes to `account`. If the account refuses, or the
+  // changes exceed max_bytes, the transaction becomes huge where that is allowed: further changes spill to `scratch`,
+  // and the transaction conflicts with every write to its database (ADR 0028). A null `scratch` disables spilling.
   bool has_own_fork() const;  // false on the lane
   const env::MemoryShare& memory() const;
   void charge_to(std::shared_ptr<env::MemoryPool> account, uint64_t max_bytes, env::ScratchMemory::Source scratch);

@@ -47,7 +47,7 @@ class PackedPages : public testing::Test {
     }
   }
 
-  // Each with a relationship to the hub.
+  // Creates `count` nodes, each with a relationship to the hub.
   std::vector<NodeId> create(GraphTransaction& t, size_t count) {
     std::vector<NodeId> ids;
     while (ids.size() < count) {
@@ -127,7 +127,7 @@ class PackedPages : public testing::Test {
     ASSERT_NO_FATAL_FAILURE(expect_model(packed_.view()));
     StateSums sums = recompute_state_sums(packed_.view());
     EXPECT_EQ(sums.to_string(), state_sums(packed_.view()).to_string());
-    sums.system = state_sums(plain_.view()).system;  // has the format
+    sums.system = state_sums(plain_.view()).system;  // the system records differ in the format number
     EXPECT_EQ(sums.to_string(), state_sums(plain_.view()).to_string());
     EXPECT_EQ(sums.to_string(), recompute_state_sums(plain_.view()).to_string());
   }

@@ -11,7 +11,7 @@
 namespace graft::graph {
 namespace {
 
-// Favours the changes of which a writer leaves a part to the end of its fork.
+// Generates random changes, favouring those for which the writer defers work until the end of the fork.
 class DeferredChanges {
  public:
   explicit DeferredChanges(uint64_t seed) : random_(seed) {}
@@ -85,7 +85,7 @@ class DeferredChanges {
   uint64_t serial_ = 1;
 };
 
-// Reads the pages, because the carried sums do not show a lost table.
+// Recomputes the sums from the pages, because the incrementally maintained sums would not reveal a lost table.
 std::string state_of_all_roots(const storage::VersionRef& version) {
   std::string state;
   for (std::optional<DatabaseNo> root = 0; root; root = version.root_after(*root)) {

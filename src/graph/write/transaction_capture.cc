@@ -13,7 +13,7 @@
 namespace graft::graph {
 namespace {
 
-// records: has the system records of the commit's place in the log.
+// `records` shows the system records as of the commit's position in the log.
 void note_schema_changes(const CatalogData& before, const CatalogData& now, const GraphView& records,
                          CommitEffects* effects) {
   // Under an older format some member may not compare options, and all must derive the same record.
@@ -44,7 +44,7 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
   return effects;
 }
 
-// The graph before a commit: the graph after it, except where the commit's undo log says otherwise.
+// Reconstructs an entity's state before a commit from the graph after the commit and the commit's undo log.
 class UndoIndex {
  public:
   struct Run {  // consecutive undo records of one entity
@@ -173,12 +173,12 @@ bool GraphMutations::State::draft_events(Enrichment mode, uint64_t max_bytes) {
   return true;
 }
 
-// Uses up the undo log.
+// Writes the commit's history record. May clear the undo log.
 void GraphMutations::State::capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header) {
   if (!effects.concerns_history()) return;
   if (!header) return record_gap(writer.fork());
   if (effects.needs_events(header->options)) draft_events(header->options.capture);
-  undo.clear();  // before the record takes its pages
+  undo.clear();  // free this memory before the record allocates its pages
   const GraphView after(writer.graph(), nullptr);
   record_commit(writer.fork(), *header, effects, events, after, after);
 }
@@ -238,14 +238,14 @@ ChangeSetBytes GraphTransaction::take_change_set(const CommitHeader* header) {
   return out;
 }
 
-// The record follows the changes, as further changes of the shadow.
+// Appends the history record to the changes as RecordParts, which are applied to the shadow like any other change.
 GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHeader& header) {
   State& s = *state_;
   GRAFT_CHECK(is_huge());
   const CommitEffects effects = effects_of(s.undo, s.writer);
   const bool recorded = effects.needs_events(header.options);
   if (recorded && s.draft_events(header.options.capture)) {
-    s.undo.clear();  // its space takes the parts
+    s.undo.clear();  // the record's parts reuse this space
     s.header_bytes.clear();
     encode_header(header, &s.header_bytes);
     for_each_record_part(decode_header(s.header_bytes).value(), effects, s.events, [&](const RecordPart& part) {
@@ -263,7 +263,7 @@ GraphTransaction::HugeCommit GraphTransaction::take_huge_commit(const CommitHead
   return {s.huge->change_sets, recorded ? GraphExchange::kRecordedShadow : GraphExchange::kUnrecordedShadow};
 }
 
-// ---- a commit that others overtake
+// ---- a held commit: its changes are complete, but concurrent commits are ordered before it
 
 void GraphMutations::State::HeldCommit::note(const ChangeTarget& written, const CatalogData& catalog) {
   if (entities.contains(written.entity)) stale.insert(written.entity);
@@ -289,7 +289,7 @@ void GraphTransaction::hold_commit(Enrichment mode) {
   for_each_changed_entity(s.undo, [&](EntityRef entity) { s.held->entities.insert(entity); });
   s.forget_changes();
   std::string().swap(s.changes);  // the caller has its copy
-  s.writer.batch().write_all();   // not on the lane, where the commit ends
+  s.writer.batch().write_all();   // flush now, so that the lane need not do so when it finishes the commit
 }
 
 bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTargets& targets) {
@@ -303,7 +303,7 @@ bool GraphTransaction::add_earlier(std::string_view change_set, const ChangeTarg
     if (record.kind == UndoRecord::Kind::kCopiedGraph || record.kind == UndoRecord::Kind::kExchangedGraph) return false;
   }
   s.held->note(s.undo, s.writer.catalog());
-  ChangeReader reader(change_set);  // the undo log lacks what was overwritten
+  ChangeReader reader(change_set);  // the undo log lacks the changes that without_overwritten() removed
   for (Change change; reader.next(&change);)
     if (const std::optional<ChangeTarget> target = target_of(change)) s.held->note(*target, s.writer.catalog());
   s.forget_changes();

@@ -54,7 +54,8 @@ const storage::Fork& GraphTransaction::fork() const { return state_->writer.fork
 // Called between two changes, and often, since a change of a few bytes may copy several pages.
 void GraphMutations::State::charge_or_spill() {
   constexpr size_t kBytesBetweenCharges = 512, kSpilledAtOnce = 256 << 10, kCopiesOfAName = 2;
-  constexpr uint64_t kWorthSpilling = 1 << 20;  // a smaller transaction had better be retried than block its database
+  // Below this size, a retry is better than blocking the database with a huge commit.
+  constexpr uint64_t kWorthSpilling = 1 << 20;
   if (huge == nullptr) {
     const uint64_t held = writer.fork().bytes_made() + changes.capacity() + undo.heap_bytes() + pending.heap_bytes() +
                           terms.heap_bytes() + read_set->heap_bytes() + (given == nullptr ? 0 : given->heap_bytes()) +

@@ -8,7 +8,7 @@
 
 namespace graft::graph {
 
-// Only where change sets are made: the wanted version may depend on this process's libraries.
+// Must not run during replay, because the wanted version may depend on this process's libraries.
 Status GraphMutations::State::rebuild_if_outdated(IndexId id) {
   const IndexDefinition* index = writer.catalog().index(id);
   if (index == nullptr || index->kind != IndexKind::kFulltext) return {};
@@ -46,7 +46,7 @@ void GraphMutations::State::finish_rebuild(IndexId id, const IndexDefinition& su
   indexes.insert(std::ranges::upper_bound(indexes, successor.id, {}, &IndexDefinition::id), successor);
 }
 
-// Drops its pages. The caller changes or removes the definition.
+// Drops the successor's pages. The caller changes or removes the index definition.
 void GraphMutations::State::drop_successor(const IndexDefinition& index) {
   const std::optional<IndexDefinition> successor = successor_of(index);
   if (!successor) return;

@@ -1,11 +1,12 @@
-// The past is the present with the later commits undone. Nothing is checked: each state on the way has existed.
+// Reconstructs a past state by undoing the later commits. Constraints are not checked, since each intermediate state
+// once existed.
 
 #include "graph/history/schema_changes.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
 
-// The writer takes a commit's events in any order: it lets relationships be without their nodes for a while.
+// A commit's events can be undone in any order, because the writer tolerates temporarily dangling relationships.
 Status GraphMutations::State::rewind_event(const Event& event) {
   const EntityKind kind = event.entity.kind();
   const uint64_t id = event.entity.id();
@@ -33,14 +34,14 @@ Status GraphMutations::State::rewind_schema(std::string_view encoded) {
   for (const IndexDefinition& added : reverted->added.indexes)
     if (const IndexDefinition* index = writer.catalog().index(added.name)) GRAFT_TRY(apply_drop_index(index->id));
   for (IndexDefinition& index : reverted->removed.indexes) {
-    // As for a new index, only a small one is built at once. Here nobody builds the others.
+    // As with CREATE INDEX, only a small index is built at once. A large index stays unbuilt in the past version.
     if (index.state == IndexState::kOnline && has_pages(index) && is_large(index.entity, index.labels_or_types))
       index.state = IndexState::kPopulating;
     if (index.kind == IndexKind::kFulltext) set_analysis(analysis_of(index), &index);
     GRAFT_TRY(apply_create_index(std::move(index)));
   }
   for (ConstraintDefinition& c : reverted->removed.constraints) {
-    // An equal index that took the place of its own has another number.
+    // The backing index may have been replaced by an equal index with another id.
     if (const IndexDefinition* index = writer.catalog().index(c.name); index != nullptr && c.backing_index != kNoToken)
       c.backing_index = index->id;
     GRAFT_TRY(apply_create_constraint(std::move(c)));

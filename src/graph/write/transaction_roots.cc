@@ -52,8 +52,8 @@ Status GraphMutations::State::exchange_graph(const change::ExchangeGraph& exchan
   return {};
 }
 
-// The records are derived from the change on every member. So the lane numbers the root anew when it replays a
-// transaction, and drops in different databases do not conflict.
+// Every member derives the system records from the KeepGraph change. The lane therefore assigns a fresh root number on
+// replay, and drops in different databases do not conflict.
 Status GraphMutations::State::keep_graph(const change::KeepGraph& keep) {
   const GraphView records(writer.graph(), nullptr);
   if (const std::optional<DatabaseRecord> database = database_of(records); database && holds_anything(records)) {
@@ -75,7 +75,7 @@ Status GraphMutations::State::keep_before_drop(const Dropping* dropping) {
   if (dropping == nullptr || !writer.may_write(kFormatWithKeptGraphs)) return {};
   const std::optional<DatabaseRecord> database = database_of(view);
   const std::optional<uint64_t> expires_ms = database ? purge_time_ms(*database, dropping->time_ms) : std::nullopt;
-  // Halfway through a statement the graph may break its rules, and then cannot be a database.
+  // In the middle of a statement the graph may violate its constraints, and then cannot be kept as a database.
   if (!expires_ms || !check_pending().ok()) return {};
   return keep_graph({dropping->user, dropping->time_ms, *expires_ms});
 }

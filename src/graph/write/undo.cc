@@ -19,7 +19,8 @@ Status set_entity_property(GraphMutations& transaction, EntityRef entity, Proper
                           : transaction.set_relationship_property(entity.id(), key, value);
 }
 
-// First of two steps. Unique values may have moved between entities, so all are given up before any is taken.
+// The first of two passes over updates. Unique values may have moved between entities, so all are removed before
+// restore_update() sets any.
 Status withdraw_update(GraphMutations& transaction, const Event& event) {
   for (const LabelId label : event.labels_added) GRAFT_TRY(transaction.remove_label(event.entity.id(), label));
   const std::vector<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
@@ -120,7 +121,7 @@ bool UndoPlan::has_work(const Event& event) const {
   return event.operation != Operation::kCreate || exists(*view_, event.entity);
 }
 
-// The graph is read even where the history shows no later change: so one that commits meanwhile is a conflict too.
+// Reads the graph even if the history shows no later change, so that the read set catches concurrent commits.
 std::optional<UndoConflict> UndoPlan::conflict(const Event& event) const {
   if (!has_work(event)) return std::nullopt;
   if (event.operation == Operation::kCreate) return conflict_of_creation(event);

@@ -3,7 +3,8 @@
 // Reverses the changes that one commit made to nodes and relationships, as part of a new commit. Deleted entities get
 // their ids back, which is safe because no id is given twice (ADR 0003).
 //
-// Later commits are in the way only where their effect remains. So commits can be undone one by one, newest first.
+// A later commit conflicts with an undo only if its effect is still present. Commits can therefore be undone one by
+// one, newest first.
 
 #include <optional>
 #include <string>
@@ -18,30 +19,32 @@
 namespace graft::graph {
 
 struct UndoConflict {
-  TxId tx = 0;  // the later commit; 0: the transaction that undoes
+  TxId tx = 0;  // the conflicting later commit, or 0 for the undoing transaction itself
   std::string message;
 };
 
-// Long loops count their steps in WorkMeter.
+// Checks and applies the undo of one commit. The work is charged to the WorkMeter.
 class UndoPlan {
  public:
-  // view: must outlive the plan, and hide nothing. kArgument: the commit is not in the window, or changed no entity.
+  // `view` must be unrestricted and outlive the plan. Fails with kArgument if the commit is outside the history window,
+  // or changed no entity.
   static Result<UndoPlan> make(const GraphView& view, TxId tx, uint64_t now_us);
 
   EventCursor events() const { return {view_->reader(), tx_, 0}; }
-  // The commit's next event, with what an undo needs. False: no more, or the cursor's status is an error.
+  // Decodes the undo data of the commit's next event. Returns false after the last event.
   Result<bool> next(EventCursor* cursor, Event* event) const;
-  // False: the commit created the entity, and it is gone already.
+  // Returns false if the commit created the entity and the entity has since been deleted.
   bool has_work(const Event& event) const;
   std::optional<UndoConflict> conflict(const Event& event) const;
 
-  // Returns the numbers of the events that it reversed. transaction: the one whose view the plan was made with.
-  // Errors: kProcedureCallFailed for a conflict, kTransactionTooLarge beyond max_change_bytes (0: no limit), and those
-  // of its changes; roll back after one.
+  // Reverses the commit in `transaction`, whose view the plan must have been made with. Returns the counts of reversed
+  // events. Fails with kProcedureCallFailed on a conflict, with kTransactionTooLarge above max_change_bytes (0: no
+  // limit), or with the error of a write. Roll back after any error.
   Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes) const;
 
  private:
-  // Something that later commits changed: as the commit left it, and the last of them.
+  // A property or label that later commits changed. `value` is its state right after commit tx_, and `by` is the last
+  // commit that changed it.
   template <class T>
   struct Overwritten {
     T value;
@@ -49,7 +52,7 @@ class UndoPlan {
   };
   struct LaterChanges {
     TxId existence = 0;     // the last commit that deleted or restored the entity
-    bool complete = false;  // it was deleted: whatever is not listed here was absent
+    bool complete = false;  // a later commit deleted the entity, so unlisted properties and labels were absent
     absl::btree_map<PropertyKeyId, Overwritten<Value>> properties;
     absl::btree_map<LabelId, Overwritten<bool>> labels;
   };
@@ -70,10 +73,12 @@ class UndoPlan {
 
   const GraphView* view_;
   TxId tx_;
-  EntitySet own_;  // what the commit changed
+  EntitySet own_;  // the entities that commit tx_ changed
   IdSet deleted_nodes_;
-  absl::flat_hash_map<EntityRef, LaterChanges> later_;  // of own_, and of the ends of its deleted relationships
-  mutable std::optional<absl::flat_hash_map<EntityRef, TxId>> creators_;  // of later relationships; read at a conflict
+  // Later changes to the entities in own_, and to the end nodes of relationships that the commit deleted.
+  absl::flat_hash_map<EntityRef, LaterChanges> later_;
+  // The commits that created later relationships. Built on demand, for conflict messages.
+  mutable std::optional<absl::flat_hash_map<EntityRef, TxId>> creators_;
 };
 
 // kArgument unless tx is a commit in the window.

@@ -9,7 +9,8 @@
 namespace graft::graph {
 namespace {
 
-// A record: its kind with these flags, token, id; then start and end, and the value with its length, if it has them.
+// Record layout: the kind combined with these flags, token, id, then optionally start and end, and optionally the
+// length-prefixed value.
 constexpr uint8_t kUndoKindMask = 31, kUndoOfRelationship = 32, kUndoHasEnds = 64, kUndoHasValue = 128;
 static_assert(static_cast<uint8_t>(UndoRecord::Kind::kSystemRecord) <= kUndoKindMask);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a transaction needs to take its changes back, and to derive their record for the history. The records are
-// encoded, and most take about ten bytes. The encoding never leaves the process.
+// A transaction's undo log, used for rollback and for deriving the commit's history record. Most encoded records take
+// about ten bytes. The encoding is private to the process.
 
 #include <cstdint>
 #include <memory>
@@ -34,9 +34,9 @@ struct UndoRecord {
     kIndexProgress,
     kStagedPart,
     kForgottenParts,
-    kCopiedGraph,  // id: the copy
+    kCopiedGraph,  // `id` is the root of the copy
     kTrimHistory,  // token: 1 for a purge. Takes effect at the commit
-    kCatalog,      // from here on each has an object, whose number is `id`
+    kCatalog,      // this and the following kinds carry an object (UndoLog::object_of), indexed by `id`
     kDropAll,
     kExchangedGraph,
     kAddedReceipt,
@@ -45,7 +45,7 @@ struct UndoRecord {
   };
   Kind kind = Kind::kProperty;
   EntityKind entity = EntityKind::kNode;
-  uint32_t token = 0;  // token, property key, type, label set, index
+  uint32_t token = 0;  // depending on `kind`: a token, property key, type, label set or index id
   uint64_t id = 0, start = 0, end = 0;
   std::string_view encoded_value;  // empty: null
 
@@ -61,14 +61,14 @@ class UndoLog {
   void push(UndoRecord::Kind kind, std::shared_ptr<const void> object);
   Position end() const { return bytes_.end(); }
 
-  // Reads the record at *at, and moves on. False: at the end. The record is valid until the log changes.
+  // Reads the record at *at and advances *at. Returns false at the end. The record is valid until the log changes.
   bool next(Position* at, UndoRecord* record) const;
   template <class T>
   std::shared_ptr<const T> object_of(const UndoRecord& record) const {
     return std::static_pointer_cast<const T>(objects_[record.id]);
   }
 
-  // Removes the records from a position on, newest first. `visit` must not push any.
+  // Visits and removes the records from `position` on, newest first. `visit` must not push records.
   void pop_to(Position position, absl::FunctionRef<void(const UndoRecord&)> visit);
   void clear();
 
@@ -78,7 +78,7 @@ class UndoLog {
  private:
   ChunkedBytes bytes_;
   std::vector<std::shared_ptr<const void>> objects_;
-  std::string encoded_;  // only keeps its buffer
+  std::string encoded_;  // a reusable buffer for push()
 };
 
 }  // namespace graft::graph

@@ -16,13 +16,14 @@
 namespace graft::graph {
 namespace {
 
-// These lists are searched from end to end.
+// Small, because these lists are searched linearly.
 constexpr size_t kMaxPendingCounts = 32, kMaxPendingIndexes = 64;
 constexpr size_t kMaxPendingKeyBytes = 1 << 20;  // of one index
 
 uint64_t hash_of_pair(NodeId a, NodeId b) { return std::min(a, b) * 0x9e3779b97f4a7c15 + std::max(a, b); }
 
-// A radix sort by node, since comparisons of random ids mispredict; the few changes of each node are then compared.
+// Radix sort by node, since comparing random ids causes branch mispredictions. Each node's few changes are then sorted
+// by comparison.
 void sort_by_entry(std::vector<AdjacencyChange>* changes) {
   constexpr uint32_t kDigitBits = 8, kDigits = 1u << kDigitBits;
   const auto by_entry = [](const AdjacencyChange& a, const AdjacencyChange& b) { return a.entry() < b.entry(); };
@@ -96,7 +97,7 @@ void WriteBatch::write_adjacency_of(NodeId node) {
   for (; nodes_.covered < relationships_.size(); ++nodes_.covered)
     nodes_.hashes.insert({relationships_[nodes_.covered].node, relationships_[nodes_.covered].neighbour});
   if (nodes_.hashes.contains(node)) write_adjacency();
-  // P1, for the newest changes only: checking all of them would take quadratic time.
+  // Checks P1 of pending_writes.h for the newest changes only, since checking all would take quadratic time.
   GRAFT_DCHECK(std::none_of(relationships_.end() - std::min<ptrdiff_t>(std::ssize(relationships_), 64),
                             relationships_.end(),
                             [&](const AdjacencyChange& c) { return c.node == node || c.neighbour == node; }));
@@ -148,7 +149,7 @@ void WriteBatch::write_index_entries(IndexId index, std::string_view values) {
     const IndexChanges::Prefix prefix = pending->prefixes[concerned.covered];
     concerned.hashes.insert(checksum64({&pending->keys[prefix.begin], prefix.size}));
   }
-  // An entry has only the start of a longer key.
+  // Index entries store only a prefix of a long key.
   if (concerned.hashes.contains(checksum64(values.substr(0, kMaxTreeKeyBytes - sizeof(uint64_t))))) write(pending);
 }
 
@@ -164,7 +165,7 @@ void WriteBatch::write(IndexChanges* pending) {
   std::vector<TreeChange> changes;
   changes.reserve(pending->changes.size());
   for (const Change& change : pending->changes) {
-    if (!changes.empty() && changes.back().key == key_of(change)) changes.pop_back();  // the last one decides
+    if (!changes.empty() && changes.back().key == key_of(change)) changes.pop_back();  // the last change of a key wins
     changes.push_back({.key = key_of(change), .add = change.add});
   }
   const storage::TableId table = index_table(graph_.meta.generation, pending->index);

@@ -1,6 +1,6 @@
 #pragma once
 
-// Gathers the changes of one fork that pending_writes.h names, and writes them in the order of their pages.
+// Buffers a fork's changes to adjacency lists, indexes and counts (pending_writes.h), and writes them in page order.
 
 #include <span>
 #include <string>
@@ -19,8 +19,8 @@ class GraphWriter;
 
 class WriteBatch final : public PendingWrites {
  public:
-  // Of relationships, and of each index's entries. Larger batches touch fewer pages for each change, but take memory,
-  // and their writing cannot be interrupted.
+  // The most buffered changes of relationships, and of each index. Larger batches touch fewer pages per change, but
+  // take more memory, and a flush cannot be interrupted.
   static constexpr size_t kMaxChanges = 1 << 15;
 
   WriteBatch(OpenGraph* graph, const GraphWriter* writer) : graph_(*graph), writer_(*writer) {}
@@ -29,8 +29,8 @@ class WriteBatch final : public PendingWrites {
   ~WriteBatch() = default;
 
   void change_relationship(RelationshipId id, TypeId type, NodeId start, NodeId end, int32_t sign);
-  // values: encoded, each ending at one of `ends`. Adding an entry that exists, or erasing one that does not, is no
-  // change.
+  // `values` holds the encoded key values, and `ends` their end offsets. Adding an existing entry or erasing a missing
+  // entry has no effect.
   void change_index(IndexId index, std::string_view values, std::span<const size_t> ends, uint64_t id, bool add);
   void change_count(LocalTable table, storage::PageNo page, uint32_t place, int64_t change);
 
@@ -43,10 +43,11 @@ class WriteBatch final : public PendingWrites {
   void write_index_entries(IndexId index, std::string_view values) override;
 
  private:
-  // Hashes of what the changes concern, added only when somebody asks: a replay never does. A collision writes early.
+  // Hashes of the nodes or keys that have buffered changes, for deciding whether a read needs a flush. Filled lazily,
+  // since a replay never needs them. A hash collision only causes an early flush.
   struct Concerned {
     absl::flat_hash_set<uint64_t> hashes;
-    size_t covered = 0;  // the changes that have been added
+    size_t covered = 0;  // how many buffered items have been hashed
   };
   struct IndexChanges {
     struct Change {

@@ -1,4 +1,4 @@
-// Batched writes against the same writes, each of which reaches its pages at once.
+// Compares batched writes with the same writes flushed one by one.
 
 #include <random>
 
@@ -7,7 +7,7 @@
 namespace graft::graph {
 namespace {
 
-// Does what its seed says, and notes every answer that it gets.
+// Runs a random sequence of operations determined by the seed, and records every result.
 class BatchScript {
  public:
   BatchScript(uint64_t seed, bool row_by_row) : rng_(seed), row_by_row_(row_by_row), t_(graph.begin()) {
@@ -18,7 +18,7 @@ class BatchScript {
     unique_ = t_->view().catalog().constraints()[0].backing_index;
     pair_ = t_->create_index({.name = "pair", .labels_or_types = {label_}, .keys = {keys_[1], keys_[2]}}).value();
     for (int i = 0; i < 400; ++i) nodes_.push_back(t_->create_node({&label_, 1}, {}).value());
-    if (seed % 2 == 0) {  // lists that hold it need wide ids
+    if (seed % 2 == 0) {  // adjacency lists that contain this node need wide ids
       nodes_[7] = (uint64_t{1} << 32) + 5;
       EXPECT_TRUE(t_->restore_node(nodes_[7], {label_}, {}).ok());
     }

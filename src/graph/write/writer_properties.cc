@@ -1,4 +1,4 @@
-// The values of properties.
+// The part of GraphWriter that reads and writes property values.
 
 #include "graph/pages/entity_cells.h"
 #include "graph/pages/property_writer.h"

@@ -1,4 +1,4 @@
-// System records.
+// The part of GraphWriter that reads and writes system records.
 
 #include "graph/access/kept_graphs.h"
 #include "graph/read/stored_format.h"
@@ -7,7 +7,7 @@
 namespace graft::graph {
 namespace {
 
-// The fork is bound to root 0, whose Meta this is.
+// `fork` must be bound to root 0, and `meta` must be that root's Meta.
 void put_record(storage::Fork& fork, Meta* meta, std::string_view key, std::string_view value) {
   TreeWriter tree(fork, kSystemTable, true);
   uint64_t number = 0;

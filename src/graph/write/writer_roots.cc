@@ -22,7 +22,7 @@ bool is_receipt_table(storage::TableId table, uint32_t generation) {
   return table == table_of(generation, LocalTable::kReceiptIds) || table == table_of(generation, LocalTable::kReceipts);
 }
 
-// Those of kMetaTable that go with a graph, beside its Meta. They are few, and are copied.
+// The pages of kMetaTable, other than Meta, that belong to a graph. They are few, so they are copied instead of shared.
 std::vector<storage::PageNo> described_pages(bool whole) {
   if (!whole) return {kCatalogPage, kLabelSetsPage};
   return {kCatalogPage, kLabelSetsPage, kHistoryStatePage, kHistoryTailPage};
@@ -33,7 +33,8 @@ void put_or_erase(storage::Fork& fork, storage::PageNo no, std::string_view cont
   else fork.put(kMetaTable, no, content);
 }
 
-// A graph's Meta for the root that has had `root` as its own. No id or number is given twice there.
+// Adapts a graph's Meta to the destination root, whose old Meta is `root`. Id counters take the maximum of both, so
+// that no id is reused.
 Meta moved_meta(Meta graph, const Meta& root) {
   graph.next_system_page = root.next_system_page;
   graph.sums.system = root.sums.system;
@@ -66,7 +67,8 @@ void link_graph(storage::Fork& fork, DatabaseNo from, bool whole, bool with_rece
   const storage::PageReader source = fork.reader_of(from);
   const Meta meta = read_meta(source);
   for (const storage::TableId table : source.tables()) {
-    const bool of_graph = table >> kGenerationShift == meta.generation;  // one that was dropped may still be there
+    // The tables of a dropped generation may still exist.
+    const bool of_graph = table >> kGenerationShift == meta.generation;
     if ((whole && is_history_table(table)) ||
         (of_graph && (with_receipts || !is_receipt_table(table, meta.generation))))
       fork.link_table(from, table);
@@ -77,7 +79,7 @@ void link_graph(storage::Fork& fork, DatabaseNo from, bool whole, bool with_rece
 
 void GraphWriter::copy_graph(DatabaseNo from, DatabaseNo to, bool whole) {
   const DatabaseNo own = fork().root();
-  if (from == own) {  // not flush(): what it drops could not be brought back by a rollback
+  if (from == own) {  // avoid flush(), which drops tables that a rollback could not restore
     batch_.write_all();
     write_description();
   }
@@ -126,13 +128,13 @@ GraphWriter::Dropped GraphWriter::exchange_graph(DatabaseNo other, bool whole) {
   return before;
 }
 
-// Left to the end, so that undoing the change of the records undoes everything.
+// Pages are erased only at the end, so that a rollback has to restore only the system records.
 void GraphWriter::erase_dropped_databases() {
   const DatabaseNo own = fork().root();
   for (const DatabaseNo number : std::exchange(named_databases_, {})) {
     const GraphView records(graph_, nullptr);
     const bool stays = database_by_number(records, number) || is_kept(records, number);
-    fork().select(number);  // one that stays counts as changed too, for those who watch VersionRef::changed_roots
+    fork().select(number);  // also marks a surviving root as changed, for VersionRef::changed_roots
     if (!stays) erase_graph(fork());
     fork().select(own);
   }
