@@ -1,4 +1,4 @@
-// Work that runs ahead of its confirmation or its commit must show nothing before them (ADR 0029).
+// Tests that pipelined work reveals no result before its leadership confirmation or commit (ADR 0029).
 
 #include "replication/test_replica.h"
 

@@ -1,4 +1,4 @@
-// The applier's backlog. What it applies is tested with the lane.
+// Tests the applier's backlog. The lane's tests cover the application of entries.
 
 #include "replication/commit/applier.h"
 
@@ -13,7 +13,7 @@ namespace {
 
 class ApplierBacklog : public testing::Test, public ApplierHost {
  protected:
-  // Rejected changes of the configuration, since the host is told of each.
+  // Uses rejected configuration changes as entries, because the applier reports each one to its host.
   static std::vector<raft::LogEntry> entries(raft::LogIndex first, raft::LogIndex last) {
     std::vector<raft::LogEntry> made;
     for (raft::LogIndex i = first; i <= last; ++i) made.push_back({i, 1, raft::EntryKind::kConfigurationChange});

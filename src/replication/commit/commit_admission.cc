@@ -14,7 +14,7 @@ namespace {
 using graph::catalog_bytes;
 using graph::graph_bytes;
 
-// A removal may bring its receipt, or clients that give keys could not make room.
+// A deletion with a receipt still counts, or clients that use idempotency keys could not free space.
 bool only_removes(const CommitAdmission::Write& write) {
   const graph::WriteCounters& c = write.counters;
   if (write.origin != CommitAdmission::Origin::kClient) return false;
@@ -64,7 +64,8 @@ Status CommitAdmission::check_size(const graph::DatabaseRecord& database, const 
   if (!limit) return {};
   if (const auto bound = bounds_.find(fork.root()); bound != bounds_.end() && bound->second <= *limit) return {};
   const storage::PageReader base = fork.base_version().reader_of(fork.root());
-  const uint64_t grown = graph_bytes(fork.reader()) + new_catalog_bytes;  // a catalog is written at its fork's end
+  // The catalog's pages are written only when the fork is finished, so add their growth separately.
+  const uint64_t grown = graph_bytes(fork.reader()) + new_catalog_bytes;
   const uint64_t bytes = grown + catalog_bytes(base);
   bounds_[fork.root()] = bytes;
   if (bytes <= *limit || grown < graph_bytes(base)) return {};

@@ -16,25 +16,25 @@ namespace graft::replication {
 class CommitAdmission {
  public:
   enum class Origin : uint8_t {
-    kCluster,     // keeps the cluster alive or cleans up, and is never refused
-    kBackground,  // needs space, but may change a read-only database
+    kCluster,     // cluster maintenance or clean-up; never refused
+    kBackground,  // needs free disk space, but may change a read-only database
     kClient,
   };
   struct Write {
     Origin origin;
     graph::DatabaseNo database;
-    const graph::WriteCounters& counters;  // of the whole commit
+    const graph::WriteCounters& counters;  // the counters of the whole commit, not only of this step
     uint64_t log_bytes = 0;
-    bool replaces_graph = false;           // or drops it
+    bool replaces_graph = false;           // the commit replaces or drops a whole graph
     const storage::Fork* after = nullptr;  // the database after the commit; null for a step before the last
-    uint64_t growth = 0;                   // an upper bound for the database's pages
+    uint64_t growth = 0;                   // an upper bound on the growth of the database's pages, in bytes
   };
 
   CommitAdmission(const StatusBoard& board, const DiskRoom& room) : board_(board), room_(room) {}
 
   // records: a view with the current system records.
   Status admit(const graph::GraphView& records, const Write& write);
-  void forget_sizes() { bounds_.clear(); }  // for a new leadership
+  void forget_sizes() { bounds_.clear(); }  // call when a new leadership begins
 
  private:
   Status check_room(const Write& write) const;
@@ -42,12 +42,13 @@ class CommitAdmission {
 
   const StatusBoard& board_;
   const DiskRoom& room_;
-  // Of databases with a limit: an upper bound of the size. It is measured again when the bound passes the limit.
+  // An upper bound on the size of each database that has a maxSize. The real size is measured only when the bound
+  // exceeds maxSize.
   std::unordered_map<graph::DatabaseNo, uint64_t> bounds_;
 };
 
-// With enrichment a commit's record may be far larger than all that its transaction holds, and every member makes it in
-// memory. kQueryMemory: it exceeds max_bytes, or the database's queryMemory.
+// With txLogEnrichment, a commit's history record can be far larger than the transaction itself, and every member
+// builds the record in memory. Fails with kQueryMemory if the record exceeds max_bytes or the database's queryMemory.
 Status check_record_size(graph::GraphTransaction& transaction, uint64_t max_bytes);
 
 }  // namespace graft::replication

@@ -25,7 +25,7 @@ class CommitAdmissionTest : public ReplicaTest {
               "");
   }
 
-  // The error's message, or nothing.
+  // Returns the error message, or "" if the write commits.
   std::string refusal(const std::function<void(Transaction&)>& body) {
     const auto outcome =
         leader().write(std::make_shared<TestWork>([body](Transaction& t, bool) -> Result<ClientWrite::Outcome> {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Errors with which several steps of a commit may refuse it. After each of them the commit has had no effect.
+// Errors shared by several stages of the commit path. Each of them means that the commit had no effect.
 
 #include <cstdint>
 #include <string_view>

@@ -1,6 +1,6 @@
 #pragma once
 
-// The lane's part in the databases' histories (ADR 0022): the options that go into the headers of commits.
+// Looks up the history options that the lane writes into each commit's header (ADR 0022).
 
 #include <optional>
 #include <string_view>
@@ -10,11 +10,11 @@
 
 namespace graft::replication {
 
-// Remembers the last answer, since most commits go to the same database as the one before.
+// Caches the last look-up, since consecutive commits usually go to the same database.
 class HistoryOptionsCache {
  public:
-  // records: a view with the current system records. Nothing: the database has no history, being dropped or a copy in
-  // progress.
+  // `records` is a view with the current system records. Returns nullopt if the database keeps no history because it
+  // was dropped or is still being copied.
   const std::optional<graph::HistoryOptions>& of(const graph::GraphView& records, graph::DatabaseNo database);
 
  private:
@@ -22,7 +22,7 @@ class HistoryOptionsCache {
   std::optional<graph::HistoryOptions> options_;
 };
 
-// The databases whose records a change set wrote, and which exist after it.
+// The databases whose DatabaseRecord the change set wrote, and which still exist in `after`.
 std::vector<graph::DatabaseNo> altered_databases(std::string_view change_set, const graph::GraphView& after);
 
 }  // namespace graft::replication

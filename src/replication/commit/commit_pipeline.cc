@@ -58,7 +58,8 @@ class ClientWork::Pipeline final : public CommitPipeline {
     const std::shared_ptr<void> alive = owner_.lock();
     const Result<Chain::Standing> now = read_head();
     if (!now.ok()) return done(now.error());
-    // A bookmark can name a moment, so it is that of the last commit, provided that all commits have reported theirs.
+    // A bookmark can identify a point in history. Prefer the last commit's log index to the head's, provided that all
+    // commits have reported their indexes.
     auto flushed = [&work = work_, durable = durable_, commits = commits_,
                     done = std::move(done)](const Result<raft::LogIndex>& head) {
       if (!head.ok()) return done(head.error());
@@ -82,7 +83,7 @@ class ClientWork::Pipeline final : public CommitPipeline {
   }
 
   ClientWork& work_;
-  const std::weak_ptr<void> owner_;  // of work_, which a member replaces when it heals
+  const std::weak_ptr<void> owner_;  // owns work_, which a member replaces when it heals
   const std::shared_ptr<Leadership> leadership_;
   const uint64_t ticket_;
   uint64_t commits_ = 0;

@@ -5,7 +5,7 @@
 
 namespace graft::replication {
 
-// Null: there is no room.
+// Returns null if the table is full.
 ConflictMemory::Lesson* ConflictMemory::find_or_add(uint64_t statement) {
   return lessons_.size() < kMaxStatements || lessons_.contains(statement) ? &lessons_[statement] : nullptr;
 }
@@ -34,13 +34,13 @@ void ConflictMemory::note_commit(uint64_t statement, const Commit& commit, env::
   if (!wasteful && !lessons_.contains(statement)) return;
   Lesson* lesson = find_or_add(statement);
   if (lesson == nullptr) return;
-  // Without its wait it would have failed too.
+  // The commit would have conflicted had it not waited, so keep reserving the outline.
   if (now < lesson->outline_until && commit.waited && lesson->last != nullptr &&
       conflicts(commit.footprint->read, lesson->last->written))
     lesson->outline_until = now + kKept;
   if (!commit.recalled) {
     lesson->lost_in_a_row = wasteful ? lesson->lost_in_a_row + 1 : 0;
-    // One loss may be chance.
+    // A single conflict may be chance.
     lesson->runs_ahead = lesson->lost_in_a_row < 2 ? 0 : std::min(2 * lesson->lost_in_a_row, kMaxRunsAhead);
   }
   if (lesson->lost_in_a_row == 0 && now >= lesson->outline_until) return;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Which statements have lost conflicts lately, and what their next runs reserve from the start (reservations.h).
+// Tracks the statements that recently had conflicts, so that their next runs can reserve data before they start instead
+// of running optimistically (reservations.h).
 
 #include <cstdint>
 #include <memory>
@@ -12,44 +13,46 @@
 
 namespace graft::replication {
 
-// What one run has read and written.
+// The read set and write set of one run of a statement or transaction.
 struct Footprint {
   graph::ReadSet read;
   graph::WriteSet written;
   size_t size() const { return read.size() + written.size(); }
 };
 
-// What is reserved.
+// The scope of a reservation: the exact read set, its outline (the labels, types, property keys and indexes, regardless
+// of entity), or the whole database.
 struct Extent {
   enum class Width : uint8_t { kExact, kOutline, kDatabase };
   Width width = Width::kExact;
-  std::shared_ptr<const Footprint> footprint;  // of the last run; may be null
-  graph::Outline read, written;                // of all runs so far
+  std::shared_ptr<const Footprint> footprint;  // the last run's read and write sets; may be null
+  graph::Outline read, written;                // the union of the outlines of all runs so far
 };
 
-// By Requester::statement. Not thread-safe.
+// The recent conflicts of each statement, keyed by Requester::statement. Not thread-safe.
 class ConflictMemory {
  public:
-  // Longer than the pause before a driver's retry.
+  // How long a conflict is remembered. Must exceed a driver's back-off before a retry.
   static constexpr env::Duration kKept = std::chrono::seconds(10);
-  // A smaller run is cheaper to repeat than to wait for. In terms.
+  // A run with a smaller Footprint::size() is cheaper to repeat than to make other writers wait for.
   static constexpr size_t kCostlyRun = 1000;
   static constexpr uint32_t kMaxRunsAhead = 16;
   static constexpr size_t kMaxStatements = 1024, kMaxBytes = 64 << 20;
 
-  // A client has got a conflict. Its retry cannot be told from other transactions that begin with the same statement,
-  // so they all reserve more than it did. began_with: the width that it had from the start.
+  // Records that a client received a conflict error. The client's retry cannot be distinguished from other transactions
+  // that begin with the same statement, so all of them get a wider reservation. `began_with` is the width with which
+  // the failed transaction started.
   void note_failure(uint64_t statement, const Extent& extent, Extent::Width began_with, env::Duration now);
 
   struct Commit {
     std::shared_ptr<const Footprint> footprint;
-    bool recalled = false;  // it had reserved from the start
+    bool recalled = false;  // the write started with a reservation from recall()
     bool waited = false;
-    bool lost = false;  // a run was wasted
+    bool lost = false;  // at least one run had a conflict
   };
   void note_commit(uint64_t statement, const Commit& commit, env::Duration now);
 
-  // Null: the run is optimistic.
+  // The extent to reserve before running the statement, or nullopt to run it optimistically.
   std::optional<Extent> recall(uint64_t statement, env::Duration now);
   void forget_old(env::Duration now);
   bool empty() const { return lessons_.empty(); }
@@ -58,10 +61,10 @@ class ConflictMemory {
   struct Lesson {
     graph::Outline read, written;
     env::Duration outline_until{0}, database_until{0}, kept_until{0};
-    std::shared_ptr<const Footprint> last;  // of the last commit
+    std::shared_ptr<const Footprint> last;  // the footprint of the statement's last commit
     size_t last_bytes = 0;
-    uint32_t lost_in_a_row = 0;  // optimistic runs
-    uint32_t runs_ahead = 0;     // that reserve `last`, before one is optimistic again
+    uint32_t lost_in_a_row = 0;  // consecutive costly optimistic runs that had a conflict
+    uint32_t runs_ahead = 0;     // how many more runs reserve `last` before one runs optimistically again
   };
   Lesson* find_or_add(uint64_t statement);
   void keep_last(Lesson& lesson, std::shared_ptr<const Footprint> footprint);

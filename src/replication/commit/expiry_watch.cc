@@ -19,7 +19,7 @@ constexpr size_t kExpiryJobsAtOnce = 4;
 constexpr size_t kMaxSkippedEntities = 10'000;  // of one index
 constexpr env::Duration kRetrySkippedAfter = std::chrono::minutes(1);
 
-// By this, readers of the history and of change streams tell expiry from users' deletions.
+// This metadata lets readers of the history and of change streams distinguish expiry from deletions by users.
 Author expiry_author() {
   auto author = std::make_shared<graph::CommitAuthor>();
   graph::encode_value(graph::Value::map({{"graft.expiry", graph::Value::boolean(true)}}), &author->metadata);
@@ -28,7 +28,7 @@ Author expiry_author() {
 
 }  // namespace
 
-// It seeks on the head, so a value that was refreshed just before is spared.
+// The job looks for expired entities on the head, so an entity whose timestamp was just refreshed is not deleted.
 class ExpiryWatch::SliceJob final : public LaneJob {
  public:
   SliceJob(ExpiryWatch& watch, graph::DatabaseNo of, const Watched& watched)
@@ -140,7 +140,8 @@ void ExpiryWatch::submit_due() {
     const graph::DatabaseNo database = due_.front();
     due_.pop_front();
     std::vector<graph::ExpiryRule>& rules = databases_[database].rules;
-    if (!rules.empty()) std::rotate(rules.begin(), rules.begin() + 1, rules.end());  // they take turns at being first
+    // Rotate the rules so that none starves.
+    if (!rules.empty()) std::rotate(rules.begin(), rules.begin() + 1, rules.end());
     running_.insert(database);
     lane_.submit(std::make_shared<SliceJob>(*this, database, databases_[database]));
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The leader deletes what has expired (graph/write/expiry.h) in short, ordinary commits, by the time of the cluster and
-// not by its own clock. Nothing of this is stored, so a new leader simply begins.
+// On the leader, deletes expired entities and receipts (graph/write/expiry.h) in short, ordinary commits. Expiry
+// follows the cluster's time, not the leader's own clock. No progress is stored: a new leader starts from scratch.
 
 #include <deque>
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace graft::replication {
 
-// Background role.
+// Runs on the background role.
 class ExpiryWatch {
  public:
   ExpiryWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const env::Clock& clock,
@@ -26,10 +26,10 @@ class ExpiryWatch {
  private:
   class SliceJob;
   struct Watched {
-    Sum128 catalog;  // the hash of the one that the rules are from
+    Sum128 catalog;  // the hash of the catalog from which `rules` was read
     std::vector<graph::ExpiryRule> rules;
-    bool due = false;                                            // it is in due_, or has a job
-    size_t slice_entities = graph::ExpirySlice::kUsualEntities;  // fewer after a slice was too large
+    bool due = false;  // the database is queued in due_, or has a job on the lane
+    size_t slice_entities = graph::ExpirySlice::kUsualEntities;  // reduced after a slice fails
   };
 
   void look();
@@ -45,11 +45,11 @@ class ExpiryWatch {
   env::RoleHandle role_;
 
   storage::RootMap seen_roots_;
-  std::map<graph::DatabaseNo, Watched> databases_;  // that have a catalog or receipts
-  std::set<graph::DatabaseNo> expiring_;            // of these, those with rules or receipts
-  graph::DatabaseNo next_ = 0;                      // where the round goes on
+  std::map<graph::DatabaseNo, Watched> databases_;  // the databases that have a catalog or receipts
+  std::set<graph::DatabaseNo> expiring_;            // the subset with expiry rules or receipts
+  graph::DatabaseNo next_ = 0;                      // where the scan of expiring_ resumes
   std::deque<graph::DatabaseNo> due_;
-  std::set<graph::DatabaseNo> running_;  // their jobs have a slot: they do not wait for a reservation
+  std::set<graph::DatabaseNo> running_;  // the databases with a job that has not had to wait for a reservation
   env::Duration retry_skipped_at_{0};
   prometheus::Counter& failures_;
 };

@@ -9,7 +9,7 @@
 
 namespace graft::replication {
 
-// Writes to any of the databases of one fork, through a GraphTransaction for one of them at a time.
+// Writes to several databases in one fork. Only one database has an open GraphTransaction at a time.
 class ForkWriter {
  public:
   // Returns an allocator that outlives this writer.
@@ -18,9 +18,9 @@ class ForkWriter {
   // For changes that assign no ids, such as those of replay().
   explicit ForkWriter(std::unique_ptr<storage::Fork> fork);
 
-  // Ends the transaction of another database, with its savepoints.
+  // Returns the transaction for `database`. Switching databases ends the previous transaction and its savepoints.
   graph::GraphTransaction& in(graph::DatabaseNo database);
-  const graph::GraphTransaction* current() const { return transaction_.get(); }  // null: there is none yet
+  const graph::GraphTransaction* current() const { return transaction_.get(); }  // null before the first in()
   const storage::Fork& fork() const { return fork_; }
 
   // Applies an entry's change sets, each to its database, without checks. Discard the writer after an error.
@@ -31,7 +31,7 @@ class ForkWriter {
   const storage::Fork& fork_;
   std::unique_ptr<graph::IdAllocator> unused_ids_;
   Ids ids_;
-  std::unique_ptr<storage::Fork> idle_;  // unless the transaction has it
+  std::unique_ptr<storage::Fork> idle_;  // owns the fork while there is no transaction
   std::unique_ptr<graph::GraphTransaction> transaction_;
 };
 

@@ -16,7 +16,8 @@ Error rewrite_overtaken(const std::string& by) {
                                     " while the database was being rewritten. Try again at a quieter time."};
 }
 
-// The key still prevents a second commit. A content of an unknown form counts as an answer that was not kept.
+// Erases a receipt's stored results. The key still prevents a second commit, and readers treat content of an unknown
+// format as results that were not kept.
 bool without_answer(graph::Receipt* receipt) {
   receipt->content.assign(1, '\0');
   return true;

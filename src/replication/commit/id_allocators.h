@@ -7,11 +7,12 @@
 
 namespace graft::replication {
 
-// A leadership's IdAllocator for each database that is used in it. Thread-safe.
+// The leader's id allocators, one for each database used during the current leadership. Thread-safe.
 class IdAllocators {
  public:
-  // Of the database that `version` is bound to. Any version of the leadership will do: nobody has written to a database
-  // that has no allocator yet. But a copy gets its graph at once, and earlier versions show it as empty.
+  // Returns the allocator of the database that `version` is bound to. Any version of this leadership can initialise an
+  // allocator, because a database without one has had no writes yet. The exception is a copied database, which receives
+  // all its data at once: its allocator is advanced on the first call with a non-empty version.
   graph::IdAllocator& of(const storage::VersionRef& version) {
     MutexLock lock(mutex_);
     auto found = allocators_.find(version.root());

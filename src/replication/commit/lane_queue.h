@@ -32,7 +32,7 @@ class LaneQueue {
     return found == by_database_.end() ? 0 : found->second.size();
   }
 
-  // These need a queue that is not empty.
+  // front() and pop() require a non-empty queue.
   const Job& front() const { return (first_.empty() ? by_database_.at(turns_.front()) : first_).front(); }
   Job pop() {
     Job job = front();

@@ -56,7 +56,8 @@ void PurgeWatch::read_records(const graph::GraphView& view) {
   }
 }
 
-// The name that holds most comes first, so that one tenant's drops do not cost another tenant its rescue.
+// Chooses dropped databases to purge early. The database name whose dropped graphs use the most space goes first, so
+// that one tenant's drops do not cost another tenant the chance to undrop.
 std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
   const env::Duration now = clock_.monotonic();
   const std::optional<DiskRoom::Level> level = room_.level();
@@ -73,7 +74,7 @@ std::vector<graph::DatabaseNo> PurgeWatch::choose_for_room() {
   for (const KeptGraph& kept : dropped)
     bytes_of_name[kept.name] += bytes[kept.number] = version.in(kept.number).exclusive_bytes();
   std::ranges::stable_sort(dropped, std::greater(), [&](const KeptGraph& kept) { return bytes_of_name[kept.name]; });
-  // Writes resume at a quarter more than they need. If the followers' disks are the full ones, that quarter is a guess.
+  // Writes resume when free space is 25% above the minimum. If only the followers' disks are full, the 25% is a guess.
   const uint64_t lacking = level->needed / 4 + level->needed - std::min(level->needed, level->free);
   std::vector<graph::DatabaseNo> chosen;
   uint64_t freed = 0;

@@ -9,9 +9,9 @@
 
 namespace graft::replication {
 
-// The leader purges dropped databases and snapshots whose time is over, by the time of the cluster. A dropped database
-// goes earlier only to rescue a full disk: writes have been refused for long enough that temporary files have given
-// way, and the purge frees enough for writes to resume. Background role.
+// On the leader, purges dropped databases and snapshots that have expired according to the cluster's time. A dropped
+// database is purged early only if the disk is full, writes have been refused long enough for temporary files to be
+// released, and the purge frees enough space for writes to resume. Runs on the background role.
 class PurgeWatch {
  public:
   PurgeWatch(const Chain& chain, Lane& lane, const StatusBoard& board, const DiskRoom& room, const env::Clock& clock,
@@ -32,10 +32,10 @@ class PurgeWatch {
   const env::Clock& clock_;
   env::RoleHandle role_;
 
-  std::optional<Sum128> records_;  // the sum of the system records that the next two are from
+  std::optional<Sum128> records_;  // the checksum of the system records from which the next two fields were computed
   uint64_t next_due_ms_ = UINT64_MAX;
   bool has_dropped_ = false;
-  std::optional<env::Duration> rescue_at_;  // if writes are still refused then
+  std::optional<env::Duration> rescue_at_;  // when to purge early, if writes are still refused
   bool in_flight_ = false;
 };
 

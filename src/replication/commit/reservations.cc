@@ -20,7 +20,7 @@ prometheus::Counter& plain_counter(prometheus::Registry& registry, const char* n
 
 }  // namespace
 
-// For changes that may end waits.
+// A scoped lock that posts the callbacks of woken waiters after unlocking.
 class ABSL_SCOPED_LOCKABLE Reservations::WakingLock {
  public:
   explicit WakingLock(Reservations& all) ABSL_EXCLUSIVE_LOCK_FUNCTION(all.mutex_) : all_(all) { all.mutex_.lock(); }
@@ -70,8 +70,9 @@ bool Reservations::has_lapsed(const Reservation& r) const {
                                    std::max(clock_.monotonic() - since, r.idle_in_the_way_) >= timeout_);
 }
 
-// The youngest reservation that is ahead of r (null: a newcomer) and clashes. In a queue each thus waits for the one
-// before it, and an end wakes one. A silent client loses its reservation only here, when it is in somebody's way.
+// Returns the youngest conflicting reservation ahead of `r` (null: a write without a reservation), or 0. Each waiter
+// thus waits for its predecessor, and a release wakes only the next waiter. An idle client loses its reservation only
+// here, when the reservation blocks another write.
 template <class Clashes>
 Reservations::Age Reservations::find_ahead(graph::DatabaseNo database, const Reservation* r, Clashes clashes) {
   if (timeout_ == env::Duration(0)) return 0;
@@ -81,7 +82,7 @@ Reservations::Age Reservations::find_ahead(graph::DatabaseNo database, const Res
     if (in_the_way && !has_lapsed(other)) return other.age_;
     if (in_the_way && other.done_ == nullptr) {
       other.lapsed_ = true;
-      leave(other);  // the next tick looks after the others who wait for it
+      leave(other);  // the next tick reconsiders the remaining waiters of `other`
     } else {
       --after;
     }
@@ -91,7 +92,7 @@ Reservations::Age Reservations::find_ahead(graph::DatabaseNo database, const Res
 
 Reservations::Age Reservations::blocker_of(const Reservation& r) {
   return find_ahead(r.database_, &r, [&](const Reservation& other) {
-    // Runs of one statement that have kept conflicting go one by one.
+    // Serialise the runs of a statement that has conflicted repeatedly.
     return other.covers(r) || r.covers(other) || (r.borrowed_ && other.requester_.statement == r.requester_.statement);
   });
 }
@@ -145,8 +146,8 @@ void Reservations::wake(Reservation& waiter, Status status) {
   woken_.emplace_back(end_wait(waiter), std::move(status));
 }
 
-// A callback may own the last reference to a reservation, and a role that has stopped destroys its tasks at once. So
-// they are posted without the lock.
+// A callback may own the last reference to a reservation, and a role that has stopped destroys its tasks at once. The
+// callbacks are therefore posted without the lock.
 void Reservations::unlock_and_wake() {
   std::vector<std::pair<Done, Status>> woken = std::exchange(woken_, {});
   mutex_.unlock();
@@ -207,7 +208,8 @@ void Reservations::tick() {
 
 std::vector<WriteWait> Reservations::waits() const {
   std::vector<WriteWait> all;
-  std::unordered_map<Age, uint64_t> heads;  // of the waiters' queues; a waiter waits for no younger waiter
+  // The transaction at the head of each waiter's queue. One pass suffices, since no waiter waits for a younger waiter.
+  std::unordered_map<Age, uint64_t> heads;
   MutexLock lock(mutex_);
   for (const auto& [age, r] : table_) {
     WriteWait wait{.transaction = r->requester_.transaction, .total = r->waited_.value_or(env::Duration(0))};
@@ -228,7 +230,7 @@ Reservation::Reservation(std::shared_ptr<Reservations> all, std::shared_ptr<Lead
                          graph::DatabaseNo database, Requester requester)
     : all_(std::move(all)), leadership_(std::move(leadership)), database_(database), requester_(std::move(requester)) {}
 
-// other: null or not in the table for a newcomer.
+// Every reservation is ahead of an `other` that is null or not yet in the table.
 bool Reservation::is_ahead_of(const Reservation* other) const {
   return firm_ || other == nullptr || other->age_ == 0 || (!other->firm_ && age_ < other->age_);
 }
@@ -239,7 +241,7 @@ bool Reservation::covers(const graph::WriteSet& written) const {
          (extent_.footprint != nullptr && conflicts(extent_.footprint->read, written));
 }
 
-// Whether the other has written, or is expected to write, what this one has reserved.
+// Whether `other` has written, or is expected to write, data that this reservation covers.
 bool Reservation::covers(const Reservation& other) const {
   return extent_.width == Width::kDatabase ||
          (extent_.width == Width::kOutline && extent_.read.meets(other.extent_.written)) ||
@@ -281,7 +283,7 @@ Claim Reservation::claim(std::shared_ptr<const Footprint> footprint, storage::Ve
   const Reservations::WakingLock lock(*all_);
   if (firm_ && extent_.footprint == footprint) return Claim::kFirm;
   if (exempt) footprint = nullptr;
-  extent_.footprint.swap(footprint);  // the former one is freed without the lock
+  extent_.footprint.swap(footprint);  // the old footprint is freed after the lock is released
   if (exempt) return Claim::kFirm;
   borrowed_ = false;
   extent_.read.add(extent_.footprint->read.outline());
@@ -356,7 +358,7 @@ void Reservation::release(bool committed) {
   all_->reconsider_behind(age);
 }
 
-// The retry of a silent client gets no wider reservation: it would lapse again, and block more writers.
+// Do not widen the retry's reservation after an idle timeout: it would time out again, and block more writers.
 void Reservation::remember_failure() {
   MutexLock lock(all_->mutex_);
   if (requester_.statement == 0 || lapsed_ || all_->timeout_ == env::Duration(0)) return;

@@ -1,23 +1,26 @@
 #pragma once
 
-// Reservations let every write commit on a busy graph (ADR 0008). A write that ran beside the lane reserves what it has
-// read: until its commit if the run is valid, and for its next run if not. Writes that would change that wait.
+// Reservations keep optimistic writes from starving on a busy graph (ADR 0008). A write that ran on a fork, outside the
+// lane, reserves its read set, and other writes that would change the reserved data wait. If the run passed validation,
+// the reservation is firm and protects the run until its commit. Otherwise the reservation is tentative: it holds a
+// place in the queue, and protects the write's next run.
 //
-//   none ──(a run is stale or blocked; the statement is remembered)──► tentative ──► firm ──(commit, end)──► none
-//     └────────────────────(a run is valid, and nobody is in its way)────────────────┘
+//   none ──(a run is stale or blocked, or ConflictMemory has it)─────► tentative ──► firm ──(commit, end)──► none
+//     └────────────────────(a run is valid, and is not blocked)──────────────────────┘
 //
-// Each run that is lost widens the next one's reservation: what it read, then its outline, then the whole database.
+// Each conflict widens the reservation for the next run: first the read set, then its outline, then the whole database.
 //
 // Invariants
-//  1. Validation alone decides what commits. So a reservation may be dropped at any time, and none is replicated.
-//  2. A reservation becomes firm only if its run is valid on the head and it clashes with no firm or older one. It is
-//     checked and entered under the lock under which the lane admits writes, so no write slips in between.
-//  3. Only a tentative reservation waits, and only for a firm or an older one, so there are no cycles. Nothing passes
-//     a waiting one that it clashes with, except the next statement of a transaction that is firm already.
-//  4. Nobody waits for a reservation in another database, of an earlier leadership, or of a client that has been silent
-//     for the timeout, at once or in all the pauses in which writers waited. Writes of system records neither wait nor
-//     reserve, unless they depend on the whole graph, as a snapshot does.
-//  5. A wait holds no thread, and its callback is called once, without the lock.
+//  1. Only validation decides whether a write commits. Reservations can therefore be dropped at any time, and are not
+//     replicated.
+//  2. A reservation becomes firm only if its run is valid on the head and no firm or older reservation conflicts with
+//     it. The check and the insertion hold the lock under which the lane admits writes, so no write slips in between.
+//  3. Only tentative reservations wait, and only for firm or older ones, so there are no deadlocks. No write overtakes
+//     a conflicting waiter, except the next statement of a transaction whose reservation is already firm.
+//  4. No write waits for a reservation in another database, from an earlier leadership, or of a client that has been
+//     idle for the timeout (in one pause, or summed over the pauses that blocked writers). Writes of system records
+//     neither wait nor reserve, unless they depend on the whole graph, as a snapshot does.
+//  5. Waiting blocks no thread. The waiter's callback is called once, without the lock.
 //
 // Thread-safe.
 
@@ -42,22 +45,23 @@ namespace graft::replication {
 
 class Reservation;
 
-// All reservations of a member. Used while it leads.
+// The table of all reservations. Used only while this member is the leader.
 class Reservations : public std::enable_shared_from_this<Reservations> {
  public:
-  static constexpr env::Duration kTick = std::chrono::milliseconds(20);  // between looks at those who wait
+  static constexpr env::Duration kTick = std::chrono::milliseconds(20);  // how often the waiters are checked
   static constexpr size_t kMaxWaiting = 20'000;
 
-  // timeout: of a silent client; 0: nobody ever waits. role: ends the waits.
+  // `timeout` is how long an idle client may block writers; 0 disables all waiting. `role` runs the waiters' callbacks.
   Reservations(env::Duration timeout, env::RoleHandle role, const env::Clock& clock, prometheus::Registry& metrics);
 
-  // For a write on the lane. Moves it into the leadership's recent writes, unless a reservation is in its way. own: may
-  // be null.
+  // Admits a write on the lane by moving *written into the leadership's recent writes. Returns false if a reservation
+  // blocks the write. `own` is the write's own reservation, or null.
   bool admit(Leadership& leadership, graph::DatabaseNo database, const Reservation* own, graph::WriteSet* written);
-  bool may_remember() const { return remembers_.load(std::memory_order_relaxed); }  // false: nothing is remembered
+  // Returns false if the ConflictMemory is empty. Takes no lock.
+  bool may_remember() const { return remembers_.load(std::memory_order_relaxed); }
   std::vector<WriteWait> waits() const;
   void fail_waiters(const Error& error);
-  void forget_waiters();  // without a call: the member is being destroyed
+  void forget_waiters();  // drops the callbacks without calling them, for shutdown
 
  private:
   friend class Reservation;
@@ -99,7 +103,7 @@ class Reservations : public std::enable_shared_from_this<Reservations> {
   ConflictMemory memory_ ABSL_GUARDED_BY(mutex_);
 };
 
-// One write's reservation, through all its runs. It reserves nothing at first.
+// The reservation of one write, kept across its retries. A new Reservation reserves nothing.
 class Reservation {
  public:
   Reservation(std::shared_ptr<Reservations> all, std::shared_ptr<Leadership> leadership, graph::DatabaseNo database,
@@ -108,23 +112,26 @@ class Reservation {
   Reservation(const Reservation&) = delete;
   Reservation& operator=(const Reservation&) = delete;
 
-  // Before the first run. True: it is tentative now; wait() before the run.
+  // Call before the first run. If ConflictMemory advises a reservation, makes a tentative one and returns true. The
+  // caller must then wait() before the run.
   bool reserve_as_remembered();
-  void reserve_database();  // likewise, but always
-  // After a run on version `base`. Unless it is firm, it is tentative: wait(), and then claim or run again.
+  void reserve_database();  // tentatively reserves the whole database; call wait() next
+  // Validates a run on version `base`, and reserves its read set. Unless the result is kFirm, the reservation is
+  // tentative: call wait(), and then claim again (kBlocked) or run again (kStale).
   Claim claim(std::shared_ptr<const Footprint> footprint, storage::VersionNo base);
   // Adds the reads and writes since the last claim to that claim's footprint. `is_valid` is called under the lock.
-  // False: the reservation is not firm, or would not stay so; claim() tells why.
+  // Returns false if the reservation is not firm or cannot stay firm. Call claim() in that case.
   bool extend(Footprint* claimed, const Footprint& news, absl::FunctionRef<bool()> is_valid);
-  // The lane has found the run stale after all. It is tentative now.
+  // Call when the run fails validation on the lane despite its claim. The reservation becomes tentative.
   void lose();
-  // For a write that the lane has not admitted. It is tentative now, and reserves nothing but its place.
+  // Queues a write that admit() refused. The reservation becomes tentative, and only holds a place in the queue.
   void queue(graph::WriteSet written);
-  // Calls back, maybe at once, when nobody is in its way; or with the reason why it will not get its turn.
+  // Calls `done` once no other reservation blocks this one, possibly before returning. Passes an error if the wait is
+  // aborted or too many writes are waiting.
   void wait(std::function<void(Status)> done);
   void set_idle(bool idle);
   void release(bool committed = false);
-  // Its client gets a conflict.
+  // Records in ConflictMemory that the client receives a conflict error.
   void remember_failure();
 
   bool covers_later_statements() const { return least_width_ != Extent::Width::kExact; }
@@ -144,20 +151,22 @@ class Reservation {
   const graph::DatabaseNo database_;
   const Requester requester_;
   std::atomic<env::Duration> idle_since_{kNotIdle};
-  env::Duration idle_in_the_way_{0}, last_sampled_{0};  // the sum of its client's pauses while writers waited
+  // The client's total idle time while writers waited, and when that total was last updated.
+  env::Duration idle_in_the_way_{0}, last_sampled_{0};
 
   Reservations::Age age_ = 0;
   bool firm_ = false;
   Extent extent_;
-  Extent::Width least_width_ = Extent::Width::kExact;  // as remembered: it also covers the statements still to come
+  // The width reserved before the first run. A width above kExact also covers the transaction's later statements.
+  Extent::Width least_width_ = Extent::Width::kExact;
   int losses_ = 0;
   bool recalled_ = false;
   bool borrowed_ = false;  // the footprint is that of another run of the statement
-  bool lapsed_ = false;    // its client was silent for too long
+  bool lapsed_ = false;    // dropped because the client was idle for too long
 
-  Reservations::Done done_;  // set while it waits
+  Reservations::Done done_;  // set while waiting
   Reservations::Age waits_for_ = 0;
-  std::optional<env::Duration> waited_;  // in the waits that are over
+  std::optional<env::Duration> waited_;  // the total time of finished waits
   env::Duration waits_since_{0};
 };
 

@@ -30,13 +30,13 @@ class ReservationsTest : public ::testing::Test {
   std::shared_ptr<Reservation> make(Requester requester = {}, graph::DatabaseNo database = 0) {
     return std::make_shared<Reservation>(all_, leadership_, database, std::move(requester));
   }
-  // A write on the lane. False: it has to wait.
+  // Tries a write on the lane. Returns false if a reservation blocks the write.
   bool passes(graph::WriteSet written, const Reservation* own = nullptr, graph::DatabaseNo database = 0) {
     if (!all_->admit(*leadership_, database, own, &written)) return false;
     leadership_->recent_writes.seal_batch(++head_, clock_.now);
     return true;
   }
-  // A run that another write overtakes.
+  // Simulates a run of `r` that conflicts with a concurrent write to `node`.
   void lose(Reservation& r, uint64_t node) {
     const storage::VersionNo base = head_;
     leadership_->recent_writes.add(writing({node}));

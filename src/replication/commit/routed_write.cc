@@ -33,8 +33,8 @@ Error huge_with_records() {
           "db.dropDB: do that in a transaction of its own."};
 }
 
-// A transaction's work, to be done again in another one. Created entities get the same ids as before, since the client
-// may know them. Those ids are reserved only while the leadership lasts.
+// Reruns a transaction's statements after a conflict. Created entities get the same ids as before, since the client may
+// know them. Those ids are reserved only while the leadership lasts.
 class Repetition final : public ClientWrite {
  public:
   Repetition(std::shared_ptr<ClientWrite> write, ForkTransaction& first)
@@ -67,7 +67,7 @@ class Repetition final : public ClientWrite {
 
 }  // namespace
 
-// One role at a time: each step hands it to the next.
+// The state of one write. Used by one role at a time: each step hands the object to the next.
 class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
  public:
   // write: null for a transaction that cannot be repeated.
@@ -76,7 +76,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     progress_.repeatable = write_ != nullptr;
   }
 
-  // On the lane or on a worker.
+  // `route` is kLane or kWorker.
   void run(WriteRoute route) {
     enter(route);
     if (route == WriteRoute::kWorker) return run_on_worker();
@@ -122,7 +122,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     done_(std::move(outcome));
   }
 
-  // A fork goes to the lane only under a firm reservation, so it is not checked against others' there.
+  // A fork goes to the lane only with a firm reservation, so the lane need not check other reservations.
   void claim() {
     const Claim claim = fork_->claim_for_commit();
     if (claim == Claim::kBlocked) {
@@ -140,7 +140,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     if (progress_.route == WriteRoute::kShadow)
       return std::make_shared<HugeCommit>(work_.for_steps(), std::move(fork), on_end())->start();
     if (progress_.route == WriteRoute::kParts) return commit_in_parts(std::move(fork), std::move(change_set));
-    // The head holds the write that was in the way, so a run there need not wait until that is committed.
+    // The head already contains the conflicting write, so a rerun on the lane need not wait for that write's commit.
     auto on_conflict = [self = shared_from_this()](Error why) {
       if (self->next() != WriteRoute::kLane) return Status(std::move(why));
       self->reservation_->lose();
@@ -152,7 +152,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     work_.lane_.submit(std::move(job));
   }
 
-  // The client's next attempt shall see the write that was in the way, which may still be in flight.
+  // Delays the error until the conflicting write is applied, so that the client's retry sees that write.
   void fail_when_visible(const Error& error) {
     reservation_->release();
     // An empty job ends after all jobs before it.
@@ -170,8 +170,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
     return {};
   }
 
-  // The fork is of a version that holds everything committed: another member may have applied and shown more than this
-  // one, and a statement that writes nothing must not read stale data.
+  // Forks a version that contains all committed writes. Another member may already have served a newer version than
+  // this member has applied, and a statement that ends up writing nothing must not return stale data.
   void run_on_worker() {
     ++progress_.worker_runs;
     auto ready = [self = shared_from_this()](const Status& status) {
@@ -234,7 +234,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       if (fork.graph().write_set().has_written_system_records()) return huge_with_records();
       return std::string();
     }
-    fork.graph().allow_huge(0);  // its route is chosen now, and others' commits may yet be added to its fork
+    // The route is now fixed, so the fork must not become huge when concurrent commits are added to it.
+    fork.graph().allow_huge(0);
     std::string change_set = fork.graph().change_set();
     if (change_set.size() > work_.limits_.max_transaction_bytes)
       return change_too_large("transaction", change_set.size(), work_.limits_.max_transaction_bytes);
@@ -257,7 +258,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   void failed(const Error& error) {
     if (error.code != ErrorCode::kConflict) return finish(error);
-    // A repetition that gave other results cannot say who was in the way.
+    // Report the original conflict, because the error of a rerun with different results does not name the cause.
     if (progress_.route == WriteRoute::kLane) return finish(first_conflict_.value_or(error));
     reservation_->lose();
     if (const Status rerouted = reroute(error); !rerouted.ok()) finish(rerouted.error());
@@ -268,7 +269,7 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
       work_.flow_.expect(index, std::chrono::duration_cast<env::Duration>(progress_.replay_cost));
     if (pipeline_ && !job_reports_fate_) pipeline_(index);
     if (counters.unfinished.empty()) return done_(CommitOutcome{work_.position_at(index), counters});
-    // A former leader may know of the commit before it has applied it, and would take the work for done.
+    // A former leader may learn of the commit before applying it, and would mistake the schema tasks for finished.
     if (index > work_.chain_.applied().index) {
       return done_(Error{ErrorCode::kUnknownOutcome,
                          "leadership moved while existing data was being checked; that goes on under the next leader"});
@@ -291,8 +292,8 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
   std::optional<Error> first_conflict_;
   FateCallback pipeline_;  // see ForkTransaction
   bool job_reports_fate_ = false;
-  std::shared_ptr<Reservation> reservation_;  // null until it has run beside the lane, or is known to need one
-  std::unique_ptr<ForkTransaction> fork_;     // with its change set, during its claim
+  std::shared_ptr<Reservation> reservation_;  // null until the write runs on a fork or reserves in advance
+  std::unique_ptr<ForkTransaction> fork_;     // fork_ and change_set_ are held here until the claim is decided
   std::string change_set_;
 };
 

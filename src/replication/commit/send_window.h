@@ -1,8 +1,9 @@
 #pragma once
 
 // Limits the bytes that bulk work keeps in flight: the parts of a large commit, the slices of an index, the batches of
-// a statement. The window holds what the cluster commits in three commit times. So it doubles with each round trip
-// until the link or the disks are saturated, and a small write then queues behind it for only that long.
+// a statement. The window is the number of bytes that the cluster commits within three times the commit latency. The
+// window therefore doubles with each round trip until the link or the disks are saturated, and a small write then
+// queues behind bulk work for only that long.
 
 #include <algorithm>
 #include <cmath>
@@ -20,7 +21,7 @@ class SendWindow {
 
   void on_commit(size_t bytes) { recent_bytes_ += static_cast<double>(bytes); }
 
-  // Call periodically. commit_time: of a small write, without queueing.
+  // Call periodically. `commit_time` is the commit latency of a small write, without queueing.
   void adapt(env::Duration now, env::Duration commit_time) {
     const std::chrono::duration<double> elapsed = now - std::exchange(adapted_at_, now);
     recent_bytes_ *= std::exp(-elapsed / (3 * std::max(commit_time, env::Duration(1))));

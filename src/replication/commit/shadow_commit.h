@@ -13,12 +13,12 @@ class ShadowCommit : public SteppedCommit {
  public:
   using SteppedCommit::SteppedCommit;
 
-  // Drops the shadows that a version has from earlier terms.
+  // Drops the shadows that unfinished commits of earlier terms have left in `version`.
   static void drop_unfinished(Lane& lane, const storage::VersionRef& version);
 
  protected:
   void create_shadow(bool as_copy, std::function<void()> then);
-  // change: changes the shadow, and appends the encoded changes to the string.
+  // Submits one step. `change` modifies the shadow, and appends the encoded changes to its string argument.
   void change_shadow(std::function<Status(graph::GraphTransaction&, std::string*)> change, std::function<void()> then);
   // Halfway through, a shadow may break constraints. So encoded changes are replayed without checks.
   static Status replay_in_shadow(graph::GraphTransaction& shadow, std::string_view changes, std::string* out);
@@ -31,7 +31,7 @@ class ShadowCommit : public SteppedCommit {
 };
 
 // Commits a huge transaction, which no member could apply at once: its changes go to a copy of the database in pieces.
-// Any other write to the database in between is a conflict; the transaction's firm reservation makes those wait.
+// Any other write to the database in between is a conflict; the transaction's firm reservation makes such writes wait.
 class HugeCommit final : public ShadowCommit {
  public:
   using ShadowCommit::ShadowCommit;
@@ -45,7 +45,7 @@ class HugeCommit final : public ShadowCommit {
   graph::HistoryOptions history_;
   graph::GraphTransaction::HugeCommit commit_;
   size_t next_change_set_ = 0;
-  std::optional<graph::ChangeReader> reader_;  // of the change set before the next, until its end
+  std::optional<graph::ChangeReader> reader_;  // reads the current change set; nullopt after the last
 };
 
 }  // namespace graft::replication

@@ -42,10 +42,11 @@ class SteppedCommit::StepJob final : public LaneJob {
   }
 
   void finish(const Result<raft::LogIndex>& result) override {
-    if (!status_.ok()) return commit_->finish(status_.error());  // the lane takes a shadow for a dropped database
+    // Prefer the error from ready(), since the lane would report a shadow as a dropped database.
+    if (!status_.ok()) return commit_->finish(status_.error());
     if (!step_.then) return commit_->finish(result);
     if (result.ok()) return step_.then();
-    // Whatever has become of this entry, the last one will not follow it, so a retry is safe.
+    // Even if this step's entry commits, the final entry will never follow, so a retry is safe.
     const bool is_unknown = result.error().code == ErrorCode::kUnknownOutcome;
     commit_->finish(is_unknown ? leadership_lost_in_transaction() : result.error());
   }
@@ -53,7 +54,7 @@ class SteppedCommit::StepJob final : public LaneJob {
  private:
   const std::shared_ptr<SteppedCommit> commit_;
   const Step step_;
-  Status status_;  // of ready()
+  Status status_;  // the error from ready(), if any
 };
 
 SteppedCommit::SteppedCommit(Dependencies dependencies, std::unique_ptr<ForkTransaction> transaction, JobCallback done)
@@ -64,7 +65,7 @@ SteppedCommit::SteppedCommit(Dependencies dependencies, std::unique_ptr<ForkTran
       validated_(transaction_->base()),
       done_(std::move(done)) {}
 
-// Still pending: the member is stopping or is being replaced, and its tasks are dropped.
+// If done_ is still set, the member is stopping or being replaced, and has dropped this commit's tasks.
 SteppedCommit::~SteppedCommit() {
   if (done_) done_(leadership_lost_in_transaction(), counters_);
 }

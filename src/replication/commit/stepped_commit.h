@@ -36,13 +36,13 @@ class SteppedCommit : public std::enable_shared_from_this<SteppedCommit> {
   // The driver keeps this object alive until the functions of a step have run.
   struct Step {
     graph::DatabaseNo root;
-    bool pipelined = false;                                                    // these three: see LaneJob
+    bool pipelined = false;  // this field, `ready` and `run` are described in LaneJob
     std::function<Result<Ready>(const Chain::Batch&, LaneJob::Header)> ready;  // may be null
-    std::function<Result<LaneJob::Next>(graph::GraphTransaction&)> run;        // unless `ready` has a result
-    std::function<void()> then;                                                // null: this is the last step
+    std::function<Result<LaneJob::Next>(graph::GraphTransaction&)> run;        // skipped if `ready` returns a fork
+    std::function<void()> then;  // called after the step succeeds; null for the last step
   };
   virtual Status begin() = 0;   // on a worker; submits the first step
-  virtual void clean_up() = 0;  // the next leader removes anything that this misses
+  virtual void clean_up() = 0;  // best effort: the next leader removes any leftovers
   void submit(Step step);
   void on_worker(std::function<void()> work);
   void finish(const Result<raft::LogIndex>& result);

@@ -1,7 +1,7 @@
 #pragma once
 
 // The limits that choose the route of a write (write_route.h). All writers wait for the lane, so each limit weighs one
-// write's progress against the others' latency.
+// write's progress against the latency of all other writes.
 
 #include <chrono>
 #include <cstddef>
@@ -14,58 +14,67 @@ namespace graft::replication {
 
 // ---- on the lane
 
-// Of one write, and of one batch. About as long as the sync that the others wait for anyway.
+// The time budget of one write, and of one batch. Roughly the duration of the fsync that writers wait for anyway.
 inline constexpr env::Duration kLaneTime = std::chrono::milliseconds(2);
-// The clock cannot interrupt a single change, such as indexing a long text. This refuses it beforehand.
+// A timeout cannot interrupt a single change, such as indexing a long text. A write whose estimated cost would exceed
+// this limit therefore leaves the lane before making the change.
 inline constexpr graph::ReplayCost kLaneCost = std::chrono::milliseconds(100);
-// Of a write of system records that has lost a conflict. It cannot reserve, so only the lane makes it sure to commit.
+// The time budget for retrying a write of system records after a conflict. Such a write cannot hold a reservation, so
+// only running on the lane guarantees that it commits.
 inline constexpr env::Duration kLaneTimeOfRecords = kLaneCost;
-// A statement that brings its data along gets more time for what it writes, one unit for so much cost: moving it to a
-// worker would spare the lane nothing, as it would have to replay the changes. It never runs on its client's thread.
+// A statement with large parameters gets extra time: the replay cost of its changes divided by this number. Moving the
+// statement to a worker would not relieve the lane, which would still have to replay the changes. Such a statement
+// never runs on its client's io thread.
 inline constexpr int kCostPerLaneTime = 5;
-// A transaction whose first run took longer is not even tried there. First runs also wait for processors.
+// A transaction whose first run took longer than this is not retried on the lane. The limit is generous because the
+// first run's time includes waiting for a CPU.
 inline constexpr env::Duration kFirstRunForLane = 10 * kLaneTime;
-// Rows that a write returns are kept until its commit.
+// The most rows that a write on the lane may return. The rows are buffered until the commit.
 inline constexpr size_t kLaneRows = 10'000;
 // One batch is one Raft entry, and heartbeats must not wait long behind it.
 inline constexpr size_t kMaxBatchJobs = 256, kMaxBatchBytes = 1 << 20;
 
-// While changed pages are beyond their memory, the lane and a follower's apply role wait for the checkpoint, but go on
-// briefly after this time: a slow disk must not stop an administrator's command.
+// While dirty pages exceed their memory limit, the lane and a follower's apply role pause for the checkpoint. They
+// resume briefly after this time, so that a slow disk cannot block an administrator's command.
 inline constexpr env::Duration kLongestPauseForMemory = std::chrono::seconds(1);
 
 // ---- on a worker
 
-// The fourth run has the whole database reserved. Only commits that never wait, or a silent client, can cause more.
+// The most attempts of one write. The fourth attempt reserves the whole database, and can conflict only with commits
+// that ignore reservations, or after an idle timeout.
 inline constexpr int kMaxWorkerRuns = 8;
 
-// A claim copies and validates all that the transaction has read and written. After so many claims it is cheaper to
-// handle only the additions. The outcome is the same.
+// A claim copies and validates the transaction's whole read and write sets. After this many claims, only the additions
+// are processed, which is cheaper and has the same outcome.
 inline constexpr uint64_t kWholeClaims = 8;
 
 // ---- the commit of a fork
 
-// A change set up to this size is checked and replayed by the thread at hand, which may have clients to serve.
+// A change set up to this size is checked and replayed on the calling thread, which may have other clients to serve.
 inline constexpr size_t kInlineBytes = 4 << 10;
-inline constexpr size_t kInlineReads = 4096;  // terms
-// From this size on, a replay costs more than a batch of its own for the fork as it is.
+inline constexpr size_t kInlineReads = 4096;  // the corresponding limit on the entries of the read set
+// From this change set size on, sealing the fork as a batch of its own is cheaper than replaying its changes.
 inline constexpr size_t kSealBytes = 64 << 10;
-// A transaction that costs more, or exceeds ReplicaOptions::large_bytes, goes in parts and is not replayed on the lane.
+// A transaction above this cost, or above ReplicaOptions::large_bytes, is sent in parts instead of being replayed on
+// the lane.
 inline constexpr graph::ReplayCost kMaxReplayCost = std::chrono::milliseconds(500);
 
 // ---- in parts (ADR 0009)
 
-// Parts in large_bytes. Other commits wait for one part, so parts are small.
+// The size of a part is large_bytes divided by this number. Parts are small because other commits wait behind them.
 inline constexpr uint64_t kPartsAtThreshold = 8;
-// Of others' commits, the lane adds this much to the fork. More is left to a worker, but not for ever.
+// A large transaction's fork must catch up with concurrent commits. The lane applies up to this many bytes of them. A
+// larger backlog goes to a worker, at most kMaxCatchUps times.
 inline constexpr size_t kCatchUpBytesOnLane = 256 << 10;
 inline constexpr int kMaxCatchUps = 20;
-// Where the order matters a worker replays the parts, this often; then the lane does.
+// If concurrent commits cannot be applied after the transaction's changes, a worker replays the parts on a newer
+// version. After this many attempts the lane replays them itself.
 inline constexpr int kMaxReplaysOnWorker = 3;
 
 // ---- through a shadow (ADR 0028)
 
-// Writes to other databases wait for one piece, which the lane replays in slices until it has either.
+// A piece is one log entry of a huge commit, and blocks writes to other databases while the lane builds it. The lane
+// adds slices of kChangesOfSlice changes until the piece reaches kChangesOfPiece or kCostOfPiece.
 inline constexpr size_t kChangesOfPiece = 2048, kChangesOfSlice = 64;
 inline constexpr graph::ReplayCost kCostOfPiece = kLaneCost / 4;
 

@@ -33,7 +33,8 @@ RouteCounters::RouteCounters(prometheus::Registry& registry) {
                      .Register(registry);
   for (size_t i = 0; i < counters_.size(); ++i)
     counters_[i] = &family.Add({{"route", std::string(kWriteRouteNames[i])}});
-  for (const char* former : {"last_resort", "repaired"}) family.Add({{"route", former}});  // dashboards may name them
+  // Keep exporting the labels of removed routes, because dashboards may refer to them.
+  for (const char* former : {"last_resort", "repaired"}) family.Add({{"route", former}});
 }
 
 void RouteCounters::add(WriteRoute route) {

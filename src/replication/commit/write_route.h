@@ -13,8 +13,9 @@
 //         │                                            └──── under a reservation ────────┤
 //         └──── a small transaction's first conflict, or one that writes system records ─┘
 //
-// Every state but kWorker can end in the commit. On the lane a write works on the head and cannot conflict. On a worker
-// it works on a fork and is validated afterwards. In each state it may wait for a reservation (reservations.h).
+// Every state except kWorker can end in a commit. On the lane, a write runs on the head and cannot conflict. On a
+// worker, a write runs on a fork and is validated afterwards. A write may wait for a reservation in any state
+// (reservations.h).
 
 #include <array>
 #include <cstdint>
@@ -35,10 +36,10 @@ enum class WriteRoute : uint8_t {
   kFork,
   kParts,
   kShadow,
-  // What may happen within those states. These are only counted.
-  kRenewed,                // kWorker: a transaction goes on in a newer version, under a reservation
-  kSealed,                 // kFork: nobody has written since, so the fork becomes the next version without a replay
-  kPartsReplayedOnWorker,  // kParts: others' commits could not be added to the fork
+  // The remaining values are not states. They are events within a state, counted for metrics.
+  kRenewed,                // in kWorker: a transaction continues on a newer version, under a reservation
+  kSealed,                 // in kFork: no write came in between, so the fork becomes the next version without a replay
+  kPartsReplayedOnWorker,  // in kParts: concurrent commits could not be applied to the fork
   kPartsReplayedOnLane,
 };
 
@@ -51,19 +52,19 @@ static_assert(kWriteRouteNames.size() == static_cast<size_t>(WriteRoute::kPartsR
 struct WriteProgress {
   WriteRoute route = WriteRoute::kLane;
   bool repeatable = true;  // false: a transaction whose statements were not kept
-  int worker_runs = 0;     // without the one that a client drove itself
-  // Of the last run on a worker:
+  int worker_runs = 0;     // excludes the first run of an explicit transaction, which the client drove
+  // The remaining fields describe the last run on a worker.
   uint64_t change_bytes = 0;
   graph::ReplayCost replay_cost{0};
-  bool writes_records = false;  // of the system, so it cannot reserve
+  bool writes_records = false;  // the write changes system records, so it cannot hold a reservation
   bool huge = false;
 };
 
-// Where a write goes after its run on a worker, or when its present route has failed it. Null: the client gets the
-// conflict. has_parts: the cluster's format knows them.
+// Returns the next state after a run on a worker, or after the current route has failed. nullopt means that the client
+// gets the conflict error. `has_parts` says whether the cluster's format supports commits in parts.
 std::optional<WriteRoute> next_route(const WriteProgress& write, uint64_t large_bytes, bool has_parts);
 
-// Each route taken is also a debug line of this component, by which the simulator counts across crashes.
+// Routes other than kLane are logged at debug level under this component, so the simulator can count across crashes.
 inline constexpr std::string_view kRouteComponent = "route";
 
 class RouteCounters {  // any role

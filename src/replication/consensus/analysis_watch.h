@@ -11,8 +11,9 @@
 
 namespace graft::replication {
 
-// The leader compares the libraries with which the members analyse text, as their hellos name them. It records changes
-// in the cluster's state, from which SchemaBuilder learns that full-text indexes have to be rebuilt. Raft role.
+// On the leader, compares the versions of the text analysis libraries that the members report in their handshakes. A
+// change is recorded in the replicated state, which tells SchemaBuilder to rebuild full-text indexes. Runs on the raft
+// role.
 class AnalysisWatch {
  public:
   AnalysisWatch(raft::MemberId self, const Chain& chain, Lane& lane, const StatusBoard& board,
@@ -23,7 +24,7 @@ class AnalysisWatch {
 
  private:
   struct Survey {
-    std::string differing;  // the members whose libraries are not the leader's, for people
+    std::string differing;  // text for the log: the members whose libraries differ from the leader's
     bool complete = true;   // false: a member is away
   };
   Survey survey() const;

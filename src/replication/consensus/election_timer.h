@@ -23,8 +23,9 @@ class ElectionTimer {
     else if (new_term) elections_ = std::min(elections_ + 1, kFreeElections + kMaxDoublings);
   }
 
-  // The least timeout; the core draws one between this and its double. Heartbeats and pre-votes wait for no disk, so
-  // fsyncs count only once votes are being cast. The doubling makes up for estimates that are too low.
+  // The minimum election timeout; the Raft core picks a random timeout of up to twice this value. Heartbeats and
+  // pre-votes do not wait for the disk, so fsync latency counts only during an election. Exponential back-off after
+  // failed elections compensates for estimates that are too low.
   env::Duration timeout(const QuorumLatency& latency) const {
     if (elections_ == 0) return configured_ + latency.retransmission();
     return configured_ * (1 << std::max(0, elections_ - kFreeElections)) + latency.election();
@@ -39,7 +40,7 @@ class ElectionTimer {
   }
 
  private:
-  static constexpr int kFreeElections = 2;  // a split vote is chance, and no sign of a short timeout
+  static constexpr int kFreeElections = 2;  // elections without back-off, since a split vote can be chance
   static constexpr int kMaxDoublings = 4;
 
   const env::Duration configured_;

@@ -9,9 +9,9 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kHistoryRoundInterval = std::chrono::seconds(1);
-// A busy database's own commits come first.
+// A grace period, in which a busy database trims its history through its own commits.
 constexpr uint64_t kHistoryGraceMicros = 1'000'000;
-// In one tick: each may read a page from the disk.
+// The limit for one tick, since examining a history may read a page from disk.
 constexpr size_t kMaxHistoriesExamined = 64;
 
 }  // namespace
@@ -44,7 +44,7 @@ void HistoryWatch::on_tick(const raft::RaftStatus& status) {
   next_round_ = clock_.monotonic() + kHistoryRoundInterval;
 }
 
-// A commit drops only so much, so another round follows at once, unless it has failed.
+// One commit trims a limited amount, so after a successful commit the next round starts at once.
 void HistoryWatch::trim(graph::DatabaseNo database) {
   auto work = [](graph::GraphTransaction& transaction) {
     transaction.trim_history(false);

@@ -11,8 +11,8 @@
 
 namespace graft::replication {
 
-// The leader drops the expired history of databases that have a time limit and no commit of their own to do it
-// (graph/history/time_limit.h). Raft role.
+// On the leader, trims the expired history of idle databases (graph/history/time_limit.h). A busy database trims its
+// history in its own commits. Runs on the raft role.
 class HistoryWatch {
  public:
   HistoryWatch(const Chain& chain, Lane& lane, const env::Clock& clock, env::RoleHandle raft_role)
@@ -24,7 +24,7 @@ class HistoryWatch {
   struct Limited {
     graph::DatabaseNo database;
     uint64_t keep_seconds;
-    uint64_t due_us = 0;  // there is nothing to do before
+    uint64_t due_us = 0;  // no trimming is needed before this time
   };
   void read_limits(const storage::VersionRef& version);
   void trim(graph::DatabaseNo database);
@@ -33,9 +33,9 @@ class HistoryWatch {
   Lane& lane_;
   const env::Clock& clock_;
   env::RoleHandle role_;
-  std::optional<Sum128> records_;  // the sum of the system records from which limited_ was read
+  std::optional<Sum128> records_;  // the checksum of the system records from which limited_ was read
   std::vector<Limited> limited_;
-  size_t next_ = 0;  // in limited_, during a round
+  size_t next_ = 0;  // the index in limited_ at which the current round resumes
   env::Duration next_round_{0};
   size_t in_flight_ = 0;
 };

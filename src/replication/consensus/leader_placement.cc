@@ -55,7 +55,8 @@ bool is_outranked(const ReplicaStatus& status) {
          });
 }
 
-// As on a path that drops large packets. A slow link or disk is different: there the followers' pongs go on.
+// Detects that heartbeats arrive but entries do not, as on a network path that drops large packets. A slow link or disk
+// does not count, because the followers' pongs then keep arriving.
 bool LeaderPlacement::entries_are_blocked(env::Duration now, const ReplicaStatus& status) {
   if (std::exchange(commit_, status.raft.commit) != status.raft.commit || commit_ == status.raft.last_index)
     progress_at_ = now;

@@ -19,7 +19,7 @@ bool is_outranked(const ReplicaStatus& status);
 
 class LeaderPlacement {
  public:
-  // A reason has to hold for this long, so that a short stall moves nothing.
+  // A reason for a transfer must persist this long, so that a short stall does not move the leadership.
   static constexpr env::Duration kHoldTime = std::chrono::seconds(3);
   static constexpr env::Duration kBlockedTime = std::chrono::milliseconds(1500);
 
@@ -43,8 +43,8 @@ class LeaderPlacement {
   bool entries_are_blocked(env::Duration now, const ReplicaStatus& status);
 
   env::Duration observed_at_{0};
-  env::Duration content_at_{0};   // when there last was no reason to move
-  env::Duration progress_at_{0};  // when the commit index last moved, or had nothing to wait for
+  env::Duration content_at_{0};   // the last time at which there was no reason for a transfer
+  env::Duration progress_at_{0};  // the last time at which the commit index advanced or no entry was pending
   env::Duration loaded_until_{0};
   raft::LogIndex commit_ = 0;
   uint64_t sent_bytes_ = 0;

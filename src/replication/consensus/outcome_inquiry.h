@@ -1,8 +1,8 @@
 #pragma once
 
-// Finds out what became of the commits that were in flight when this member lost its leadership. Usually its own log
-// tells within milliseconds. It does not while its disk hangs or the new leader cannot reach it, so the member asks
-// that leader where the old term ended. Programs that do not know the question give no answer. Raft role.
+// Determines the outcome of the commits that were in flight when this member lost leadership. Usually the member's own
+// log shows the outcome within milliseconds, but not if its disk hangs or the new leader cannot reach it. The member
+// then asks the new leader where the old term ended. Older releases do not answer this request. Runs on the raft role.
 
 #include <string>
 #include <string_view>
@@ -18,7 +18,7 @@ class OutcomeInquiry {
       : chain_(chain), board_(board), directory_(directory), clock_(clock) {}
 
   void on_tick();
-  // For CallKind::kOutcome. Empty: this member does not know yet.
+  // Handles a CallKind::kOutcome request. Returns an empty string if this member does not know the outcome yet.
   std::string answer(std::string_view request) const;
 
  private:

@@ -15,7 +15,7 @@ namespace graft::replication {
 // Summarises the latest samples of one latency. All values are zero before the first sample.
 class LatencyEstimate {
  public:
-  // Longer samples count as this long, which bounds every derived timeout.
+  // Samples are capped at this value, which bounds every derived timeout.
   static constexpr env::Duration kLongest = std::chrono::seconds(5);
 
   void add(env::Duration sample) {
@@ -50,7 +50,7 @@ struct QuorumLatency {
   env::Duration fsync{0};       // a high estimate
   env::Duration commit{0};      // the typical time of a commit, if this member led
 
-  // A request to the leader and its commit, behind an fsync that is under way.
+  // The time for a request to reach the leader and commit, including the wait for an fsync already in progress.
   env::Duration request() const { return 2 * round_trip + 2 * fsync; }
   // A pre-vote, a vote that candidate and voter each store with three fsyncs, and the new leader's first commit.
   env::Duration election() const { return 4 * round_trip + 8 * fsync; }

@@ -1,7 +1,7 @@
 #pragma once
 
-// Where a member stands and how fast it is. Members send their profile with each pong, and compare profiles to choose
-// readers, leaders and the sources of snapshots.
+// A member's zone, priority and measured latencies. Members send their profile in each reply to a ping, and compare
+// profiles to choose readers, leaders and snapshot sources.
 
 #include <chrono>
 #include <cstdint>
@@ -12,20 +12,20 @@
 
 namespace graft::replication {
 
-// An older program sends no profile, and has these defaults.
+// Members that run an older release send no profile, and get these defaults.
 struct MemberProfile {
   std::string zone;
   uint32_t leader_priority = 1;
-  std::optional<env::Duration> fsync;        // typical, of the Raft log; nullopt: not measured yet
+  std::optional<env::Duration> fsync;        // the Raft log's median fsync latency; nullopt: not measured yet
   bool fsync_is_recent = false;              // false on an idle cluster, whose disks may have recovered since
   std::optional<env::Duration> commit_time;  // QuorumLatency::commit; nullopt: the member hears no majority
-  uint64_t erasure = 0;                      // the last one that the member has finished (graph/write/erasures.h)
+  uint64_t erasure = 0;                      // the last erasure that the member has finished (graph/write/erasures.h)
 
   env::Duration recent_fsync() const { return fsync_is_recent ? fsync.value_or(env::Duration(0)) : env::Duration(0); }
 };
 
-// The one rule for comparing members. It is relative, so that no member counts as slow when all are. The margin keeps
-// differences that no application would notice from moving anything.
+// The rule for comparing members' latencies. The comparison is relative, so no member counts as slow when all are
+// equally slow. `margin` filters out differences that no application would notice.
 inline bool is_much_slower(env::Duration time, env::Duration than, env::Duration margin) {
   return time > 3 * than + margin;
 }

@@ -13,7 +13,7 @@ struct BudgetPart {
 constexpr BudgetPart kPlansPart{3, 256 << 20}, kWriteSetsPart{3, 256 << 20}, kBacklogPart{2, 64 << 20};
 // A pin comes to keep all pages that were in memory when it began, so one must always fit.
 constexpr BudgetPart kChangedPagesPart{12, uint64_t{2} << 30}, kOldVersionsPart{14, uint64_t{4} << 30};
-// Nothing takes memory back from vector indexes, so whatever is configured they must leave some.
+// Vector indexes never release memory under pressure, so cap their share regardless of the configuration.
 constexpr BudgetPart kMostForVectors{75};
 
 static_assert(kChangedPagesPart.percent < kOldVersionsPart.percent);

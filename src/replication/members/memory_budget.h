@@ -12,7 +12,7 @@
 namespace graft::replication {
 
 struct MemoryLimits {
-  // The defaults of the two that can be configured, in percent of `process`.
+  // The defaults of the two configurable limits, in percent of `process`.
   static constexpr uint64_t kStatementsPercent = 36, kVectorIndexesPercent = 20;
 
   uint64_t process = uint64_t{16} << 30;
@@ -23,8 +23,8 @@ struct MemoryLimits {
 struct MemoryBudget {
   explicit MemoryBudget(const MemoryLimits& limits = {});
 
-  // The steps before `process` is full and refuses: first the allocator returns its free memory; then caches go, and
-  // changed pages.
+  // Two thresholds below the process's limit. When memory is tight, the allocator returns free memory to the system.
+  // Under pressure, caches are evicted and dirty pages are checkpointed too.
   bool is_tight() const { return process.used() > process.limit() / 100 * 80; }
   bool is_under_pressure() const { return process.used() > process.limit() / 100 * 90; }
   // Whether a checkpoint has to free memory as fast as it can.
@@ -32,21 +32,21 @@ struct MemoryBudget {
     return changed_pages.is_full() || (is_under_pressure() && changed_pages.used() > changed_pages.limit() / 4);
   }
 
-  // `process`, and then those directly below it.
+  // The pool `process` and its direct children, with their names.
   std::array<std::pair<std::string_view, const env::MemoryPool*>, 9> by_name() const;
 
   env::MemoryPool process;
-  // Only these are ever refused. Below them are `requests` and a pool for each database.
+  // Only charges to this pool can be refused. Its children are `requests` and one pool for each database.
   env::MemoryPool statements;
   env::MemoryPool requests;  // messages whose database is not known yet
-  // These keep to their limits themselves.
+  // The users of the following pools enforce the limits themselves.
   env::MemoryPool vector_indexes;
   env::MemoryPool plans;
   env::MemoryPool changed_pages;  // in memory until a checkpoint has written them
-  env::MemoryPool old_versions;   // pages that only pins keep
+  env::MemoryPool old_versions;   // pages kept alive only by pins of old versions
   env::MemoryPool write_sets;
   env::MemoryPool apply_backlog;
-  env::MemoryPool other;  // what the process has beyond all charges
+  env::MemoryPool other;  // memory of the process that is not charged to any other pool
 };
 
 }  // namespace graft::replication

@@ -1,10 +1,11 @@
 #pragma once
 
-// Whether another member is away: the one rule behind routing tables, health, status and metrics.
+// The failure detector, which decides whether another member is away (unreachable). Routing tables, health, status and
+// metrics all use this rule.
 //
-// Raft needs both connections of a pair, as each carries only its opener's messages. So a member is present while it
-// has been heard on both within kAwayAfter, and after the last failure of each. Only times are recorded and the verdict
-// is derived from them, so a member that is heard again cannot stay away.
+// Two members have two connections, and Raft needs both, because a member sends messages only on the connection that it
+// opened. A member is present if it was heard on each connection within kAwayAfter and since that connection's last
+// failure. The verdict is computed from timestamps on each call, so a member that is heard again is present at once.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +17,7 @@
 
 namespace graft::replication {
 
-// Who opened a connection. kIncoming carries the other member's messages and pings, kOutgoing its pongs.
+// The other member opened kIncoming, which carries its messages and pings. Its pongs arrive on kOutgoing.
 enum class Direction : uint8_t { kIncoming, kOutgoing };
 
 // Times are monotonic.
@@ -30,16 +31,16 @@ class Presence {
 
   bool is_heard(Direction direction, env::Duration now) const;
   bool is_away(env::Duration now) const;
-  // It runs, but one of the two connections does not work.
+  // Whether the member is running, but only one of the two connections works.
   bool is_one_way(env::Duration now) const;
-  // When it was last in contact both ways; nullopt: not since this process started.
+  // The last time at which both connections worked, or nullopt if they have not since this process started.
   std::optional<env::Duration> last_contact(env::Duration now) const;
-  std::string reason(env::Duration now) const;  // why it is away
+  std::string reason(env::Duration now) const;  // explains why the member is away
 
  private:
   struct Link {
     std::optional<env::Duration> heard;
-    std::optional<std::string> failure;  // since it was last heard
+    std::optional<std::string> failure;  // the latest error since `heard`
   };
   const Link& link(Direction direction) const { return direction == Direction::kIncoming ? incoming_ : outgoing_; }
   bool is_heard_only(Direction direction, env::Duration now) const;
@@ -48,14 +49,14 @@ class Presence {
   env::Duration away_after_ = kAwayAfter;
 };
 
-// What another member said of itself in its last pong.
+// The state that another member reported in its last pong.
 struct MemberReport {
   raft::Term term = 0;
-  raft::MemberId leader = 0;          // 0: it has none, or its program does not tell
-  bool serves = true;                 // false: it has failed, or it heals
+  raft::MemberId leader = 0;          // 0: the member knows no leader, or its release does not report one
+  bool serves = true;                 // false: the member has failed or is healing
   bool ready = true;                  // as ReplicaStatus::ready
   bool cut_off = false;               // as ReplicaStatus::is_cut_off
-  std::optional<env::Duration> wall;  // its clock; nullopt: its program does not tell
+  std::optional<env::Duration> wall;  // the member's wall clock; nullopt: its release does not report the time
   MemberProfile profile;
 };
 

@@ -1,17 +1,18 @@
 #pragma once
 
-// Where a member sends the clients that ask it for a routing table.
+// Chooses the members to list in a client's routing table.
 //
-// With a leader: writes go to it, reads to the other members that are present. Those that are away are left out, as a
-// driver would wait for them until its connection timeout, usually 30 s. So are members that are slow, still
-// catching up, or about to stop. A client that names its zone reads there as long as one member of the zone remains.
+// If there is a leader, writes go to the leader and reads to the other members. Unreachable members are omitted,
+// because a driver would wait for them until its connection timeout, usually 30 s. Members that are slow, catching up
+// or about to stop are omitted too. A client that names a zone reads in that zone as long as a member there is
+// available.
 //
-// Without one, there are three cases:
-//  1. The member hears of a leader that it has no contact with. It is cut off, and sends all clients to the others.
-//  2. It is in contact with a majority. An election is under way, and there is no writer yet.
-//  3. Else it cannot tell whether the voters that are away are down, or have a leader among them; the client can. They
-//     are all named as writers, and those that follow pass the write on. They are not named as readers or routers,
-//     so reads without a quorum never wait for a machine that is down.
+// If this member has no leader, there are three cases:
+//  1. Other members report a leader. This member is cut off, and sends all clients to the other members.
+//  2. This member reaches a majority. An election is in progress, and the table has no writer yet.
+//  3. Otherwise the unreachable voters may be down or may have elected a leader, which only the client can find out.
+//     They are all listed as writers, since a follower forwards writes. They are normally not listed as readers or
+//     routers, so that reads without a quorum do not wait for a machine that is down.
 
 #include <vector>
 
@@ -25,9 +26,11 @@ struct Routes {
   bool operator==(const Routes&) const = default;
 };
 
-// client_is_ahead: its bookmarks name commits that this member lacks, so it cannot read here.
+// `client_is_ahead` means that the client's bookmarks name commits that this member lacks, so the client cannot read
+// here.
 Routes choose_routes(const ReplicaStatus& status, bool client_is_ahead = false, std::string_view zone = {});
-// Names the followers among the routers as writers, and leaves the leader out, unless no follower is fit to serve.
+// Removes the leader from the routes, and lists followers as writers instead. Returns the routes unchanged if no
+// follower can serve.
 Routes through_followers(Routes routes, raft::MemberId leader);
 
 }  // namespace graft::replication

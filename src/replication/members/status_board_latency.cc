@@ -15,13 +15,13 @@ using Durations = absl::InlinedVector<env::Duration, 8>;
 constexpr env::Duration kFsyncIsRecent = std::chrono::seconds(10);
 // An fsync that has not returned after this time is reported with its age.
 constexpr env::Duration kFsyncHangs = std::chrono::seconds(1);
-// Sooner than the member counts as away, because a driver that connects to a vanished machine waits for 30 s.
+// Shorter than Presence::kAwayAfter, because a driver that connects to a vanished machine waits for 30 s.
 constexpr env::Duration kPongIsOverdue = std::chrono::milliseconds(600);
 constexpr env::Duration kSlowDiskMargin = std::chrono::milliseconds(200);
-// Beyond any distance on earth, since a member in a far region is a good reader for the clients beside it.
+// Exceeds any round trip on earth, since a member in a distant region is a good reader for the clients there.
 constexpr env::Duration kSlowLinkMargin = std::chrono::milliseconds(600);
 
-// The time within which the `count` quickest are done, or all of them if there are fewer.
+// The `count`-th smallest time, or the largest if there are fewer.
 env::Duration time_of_quickest(Durations times, size_t count) {
   if (times.empty() || count == 0) return env::Duration(0);
   std::ranges::sort(times);
@@ -55,7 +55,7 @@ MemberProfile StatusBoard::own_profile(env::Duration now) const {
   return profile;
 }
 
-// Without the comparison with the other members.
+// The member's own measurements. compare_speeds() adds the comparison with the other members.
 MemberSpeed StatusBoard::speed_of(raft::MemberId id, env::Duration now) const {
   MemberSpeed speed{.id = id, .slow = lagging_.contains(id)};
   if (id == self_) {
@@ -110,7 +110,7 @@ void StatusBoard::update_latency(env::Duration now) {
     const Peer& other = peer(member.id);
     if (member.id == self_ || other.presence.is_away(now)) continue;
     round_trips.push_back(other.round_trip.high());
-    // A disk that hangs is a fault to give up on, and no pace to adapt to.
+    // Ignore a hanging disk: timeouts should detect that fault instead of adapting to it.
     const env::Duration fsync = other.report.profile.fsync.value_or(env::Duration(0));
     if (fsync < LatencyEstimate::kLongest) fsyncs.push_back(fsync);
     commits.push_back(other.round_trip.typical() + other.report.profile.recent_fsync());

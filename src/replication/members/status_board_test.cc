@@ -85,7 +85,7 @@ TEST_F(StatusBoardTest, IsNeededForTheMajorityWhileAnotherIsAwayOrNotReady) {
   board_.on_connection_failed(3, Direction::kOutgoing, "refused");
   EXPECT_TRUE(board_.status().is_needed_for_majority());
   board_.on_connection_failed(2, Direction::kOutgoing, "refused");
-  EXPECT_FALSE(board_.status().is_needed_for_majority());  // there is none to lose
+  EXPECT_FALSE(board_.status().is_needed_for_majority());  // the majority is already lost
 }
 
 TEST_F(StatusBoardTest, OnlyASoleVoterKeepsClientsWaitingUntilItHasCaughtUp) {

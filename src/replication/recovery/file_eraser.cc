@@ -67,7 +67,7 @@ void FileEraser::wipe(uint64_t segment) {
   });
 }
 
-// The file needs no fsync: without it, the member only repeats the work.
+// The file needs no fsync: if the file is lost, the member only repeats the erasure.
 Status FileEraser::record() {
   if (deps_.log.first_index() <= log_to_drop())
     return Error{ErrorCode::kUnavailable, "the older Raft log is still in use"};

@@ -10,7 +10,8 @@
 
 namespace graft::replication {
 
-// The second half of an erasure (ADR 0031), which every member does for itself once it has applied the order:
+// The second half of an erasure (ADR 0031): removes deleted data from this member's files. Every member takes these
+// steps after applying the commit that orders the erasure:
 //
 //   the log begins a new segment ─► readers of older versions end ─► a checkpoint frees their pages and the older log
 //   ─► the free space of the page file is overwritten ─► the file `erased` records the erasure
@@ -31,7 +32,7 @@ class FileEraser {
       : deps_(std::move(dependencies)), path_(directory + "/erased") {}
 
   void poll();  // call periodically
-  // The log has to go up to this entry, even if a follower then needs a snapshot. Any role.
+  // The log must be discarded up to this index, even if a follower then needs a snapshot. Any role.
   raft::LogIndex log_to_drop() const { return log_to_drop_; }
 
  private:
@@ -42,9 +43,9 @@ class FileEraser {
 
   const Dependencies deps_;
   const std::string path_;
-  std::optional<uint64_t> finished_;  // the last erasure; nullopt: the file has not been read
+  std::optional<uint64_t> finished_;  // the last finished erasure; nullopt until the file `erased` is read
   std::atomic<raft::LogIndex> log_to_drop_{0};
-  // Of the erasure in progress.
+  // The state of the erasure in progress.
   uint64_t erasure_ = 0;  // 0: none
   std::weak_ptr<storage::Store> store_;
   storage::VersionNo version_ = 0;

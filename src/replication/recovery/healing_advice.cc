@@ -8,7 +8,7 @@
 namespace graft::replication {
 namespace {
 
-// The other members, by what they have answered.
+// The other members, grouped by their answers.
 struct HealCensus {
   std::vector<raft::MemberId> silent, whole, without_pages, without_log, behind;
 };
@@ -52,7 +52,7 @@ std::string advice_for_pages(const HealCensus& others, const HealAnswers& answer
   return fmt::format("cannot heal by itself, because {}: {}", cause, remedy);
 }
 
-// others: the voters.
+// `others` contains only voters.
 std::string advice_for_log(const HealCensus& others, bool self_votes) {
   const size_t present = others.whole.size() + others.without_pages.size();
   const size_t lost = others.without_log.size() + (self_votes ? 1 : 0);

@@ -56,7 +56,7 @@ bool NearestSource::should_meet_members_first(const MemberSpeed& leader) {
   return is_far && std::ranges::any_of(directory_.members(), is_unknown) && !std::exchange(has_waited_, true);
 }
 
-// The request is that of a healing member: pages that reach at least a given committed entry.
+// Reuses the healing request, which asks for a snapshot that includes a given committed entry.
 void NearestSource::ask(const Member& source, const Member& leader, const raft::SnapshotDescriptor& offered) {
   leader_only_until_ = clock_.monotonic() + kLeaderOnlyTime;
   const auto answered = [this, source, leader, offered](const Result<std::string>& bytes) {

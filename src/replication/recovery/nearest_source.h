@@ -18,7 +18,7 @@ class NearestSource {
                 SnapshotHost& host, const env::Clock& clock)
       : board_(board), directory_(directory), snapshots_(snapshots), host_(host), clock_(clock) {}
 
-  // The leader repeats its offer every few seconds, for as long as this member does not fetch it.
+  // The leader repeats its offer every few seconds until this member fetches the snapshot.
   void on_offer(const Member& leader, const raft::SnapshotDescriptor& offered);
 
  private:
@@ -32,7 +32,7 @@ class NearestSource {
   SnapshotExchange& snapshots_;
   SnapshotHost& host_;
   const env::Clock& clock_;
-  raft::MemberId source_ = 0;  // of the latest transfer
+  raft::MemberId source_ = 0;  // the sender of the latest snapshot transfer
   bool asking_ = false, has_waited_ = false;
   env::Duration leader_only_until_{0};
 };

@@ -23,7 +23,7 @@ SnapshotSearch::SnapshotSearch(raft::MemberId self, const std::vector<Member>& m
   learn(members);
 }
 
-// True: there was news.
+// Returns true if members_ changed.
 bool SnapshotSearch::learn(const std::vector<Member>& members) {
   const std::map<raft::MemberId, Member> before = members_;
   for (const Member& member : members) {
@@ -60,10 +60,10 @@ void SnapshotSearch::round() {
   for (const auto& [id, member] : members_) {
     if (id != self_) to_ask_.push_back(id);
   }
-  // A member whose snapshot has just failed comes last, and one that may keep the caller waiting comes late.
+  // Ask connected members first. Within each group, the member whose snapshot has just failed comes last.
   std::ranges::rotate(to_ask_, std::ranges::upper_bound(to_ask_, last_donor_));
   std::ranges::stable_partition(to_ask_, [this](raft::MemberId id) { return transport_.connected(id); });
-  // Each offer pins a version. If only the leader can make one, all are asked at once; otherwise one after another.
+  // Each offer pins a version, so ask one member at a time. If only the leader can make an offer, ask all at once.
   while (!to_ask_.empty() && (asked_ == 0 || !request_.before_log)) ask_next();
 }
 

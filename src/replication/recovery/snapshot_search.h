@@ -15,19 +15,19 @@ namespace graft::replication {
 class SnapshotSearchHost {  // called on the raft role
  public:
   virtual ~SnapshotSearchHost() = default;
-  virtual void on_members_learned(const std::vector<Member>& members) = 0;  // all that are known now
+  virtual void on_members_learned(const std::vector<Member>& members) = 0;  // receives all members known so far
   virtual void on_removed(const std::string& reason) = 0;
 };
 
-// Asks the other members for a snapshot, round after round, until this member has healed or halted. Shows on the status
-// board what it waits for. Raft role.
+// Asks the other members for a snapshot, round after round, until this member has healed or halted. Reports the reason
+// for the wait on the status board. Raft role.
 class SnapshotSearch {
  public:
   static constexpr env::Duration kRoundInterval = std::chrono::milliseconds(200);
-  // Advice is shown when it has held for this many rounds: members that start or heal change the picture.
+  // Advice is shown only after this many rounds without a change, since other members may be starting or healing.
   static constexpr int kRoundsBeforeAdvice = 10;
 
-  // members: whom to ask at first; a later record of an id replaces an earlier one.
+  // `members` are the members to ask initially. If an id occurs twice, the later entry wins.
   SnapshotSearch(raft::MemberId self, const std::vector<Member>& members, HealRequest request, const MemberFiles& files,
                  DiskRoom& room, StatusBoard& board, PeerTransport& transport, SnapshotExchange& snapshots,
                  SnapshotSearchHost& host, env::RoleHandle raft_role);
@@ -56,8 +56,8 @@ class SnapshotSearch {
   SnapshotSearchHost& host_;
   env::RoleHandle role_;
   SnapshotHost* installer_ = nullptr;
-  std::map<raft::MemberId, Member> members_;  // all that were ever named; some may have been removed
-  std::vector<Member> recorded_;              // the newest list from a member's pages
+  std::map<raft::MemberId, Member> members_;  // every member ever reported, including removed ones
+  std::vector<Member> recorded_;              // the latest member list that came from a member's replicated state
   raft::MemberId last_donor_ = 0;
   std::string advice_;
   int advice_rounds_ = 0;
