@@ -1,6 +1,6 @@
 #pragma once
 
-// A moment of a database's past, as it stands behind the @ in a name: "41", "2026-01-31T12:00Z" or "-PT10M".
+// Parses and formats the moment in "database@moment", which selects a past state: "41", "2026-01-31T12:00Z", "-PT10M".
 
 #include <string>
 #include <string_view>
@@ -16,9 +16,9 @@ struct NameAndMoment {
 };
 NameAndMoment split_moment(std::string_view name);
 
-// An integer, a datetime or a duration. kArgument.
+// Returns an integer (a txId), a datetime or a duration. Fails with kArgument for any other text.
 Result<graph::Value> parse_moment(std::string_view text);
-// Of one of these, or of a string.
+// The inverse of parse_moment(). A string, such as a snapshot's name, is returned unchanged.
 Result<std::string> moment_text(const graph::Value& moment);
 
 }  // namespace graft::cypher

@@ -38,7 +38,7 @@ Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parame
   return std::string(name.as_string()) + "@" + text;
 }
 
-// Another database gets the same error as one that does not exist: the user may have no right to know the difference.
+// A different database and a missing database get the same error, so that the error does not reveal which names exist.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
                             const graph::GraphView& view, graph::DatabaseNo own, std::string_view moment, bool nested) {
   for (const UsedDatabase& used : all) {

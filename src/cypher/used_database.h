@@ -1,7 +1,7 @@
 #pragma once
 
-// What USE means for a statement that is about to run. The server binds a statement to the database that its leading
-// USE names; every USE in it must name that one.
+// Checks the USE clauses of a statement that is about to run. The server binds a statement to the database of its
+// leading USE, and every other USE must name the same database.
 
 #include <memory>
 #include <span>
@@ -12,10 +12,10 @@
 
 namespace graft::cypher {
 
-// "name", or "name@moment". Errors: a parameter is missing, or of the wrong type.
+// Resolves a USE clause to "name" or "name@moment". Fails if a parameter is missing or has the wrong type.
 Result<std::string> used_name(const UsedDatabase& used, const graph::Map& parameters);
-// own, moment: where the statement runs. nested: the statement is run by a procedure, so that no server has looked at
-// it.
+// Fails unless all USE clauses name database `own` at `moment`. `nested` means that a procedure runs the statement, so
+// the server has not handled its leading USE.
 Status check_used_databases(std::span<const UsedDatabase> all, const graph::Map& parameters,
                             const graph::GraphView& view, graph::DatabaseNo own, std::string_view moment, bool nested);
 // An execution whose first next() fails.

@@ -112,14 +112,14 @@ graph::GraphMutations& DatabaseEditor::writer() {
   return context_.writer();
 }
 
-// before: what has the name now. False: it stays, and the command has nothing to do.
+// `before` is the database that has the name now, if any. Returns false if IF NOT EXISTS makes the command a no-op.
 bool DatabaseEditor::may_create(const std::optional<DatabaseRecord>& before, const std::string& name,
                                 IfThere if_there) const {
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "CREATE DATABASE");
   if (if_there == IfThere::kReplace) require_privilege(context_, PrivilegeAction::kDropDatabase, "DROP DATABASE");
   if (!before || if_there == IfThere::kReplace) return true;
   if (if_there == IfThere::kFail) refuse_taken_name(name);
-  require_complete(*before);  // its copy may yet fail
+  require_complete(*before);  // an unfinished copy may still fail
   return false;
 }
 
@@ -207,7 +207,7 @@ std::optional<graph::KeptGraph> DatabaseEditor::find_dropped(const std::string& 
   return found;
 }
 
-// The denials that protected it went with its name, so nobody but an administrator decides who sees it again.
+// Dropping a database removed the DENY privileges that protected it, so only an administrator may undrop it.
 void DatabaseEditor::undrop(const std::string& name, const std::optional<std::string>& id,
                             const std::string& new_name) {
   require_privilege(context_, PrivilegeAction::kCreateDatabase, "UNDROP DATABASE");

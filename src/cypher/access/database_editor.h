@@ -1,7 +1,7 @@
 #pragma once
 
-// Changes databases and aliases in a statement's transaction, for commands and for TuGraph's procedures. Checks that
-// the caller may do it. Throws QueryError.
+// Changes databases and aliases in a statement's transaction, for commands and for TuGraph's procedures. Checks the
+// user's privileges. Throws QueryError.
 
 #include <functional>
 #include <optional>
@@ -15,12 +15,14 @@
 
 namespace graft::cypher {
 
-// kUnsupported, with the remedy, while the cluster's format is older.
+// Throws kUnsupported if the cluster's format is older than `format`. `what` names the feature in the message.
 void require_format(const QueryContext& context, uint8_t format, std::string_view what);
-void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options);  // likewise
-graph::Dropping dropping_now(const QueryContext& context);                                    // by the statement's user
+// Calls require_format() for each option that needs a newer format.
+void require_format_for(const QueryContext& context, const graph::DatabaseOptions& options);
+graph::Dropping dropping_now(const QueryContext& context);  // describes a drop by the statement's user at this time
 
-// A new name as it is stored: by Neo4j's rules, which fold it to lower case, or by TuGraph's, which do not.
+// Validate a new name and return its stored form. checked_database_name() follows Neo4j's rules and folds to lower
+// case; checked_graph_name() follows TuGraph's and preserves case.
 std::string checked_database_name(std::string_view name);
 std::string checked_graph_name(std::string_view name);
 
@@ -30,19 +32,21 @@ class DatabaseEditor {
   using IfThere = AccessEditor::IfThere;
   explicit DatabaseEditor(QueryContext& context) : context_(context) {}
 
-  // name: a checked one. A database that is replaced keeps its aliases.
+  // `name` must come from checked_database_name() or checked_graph_name(). A replaced database keeps its aliases.
   void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
-  // An unfinished database for the server to fill, and to put in the place of one that it replaces: see DatabaseCopy.
+  // CREATE DATABASE ... AS COPY OF. Copies at once if the source's pages can be shared. Otherwise creates an unfinished
+  // database for the server to fill (see DatabaseCopy).
   void create_copy(const std::string& name, const std::function<void(graph::DatabaseOptions*)>& set_options,
                    IfThere if_there);
   // An empty database that refuses clients (graph/write/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
   void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
-  // id: nullopt for the newest of that name. new_name: a checked one; empty for the old one.
+  // Without `id`, restores the most recently dropped database called `name`. `new_name` must be validated, or empty to
+  // keep the old name.
   void undrop(const std::string& name, const std::optional<std::string>& id, const std::string& new_name);
   void purge(const std::string& name, const std::optional<std::string>& id, bool if_exists);
   void set_stopped(const std::string& name, bool stopped);
-  // change_options: null if they stay.
+  // A null `change_options` leaves the options unchanged.
   void alter(const std::string& name, bool if_exists, std::optional<bool> read_only,
              const std::function<void(graph::DatabaseOptions*)>& change_options);
 

@@ -30,7 +30,7 @@ struct DatabaseCommand : Command {
   DatabaseVerb verb = DatabaseVerb::kCreate;
   // Names are literals or parameters.
   Expr* name = nullptr;
-  Expr* target = nullptr;  // of an alias; the new name of UNDROP
+  Expr* target = nullptr;  // an alias's target, or the new name in UNDROP
   Expr* id = nullptr;      // of UNDROP and PURGE
   bool replace = false;    // CREATE OR REPLACE
   bool tolerant = false;   // IF EXISTS, IF NOT EXISTS

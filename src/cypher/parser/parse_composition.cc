@@ -1,4 +1,4 @@
-// Queries made of queries, from the loosest bond to the tightest: NEXT, WHEN or UNION, braces.
+// Composite queries, from lowest to highest precedence: NEXT, WHEN or UNION, braces.
 
 #include "cypher/parser/parser_impl.h"
 

@@ -1,5 +1,4 @@
-// What Cypher 25 adds to clauses, patterns and expressions. Most of it is another spelling of something older, and
-// leaves the parser as that.
+// The clauses, patterns and expressions that Cypher 25 adds. The parser desugars most of them to older constructs.
 
 #include "cypher/parser/parser_impl.h"
 

@@ -98,7 +98,7 @@ void Parser::database_clauses(DatabaseCommand* out) {
   if (limited && !word("SECONDS") && !word("SECOND")) word("SEC");
 }
 
-// One SET or REMOVE. False: none starts here.
+// Parses one SET or REMOVE. Returns false if neither starts here.
 bool Parser::database_setting(DatabaseCommand* out) {
   if (word("REMOVE")) {
     expect_word("OPTION");
@@ -128,7 +128,7 @@ bool Parser::show_aliases(ShowCommand* out) {
   return true;
 }
 
-// The server needs the moment before it runs anything, so it is no expression.
+// The moment cannot be a general expression, because the server needs its value before running the statement.
 void Parser::at_moment(UsedDatabase* out) {
   if (!word("AT")) return;
   const bool wrapped = (is_word("DATETIME") || is_word("DURATION")) && is_symbol("(", 1);

@@ -4,7 +4,7 @@
 
 namespace graft::cypher {
 
-// The error of a text without any reading is that of the reading which got furthest.
+// Tries each ambiguous word as a keyword and as a name. If all attempts fail, reports the error that came furthest.
 Statement Parser::run() {
   QueryError furthest;
   size_t reached = 0, read_again = 0;

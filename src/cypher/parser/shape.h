@@ -1,6 +1,6 @@
 #pragma once
 
-// A statement's text without its values, for statistics and logs: "MATCH (n:User {id: ?}) WHERE n.x IN [?]".
+// A statement's shape is its text without literals, for statistics and logs: "MATCH (n:User {id: ?}) WHERE n.x IN [?]".
 
 #include <span>
 #include <string>
@@ -12,10 +12,10 @@
 
 namespace graft::cypher {
 
-inline constexpr size_t kMaxShapeBytes = 2000;  // a longer one ends with "..."
+inline constexpr size_t kMaxShapeBytes = 2000;  // a longer shape is truncated and ends with "..."
 
-// Comments go, and each run of spaces becomes one. tokens: those of `text`. hides_name: whether a name in backticks is
-// replaced too.
+// Also removes comments and collapses white space. `tokens` are the tokens of `text`. `hides_name` decides whether a
+// name in backticks is replaced by ? too.
 std::string shape_of(std::string_view text, std::span<const LexToken> tokens,
                      absl::FunctionRef<bool(const LexToken&)> hides_name);
 

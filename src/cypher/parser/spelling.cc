@@ -15,7 +15,7 @@ namespace {
 
 constexpr char kNameMark = '`';
 
-// Empty: the token could be left out.
+// Returns an empty string for an optional token.
 std::string normal_form(std::span<const LexToken> tokens, size_t i) {
   const LexToken& t = tokens[i];
   const auto is = [&](size_t at, std::string_view raw) { return at < tokens.size() && tokens[at].raw == raw; };

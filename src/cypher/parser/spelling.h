@@ -1,8 +1,8 @@
 #pragma once
 
-// Recognises a pattern or subquery that is written twice. Analysis has rewritten the first one when it meets the
-// second, so their tokens are compared instead of their trees. Layout, quotes, the case of keywords and functions, and
-// an optional MATCH or [] make no difference.
+// Whether two patterns or subqueries are written alike. Compares tokens instead of trees, because analysis has already
+// rewritten the first tree when it reaches the second. Ignores layout, quotes, the case of keywords and functions, and
+// an optional MATCH or [].
 
 #include <string_view>
 #include <vector>
@@ -12,7 +12,7 @@
 namespace graft::cypher {
 
 bool same_spelling(const Expr& a, const Expr& b);
-// All names in it that may be variables. None if the expression is no pattern or subquery.
+// The names in a pattern or subquery that may be variables. Empty for any other expression.
 std::vector<std::string_view> names_in_spelling(const Expr& e);
 
 }  // namespace graft::cypher

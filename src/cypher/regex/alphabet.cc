@@ -56,7 +56,7 @@ std::optional<ReducedAlphabet> ReducedAlphabet::of(const RegexNode& tree) {
   collect_classes(tree, &classes);
   const auto is_large = [](const CodePointRanges& ranges) { return ranges.size() >= kRangesOfLargeClass; };
   if (classes.size() > kMaxClasses || std::ranges::none_of(classes, is_large)) return std::nullopt;
-  // The lengths in UTF-8 are kinds too. Surrogates have none.
+  // Also separate characters by UTF-8 length. Surrogates have no UTF-8 form, and fall into none of these classes.
   classes.insert(CodePointRanges{{kFirstBeyondAscii, 0x7FF}});
   classes.insert(CodePointRanges{{0x800, 0xD7FF}, {0xE000, 0xFFFF}});
   classes.insert(CodePointRanges{{0x10000, 0x10FFFF}});

@@ -1,9 +1,10 @@
 #pragma once
 
-// Alphabet reduction. RE2 spells out a class such as \p{L} in over a thousand instructions, and again for each round of
-// a counted loop. But a pattern tells only a few kinds of characters apart. So each character of a text is replaced by
-// the representative of its kind, and the classes need to hold only those. A representative is as long in UTF-8 as the
-// characters that it stands for, so matches keep their places. ASCII stands for itself.
+// Alphabet reduction. RE2 compiles a class such as \p{L} to over a thousand instructions, and repeats them for each
+// iteration of a counted loop. But a pattern distinguishes only a few equivalence classes of characters. translate()
+// replaces each character of a text with its class's representative, and reduce() drops the pattern's ranges that
+// contain no representative. A representative has the same UTF-8 length as the characters that it replaces, so match
+// offsets are preserved. ASCII characters represent themselves.
 
 #include <optional>
 #include <string>
@@ -15,14 +16,14 @@ namespace graft::cypher {
 
 class ReducedAlphabet {
  public:
-  // Nothing if it does not pay: the pattern has no large class, or too many different ones.
+  // Returns nullopt if reduction does not pay, because the pattern has no large class or too many distinct classes.
   static std::optional<ReducedAlphabet> of(const RegexNode& tree);
 
   void reduce(RegexNode* tree) const;
   void translate(std::string* text) const;
 
  private:
-  // The characters beyond ASCII, in intervals that no class of the pattern divides.
+  // The non-ASCII characters, cut into intervals that no class splits: each interval's start and representative.
   std::vector<CodePoint> starts_, representative_of_;
   std::vector<CodePoint> representatives_;  // ascending
 };

@@ -14,7 +14,7 @@ namespace graft::cypher {
 namespace {
 
 struct NamedClass {
-  std::string_view names;    // each between spaces
+  std::string_view names;    // each name has a space before and after it
   std::string_view members;  // in the syntax of ICU's sets
   std::string_view ignoring_case = {};
 };
@@ -23,7 +23,7 @@ constexpr std::string_view kCasedLetters = "[[:Lu:][:Ll:][:Lt:]]";
 constexpr std::string_view kCasedCharacters = "[[:Lowercase:][:Uppercase:][:Lt:]]";
 constexpr std::string_view kUnicodeWord = "[[:Alphabetic:][:M:][:Nd:][:Pc:][:Join_Control:]]";
 
-// Names in which letter case counts, besides the general categories.
+// Case-sensitive class names, in addition to kGeneralCategories.
 constexpr NamedClass kExactClasses[] = {
     {" Lu ", "[:Lu:]", kCasedLetters},
     {" Ll ", "[:Ll:]", kCasedLetters},
@@ -66,7 +66,7 @@ constexpr NamedClass kExactClasses[] = {
 constexpr std::string_view kGeneralCategories =
     " L Lm Lo M Mn Me Mc N Nd Nl No Z Zs Zl Zp C Cc Cf Co Cs Cn P Pd Ps Pe Pc Po Pi Pf S Sm Sc Sk So ";
 
-// POSIX's names with their meaning in Unicode: behind Is, or under (?U).
+// The Unicode meanings of the POSIX names, which apply with the prefix "Is" or under (?U).
 constexpr NamedClass kUnicodePosixClasses[] = {
     {" ALPHA ", "[:Alphabetic:]"},
     {" LOWER ", "[:Lowercase:]", kCasedCharacters},
@@ -82,7 +82,7 @@ constexpr NamedClass kUnicodePosixClasses[] = {
     {" PRINT ", "[^[:Zl:][:Zp:][:Cc:][:Cs:][:Cn:]]"},
 };
 
-// Behind Is.
+// Names that need the prefix "Is".
 constexpr NamedClass kBinaryProperties[] = {
     {" ALPHABETIC ", "[:Alphabetic:]"},
     {" ASSIGNED ", "[:^Cn:]"},
@@ -143,7 +143,7 @@ struct CasedCharacter {
 
 CodePoint folded_case(CodePoint c) { return u_tolower(u_toupper(c)); }
 
-// Those that a mapping changes, by `folded`.
+// The characters that case mapping changes, sorted by `folded`.
 const std::vector<CasedCharacter>& cased_characters() {
   static const std::vector<CasedCharacter> table = [] {
     std::vector<CasedCharacter> made;

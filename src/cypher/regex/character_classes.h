@@ -11,14 +11,15 @@
 
 namespace graft::cypher {
 
-// \d, \s, \w, \h or \v, by its small letter. unicode: under (?U).
+// The class \d, \s, \w, \h or \v, given its lower-case letter. `unicode` is the flag (?U).
 icu::UnicodeSet shorthand_class(char letter, bool unicode);
-// What stands between the braces of \p{...}. Nothing: there is no such class.
+// The class \p{name}, or nullopt if the name is unknown.
 std::optional<icu::UnicodeSet> named_class(const std::string& name, bool ignore_case, bool unicode);
-// Negative: there is no such character.
+// The character \N{name}, or a negative number if the name is unknown.
 CodePoint named_character(const std::string& name);
 
-// The characters that match a literal. in_string: it stands beside other literals, where Java compares more loosely.
+// The characters that match the literal `c` under `folding`. `in_string` means that `c` is adjacent to other literals,
+// where Java folds case more loosely.
 CodePointRanges case_variants(CodePoint c, CaseFolding folding, bool in_string);
 void add_range(CodePoint first, CodePoint last, CaseFolding folding, icu::UnicodeSet* set);
 

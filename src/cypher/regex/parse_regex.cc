@@ -61,7 +61,7 @@ class RegexParser {
 
   RegexNode sequence() {
     RegexNode node;
-    std::vector<CodePoint> literals;  // in a row, and not added yet
+    std::vector<CodePoint> literals;  // consecutive literals that are not yet added to `node`
     CaseFolding folding = CaseFolding::kNone;
     const auto add_literals = [&] {
       for (const CodePoint c : literals)
@@ -84,9 +84,9 @@ class RegexParser {
     return node;
   }
 
-  // Nothing: flags were set, or *literal is a character.
+  // Returns nullopt if the atom only sets flags, or is a literal character, which is stored in *literal.
   std::optional<RegexNode> atom(CodePoint* literal) {
-    if (in_.peek() == '{') return RegexNode();  // Java lets a count repeat nothing
+    if (in_.peek() == '{') return RegexNode();  // Java allows {n} with no preceding atom
     if (at_quantifier()) in_.refuse(std::string("nothing to repeat before ") + static_cast<char>(in_.peek()));
     switch (const CodePoint c = in_.take()) {
       case '(': return group();
@@ -176,7 +176,7 @@ class RegexParser {
     return static_cast<uint32_t>(value);
   }
 
-  // Behind the opening parenthesis. Nothing: it sets flags for the rest of the enclosing group.
+  // Call after "(". Returns nullopt for a group such as (?i), which only sets flags for the enclosing group.
   std::optional<RegexNode> group() {
     const RegexFlags outer = in_.flags;
     RegexNode node{.kind = Kind::kGroup};
@@ -195,7 +195,7 @@ class RegexParser {
     return node;
   }
 
-  // Behind "(?".
+  // Call after "(?".
   bool special_group(RegexNode* node) {
     if (in_.peek_raw() == 'P') {  // (?P<name>, as RE2 spells it
       in_.take_raw();
@@ -238,7 +238,7 @@ class RegexParser {
     }
   }
 
-  // Behind the opening bracket.
+  // Call after "[".
   icu::UnicodeSet bracket_class() {
     const bool negated = in_.peek_raw() == '^';
     if (negated) in_.take_raw();
@@ -248,7 +248,7 @@ class RegexParser {
     return set;
   }
 
-  // Up to the closing bracket, which is a member itself if it comes first.
+  // Parses up to the closing bracket. A "]" in first position is a literal.
   icu::UnicodeSet class_members() {
     descend();
     icu::UnicodeSet set;
@@ -271,7 +271,7 @@ class RegexParser {
     return set;
   }
 
-  // At the second &. Classes in brackets join what follows them, as far as the closing bracket.
+  // Call at the second & of "&&". The right operand is the union of any nested classes and the members after them.
   void intersect(icu::UnicodeSet* set) {
     in_.take();
     if (in_.peek() == ']' || in_.peek() == '&') in_.refuse("a class is missing behind &&");
@@ -297,7 +297,7 @@ class RegexParser {
     return '\v';
   }
 
-  // The character, or the range that begins with it.
+  // Adds the character `first`, or the range that starts with that character.
   void add_from(CodePoint first, icu::UnicodeSet* set) {
     if (in_.peek() != '-' || in_.peek_raw(1) == '[' || in_.peek_raw(1) == ']') {
       for (const auto& [from, to] : case_variants(first, in_.flags.folding(), false)) set->add(from, to);

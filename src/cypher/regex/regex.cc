@@ -33,7 +33,7 @@ Error invalid_regex(const std::string& why, std::string_view pattern) {
                                     (shown < pattern.size() ? "...'" : "'")};
 }
 
-// Beyond the size if `at` is the end.
+// Returns text.size() + 1 if `at` is the end of the text.
 size_t next_character(std::string_view text, size_t at) {
   do ++at;
   while (at < text.size() && is_utf8_continuation(text[at]));
@@ -61,10 +61,10 @@ class LinearMatcher {
   }
   LinearMatcher(const std::string& pattern, const re2::RE2::Options& options) : regex_(pattern, options) {}
 
-  // Calls work(text), which may use find() on what it gets.
-  // RE2 cannot be interrupted. But it reads the text byte by byte, and the invalid byte 0xFF ends every match. So for
-  // long work it is given a copy of the text, and stopping the statement fills the copy with 0xFF. also_stop: if it is
-  // given, the work counts as long.
+  // Calls work(text). `work` may call find() on the text that it receives.
+  // RE2 cannot be interrupted, but the invalid byte 0xFF ends every match. Long work therefore runs on a copy of the
+  // text, and cancelling the statement fills the copy with 0xFF. If `also_stop` is given, the work always counts as
+  // long, and cancelling calls `also_stop` too.
   template <class Work>
   void run(QueryContext& context, std::string_view text, const Work& work,
            const std::function<void()>& also_stop = nullptr) const {
@@ -98,7 +98,7 @@ class LinearMatcher {
                         static_cast<int>(groups.size()));
   }
 
-  // As RegexMatches::bounds.
+  // The result has the layout of RegexMatches::bounds.
   std::vector<int32_t> find_all(QueryContext& context, std::string_view whole, size_t group_count) const {
     std::vector<int32_t> bounds;
     std::vector<re2::StringPiece> groups(group_count);
@@ -151,8 +151,8 @@ class BacktrackingMatcher {
     return matched;
   }
 
-  // As RegexMatches::bounds. guide: finds the places at which matches begin, so that no time is lost at the others;
-  // null: each place is tried.
+  // The result has the layout of RegexMatches::bounds. If `guide` is given, RE2 finds the start of each match, so that
+  // ICU need not try every position.
   std::vector<int32_t> find_all(QueryContext& context, std::string_view text, int32_t groups,
                                 const LinearMatcher* guide) {
     load(context, text);
@@ -185,7 +185,7 @@ class BacktrackingMatcher {
 
  private:
   void load(QueryContext& context, std::string_view text) {
-    context.refuse_briefly();  // ICU asks too seldom whether to go on
+    context.refuse_briefly();  // ICU checks for cancellation too rarely for a brief run
     context.room_for(text.size() * sizeof(char16_t));
     if (text.size() > kMaxStackBytes) throw_error(ErrorCode::kQueryMemory, kTooMuchMemory);
     text_ = icu::UnicodeString::fromUTF8({text.data(), static_cast<int32_t>(text.size())});
@@ -197,7 +197,7 @@ class BacktrackingMatcher {
                             status);
   }
 
-  // Where each UTF-16 unit of the loaded text begins in UTF-8, and where it ends. Empty: the two are the same.
+  // Maps each UTF-16 offset of the loaded text, including its end, to a UTF-8 offset. Empty if the offsets are equal.
   std::vector<int32_t> bytes_by_unit(QueryContext& context, std::string_view text) const {
     std::vector<int32_t> bytes;
     if (static_cast<size_t>(text_.length()) == text.size()) return bytes;
@@ -211,7 +211,7 @@ class BacktrackingMatcher {
     return bytes;
   }
 
-  // Works on the loaded text. `work` gets it in the form in which `guide` has to read it.
+  // Runs `work` on the loaded text. `work` receives the UTF-8 text, translated to the alphabet of `guide` if necessary.
   void run(QueryContext& context, std::string_view text, const LinearMatcher* guide,
            const std::function<void(std::string_view, UErrorCode&)>& work) {
     UErrorCode status = U_ZERO_ERROR;
@@ -232,7 +232,7 @@ class BacktrackingMatcher {
       "The regular expression needs more memory for this text than the query may have (query_memory_mb); repeat a "
       "character class instead of a group, or match a shorter text";
 
-  // ICU calls this after every 10,000 choices. No exception may pass through it.
+  // ICU calls this after every 10,000 backtracking steps. No exception may pass through ICU.
   static UBool may_go_on(const void* self, int32_t) {
     const auto& matcher = *static_cast<const BacktrackingMatcher*>(self);
     try {
@@ -243,8 +243,8 @@ class BacktrackingMatcher {
     return static_cast<UBool>(!matcher.ended_);
   }
 
-  // Each of those choices may read the whole text. Lone surrogates end that at once: they are in no set of the pattern,
-  // and in this order they hardly ever repeat a group.
+  // Aborts a match between callbacks, since one step may scan the whole text. Overwrites the text with lone surrogates,
+  // which no character class matches, in a pseudo-random order, which back-references hardly ever match.
   void spoil_text() {
     auto* units = const_cast<char16_t*>(std::as_const(text_).getBuffer());
     for (uint32_t i = 0; i < static_cast<uint32_t>(text_.length()); ++i)
@@ -282,7 +282,7 @@ class JavaRegex final : public Regex {
 
   const RegexGroups& groups() const { return groups_; }
 
-  // As RegexMatches::bounds.
+  // The result has the layout of RegexMatches::bounds.
   std::vector<int32_t> find_all(QueryContext& context, std::string_view text) {
     const uint32_t groups = groups_.count + 1;
     const LinearMatcher* linear = text.size() < INT32_MAX ? linear_for(text) : nullptr;
@@ -292,7 +292,7 @@ class JavaRegex final : public Regex {
   }
 
  private:
-  // Null: RE2 would not find what Java finds in this text.
+  // Returns null if RE2 would give another result than Java for this text.
   const LinearMatcher* linear_for(std::string_view text) const {
     return linear_ != nullptr && traits_of(text, study_.needs_icu) == 0 ? linear_.get() : nullptr;
   }
@@ -311,21 +311,21 @@ class JavaRegex final : public Regex {
   RegexNode tree_;
   RegexStudy study_;
   std::string pattern_;
-  std::unique_ptr<LinearMatcher> linear_;              // null: no text can do without backtracking
-  std::unique_ptr<BacktrackingMatcher> backtracking_;  // null: none has needed it yet
+  std::unique_ptr<LinearMatcher> linear_;              // null if RE2 cannot run the pattern
+  std::unique_ptr<BacktrackingMatcher> backtracking_;  // created on first use
 };
 
 // A JavaRegex on loan from the cache.
 class CachedRegex final : public Regex {
  public:
-  // As JavaRegex.
+  // The parameters are those of JavaRegex.
   CachedRegex(QueryContext& context, std::string_view pattern, bool whole) {
     context.room_for(pattern.size());
     const auto take = [&](char room) {
       return RegexCache::of_process().take(std::string{whole ? 'w' : 's', room}.append(pattern));
     };
     entry_ = take('+');
-    // What a brief run compiles has too little room for its automaton to serve a long one.
+    // A brief run compiles with a small memory limit for RE2, so its entries ('-') must not serve long runs ('+').
     if (entry_.regex == nullptr && context.options().brief) entry_ = take('-');
     if (entry_.regex != nullptr) return;
     entry_.bytes = entry_.key.size();
@@ -344,7 +344,7 @@ class CachedRegex final : public Regex {
   }
 
   RegexMatches find_all(QueryContext& context, std::string_view text) {
-    if (text.data() == nullptr) text = "";  // to RE2 a null pointer is a group that took no part
+    if (text.data() == nullptr) text = "";  // RE2 uses a null pointer to mark an unmatched group
     auto& regex = static_cast<JavaRegex&>(*entry_.regex);
     RegexMatches found{text, size_t{regex.groups().count} + 1, regex.groups().names, {}};
     use([&] { found.bounds = regex.find_all(context, text); });
@@ -353,7 +353,7 @@ class CachedRegex final : public Regex {
   }
 
  private:
-  // Matchers grow while they work, and neither library tells by how much.
+  // Measures the heap growth during `work`, because neither library reports how much its matcher grows.
   template <class Work>
   void use(const Work& work) {
     const int64_t before = env::thread_heap_bytes();

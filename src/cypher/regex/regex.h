@@ -1,8 +1,8 @@
 #pragma once
 
-// Regular expressions from clients, with the syntax and the answers of Java's java.util.regex, within the statement's
-// limits. A pattern is parsed into a tree without flags (regex_tree.h) and written anew for one of two libraries: RE2,
-// which takes linear time, wherever it gives Java's answer, and otherwise ICU, which backtracks.
+// Regular expressions with the syntax and semantics of java.util.regex, run within the statement's limits. A pattern is
+// parsed into a tree (regex_tree.h) and translated for one of two libraries. RE2, which takes linear time, is used
+// wherever it gives the same result as Java. Otherwise ICU is used, which backtracks.
 
 #include <memory>
 #include <string>
@@ -22,7 +22,8 @@ class Regex {
   virtual ~Regex() = default;
 
   virtual const std::string& pattern() const = 0;
-  // Whether the whole text matches. Throws QueryError at the statement's limits, or if Java's answer cannot be had.
+  // Whether the whole text matches. Throws QueryError at the statement's limits, or if neither library can reproduce
+  // Java's result for this text.
   virtual bool matches(QueryContext& context, std::string_view text) = 0;
 };
 

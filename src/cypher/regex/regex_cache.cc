@@ -25,7 +25,7 @@ RegexCache::Entry RegexCache::take(std::string key) {
 void RegexCache::put(Entry entry) noexcept {
   if (entry.bytes > max_bytes_ / 4) return;
   try {
-    Entries outside;  // what is evicted is freed without the lock
+    Entries outside;  // evicted entries are freed after the lock is released
     outside.push_back(std::move(entry));
     const MutexLock lock(mutex_);
     places_.emplace(outside.front().key, outside.begin());

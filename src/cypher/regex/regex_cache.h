@@ -1,7 +1,7 @@
 #pragma once
 
-// Compiled patterns that nobody is using. A user takes one out and puts it back, so threads never share a matcher, and
-// a pattern may be here several times. The least recently used ones make room. Thread-safe.
+// An LRU cache of idle compiled patterns. A caller takes an entry out and puts it back after use, so threads never
+// share a matcher, and a pattern may be cached more than once. Thread-safe.
 
 #include <cstdint>
 #include <list>
@@ -26,8 +26,8 @@ class RegexCache {
   RegexCache(size_t max_entries, size_t max_bytes) : max_entries_(max_entries), max_bytes_(max_bytes) {}
   static RegexCache& of_process();
 
-  Entry take(std::string key);     // its regex is null if there is none
-  void put(Entry entry) noexcept;  // drops one that would fill over a quarter of the cache
+  Entry take(std::string key);     // on a miss, the entry's regex is null
+  void put(Entry entry) noexcept;  // discards an entry larger than a quarter of the cache
   uint64_t misses() const;
 
  private:

@@ -113,7 +113,7 @@ icu::UnicodeSet RegexScanner::property() {
     append_utf8(static_cast<uint32_t>(literal(letter)), &name);
   }
   if (std::optional<icu::UnicodeSet> set = named_class(name, flags.ignore_case, flags.unicode_classes)) return *set;
-  // Java wants \p{IsGreek}. RE2's \p{Greek} can mean nothing else, and statements written for it have to go on working.
+  // Java requires \p{IsGreek}. Also accept RE2's unambiguous \p{Greek}, so that existing statements keep working.
   if (std::optional<icu::UnicodeSet> script = named_class("sc=" + name, false, false)) return *script;
   refuse("unknown character class \\p{" + name + "}");
 }

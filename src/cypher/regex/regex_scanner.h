@@ -1,7 +1,7 @@
 #pragma once
 
-// The characters of a pattern: quotation by \Q...\E, the spaces and comments of (?x), and the escapes that stand for
-// characters and for classes of them. Errors throw RegexRefusal.
+// The lexer for patterns. Handles \Q...\E quoting, the white space and comments of (?x), and escapes for characters and
+// character classes. Errors throw RegexRefusal.
 
 #include <unicode/uniset.h>
 
@@ -30,7 +30,7 @@ class RegexScanner {
 
   RegexFlags flags;
 
-  // A quoted character equals no character of the syntax: see literal().
+  // A character inside \Q...\E carries a marker bit, so that it equals no metacharacter. literal() removes the bit.
   CodePoint peek();
   CodePoint take();
   bool take(CodePoint c);
@@ -39,7 +39,7 @@ class RegexScanner {
   CodePoint take_raw();
   static CodePoint literal(CodePoint c) { return c & ~kQuoted; }
 
-  // Behind a backslash. The first takes nothing unless a class follows.
+  // Call after a backslash. If no class follows, class_escape() consumes no input and returns nullopt.
   std::optional<icu::UnicodeSet> class_escape();
   CodePoint character_escape();
 
@@ -62,7 +62,7 @@ class RegexScanner {
   QueryContext& context_;
   std::vector<CodePoint> text_;
   size_t at_ = 0;
-  size_t supplementary_end_ = 0;  // behind the last character beyond U+FFFF
+  size_t supplementary_end_ = 0;  // the position after the last character above U+FFFF
   size_t lookups_ = 0;
 };
 

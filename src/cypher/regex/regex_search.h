@@ -1,7 +1,7 @@
 #pragma once
 
-// Finding a regular expression inside a text, as Java's Matcher.find does. It uses the libraries as regex.h
-// does, under the statement's limits. All throw QueryError.
+// Searches a text for a regular expression, like Java's Matcher.find. The choice of library and the limits are as in
+// regex.h. The functions throw QueryError.
 
 #include <cstdint>
 #include <map>
@@ -18,8 +18,8 @@ namespace graft::cypher {
 struct RegexMatches {
   std::string_view text;
   size_t groups = 1;
-  std::map<std::string, uint32_t> names;  // of groups
-  std::vector<int32_t> bounds;            // in bytes, two for each group of each match; -1: the group took no part
+  std::map<std::string, uint32_t> names;  // group numbers by name
+  std::vector<int32_t> bounds;  // begin and end byte offsets for each group of each match; -1 for an unmatched group
 
   size_t size() const { return bounds.size() / (2 * groups); }
   size_t begin(size_t match) const { return static_cast<size_t>(bounds[2 * groups * match]); }
@@ -31,10 +31,10 @@ struct RegexMatches {
   }
 };
 
-// The statement keeps its last few patterns compiled. (regex.cc)
+// Finds all matches. The statement keeps its last few patterns compiled. Defined in regex.cc.
 RegexMatches find_matches(QueryContext& context, std::string_view text, std::string_view pattern);
 
-// In the replacement $1 and ${name} stand for groups, and a backslash makes the next character plain.
+// In `replacement`, $1 and ${name} refer to groups, and a backslash escapes the next character.
 std::string replace_matches(QueryContext& context, std::string_view text, std::string_view pattern,
                             std::string_view replacement);
 

@@ -39,7 +39,7 @@ class RegexSearch : public testing::Test {
     return out;
   }
 
-  // Nothing for a pattern that is refused.
+  // Returns nullopt if the pattern is rejected.
   std::optional<std::vector<int32_t>> bounds(const std::string& text, const std::string& pattern) {
     try {
       return find_matches(context_, text, pattern).bounds;

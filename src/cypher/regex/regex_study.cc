@@ -44,17 +44,19 @@ class RegexStudent {
  private:
   struct Facts {
     bool may_be_empty = true;
-    bool conditional = false;    // whether it matches the empty string may depend on the place, apart from the end
+    bool conditional = false;    // an empty match may depend on the position, other than being at the end
     bool deterministic = true;   // as Java sees it: without alternatives and variable counts
     bool line_break = false;     // has \R
     bool supplementary = false;  // may match a character beyond U+FFFF, or half of one
-    bool unfit_behind = false;   // in a look-behind, Java refuses it or ICU does not let it read on
+    // Not usable in a look-behind: Java rejects it, or ICU cannot read past the look-behind's end.
+    bool unfit_behind = false;
   };
-  // Java does not restore a group when it backtracks over the part around it that it matches on its own: look-around,
-  // an atomic group, a round of a simple loop. A reference is safe only further on in the same part.
+  // Java matches some parts of a pattern independently: a look-around, an atomic group, an iteration of a simple loop.
+  // When backtracking over such a part, Java does not restore the groups inside. A back-reference to such a group is
+  // safe only later in the same part.
   struct Capture {
     size_t closed = 0, part_end = 0;  // positions; part_end 0: not in such a part
-    bool avoidable = false;           // a match may go round the group, or through it again
+    bool avoidable = false;           // a match may skip the group, or pass through it again
     bool ambiguous = false;           // in a round that may be empty, or in a look-behind of several lengths
   };
   struct Reference {
@@ -155,7 +157,8 @@ class RegexStudent {
     return {.conditional = true};
   }
 
-  // Behind a character beyond U+FFFF, Java looks at its second half only. That is easy to imitate for one character.
+  // After a character above U+FFFF, Java's look-behind sees only the low surrogate. We imitate that if the look-behind
+  // is a single character.
   void look_behind_by_units(RegexNode* node, size_t size) {
     RegexNode& body = node->children.front();
     if (size != 2 || body.children.front().kind != RegexKind::kCharacter) {
@@ -185,7 +188,7 @@ class RegexStudent {
       capture.avoidable = true;
       capture.ambiguous |= facts.may_be_empty && (simple || !optional);
     });
-    // Java leaves any other loop at its first empty round, even before the least count.
+    // Java exits a non-simple loop at the first empty iteration, even before the minimum count.
     if (!simple && node->min > 1 && facts.may_be_empty) {
       if (facts.conditional)
         throw RegexRefusal{"a group that may be empty only at certain places cannot have a least count above 1"};
@@ -198,14 +201,14 @@ class RegexStudent {
     return facts;
   }
 
-  // The groups that were closed since closed_ had this size.
+  // Applies `change` to the groups in closed_ from index `first` on.
   template <class F>
   void for_captures(size_t first, const F& change) {
     WorkMeter::steps(closed_.size() - first);
     for (size_t i = first; i < closed_.size(); ++i) change(captures_[closed_[i]]);
   }
 
-  // restored: a loop does restore the group that it repeats.
+  // `restored` is the group that a loop repeats directly, which Java does restore.
   void end_part(size_t first, uint32_t restored = 0) {
     for_captures(first, [&](Capture& capture) {
       if (capture.part_end == 0 && (restored == 0 || &capture != &captures_[restored])) capture.part_end = position_;

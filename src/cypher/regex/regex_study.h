@@ -1,6 +1,7 @@
 #pragma once
 
-// Finds out where the libraries would answer otherwise than Java, whose matcher has some habits that no syntax states.
+// Analyses a pattern for cases in which RE2 or ICU would give another result than Java, including Java's undocumented
+// behaviour.
 
 #include <cstdint>
 #include <string_view>
@@ -9,12 +10,12 @@
 
 namespace graft::cypher {
 
-// What a text may have. A set of these is a bit mask.
+// Properties of an input text that can make the libraries differ from Java. Combined as a bit mask.
 enum TextTrait : uint8_t {
   kNonAsciiText = 1 << 0,
   kEmptyText = 1 << 1,
   kFinalLineBreak = 1 << 2,
-  kOtherLineBreak = 1 << 3,  // not \n
+  kOtherLineBreak = 1 << 3,  // a line break other than \n
   kSupplementaryCharacter = 1 << 4,
   kManyMarksInARow = 1 << 5,  // more than kMaxMarksInARow
   kNonAsciiCase = 1 << 6,
@@ -22,20 +23,20 @@ enum TextTrait : uint8_t {
 };
 inline constexpr int kMaxMarksInARow = 30;
 
-// Those among the wanted traits that the text has.
+// Returns the subset of the `wanted` traits that the text has.
 uint8_t traits_of(std::string_view text, uint8_t wanted);
-// "a character beyond U+FFFF", for one of the traits.
+// Describes one of the traits for an error message, e.g. "a character beyond U+FFFF".
 std::string_view describe_trait(uint8_t traits);
 
 struct RegexStudy {
-  bool regular = true;        // RE2 has all that it needs
-  bool empty_rounds = false;  // a round of a loop may be empty: RE2 then has other groups, and ends, than Java
-  uint8_t needs_icu = 0;      // texts for which RE2's anchors are not Java's
-  uint8_t unanswerable = 0;   // texts for which neither library has Java's answer
+  bool regular = true;        // the pattern uses only features that RE2 supports
+  bool empty_rounds = false;  // a loop's body can match "", so RE2's groups and match ends may differ from Java's
+  uint8_t needs_icu = 0;      // the TextTraits for which RE2's anchors differ from Java's
+  uint8_t unanswerable = 0;   // the TextTraits for which both libraries differ from Java
 };
 
-// Also spells out in the tree what Java does implicitly. Throws RegexRefusal if no text can be answered for sure.
-// whole: the pattern has to match the whole text, and is not searched for in it.
+// Also rewrites the tree to make Java's implicit behaviour explicit. Throws RegexRefusal if Java's result cannot be
+// guaranteed for any text. `whole` is true for a full match, and false for a search.
 RegexStudy study_regex(RegexNode* tree, bool whole = true);
 
 }  // namespace graft::cypher

@@ -53,14 +53,14 @@ struct RegexNode {
   bool unicode_words = false;                    // kAnchor: words are those of (?U)\w
   bool negated = false;                          // look-around, word boundary
   bool by_code_units = false;                    // kLookBehind: Java steps back by UTF-16 units
-  bool atomic_rounds = false;                    // kRepeat: a round that has matched is not tried in another way
+  bool atomic_rounds = false;                    // kRepeat: no backtracking into an iteration that has matched
   Greed greed = Greed::kGreedy;                  // kRepeat
   CaseFolding folding = CaseFolding::kNone;      // kBackReference
-  uint32_t group = 0;                            // kBackReference, kGroup; 0: it does not capture
+  uint32_t group = 0;                            // kBackReference, kGroup; 0 for a non-capturing group
   uint32_t min = 0, max = 0;                     // kRepeat
 };
 
-// Thrown inside this folder only.
+// An invalid or unsupported pattern. This exception never leaves cypher/regex.
 struct RegexRefusal {
   std::string why;
 };

@@ -108,7 +108,7 @@ class RegexWriter {
     if (possessive) out_ += "(?>";
     if (body.kind == Kind::kCharacter || (body.kind == Kind::kGroup && !node.atomic_rounds)) write(body);
     else enclose(node.atomic_rounds ? "(?>" : "(?:", body);
-    // ICU's *? and +? go round for ever if a round is empty; its counted loops do not.
+    // ICU's *? and +? loop for ever on an empty iteration, but its counted loops do not.
     if (node.max != RegexNode::kUnbounded) out_ += fmt::format("{{{},{}}}", node.min, node.max);
     else if (node.min > 1 || lazy) out_ += fmt::format("{{{},}}", node.min);
     else out_ += node.min == 0 ? '*' : '+';

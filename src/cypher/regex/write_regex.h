@@ -1,6 +1,7 @@
 #pragma once
 
-// A tree as a pattern for one of the libraries. It uses none of their flags and classes where those could differ.
+// Translates a parsed pattern into the syntax of RE2 or ICU. The output avoids those flags and named classes of the
+// libraries that could differ from Java's.
 
 #include <string>
 
@@ -8,9 +9,9 @@
 
 namespace graft::cypher {
 
-// Only for a tree that is regular (RegexStudy). captures: whether its groups are wanted.
+// Requires RegexStudy::regular. Without `captures`, all groups are non-capturing.
 std::string pattern_for_re2(const RegexNode& tree, bool captures);
-// None of its characters matches a surrogate. Throws RegexRefusal if ICU would take long to compile it.
+// The resulting pattern never matches a lone surrogate. Throws RegexRefusal if ICU would take too long to compile it.
 std::string pattern_for_icu(const RegexNode& tree);
 
 }  // namespace graft::cypher

@@ -9,13 +9,14 @@ namespace graft::cypher {
 
 class QueryContext;
 
-// Tells something that a statement has derived from the graph about the statement's later writes.
+// Reports a statement's own writes to a cache of graph data, so that the cache can update or invalidate its entries.
 class ChangeFeed {
  public:
   explicit ChangeFeed(const QueryContext& context) : context_(context) {}
-  // Ignores everything that has happened so far.
+  // Skips all changes made so far.
   void restart();
-  // The changes since the last call or restart(). Null: anything may have changed, as when a new batch has begun.
+  // The changes since the last call or restart(). Returns null if the whole cache must be invalidated, for example
+  // after a new batch of IN TRANSACTIONS has begun.
   const std::vector<graph::EntityChange>* next();
 
  private:

@@ -1,8 +1,8 @@
 #pragma once
 
-// What a statement may do. Clauses, commands, procedures and functions declare their effects, and analysis unites
-// those of all parts, however deeply they are nested. Every check that depends on the kind of statement asks this set,
-// so a statement is exempt from a check only if all its parts are.
+// The effects that a statement may have. Clauses, commands, procedures and functions declare their effects, and
+// semantic analysis takes the union over all parts, however deeply nested. Every check that depends on the kind of
+// statement uses this set, so a statement is exempt from a check only if all its parts are.
 
 #include <cstdint>
 #include <initializer_list>
@@ -10,24 +10,24 @@
 namespace graft::cypher {
 
 enum class Effect : uint8_t {
-  // On the statement's database.
-  kReadsGraph,   // anything of it: entities, names, schema, history, projections
-  kListsSchema,  // nothing but its indexes and constraints
+  // Effects on the statement's database.
+  kReadsGraph,   // reads any of: entities, names, schema, history, projections
+  kListsSchema,  // reads only the definitions of indexes and constraints
   kWritesGraph,
   kChangesSchema,
   kErasesHistory,
 
-  // On the server, whatever the database.
+  // Effects on the server, independent of the database.
   kAsksMember,    // this member's own state: transactions, settings, plans, health. Needs no current version
   kReadsRecords,  // users, roles, databases
   kChangesOwnPassword,
   kChangesUsers,      // or roles, privileges, allowed hosts
   kChangesDatabases,  // or aliases
   kChangesMembers,    // or the leader, or the format
-  kTransfersPages,    // of any database, for lgraph_backup; the procedure checks the rights itself
+  kTransfersPages,    // transfers any database's pages for lgraph_backup; the procedure checks privileges itself
   kBeginsBackup,
 
-  // What the server has to provide.
+  // Features that need support from the server.
   kFollowsChanges,  // reads a change stream, so its version must be linearizable
   kSearchesText,    // in the full-text index that the procedure's first argument names
   kLoadsFiles,
@@ -44,20 +44,20 @@ class Effects {
   constexpr void add(Effects more) { bits_ |= more.bits_; }
   constexpr bool has(Effect effect) const { return (bits_ & bit(effect)) != 0; }
   constexpr bool has_any(Effects these) const { return (bits_ & these.bits_) != 0; }
-  // At least one of these, and no other.
+  // Whether this set is a non-empty subset of `these`.
   constexpr bool only(Effects these) const { return bits_ != 0 && (bits_ & ~these.bits_) == 0; }
 
-  // False: it is about the server alone. It then sees an empty graph, and runs in any database, even in a stopped one.
-  // A statement without any effect, such as RETURN 1, belongs to its database.
+  // False if the statement is only about the server. Such a statement sees an empty graph, and runs in any database,
+  // even a stopped one. A statement without effects, such as RETURN 1, counts as needing the graph.
   constexpr bool needs_graph() const {
     using enum Effect;
     return has_any({kReadsGraph, kListsSchema, kWritesGraph, kChangesSchema, kErasesHistory}) ||
            !(changes_records() || has_any({kAsksMember, kReadsRecords, kTransfersPages}));
   }
-  // `system` lists its empty schema, and runs nothing else that needs a graph.
+  // In the `system` database, the only graph access allowed is listing the (empty) schema.
   constexpr bool runs_on_system() const { return !needs_graph() || only({Effect::kListsSchema, Effect::kAsksMember}); }
   constexpr bool changes_users() const { return has_any({Effect::kChangesOwnPassword, Effect::kChangesUsers}); }
-  // Such a change is audited, and no procedure may hide it in a text.
+  // These changes are audited, and are forbidden in statements that a procedure runs from a string.
   constexpr bool changes_records() const {
     return changes_users() || has_any({Effect::kChangesDatabases, Effect::kChangesMembers, Effect::kErasesHistory});
   }

@@ -8,10 +8,10 @@
 
 namespace graft::cypher {
 
-// Measures values that one holder keeps until clear(). A long value that many rows share counts once.
+// Estimates the memory of the values that an operator retains. A large value that many rows share counts only once.
 class HeldValues {
  public:
-  // The heap bytes that holding the value adds.
+  // Returns the additional heap bytes needed to retain `value`.
   size_t add(const graph::Value& value) {
     constexpr size_t kLongBytes = 1024;
     if (value.address() == nullptr || (long_ != nullptr && long_->contains(value.address()))) return 0;
@@ -24,7 +24,8 @@ class HeldValues {
   void clear() { long_ = nullptr; }
 
  private:
-  std::unique_ptr<absl::flat_hash_set<const void*>> long_;  // null: none. Each group of an aggregation has a holder
+  // The addresses of the large values seen. Allocated lazily, because every aggregation group has a HeldValues.
+  std::unique_ptr<absl::flat_hash_set<const void*>> long_;
 };
 
 }  // namespace graft::cypher

@@ -100,13 +100,13 @@ class DownloadedFile final : public env::File {
   const DownloadedBytes bytes_;
 };
 
-// One of a write's effects: if it runs again after a conflict, it gets the same bytes without another request.
+// Kept for a write's retry after a conflict, which then gets the same bytes without another request.
 struct KeptDownload {
   std::string url;
   DownloadedBytes bytes;
 };
 
-// A statement may read far more than fits into its memory, one download after another.
+// Keeps only a limited amount, because a statement's downloads together may far exceed its memory.
 void keep_download(const ExecutionOptions& options, const KeptDownload& download) {
   constexpr size_t kMaxKept = 1000;
   if (options.effects == nullptr || options.effects->size() >= kMaxKept) return;

@@ -1,6 +1,6 @@
 #pragma once
 
-// Statements may read files below the import directory, and on the hosts that the operator has listed, and no others.
+// Statements may read only files under import_directory, and URLs on the hosts in import_hosts.
 
 #include <memory>
 #include <string>
@@ -16,9 +16,10 @@ struct ImportFile {
   std::string path;
 };
 
-// url: file:///x.csv is x.csv in the directory. An http(s) URL is downloaded into the statement's memory. reader: for
-// messages. Throws kForbidden without the LOAD privilege, and kExternalResource: the directory or host is not
-// configured, another scheme, a path that leads outside (.., symbolic links), no such file, or a failed download.
+// Opens `url`. file:///x.csv is x.csv in the import directory, and an http(s) URL is downloaded into the statement's
+// memory. `reader` names the clause or procedure in error messages. Throws kForbidden without the LOAD privilege.
+// Throws kExternalResource if the directory or host is not configured, the scheme is unsupported, the path escapes the
+// directory (through .. or a symbolic link), the file is missing, or the download fails.
 ImportFile open_import(QueryContext& context, const std::string& reader, const std::string& url);
 
 }  // namespace graft::cypher

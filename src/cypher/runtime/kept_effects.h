@@ -1,6 +1,7 @@
 #pragma once
 
-// What a write has got at great cost or from outside. If it runs again after a conflict, it takes that from here.
+// Caches results that a write computed at great cost or fetched from outside, such as downloads, so that a retry after
+// a conflict can reuse them. These "effects" are unrelated to the class Effects.
 
 #include <algorithm>
 #include <any>
@@ -11,7 +12,8 @@
 
 namespace graft::cypher {
 
-// The next effect of an earlier run that matches. Null: there is none. Valid until another one is taken or kept.
+// Returns the next unused result of an earlier run for which `matches` holds, or null. The pointer is valid until the
+// next call of take_kept_effect() or keep_effect().
 template <class Kept, class Matches>
 const Kept* take_kept_effect(const ExecutionOptions& options, Matches matches) {
   if (options.effects == nullptr) return nullptr;

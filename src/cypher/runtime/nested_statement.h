@@ -17,31 +17,31 @@ class NestedStatement {
  public:
   virtual ~NestedStatement() = default;
   virtual const std::vector<std::string>& columns() const = 0;
-  // False at the end; only then has a write taken full effect. *row gets one value per column.
+  // Fills *row with one value per column. Returns false at the end; only then has a write taken full effect.
   virtual bool next(std::vector<graph::Value>* row) = 0;
 
   bool next_map(graph::Value* row);  // the row as a map by column name
   void run_to_end();
 };
 
-// The query engine, as running statements see it.
+// The interface through which a running statement calls back into the query engine.
 class NestedStatements {
  public:
   virtual ~NestedStatements() = default;
   virtual std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text,
                                                         graph::Map parameters, QueryType allowed) = 0;
-  virtual size_t clear_plans() = 0;  // returns their number
+  virtual size_t clear_plans() = 0;  // empties the plan cache, and returns the number of plans dropped
 };
 
 // allowed: kRead, kWrite (reads too) or kSchema (all). A statement that needs more fails with kForbidden.
 std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
                                               QueryType allowed);
 
-// The statement behind a WITH that gives each parameter a variable of the same name.
+// Prefixes the statement with a WITH that binds each parameter to a variable of the same name.
 std::string with_parameters_as_variables(std::string_view text, const graph::Map& parameters);
 
-// An error of a nested statement as APOC's callers get it: kProcedureCallFailed, unless it is about limits, rights or
-// the cluster. kind: "procedure" or "function".
+// Wraps a nested statement's error in kProcedureCallFailed, as APOC does. Errors about limits, privileges or the
+// cluster are returned unchanged. `kind` is "procedure" or "function".
 QueryError as_call_failure(QueryError error, std::string_view kind, std::string_view name);
 
 }  // namespace graft::cypher

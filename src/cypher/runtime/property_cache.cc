@@ -19,8 +19,8 @@ struct PropertyCache::Entries {
 
   static constexpr size_t kMinBytes = 512;  // a shorter value is decoded about as fast as it is looked up
   static constexpr size_t kMinMapEntries = 16;
-  static constexpr size_t kMinValues = 4;       // are kept whatever their size: a.v[i] * b.v[i]
-  static constexpr size_t kShareOfBudget = 32;  // further ones may take this part of the statement's memory
+  static constexpr size_t kMinValues = 4;       // this many values are kept regardless of size, as for a.v[i] * b.v[i]
+  static constexpr size_t kShareOfBudget = 32;  // beyond kMinValues, the cache may use 1/32 of the statement's memory
 
   explicit Entries(const QueryContext& context) : changes(context) { changes.restart(); }
 
@@ -36,8 +36,8 @@ struct PropertyCache::Entries {
 
   ChangeFeed changes;
   absl::flat_hash_map<Key, Value> values;
-  std::deque<std::pair<Key, size_t>> order;  // with their bytes, oldest first; also those that were dropped
-  size_t bytes = 0;                          // of `order`
+  std::deque<std::pair<Key, size_t>> order;  // keys and sizes, oldest first, including invalidated entries
+  size_t bytes = 0;                          // the sum of the sizes in `order`
   std::pair<EntityKind, uint64_t> map_of;
   Value map;
 };

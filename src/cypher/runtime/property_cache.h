@@ -1,7 +1,8 @@
 #pragma once
 
-// The long property values that a statement has decoded lately, so that `n.v[i]` in a loop decodes the list once. An
-// entry is dropped when the statement changes the property. The first read has put it into the read set.
+// Caches the large property values that a statement recently decoded, so that `n.v[i]` in a loop decodes the list only
+// once. An entry is dropped when the statement changes the property. A cache hit need not update the read set, because
+// the first read did.
 
 #include <cstdint>
 #include <memory>
@@ -21,7 +22,8 @@ class PropertyCache {
   // The value, or null if the entity has none.
   graph::Value read(graph::EntityKind entity, uint64_t id, graph::PropertyKeyId key);
 
-  // All properties of one entity, as a map. find_map() returns null unless that is the one kept last.
+  // A one-entry cache of all properties of an entity. find_map() returns null unless keep_map() stored that entity
+  // last.
   graph::Value find_map(graph::EntityKind entity, uint64_t id);
   void keep_map(graph::EntityKind entity, uint64_t id, const graph::Value& map);
 
@@ -31,7 +33,7 @@ class PropertyCache {
   void drop_changed();
 
   const QueryContext& context_;
-  std::unique_ptr<Entries> entries_;  // null: nothing is kept
+  std::unique_ptr<Entries> entries_;  // null while the cache is empty
 };
 
 }  // namespace graft::cypher

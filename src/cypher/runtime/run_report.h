@@ -8,13 +8,13 @@
 
 namespace graft::cypher {
 
-// What the runs of one statement have used, for the server's statistics. Thread-safe.
+// The peak memory and the indexes that a statement used over all its runs, for the server's statistics. Thread-safe.
 class RunReport {
  public:
   void note_memory(uint64_t bytes) {
     if (bytes > memory_bytes()) memory_bytes_.store(bytes, std::memory_order_relaxed);
   }
-  uint64_t memory_bytes() const { return memory_bytes_.load(std::memory_order_relaxed); }  // the most
+  uint64_t memory_bytes() const { return memory_bytes_.load(std::memory_order_relaxed); }  // the peak
 
   void note_index(graph::IndexId index) {
     for (std::atomic<uint32_t>& place : indexes_) {
@@ -23,7 +23,7 @@ class RunReport {
       if (found == index + 1) return;
     }
   }
-  // Each once; of a statement that reads very many, only the first.
+  // Visits each used index once. Only the first 16 indexes are recorded.
   template <class Visit>
   void each_index(Visit visit) const {
     for (const std::atomic<uint32_t>& place : indexes_) {
@@ -35,7 +35,7 @@ class RunReport {
 
  private:
   std::atomic<uint64_t> memory_bytes_{0};
-  std::array<std::atomic<uint32_t>, 16> indexes_{};  // one more than their ids; 0: unused
+  std::array<std::atomic<uint32_t>, 16> indexes_{};  // index id + 1; 0 marks a free slot
 };
 
 }  // namespace graft::cypher

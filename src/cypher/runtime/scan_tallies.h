@@ -16,14 +16,14 @@
 
 namespace graft::cypher {
 
-// What an index could have sought.
+// An index that could have replaced a scan.
 struct IndexCandidate {
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::string label_or_type;
   graph::IndexKind kind = graph::IndexKind::kRange;
-  std::vector<std::string> equal_keys;  // sorted
-  std::string last_key;                 // with bounds, an order, a substring or an area; empty: none
-  bool other_conditions = false;        // the rows that were kept have passed further ones
+  std::vector<std::string> equal_keys;  // the keys tested for equality, sorted
+  std::string last_key;                 // a key used for a range, ordering, substring or spatial test; may be empty
+  bool other_conditions = false;        // the scan also filtered on predicates that the index would not cover
 
   auto operator<=>(const IndexCandidate&) const = default;
 };
@@ -36,7 +36,8 @@ class ScanTallies {
   struct Counts {
     std::atomic<uint64_t> scanned{0}, kept{0};
   };
-  using Statements = std::set<std::pair<std::string, std::string>>;  // users and shapes; the first few
+  // The first kMaxStatements pairs of user and statement shape.
+  using Statements = std::set<std::pair<std::string, std::string>>;
   struct Tally {
     IndexCandidate candidate;
     uint64_t scanned = 0, kept = 0;

@@ -13,12 +13,14 @@ namespace {
 
 constexpr const char* kSpillFilePrefix = "graft-spill-";
 constexpr uint64_t kBytesBetweenDiskLooks = uint64_t{1} << 20;
-// Or a tenth of the disk, if that is less: more than a member needs to go on accepting writes.
+// Temporary files leave this much free, or a tenth of the disk if that is less. The margin exceeds the free space that
+// a member needs to accept writes.
 constexpr uint64_t kDiskLeftFree = uint64_t{2} << 30;
 
 }  // namespace
 
-// Other files may lie there too. A running server that shares the directory has its own open, and misses no name.
+// Removes only spill files. Another server that shares the directory is unharmed, since it keeps its files open and
+// does not need their names.
 void SpillSpace::remove_leftovers() {
   const auto names = files_.list(options_.directory);
   if (!names.ok()) return;
@@ -75,7 +77,7 @@ bool SpillSpace::disk_has_room(uint64_t bytes, uint64_t eighths) const {
 SpillSpace::File::~File() {
   space_.release(owner_, size_);
   if (file_ == nullptr) return;
-  static_cast<void>(space_.files_.remove(path_));  // else the next start does
+  static_cast<void>(space_.files_.remove(path_));  // on failure, the next start removes the file
   if (space_.options_.closer != nullptr) space_.options_.closer->post([file = std::move(file_)] {});
 }
 

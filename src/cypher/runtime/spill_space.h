@@ -2,7 +2,7 @@
 
 struct ExecutionOptions;
 
-// The directory in which statements keep the rows that do not fit into their memory, and the limits on it.
+// Manages the temporary files to which statements and transactions spill, and enforces the limits on their size.
 
 #include <absl/functional/function_ref.h>
 #include <atomic>
@@ -21,37 +21,38 @@ struct ExecutionOptions;
 
 namespace graft::cypher {
 
-// Thread-safe, if its file system is. Like a full MemoryPool, a full space has a reserve for the databases that hold
-// little of it.
+// Thread-safe if the file system is. As in MemoryPool, databases that use little space may exceed the limit slightly.
 class SpillSpace {
  public:
   struct Options {
     std::string directory;              // made when it is first needed
     uint64_t limit_bytes = UINT64_MAX;  // of all files together
-    uint32_t test_rows = 0;             // not 0: operators spill after this many rows, whatever memory they have
+    uint32_t test_rows = 0;             // for tests: if not 0, operators spill after this many rows
     env::DiskMeter* disk = nullptr;     // null: only a failed write shows that the disk is full
-    env::TaskRunner* closer = nullptr;  // closes removed files, which takes long for large ones. Null: their owners do
+    // Closes deleted files in the background, since that is slow for large files. If null, ~File() closes them.
+    env::TaskRunner* closer = nullptr;
   };
   SpillSpace(env::FileSystem& files, Options options) : files_(files), options_(std::move(options)) {}
 
-  void remove_leftovers();  // of a process that has crashed; before the first statement
+  void remove_leftovers();  // deletes the files of a crashed process; call before the first statement
 
   uint32_t test_rows() const { return options_.test_rows; }
   uint64_t used_bytes() const { return used_.load(std::memory_order_relaxed); }
-  uint64_t written_bytes() const { return written_.load(std::memory_order_relaxed); }  // so far
+  uint64_t written_bytes() const { return written_.load(std::memory_order_relaxed); }  // the cumulative total
 
   struct Owner {
     std::string database;
     uint64_t transaction = 0;  // as in SHOW TRANSACTIONS
-    bool shares = false;       // the database has limits, and gets at most half of the space that the others leave
+    bool shares = false;  // the database has limits, and may use at most half of the space that other databases leave
   };
   env::ScratchMemory::Source scratch_for(Owner owner);
 
-  // Temporary files give way when other files fill their disk. Call measure_disk() periodically.
+  // If other files fill the disk, must_give_way() returns true for each transaction that has temporary files, and the
+  // server ends those transactions. Call measure_disk() periodically.
   void measure_disk();
   bool must_give_way(uint64_t transaction);
 
-  // Exists from the first append() to its destruction. Never synced.
+  // A temporary file, created by the first append and deleted by the destructor. Never fsynced.
   class File {
    public:
     File(SpillSpace& space, Owner owner) : space_(space), owner_(std::move(owner)) {}
@@ -60,14 +61,14 @@ class SpillSpace {
     File& operator=(const File&) = delete;
 
     uint64_t size() const { return size_; }
-    // kQueryMemory at the limit, and where the disk is nearly full. After an error only destruction is allowed.
+    // Fails with kQueryMemory at the size limit or if the disk is nearly full. After an error, only destroy the File.
     Status append(std::string_view bytes);
     Result<std::shared_ptr<char>> append_scratch(uint64_t bytes);  // see env::File::map_scratch; errors as above
     Status read_at(uint64_t offset, char* out, size_t n) const { return file_->read_at(offset, out, n); }
 
    private:
     Status create();
-    // fill: gets the offset of the new bytes. what: has not fitted into memory. remedy: beside more room.
+    // `fill` writes the new bytes at the given offset. `what` (the spilled data) and `remedy` are for error messages.
     Status grow(uint64_t bytes, std::string_view what, std::string_view remedy,
                 absl::FunctionRef<Status(uint64_t)> fill);
 
@@ -79,16 +80,16 @@ class SpillSpace {
   };
 
  private:
-  uint64_t charge(const Owner& owner, uint64_t bytes);  // returns all that the database holds then
+  uint64_t charge(const Owner& owner, uint64_t bytes);  // returns the database's new total
   void release(const Owner& owner, uint64_t bytes);
-  // eighths: of the space that temporary files usually leave free.
+  // Whether writing `bytes` would leave at least eighths/8 of the usual free-space margin.
   bool disk_has_room(uint64_t bytes, uint64_t eighths) const;
 
   env::FileSystem& files_;
   const Options options_;
   std::atomic<uint64_t> used_{0}, written_{0}, names_{0};
   Mutex mutex_;
-  std::map<std::string, uint64_t> used_by_ ABSL_GUARDED_BY(mutex_);  // databases that hold anything
+  std::map<std::string, uint64_t> used_by_ ABSL_GUARDED_BY(mutex_);  // bytes in use, by database
   std::map<uint64_t, uint64_t> used_by_transaction_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> disk_is_short_{false};
 };

@@ -15,7 +15,7 @@ namespace graft::cypher {
 // Each helper thread has an object of its own, which counts towards the statement's.
 class StatementMemory {
  public:
-  // statement: null, except for a helper.
+  // For a helper thread, `statement` is the statement's own StatementMemory. Otherwise it is null.
   StatementMemory(const ExecutionOptions& options, StatementMemory* statement);
 
   // These three throw kQueryMemory at the statement's limit, and kOutOfMemory when a pool refuses.
@@ -23,7 +23,7 @@ class StatementMemory {
     if ((charged_ += bytes) > reserved()) reserve(charged_);
   }
   void require_room(size_t bytes) { reserve(used() + bytes); }
-  void check(const graph::GraphMutations* transaction);  // the attached one
+  void check(const graph::GraphMutations* transaction);  // pass the transaction given to attach()
   void release(size_t bytes) {
     GRAFT_CHECK(bytes <= charged_);
     charged_ -= bytes;
@@ -32,14 +32,15 @@ class StatementMemory {
   // The memory that the statement may plan with now, given its limit, its transaction's changes and all pools above.
   // Caches and buffers are sized by this.
   uint64_t budget() const;
-  // For holders that can spill or evict instead. A quarter of the budget stays free for holders that cannot.
+  // For operators and caches that can spill or evict. A quarter of the budget stays free for those that cannot.
   bool can_grow(size_t bytes) const { return used() + bytes <= budget() / 4 * 3; }
 
   size_t reserved() const { return statement_.reserved_.load(std::memory_order_relaxed); }  // thread-safe
   uint64_t with_changes() const { return reserved() + changes_; }                           // thread-safe
   size_t heap_held() const;  // 0 if the allocator does not count; only on the thread that runs the statement
   size_t used() const { return std::max(charged_, heap_held()); }
-  void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }  // to another holder
+  // Stops counting heap memory whose ownership has moved elsewhere.
+  void hand_over(size_t heap_bytes) { heap_base_ += static_cast<int64_t>(heap_bytes); }
 
   // Lets the transaction charge its changes to the account. They count against the statement's limit.
   void attach(graph::GraphMutations* transaction);
@@ -54,11 +55,12 @@ class StatementMemory {
   const ExecutionOptions& options_;
   StatementMemory& statement_;
   size_t charged_ = 0;
-  std::atomic<uint64_t> changes_{0};  // that the transaction had charged at the last check
+  std::atomic<uint64_t> changes_{0};  // the bytes charged for the transaction's changes at the last check
   bool changes_in_memory_ = false;    // the transaction has changes, and they have not spilled
-  size_t heap_held_ = 0;              // when the statement last left a thread
+  size_t heap_held_ = 0;              // heap_held() when the statement last left a thread
   int64_t heap_base_ = 0;             // the thread's heap counter, minus the statement's usage
-  // Memory is often freed by another thread than the one that allocated it, so only the sum of both has a meaning.
+  // Heap growth on the statement's thread and on its helpers. Only the sum is meaningful, because one thread often
+  // frees memory that another allocated.
   std::atomic<int64_t> own_growth_{0}, helpers_growth_{0};
   Mutex reserving_;
   MemoryShare share_;

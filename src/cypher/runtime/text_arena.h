@@ -21,9 +21,9 @@ class TextArena {
     text.copy(at, text.size());
     return {at, text.size()};
   }
-  bool empty() const { return used_ == 0; }  // a block is added only for a string that goes into it
+  bool empty() const { return used_ == 0; }  // the last block is empty only if the arena is
   size_t most_bytes() const { return blocks_.size() * size_; }
-  // Keeps the largest block for the next strings.
+  // Frees all strings, but keeps the last block for reuse.
   void clear() {
     if (blocks_.size() > 1) blocks_.erase(blocks_.begin(), blocks_.end() - 1);
     used_ = 0;

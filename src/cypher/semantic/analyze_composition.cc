@@ -212,7 +212,7 @@ void Analyzer::append_conditional(const SingleQuery& part, QueryRole end, Chain*
   append_call(for_row, end, chain);
 }
 
-// CALL (*) { q } RETURN the columns of q, which is resolved.
+// Appends CALL (*) { q } and a RETURN of q's columns. `q` must already be analysed.
 void Analyzer::append_call(Query* q, QueryRole end, Chain* chain) {
   for (SingleQuery* part : q->parts) {
     if (procedures_.dialect() == Dialect::kTuGraph) rewrite_tugraph_dialect(part, q, arena_);

@@ -38,7 +38,7 @@ bool reads_beyond_columns(const Expr* e, const ProjectionClause& c) {
                      [&](const Expr* child) { return reads_beyond_columns(child, c); });
 }
 
-// Replaces what `by` projects in the ORDER BY and WHERE of c.
+// In the ORDER BY and WHERE of `c`, replaces the expressions that `by` projects with references to its columns.
 void refer_behind_items(ProjectionClause* c, const ProjectionClause& by, Arena* arena) {
   for (SortItem& item : c->order) item.expression = refer_to_columns(item.expression, by, false, arena);
   c->where = refer_to_columns(c->where, by, false, arena);

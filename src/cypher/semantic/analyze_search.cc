@@ -14,7 +14,7 @@
 namespace graft::cypher {
 namespace {
 
-// What the variable of SEARCH is in the patterns. Nothing: no single node or relationship of them.
+// Whether SEARCH's variable is a node or a single relationship in the patterns. Returns nullopt if it is neither.
 std::optional<graph::EntityKind> searched_entity(const MatchClause& match) {
   for (const PathPattern* path : match.patterns) {
     for (const PatternPart* part : path->parts) {

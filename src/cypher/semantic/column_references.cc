@@ -97,16 +97,16 @@ class ColumnReferences {
     WorkMeter::steps(items_.size());
     for (const ProjectionItem* item : items_) {
       if (!same_as_written(e, item->expression) || locals_.contains(item->name) || mentions_any(e, locals_)) continue;
-      // As in Neo4j, the x of WITH x + 1 AS x WHERE x + 1 = 3 is the new one, but that of ORDER BY x + 1 is not.
+      // As in Neo4j: after WITH x + 1 AS x, WHERE x + 1 = 3 uses the new x, but ORDER BY x + 1 refers to the column.
       if (whole || contains_aggregation(item->expression) || !mentions_any(e, redefined_)) return item;
     }
     return nullptr;
   }
 
   Arena* arena_;
-  std::vector<const ProjectionItem*> items_;  // that may be referred to
-  VariableNames kept_, redefined_;            // columns that pass a variable on under its name, and the others
-  VariableNames locals_;                      // declared around the expression at hand
+  std::vector<const ProjectionItem*> items_;  // the items that an expression may refer to
+  VariableNames kept_, redefined_;  // the columns that pass a variable through unchanged, and all other columns
+  VariableNames locals_;            // the local variables in scope at the current expression
 };
 
 }  // namespace

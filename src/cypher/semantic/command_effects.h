@@ -5,7 +5,7 @@
 
 namespace graft::cypher {
 
-// Without those of the expressions in it.
+// The effects of the command itself, excluding the effects of its expressions.
 Effects effects_of(const Command& command);
 
 }  // namespace graft::cypher

@@ -14,7 +14,7 @@ void update_instead_of_replacing(std::vector<SetItem>* items) {
     if (item.kind == SetItemKind::kReplace) item.kind = SetItemKind::kMerge;
 }
 
-// operands: the tallest first.
+// The first operand must have the greatest height.
 Expr* dialect_operation(ExprKind kind, std::vector<Expr*> operands, Arena* arena) {
   Expr* e = arena->make<Expr>();
   e->kind = kind;

@@ -1,6 +1,6 @@
 #pragma once
 
-// What semantic analysis does for statements that were written for TuGraph.
+// The parts of semantic analysis that support statements written for TuGraph.
 
 #include <functional>
 #include <optional>
@@ -12,14 +12,15 @@
 
 namespace graft::cypher {
 
-// Replaces names of types that have no quotes by strings, as in the argument ['a', string, null, true].
-// A variable of that name stays one.
+// Turns unquoted type names into string literals, as in the argument ['a', string, null, true]. A name that is a
+// variable in scope is left alone.
 void quote_field_types(const std::vector<Expr*>& arguments, const std::function<bool(const std::string&)>& is_variable);
 
-// Rewrites an analysed part of a query into the Cypher that does what it means in TuGraph's dialect.
+// Rewrites an analysed query part from TuGraph's dialect into equivalent standard Cypher.
 void rewrite_tugraph_dialect(SingleQuery* part, Query* whole, Arena* arena);
 
-// For a comparison of a DATETIME field with a zoned value, which is null wherever the field holds a local one.
+// Returns a warning if `comparison` compares a DATETIME field with a zoned datetime, because that never matches a field
+// that holds a local datetime.
 std::optional<Notification> zoned_comparison_warning(const Expr& comparison, const graph::Catalog& catalog);
 
 }  // namespace graft::cypher
